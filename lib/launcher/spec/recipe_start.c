@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+/* Prepares the start of a server: makes its folder and files, and waits until its ports are free.
+ */
+#include "spec/recipe.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/file.h"
+#include "base/text.h"
+#include "spec/paths.h"
+#include "spec/program.h"
+#include "spec/reserve.h"
+
+/* The former process of a node may need a moment to end. */
+enum { PORT_TRIES = 100, PORT_PAUSE_MS = 20 };
+
+/* A file that exists stays as it is, because some servers write to their own configuration. */
+static bool write_file(const struct raft_recipe_words *words, uint32_t i, char path[PATH_MAX])
+{
+    char *name = raft_recipe_text(words, words->recipe->files.list[i].name);
+    char *text = raft_recipe_text(words, words->recipe->files.list[i].text);
+    snprintf(path, PATH_MAX, "%s/%s", words->folder, name);
+
+    /* Creates the parent folders. */
+    for (char *at = path + strlen(words->folder); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
+        *at = 0;
+        (void)mkdir(path, 0700); /* If it fails, the file cannot be written. */
+    }
+
+    bool is_written =
+        access(path, F_OK) == 0 ||
+        raft_file_replace(path, (struct raft_span){text, strlen(text)}, RAFT_FILE_DURABLE);
+
+    free(name);
+    free(text);
+    return is_written;
+}
+
+static bool uses_shared_folder(const struct raft_recipe_words *words)
+{
+    return words->recipe->kept_count > 0 ||
+           strstr(words->spec->program, "{shared_folder}") != NULL ||
+           strstr(words->spec->recipe, "{shared_folder}") != NULL;
+}
+
+bool raft_recipe_has_own_hosts(const struct raft_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->nodes_count && raft_spec_runs_program(spec); i++) {
+        const char *host = spec->nodes[i].server.host;
+        if (host[0] != 0 && strcmp(host, "127.0.0.1") != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char **line,
+                                    char *message, size_t message_bytes)
+{
+    enum { LINE_BYTES = 16 * RAFT_SPEC_PROGRAM_BYTES };
+    struct raft_words command = {.count = 0};
+    char path[PATH_MAX];
+    *line = raft_calloc(LINE_BYTES, 1);
+
+    snprintf(path, sizeof path, "%s", words->folder);
+    bool is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
+    if (is_fine && uses_shared_folder(words)) {
+        raft_recipe_shared_path(words->folder, "", path);
+        is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
+    }
+
+    for (uint32_t i = 0; is_fine && i < words->recipe->files.count; i++) {
+        is_fine = write_file(words, i, path);
+    }
+    if (!is_fine) {
+        return raft_paths_fail("make", path, message, message_bytes);
+    }
+
+    /* The server binds its ports itself, so they must be free. All ports share one limit of
+     * tries. */
+    for (int k = 0, tries = 0; raft_spec_runs_program(words->spec) && k < RAFT_SPEC_SERVER_PORTS;
+         k++) {
+        uint16_t port = words->node->server.ports[k];
+        while (!raft_reserve_is_free(words->node->server.host, port)) {
+            if (tries++ == PORT_TRIES) {
+                return raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                      "another program has its port %u", port);
+            }
+            (void)poll(NULL, 0, PORT_PAUSE_MS); /* A signal may shorten the pause. */
+        }
+    }
+
+    snprintf(message, message_bytes, "the command is too long"); /* if the loop below fails */
+    is_fine = raft_recipe_command(words, &command, message, message_bytes);
+    for (size_t i = 0; is_fine && i < command.count; i++) {
+        is_fine = raft_spec_program_append(*line, LINE_BYTES, command.words[i]);
+    }
+
+    raft_words_finish(&command);
+    return is_fine ? RAFT_OK : RAFT_INVALID;
+}
