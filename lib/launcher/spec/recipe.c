@@ -40,6 +40,8 @@ static bool is_any_text(const char *text)
     return true;
 }
 
+static const char *const number_forms[] = {"text", "little-endian", "big-endian", NULL};
+
 static const struct raft_fields_row step_rows[] = {
 #define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE},
     RAFT_RECIPE_PROBE_RULES(X)
@@ -58,6 +60,8 @@ static const struct raft_fields_row step_rows[] = {
     {"until", RULE(until)},
     {"base64", RAFT_FIELD_BOOL, IN_CLIENT | IN_SEQUENCE,
      RAFT_FIELD_MEMBER(raft_recipe_step, is_base64)},
+    {"numbers", RAFT_FIELD_WORD, IN_PROBE, RAFT_FIELD_MEMBER(raft_recipe_step, numbers),
+     .words = number_forms, .wanted = "text, little-endian or big-endian"},
     {"keep", .forms = IN_SEQUENCE}, /* see take_kept() */
 };
 

@@ -83,6 +83,9 @@ enum raft_recipe_source {
     RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
 };
 
+/* How a probe's response holds the term and the indexes. */
+enum raft_recipe_numbers { RAFT_RECIPE_DIGITS, RAFT_RECIPE_LITTLE_ENDIAN, RAFT_RECIPE_BIG_ENDIAN };
+
 /* One request to a server. A text that is not given is "". */
 struct raft_recipe_step {
     enum raft_recipe_source source;
@@ -93,6 +96,7 @@ struct raft_recipe_step {
     char until[RAFT_RECIPE_RULE_BYTES]; /* tcp: a regular expression that ends the answer */
     char rules[RAFT_RECIPE_RULES][RAFT_RECIPE_RULE_BYTES];
     bool is_base64; /* the value of get */
+    enum raft_recipe_numbers numbers;
 };
 
 /* Returns whether a step makes a remote call, whose body and response are shown as JSON. */
@@ -210,7 +214,7 @@ const char *raft_recipe_find_node_word(const char *text);
 enum raft_recipe_place {
     RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {all}, {peers} */
     RAFT_RECIPE_IN_CLIENT = 2,  /* {key}, {value}, {old} and their Base64 forms */
-    RAFT_RECIPE_IN_SEND = 4,    /* {body}, {bytes}, {random} */
+    RAFT_RECIPE_IN_SEND = 4,    /* {body}, {bytes}, {random}, {hex:00} */
     RAFT_RECIPE_IN_TRANSFER = 8 /* {to.id}, {to.port} and the like */
 };
 /* False: the text has a word that is not allowed in this place, or seems mistyped. */

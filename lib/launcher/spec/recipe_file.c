@@ -10,6 +10,7 @@
 #include "base/lookalike.h"
 #include "base/text.h"
 #include "spec/program.h"
+#include "spec/recipe_bytes.h"
 #include "spec/spec_reading.h"
 
 static void append_json_string(struct raft_spec *spec, const char *text, const char *end)
@@ -223,6 +224,26 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
     }
 }
 
+/* Warns of two ways to write a byte that send something else. `top` is a key of the file. */
+static void check_bytes(struct raft_fields *fields, const struct raft_tree *top)
+{
+    for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
+        const char *hex = strstr(at->text, RAFT_RECIPE_HEX);
+        if (at->key == NULL || hex == NULL || raft_recipe_measure_hex(hex) == 0) {
+            continue;
+        }
+
+        /* In UTF-8, the characters U+0080 to U+00FF begin with one of these two bytes. */
+        if (strcmp(at->key, "send") != 0) {
+            raft_fields_notice(fields, at, "{hex:...} stands for bytes only in send");
+        } else if (strpbrk(at->text, "\xc2\xc3") != NULL) {
+            raft_fields_notice(fields, at,
+                               "a character from \\x80 to \\xff is sent as two bytes of UTF-8; "
+                               "write a single byte as {hex:ff}");
+        }
+    }
+}
+
 static void check_all_vote(struct raft_fields *fields, const struct raft_tree *root,
                            const struct raft_recipe *recipe)
 {
@@ -284,6 +305,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     check_all_vote(fields, root, recipe);
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         check_kept_words(fields, at, recipe);
+        check_bytes(fields, at);
     }
 
     /* The address in the file is the server's: move it to node->server. The node's own endpoints

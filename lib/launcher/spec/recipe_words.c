@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "base/words.h"
 #include "serializer/base64.h"
+#include "spec/recipe_bytes.h"
 
 #define DIGITS  "0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ" DIGITS
@@ -66,6 +67,7 @@ struct expansion {
     const struct raft_recipe_words *words;
     const struct raft_recipe_step *step; /* NULL = the text is not part of a request */
     enum escape escape;
+    bool is_send; /* the text is the field `send` */
     struct raft_span body; /* for {body} and {bytes} */
     uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */
@@ -189,6 +191,11 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
                      "unknown placeholder %.*s}; expected {to.id}, {to.index}, {to.host} or a port "
                      "such as {to.port}",
                      (int)MIN(strcspn(at, "} "), sizeof name), at);
+        }
+
+        bool is_hex = (place & RAFT_RECIPE_IN_SEND) != 0 && raft_recipe_measure_hex(at) > 0;
+        if (is_hex && !raft_recipe_write_hex(NULL, at)) {
+            snprintf(why, why_bytes, "expected pairs of hexadecimal digits, as in {hex:00ff}");
         }
 
         /* Other text in braces is allowed, unless it looks like a misspelled word. */
@@ -424,6 +431,14 @@ static size_t write_successor_word(FILE *out, const struct expansion *expansion,
     return bytes;
 }
 
+/* Writes the bytes of {hex:..}, even after a $. Returns the length of the word at `at`; 0 = it is
+ * no such word. */
+static size_t write_hex_word(FILE *out, const struct expansion *expansion, const char *at)
+{
+    size_t bytes = expansion->is_send ? raft_recipe_measure_hex(at) : 0;
+    return bytes > 0 && raft_recipe_write_hex(out, at) ? bytes : 0;
+}
+
 /* Writes {all} or {peers}: the text `each` for every node, separated by `join`. */
 static void write_node_list(FILE *out, const struct raft_recipe_words *words, bool has_self)
 {
@@ -474,6 +489,9 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
         size_t word_bytes = write_step_word(out, expansion, at);
         if (word_bytes == 0) {
             word_bytes = write_successor_word(out, expansion, at);
+        }
+        if (word_bytes == 0) {
+            word_bytes = write_hex_word(out, expansion, at);
         }
         if (word_bytes > 0) {
             at += word_bytes;
@@ -579,7 +597,7 @@ static bool begins_with_word(const char *text)
     }
 
     char name[16];
-    return raft_text_starts_with(text, request_word) ||
+    return raft_text_starts_with(text, request_word) || raft_recipe_measure_hex(text) > 0 ||
            raft_text_starts_with(text, successor_prefix) || read_word(text, text, name) != NO_WORD;
 }
 
@@ -670,6 +688,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
     if (step->send[0] != 0) {
         char *body = request->data;
         expansion.random = words->random != 0 ? words->random : raft_random_system();
+        expansion.is_send = true;
         expansion.body = (struct raft_span){body, request->data_bytes};
         expansion.escape = choose_escape(step->send, false, false);
         request->data = expand(&expansion, step->send, &request->data_bytes);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/buffer.h"
 #include "base/input.h"
 #include "base/lookalike.h"
 #include "base/text.h"
@@ -100,6 +101,36 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
     builder->line = line;
 }
 
+static bool may_have_zeros(const struct raft_tree_scalar *scalar)
+{
+    return scalar->key != NULL && strcmp(scalar->key, "send") == 0;
+}
+
+/* Copies the text of a scalar, and writes each run of zero bytes as {hex:0000}. */
+static void copy_text(struct raft_tree *value, const struct raft_tree_scalar *scalar)
+{
+    struct raft_buffer copy = {0};
+    raft_buffer_add(&copy, "", 0);
+
+    for (size_t at = 0; at < scalar->bytes;) {
+        size_t bytes = strnlen(scalar->text + at, scalar->bytes - at);
+        raft_buffer_add(&copy, scalar->text + at, bytes);
+        at += bytes;
+
+        if (at < scalar->bytes) {
+            raft_buffer_add(&copy, "{hex:", strlen("{hex:"));
+            for (; at < scalar->bytes && scalar->text[at] == 0; at++) {
+                raft_buffer_add(&copy, "00", 2);
+            }
+            raft_buffer_add(&copy, "}", 1);
+        }
+    }
+
+    value->text = raft_strdup(copy.data); /* The buffer has more room than most texts need. */
+    value->bytes = copy.bytes;
+    free(copy.data);
+}
+
 /* Refuses what exceeds a limit and what neither format allows. */
 static void check_value(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
@@ -112,7 +143,7 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
         raft_tree_complain(builder, scalar->line, "%s appears twice, first on line %u", key,
                            duplicate->line);
-    } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL) {
+    } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL && !may_have_zeros(scalar)) {
         raft_tree_complain(builder, scalar->line, "a string contains a NUL byte");
     } else if (scalar->key != NULL && builder->open->count == RAFT_TREE_FIELDS_MAX) {
         raft_tree_complain(builder, scalar->line, "more than %d fields in one map",
@@ -140,9 +171,7 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
     value->line = scalar->line;
     value->parent = builder->open;
     value->key = scalar->key != NULL ? raft_strdup(scalar->key) : NULL;
-    value->text = strndup(scalar->text != NULL ? scalar->text : "", scalar->bytes);
-    ASSERT(value->text != NULL);
-    value->bytes = scalar->bytes;
+    copy_text(value, scalar);
 
     if (last == NULL) {
         ASSERT(builder->root == NULL);

@@ -10,6 +10,9 @@
  * so are YAML's aliases (with them a small file can describe a huge tree), tags and further
  * documents.
  *
+ * No text holds a NUL. It is refused, except in YAML's field `send`, with which a recipe speaks a
+ * binary protocol. There it is stored as {hex:00}, the recipe's notation for bytes.
+ *
  * The root owns the tree. The values of a map keep the order of the file.
  */
 #ifndef RAFT_TREE_TREE_H

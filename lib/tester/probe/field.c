@@ -265,7 +265,8 @@ bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_pr
         return false;
     }
 
-    char *value = raft_probe_field_read(field, text);
+    size_t bytes;
+    char *value = raft_probe_field_copy(field, text, &bytes);
     bool holds = value != NULL && (field->code != NULL || strcmp(value, "false") != 0);
     free(value);
     return holds;

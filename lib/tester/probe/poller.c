@@ -34,6 +34,20 @@ void raft_probe_repeat(struct raft_probe_poller *poller, uint32_t index, uint64_
     run->due_ms = now_ms + (run->is_asking ? RAFT_PROBE_STATE_MS : RAFT_PROBE_CALM_MS);
 }
 
+/* A zero byte would end the quote, so a binary response is escaped. */
+static void keep_quote(struct raft_probe_poller *poller, uint32_t index, struct raft_span bytes)
+{
+    struct raft_probe_run *run = &poller->runs[index];
+    char text[sizeof run->answer];
+    const struct raft_span quote = raft_probe_quote(poller->caller, bytes, text, sizeof text);
+
+    if (strlen(text) < quote.bytes) {
+        raft_text_escape(quote, run->answer, sizeof run->answer);
+    } else {
+        memcpy(run->answer, text, quote.bytes + 1);
+    }
+}
+
 /* Returns whether the reading has taken the text. */
 static bool take_text(struct raft_probe_poller *poller, uint32_t index,
                       struct raft_probe_text *text, bool is_whole)
@@ -41,7 +55,7 @@ static bool take_text(struct raft_probe_poller *poller, uint32_t index,
     struct raft_probe_run *run = &poller->runs[index];
     bool is_taken = is_whole && raft_probe_take(poller->reading, index, text);
     if (is_taken) {
-        (void)raft_probe_quote(poller->caller, text->bytes, run->answer, sizeof run->answer);
+        keep_quote(poller, index, text->bytes);
     }
 
     if (text->has_hit_limit && !run->has_hit_limit) {

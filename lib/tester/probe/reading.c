@@ -19,6 +19,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "raft/config.h"
@@ -32,7 +33,7 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
                            char *why, size_t why_bytes)
 {
     char reason[400];
-    *rules = (struct raft_probe_rules){.until = NULL};
+    *rules = (struct raft_probe_rules){.numbers = step->numbers};
     for (int i = 0; i <= RAFT_RECIPE_RULES; i++) { /* The extra round is for `until`. */
         const char *rule = i < RAFT_RECIPE_RULES ? step->rules[i] : step->until;
         struct raft_probe_field **field = i < RAFT_RECIPE_RULES ? &rules->fields[i] : &rules->until;
@@ -219,15 +220,45 @@ static bool resolve_name(const struct raft_probe_reading *reading, const char *n
     return strcmp(name, "-1") == 0 || strcasecmp(name, "none") == 0 || (has_number && number == 0);
 }
 
+static bool is_numeric(int rule)
+{
+    return (1U << rule & (BIT(TERM) | BIT(COMMIT) | BIT(APPLIED))) != 0;
+}
+
 /* For the rules term, commit and applied: is `text` not a number, or lower than `old`? */
 static bool is_regression(const struct raft_recipe *recipe, int rule, const char *text,
                           const char *old)
 {
     uint64_t number = 0;
     uint64_t former = 0;
-    return (1U << rule & (BIT(TERM) | BIT(COMMIT) | BIT(APPLIED))) != 0 &&
+    return is_numeric(rule) &&
            (!read_number(recipe, text, &number) ||
             (read_number(recipe, old, &former) && number < former));
+}
+
+/* Returns what a rule finds as allocated text, in which a binary number has become digits. NULL:
+ * the rule finds no such value. */
+static char *read_value(const struct raft_recipe *recipe, const struct raft_probe_rules *rules,
+                        int rule, struct raft_probe_text *text)
+{
+    if (rules->numbers == RAFT_RECIPE_DIGITS || !is_numeric(rule)) {
+        return raft_probe_field_read(rules->fields[rule], text);
+    }
+
+    size_t bytes = 0;
+    uint64_t number = 0;
+    char *value = raft_probe_field_copy(rules->fields[rule], text, &bytes);
+    bool is_number = value != NULL && bytes >= 1 && bytes <= sizeof number;
+    for (size_t i = 0; is_number && i < bytes; i++) {
+        size_t at = rules->numbers == RAFT_RECIPE_BIG_ENDIAN ? i : bytes - 1 - i;
+        number = number << CHAR_BIT | (uint8_t)value[at];
+    }
+    free(value);
+
+    char digits[24];
+    raft_text_format(digits, sizeof digits, recipe->is_hexadecimal ? "%llx" : "%llu",
+                     (unsigned long long)number);
+    return is_number ? raft_strdup(digits) : NULL;
 }
 
 /* Copies the values of a text into `next`. Returns a bit for each rule that has found one. */
@@ -240,7 +271,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
 
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         char *value =
-            i != RAFT_RECIPE_VOTERS ? raft_probe_field_read(next->rules.fields[i], text) : NULL;
+            i != RAFT_RECIPE_VOTERS ? read_value(recipe, &next->rules, i, text) : NULL;
         if (value != NULL && !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;

@@ -27,6 +27,7 @@ enum { RAFT_PROBE_VALUE_BYTES = 128 };
 struct raft_probe_rules {
     struct raft_probe_field *fields[RAFT_RECIPE_RULES];
     struct raft_probe_field *until;
+    enum raft_recipe_numbers numbers;
 };
 
 /* False: a rule is wrong, and `why` names it. Call raft_probe_rules_finish in any case. */

@@ -162,6 +162,23 @@ static void the_text_of_a_client_stays_one_value(void **state)
     }
 }
 
+static void a_send_text_holds_any_byte(void **state)
+{
+    static const char sent[] = "\xff\x80\0\0k$\0{\0\xc3\xbf{hex:00}\0";
+    struct raft_recipe_request request;
+    (void)state;
+    use("get: {tcp: 80, send: \"{hex:fF 80}\\0\\x00{key}$\\0{\\0\\xff{body}\\0\", value: x,\n"
+        "  body: '{hex:00}'}\n");
+    assert_non_null(strstr(file.notices, "get.send: a character from \\x80 to \\xff"));
+    assert_non_null(strstr(file.notices, "get.body: {hex:...} stands for bytes only in send"));
+
+    words.key = (struct raft_span){"k", 1};
+    assert_int_equal(raft_recipe_request(&words, &recipe.get, &request, message, 512), RAFT_OK);
+    assert_int_equal(request.data_bytes, sizeof sent - 1);
+    assert_memory_equal(request.data, sent, sizeof sent - 1);
+    raft_recipe_request_finish(&request);
+}
+
 static void a_request_has_one_random_word_and_the_next_has_another(void **state)
 {
     static const char step[] = "tcp: '{port}', send: '{random} {random} {value}'";
@@ -310,6 +327,8 @@ static const char *const errors[][2] = {
      ":3: files.../a: expected a name of at most 255 bytes that does not contain .."},
     {"files: {'a{key}': x}", ":3: files.a{key}: {key} cannot be used here"},
     {"roles: {boss: laeder}", ":3: roles.boss: expected leader, follower or candidate"},
+    {"probe: {tcp: 80, send: '{hex:0 0}', role: x}", ":3: probe.send: expected pairs of"},
+    {"probe: {tcp: 80, send: '{hex:0xff}', role: x}", ":3: probe.send: expected pairs of"},
     {"probe: {tcp: host, role: x}", ":3: probe.tcp: expected a port"},
     {"probe: {command: a, body: b, role: x}",
      ":3: probe.body: this field requires http, grpc, netrpc or tcp"},
@@ -503,6 +522,7 @@ int main(void)
         cmocka_unit_test(only_a_command_with_ports_makes_a_recipe),
         cmocka_unit_test(the_text_of_a_client_stays_one_value),
         cmocka_unit_test(a_request_has_one_random_word_and_the_next_has_another),
+        cmocka_unit_test(a_send_text_holds_any_byte),
         cmocka_unit_test(a_start_writes_missing_files_and_makes_the_command),
         cmocka_unit_test(ports_are_given_or_chosen),
         cmocka_unit_test(the_way_of_saving_does_not_change_a_recipe),

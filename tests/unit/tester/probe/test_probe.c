@@ -117,6 +117,7 @@ static void test_a_value_is_whole_or_missing(void **state)
     (void)state;
     struct raft_probe_field *field = raft_probe_field_make("(?s).+", why, sizeof why);
     assert_null(raft_probe_field_read(field, &text));
+    assert_true(raft_probe_field_holds(field, &text));
     char *value = raft_probe_field_copy(field, &text, &bytes);
     assert_int_equal(bytes, 3);
     assert_memory_equal(value, "a\0b", 3);

@@ -489,6 +489,24 @@ static void test_a_long_digest_is_compared_in_full(void **state)
     assert_int_equal(raft_probe_match_states(&states[0], &states[1]), RAFT_PROBE_EQUAL);
 }
 
+static void test_a_number_may_be_binary(void **state)
+{
+    static const char answer[] = "t\x01\x80\0\0c\0\0\0\0\0\0\0\0\x01";
+    struct raft_probe_text text = {.bytes = {answer, sizeof answer - 1}};
+    (void)state;
+    add_probe((struct raft_recipe_step){
+        .rules = {[RAFT_RECIPE_TERM] = "t(.{4})", [RAFT_RECIPE_COMMIT] = "c(.{9})"},
+        .numbers = RAFT_RECIPE_LITTLE_ENDIAN});
+    add_probe((struct raft_recipe_step){.rules = {[RAFT_RECIPE_APPLIED] = "t(.{3})"},
+                                        .numbers = RAFT_RECIPE_BIG_ENDIAN});
+
+    assert_true(raft_probe_take(&reading, 0, &text) && raft_probe_take(&reading, 1, &text));
+    raft_probe_conclude(&reading, &status);
+    assert_int_equal(status.core.term, 0x8001);
+    assert_int_equal(status.applied, 0x018000);
+    assert_false(knows(RAFT_KNOWN_COMMIT));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_teardown(name, remove_probes)
@@ -504,6 +522,7 @@ int main(void)
         TEST(test_an_answer_replaces_all_values),
         TEST(test_a_line_replaces_only_its_values),
         TEST(test_numbers_have_a_radix_and_a_limit),
+        TEST(test_a_number_may_be_binary),
         TEST(test_words_for_roles),
         TEST(test_the_first_probe_gives_a_field_but_the_term_goes_with_the_role),
         TEST(test_a_term_is_old_until_it_is_read_after_a_change),
