@@ -122,7 +122,7 @@ static void require_cluster_rule(const struct call *call, const char *path,
     /* A probe that reads a local file does not show which server responds at the address. */
     if (i == recipe.probes_count || recipe.probes[i].source == RAFT_RECIPE_FILE) {
         fatal(call, EXIT_USAGE,
-              "%s has no \"cluster\" rule in an http, tcp or command probe, so raftctl cannot "
+              "%s has no \"cluster\" rule in a probe that sends a request, so raftctl cannot "
               "detect a server that belongs to a different cluster. Add one (see raftctl help "
               "servers), or use cluster: '^' to trust any server",
               path);

@@ -54,6 +54,7 @@ static const struct raft_fields_row step_rows[] = {
     {"netrpc", STEP(target), .given = 1 << RAFT_RECIPE_NETRPC},
     {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP},
     {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND},
+    {"session", STEP(target), .given = 1 << RAFT_RECIPE_SESSION},
     {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE},
     {"body", STEP(body)},
     {"send", STEP(send)},
@@ -151,11 +152,12 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
     } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
                strspn(text, "0123456789") == 0) {
         raft_fields_expect(fields, raft_tree_find(map, "tcp"), "a port, such as '{port}'");
-    } else if (step->source == RAFT_RECIPE_COMMAND &&
+    } else if (raft_recipe_runs_program(step) &&
                (!raft_words_split(text, &(struct raft_words_rules){.is_folded = true}, &words, why,
                                   sizeof why) ||
                 words.count == 0)) {
-        raft_fields_complain(fields, raft_tree_find(map, "command"), "%s", why);
+        const char *key = step->source == RAFT_RECIPE_COMMAND ? "command" : "session";
+        raft_fields_complain(fields, raft_tree_find(map, key), "%s", why);
     }
 
     raft_words_finish(&words);
@@ -169,7 +171,9 @@ static void check_source(struct raft_fields *fields, const struct raft_tree *ite
         return;
     }
 
-    if (strcmp(item->key, "send") == 0 || strcmp(item->key, "until") == 0) {
+    if (strcmp(item->key, "send") == 0 && source != RAFT_RECIPE_SESSION) {
+        raft_fields_complain(fields, item, "this field requires tcp or session");
+    } else if (strcmp(item->key, "until") == 0) {
         raft_fields_complain(fields, item, "this field requires tcp");
     } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP &&
                source != RAFT_RECIPE_GRPC && source != RAFT_RECIPE_NETRPC) {
@@ -235,6 +239,27 @@ static void check_digest(struct raft_fields *fields, const struct raft_tree *map
     }
 }
 
+static void check_session(struct raft_fields *fields, const struct raft_tree *map,
+                          const struct raft_recipe_step *step)
+{
+    char why[128];
+    const char *line_end = strchr(step->send, '\n');
+    if (step->source != RAFT_RECIPE_SESSION) {
+        return;
+    }
+
+    if (!raft_recipe_check_words(step->target, RAFT_RECIPE_IN_NODE, why, sizeof why)) {
+        raft_fields_complain(fields, raft_tree_find(map, "session"),
+                             "the program serves many requests, so move the key and the values "
+                             "to send");
+    } else if (step->send[0] == 0) {
+        raft_fields_complain(fields, map, "send is missing: expected the line of the request");
+    } else if (line_end != NULL && line_end[1] != 0) {
+        raft_fields_complain(fields, raft_tree_find(map, "send"),
+                             "the request of a session must be one line");
+    }
+}
+
 /* Checks the keys of a step, and that it has needed_rule, or any rule if that is NULL. */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
                        const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
@@ -244,6 +269,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
         check_request_words(fields, item, step, form);
     }
 
+    check_session(fields, map, step);
     check_digest(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
@@ -265,8 +291,8 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
 
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
-        raft_fields_complain(fields, map, "expected exactly one of http, grpc, netrpc, tcp%s",
-                             needed_rule != NULL ? " and command" : ", command and file");
+        raft_fields_complain(fields, map, "expected exactly one of http, grpc, netrpc, tcp, command%s",
+                             needed_rule != NULL ? " and session" : ", session and file");
         return;
     }
 

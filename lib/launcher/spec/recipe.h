@@ -80,6 +80,7 @@ enum raft_recipe_source {
     RAFT_RECIPE_NETRPC,
     RAFT_RECIPE_TCP,
     RAFT_RECIPE_COMMAND,
+    RAFT_RECIPE_SESSION, /* a command that stays alive, and answers each line of `send` */
     RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
 };
 
@@ -103,6 +104,12 @@ struct raft_recipe_step {
 static inline bool raft_recipe_is_rpc(const struct raft_recipe_step *step)
 {
     return step->source == RAFT_RECIPE_GRPC || step->source == RAFT_RECIPE_NETRPC;
+}
+
+/* Returns whether the target of a step is the command line of a client program. */
+static inline bool raft_recipe_runs_program(const struct raft_recipe_step *step)
+{
+    return step->source == RAFT_RECIPE_COMMAND || step->source == RAFT_RECIPE_SESSION;
 }
 
 /* Steps that run in this order. Each is repeated until its rule `ok` matches. */
@@ -264,7 +271,7 @@ const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *r
 struct raft_recipe_request {
     char method[16]; /* http */
     char *target;    /* http: the whole URL; grpc, netrpc and tcp: the port; file: its name */
-    char *data;      /* the body; tcp: what is sent. NULL = nothing */
+    char *data;      /* the body; tcp, session: what is sent. NULL = nothing */
     size_t data_bytes;
     bool is_json;              /* the body is JSON */
     struct raft_words command; /* its arguments */

@@ -43,7 +43,9 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
 {
     struct raft_spec *spec = fields->into;
     /* Looks for typographic quotes and the like. In a command, check_target() does that. */
-    bool may_have_lookalike = at->is_plain && (at->key == NULL || strcmp(at->key, "command") != 0);
+    bool is_command =
+        at->key != NULL && (strcmp(at->key, "command") == 0 || strcmp(at->key, "session") == 0);
+    bool may_have_lookalike = at->is_plain && !is_command;
     const char *lookalike = may_have_lookalike ? raft_text_find_lookalike(at->text) : NULL;
     if (lookalike != NULL) { /* At the start of the text it is an error, else a notice. */
         (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(

@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/buffer.h"
 #include "base/file.h"
 #include "base/random.h"
 #include "base/text.h"
@@ -281,7 +282,10 @@ static bool write_value(FILE *out, struct raft_span value, enum escape escape, b
 static size_t write_step_word(FILE *out, const struct expansion *expansion, const char *at)
 {
     const struct raft_recipe_words *words = expansion->words;
-    if (expansion->step == NULL || expansion->step->source == RAFT_RECIPE_COMMAND) {
+    if (expansion->step == NULL) {
+        return 0;
+    }
+    if (raft_recipe_runs_program(expansion->step) && !expansion->is_send) {
         return 0;
     }
 
@@ -650,6 +654,26 @@ static bool has_shared_reply(const struct raft_recipe_step *step)
            strstr(step->send, "{random}") == NULL;
 }
 
+/* Ends the request of a session with a newline. False: it has more than one line. */
+static bool end_line(struct raft_recipe_request *request, const char *send)
+{
+    struct raft_buffer line = {0};
+    raft_buffer_add(&line, request->data, request->data_bytes);
+    if (strchr(send, '\n') == NULL) {
+        raft_buffer_add(&line, "\n", 1);
+    }
+
+    free(request->data);
+    request->data = line.data;
+    request->data_bytes = line.bytes;
+
+    /* Many readers also end a line at a carriage return. */
+    const char *carriage_return = memchr(line.data, '\r', line.bytes);
+    const char *last = line.data + line.bytes - 1;
+    return memchr(line.data, '\n', line.bytes) == last &&
+           (carriage_return == NULL || carriage_return + 1 == last);
+}
+
 enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     const struct raft_recipe_step *step,
                                     struct raft_recipe_request *request, char *message,
@@ -669,7 +693,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
             step->line);
     }
 
-    if (step->source == RAFT_RECIPE_COMMAND &&
+    if (raft_recipe_runs_program(step) &&
         !expand_command(&expansion, step->target, &request->command, message, message_bytes)) {
         return RAFT_INVALID;
     }
@@ -715,6 +739,13 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                               "the recipe cannot pass this text safely as {%s} (line %u); see "
                               "PLACEHOLDERS in raftctl help recipes",
                               expansion.refused, step->line);
+    }
+
+    if (step->source == RAFT_RECIPE_SESSION && !end_line(request, step->send)) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "the request of a session must be one line (line %u of the recipe); "
+                              "send a text with line breaks as JSON or base64",
+                              step->line);
     }
 
     return RAFT_OK;

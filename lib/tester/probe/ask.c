@@ -22,6 +22,8 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/text.h"
+#include "probe/session.h"
 #include "process/process.h"
 
 enum { EVENTS = 32, CHUNK_BYTES = 65536 };
@@ -46,9 +48,10 @@ struct ask { /* a request that is under way */
     CURL *easy; /* for TCP it only connects */
     struct curl_slist *headers;
     struct raft_program *program; /* the command; NULL = HTTP or TCP */
+    struct raft_probe_session *session; /* NULL = the request uses none */
     int stream;                   /* the TCP connection, or the output of the command; -1 = none */
     char *body;                   /* a copy of that of the request; NULL = it is a command */
-    size_t sent;                  /* bytes of it, over TCP */
+    size_t sent;                  /* bytes of it, over TCP or to a session */
     char *received;               /* the answer so far */
     char why[256];
 };
@@ -65,6 +68,7 @@ struct raft_probe {
     bool has_tls_answer;
     CURLM *multi;
     struct ask *asks;
+    struct raft_probe_session *idle_sessions;
 };
 
 /* Sets the events that epoll reports for a descriptor; 0 removes it. */
@@ -228,6 +232,12 @@ static void limit_reuse(const struct raft_probe *probe, const struct ask *ask)
     curl_easy_setopt(ask->easy, CURLOPT_DNS_CACHE_TIMEOUT, seconds);
 }
 
+static void copy_body(struct ask *ask, struct raft_span body)
+{
+    ask->body = raft_malloc(body.bytes + 1);
+    memcpy(ask->body, body.bytes > 0 ? body.data : "", body.bytes);
+}
+
 static void begin_transfer(struct raft_probe *probe, struct ask *ask,
                            const struct raft_probe_request *request)
 {
@@ -260,8 +270,7 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     /* From here on the server may get the request. note_failure() takes this back after an error
      * that comes before the sending. */
     ask->answer.is_sent = true;
-    ask->body = raft_malloc(request->body.bytes + 1);
-    memcpy(ask->body, request->body.bytes > 0 ? request->body.data : "", request->body.bytes);
+    copy_body(ask, request->body);
 
     if (request->method != NULL) { /* A request over plain TCP has no method. */
         set_http(ask, request);
@@ -300,6 +309,22 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
     raft_file_close(&ends[1]);
 }
 
+static void begin_session(struct raft_probe *probe, struct ask *ask,
+                          const struct raft_probe_request *request)
+{
+    ask->session = raft_probe_session_acquire(&probe->idle_sessions, request->argv, request->folder,
+                                              ask->why, sizeof ask->why);
+    if (ask->session == NULL) {
+        set_outcome(ask, ask->why, false);
+        return;
+    }
+
+    copy_body(ask, request->body);
+    ask->answer.is_sent = true;
+    ask->stream = ask->session->output;
+    set_events(probe, raft_program_fd(ask->session->program), EPOLLIN, 0);
+}
+
 void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *request)
 {
     struct ask *ask = raft_malloc(sizeof *ask);
@@ -314,6 +339,8 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
         set_outcome(ask, "the node is shutting down", false);
     } else if (request->url != NULL) {
         begin_transfer(probe, ask, request);
+    } else if (request->is_session) {
+        begin_session(probe, ask, request);
     } else {
         begin_command(probe, ask, request);
     }
@@ -410,25 +437,71 @@ static void serve_command(struct raft_probe *probe, struct ask *ask)
     set_events(probe, ask->stream, got == 0 ? 0 : EPOLLIN, 0);
 }
 
-/* Writes as much of a TCP request as the connection takes. */
-static void send_body(struct raft_probe *probe, struct ask *ask)
+/* Writes as much of the body as the socket takes. Returns whether it can take more later. */
+static bool send_body(struct ask *ask, int fd)
 {
     size_t bytes = ask->request.body.bytes;
 
     /* Avoids an empty send(): it would clear the error that read() must see. */
-    if (ask->sent < bytes) {
-        ssize_t written = send(ask->stream, ask->body + ask->sent, bytes - ask->sent, MSG_NOSIGNAL);
-        if (written > 0) {
-            ask->sent += (size_t)written;
-        }
+    if (ask->sent == bytes) {
+        return false;
     }
 
-    set_events(probe, ask->stream, ask->sent < bytes ? EPOLLIN | EPOLLOUT : EPOLLIN, 0);
+    ssize_t written = send(fd, ask->body + ask->sent, bytes - ask->sent, MSG_NOSIGNAL);
+    if (written < 0) {
+        return errno == EAGAIN || errno == EINTR;
+    }
+
+    ask->sent += (size_t)written;
+    return ask->sent < bytes;
+}
+
+/* Ends the request with this reason, followed by the program's last line on stderr. */
+static void fail_session(struct ask *ask, const char *reason)
+{
+    const char *line = ask->session->error_line;
+    char said[sizeof ask->session->error_line];
+    raft_text_escape((struct raft_span){line, strlen(line)}, said, sizeof said);
+
+    raft_text_format(ask->why, sizeof ask->why, "the client %s%s%s", reason,
+                     line[0] != 0 ? ": " : "", said);
+    set_outcome(ask, ask->why, false);
+}
+
+static void serve_session(struct raft_probe *probe, struct ask *ask)
+{
+    struct raft_probe_session *session = ask->session;
+    set_events(probe, session->input, send_body(ask, session->input) ? EPOLLOUT : 0, 0);
+
+    /* The end is checked before the output is read, so that the last bytes are not missed. */
+    int code = 0;
+    int signal = 0;
+    bool has_ended = raft_program_has_ended(session->program, &code, &signal);
+    set_events(probe, session->errors, raft_probe_session_read_errors(session) ? EPOLLIN : 0, 0);
+    set_events(probe, session->output, read_stream(ask) != 0 ? EPOLLIN : 0, 0);
+    if (ask->is_over) {
+        return;
+    }
+
+    struct raft_span *text = &ask->answer.text.bytes;
+    const char *end = memchr(text->data, '\n', text->bytes);
+    if (end == NULL) {
+        if (has_ended) {
+            fail_session(ask, signal != 0 ? "was killed by a signal" : "has exited");
+        }
+    } else if (end + 1 != ask->received + text->bytes) {
+        fail_session(ask, "printed more than one line for a request");
+    } else if (ask->sent < ask->request.body.bytes) {
+        fail_session(ask, "responded before it had read the request");
+    } else {
+        text->bytes--;
+        set_outcome(ask, NULL, true);
+    }
 }
 
 static void serve_connection(struct raft_probe *probe, struct ask *ask)
 {
-    send_body(probe, ask);
+    set_events(probe, ask->stream, send_body(ask, ask->stream) ? EPOLLIN | EPOLLOUT : EPOLLIN, 0);
 
     size_t before = ask->answer.text.bytes.bytes;
     ssize_t got = read_stream(ask);
@@ -494,6 +567,8 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
 {
     if (ask->program != NULL) {
         serve_command(probe, ask);
+    } else if (ask->session != NULL) {
+        serve_session(probe, ask);
     } else if (raft_probe_rpc_is_open(&ask->request.rpc)) {
         serve_rpc(probe, ask);
     } else {
@@ -501,8 +576,22 @@ static void serve_stream(struct raft_probe *probe, struct ask *ask)
     }
 }
 
+static void unwatch_session(const struct raft_probe *probe, struct ask *ask)
+{
+    const struct raft_probe_session *session = ask->session;
+    set_events(probe, raft_program_fd(session->program), 0, 0);
+    set_events(probe, session->input, 0, 0);
+    set_events(probe, session->output, 0, 0);
+    set_events(probe, session->errors, 0, 0);
+    ask->stream = -1; /* The session owns it. */
+}
+
 static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
 {
+    if (ask->session != NULL) {
+        unwatch_session(probe, ask);
+    }
+
     if (ask->easy != NULL) {
         (void)curl_multi_remove_handle(probe->multi, ask->easy); /* It is freed anyway. */
         curl_easy_cleanup(ask->easy);
@@ -520,6 +609,13 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
     if (ask->answer.failure != NULL) {
         probe->failed_ms = raft_clock_ms();
     }
+
+    /* A line that no rule knows may be a greeting or a warning. The real response could then still
+     * come, as after a timeout, and would be taken for that of the next request. */
+    if (ask->session != NULL && ask->answer.failure == NULL && ask->answer.text.has_matched) {
+        raft_probe_session_release(&probe->idle_sessions, &ask->session);
+    }
+    raft_probe_session_end(&ask->session);
 
     raft_json_free(&ask->answer.text.json);
     raft_probe_rpc_close(&ask->request.rpc);
@@ -542,6 +638,16 @@ static void run_transfers(struct raft_probe *probe, const struct epoll_event *ev
     for (CURLMsg *done = NULL; (done = curl_multi_info_read(probe->multi, &left)) != NULL;) {
         handle_transfer_end(probe, done);
     }
+}
+
+static void time_out(struct ask *ask)
+{
+    raft_text_format(ask->why, sizeof ask->why, "no response within %.3g s",
+                     ask->request.timeout_ms / 1000.0);
+    if (ask->session != NULL && !ask->session->has_answered) {
+        raft_text_append(ask->why, sizeof ask->why, "; check that the client flushes each line");
+    }
+    set_outcome(ask, ask->why, false);
 }
 
 void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
@@ -570,9 +676,7 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
 
         ask->deadline_ms = is_frozen ? now + ask->request.timeout_ms : ask->deadline_ms + late_ms;
         if (now >= ask->deadline_ms && !ask->is_over) {
-            (void)snprintf(ask->why, sizeof ask->why, "no response within %.3g s",
-                           ask->request.timeout_ms / 1000.0);
-            set_outcome(ask, ask->why, false);
+            time_out(ask);
         }
 
         if (ask->is_over) {
@@ -603,6 +707,10 @@ void raft_probe_close(struct raft_probe **probe)
         old->asks = ask->next;
         set_outcome(ask, "the node is shutting down", false);
         deliver_and_free(old, ask);
+    }
+
+    while (old->idle_sessions != NULL) {
+        raft_probe_session_end(&old->idle_sessions);
     }
 
     curl_multi_cleanup(old->multi);

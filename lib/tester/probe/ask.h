@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Asks a server by HTTP, gRPC, net/rpc, TCP or with a command, without blocking. The only user of
- * libcurl.
+ * Asks a server by HTTP, gRPC, net/rpc, TCP, a command or a session (session.h), without blocking.
+ * The only user of libcurl.
  *
  * Each request gets exactly one answer, in raft_probe_poll() or raft_probe_close(). A write is sent
  * at most once. No proxy is used and no redirect is followed. The time of a request and the size of
@@ -39,6 +39,7 @@ struct raft_probe_request {
     const struct raft_probe_field *until; /* borrowed; ends an answer over TCP. NULL = only EOF */
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
+    bool is_session; /* the command stays alive; the body and the answer are one line each */
     struct raft_probe_rpc rpc;            /* replaces the body over TCP; the host closes it */
     uint32_t timeout_ms;
     uint32_t node; /* the id of the server, by which a simulation routes the request */

@@ -211,10 +211,11 @@ static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe
     if (step->source == RAFT_RECIPE_HTTP) {
         request.method = filled->method;
         request.url = filled->target;
-    } else if (step->source == RAFT_RECIPE_COMMAND) {
+    } else if (raft_recipe_runs_program(step)) {
         memcpy(argv, filled->command.words, filled->command.count * sizeof *argv);
         request.argv = argv;
-        limit_ms = RAFT_PROBE_COMMAND_MS;
+        request.is_session = step->source == RAFT_RECIPE_SESSION;
+        limit_ms = request.is_session ? RAFT_PROBE_CLIENT_MS : RAFT_PROBE_COMMAND_MS;
     } else {
         char *host = raft_recipe_text(words, "{host}");
         raft_text_format(address, sizeof address, "http://%s:%s", host, filled->target);

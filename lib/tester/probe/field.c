@@ -102,7 +102,9 @@ static const struct raft_json *find_path(const char *path, struct raft_probe_tex
         value = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
     }
 
-    return raft_json_kind(value) != RAFT_JSON_NULL ? value : NULL;
+    bool is_found = raft_json_kind(value) != RAFT_JSON_NULL;
+    text->has_matched |= is_found;
+    return is_found ? value : NULL;
 }
 
 /* Returns the same as allocated text. */
@@ -190,6 +192,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
     answer->has_hit_limit |= has_failed;
+    answer->has_matched |= found.data != NULL;
     return !has_failed && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
 }
 

@@ -305,17 +305,17 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
 {
     struct raft_kv_command kv;
     int op = decode(caller->words.recipe, command, &kv);
-    enum raft_recipe_source source = raft_probe_find_step(caller->words.recipe, op)->source;
+    const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, op);
     char why[RAFT_PROBE_TEXT_BYTES];
 
-    if (source == RAFT_RECIPE_NONE) {
+    if (step->source == RAFT_RECIPE_NONE) {
         raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help servers",
                          verbs[op]);
         reject(&(struct step_request){caller, op, done, context}, why, NULL);
         return false;
     }
 
-    uint32_t open_max = source == RAFT_RECIPE_COMMAND ? OPEN_COMMANDS_MAX : OPEN_MAX;
+    uint32_t open_max = raft_recipe_runs_program(step) ? OPEN_COMMANDS_MAX : OPEN_MAX;
     if (*caller->is_set_up && caller->open_count < open_max) {
         return true;
     }

@@ -26,3 +26,45 @@ END
   raftctl up -d
   wait_for leader term=258
 }
+
+# The client stores each key as a file, and lists its process ids in the file clients.
+write_session_recipe() {
+  cat > client.sh << END
+cd '$PWD' && echo \$\$ >> clients
+while read -r verb key value; do
+  case \$verb.\$key in
+  state.) echo leader ;;
+  put.crash) echo 'out of luck' >&2 && exit 1 ;;
+  put.*) echo "\$value" > "\$key" && echo "stored \$key" ;;
+  get.*) echo "value \$(cat "\$key")" ;;
+  esac
+done
+exec sleep 600
+END
+  cat > steps.yaml << END
+probe: {session: sh $PWD/client.sh, send: state, role: '^\w+', cluster: '^'}
+put: {session: sh $PWD/client.sh, send: 'put {key} {value}', ok: '^stored'}
+get: {session: sh $PWD/client.sh, send: 'get {key}', value: '^value (.*)'}
+END
+  { echo "run: sh -c 'exec sleep 600' {port}" && cat steps.yaml; } > recipe.yaml
+}
+
+@test "a session's client is restarted after a crash, and ends with its node" {
+  write_session_recipe
+  cluster_up 1 -f recipe.yaml
+  run -7 raftctl put crash 1
+  assert_output --partial 'out of luck'
+  raftctl put a 1
+  assert_equal "$(raftctl get a)" 1
+  raftctl kill n1
+  while read -r pid; do await_exit "$pid"; done < clients
+}
+
+@test "a session serves a connected cluster" {
+  write_session_recipe
+  echo 'nodes: [{host: 127.0.0.1, port: 9}]' >> steps.yaml
+  raftctl connect steps.yaml -t 60
+  raftctl put a 1
+  assert_equal "$(raftctl get a)" 1
+  raftctl down
+}

@@ -153,6 +153,7 @@ struct mock {
     bool hangs_up; /* closes the connection after a reply */
     int requests;
     char request[1024]; /* the last one */
+    struct raft_probe_field *rule; /* is applied to each answer; NULL = none */
     bool is_done;
     struct raft_probe_answer answer;
     char text[64];
@@ -163,6 +164,7 @@ static void note_answer(void *context, struct raft_probe_answer *answer)
 {
     struct mock *mock = context;
     mock->is_done = true;
+    free(raft_probe_field_read(mock->rule, &answer->text));
     mock->answer = *answer;
     if (answer->failure != NULL) {
         (void)snprintf(mock->failure, sizeof mock->failure, "%s", answer->failure);
@@ -190,6 +192,7 @@ static int close_mock(void **state)
 {
     struct mock *mock = *state;
     raft_probe_close(&mock->probe);
+    raft_probe_field_free(&mock->rule);
     close(mock->listener);
     close(mock->connection);
     return 0;
@@ -360,6 +363,78 @@ static void test_commands_are_bounded(void **state)
     assert_false(mock->answer.is_sent);
 }
 
+/* The client runs each line as a command, and counts its requests in $n. */
+static struct raft_probe_request make_session_request(struct mock *mock, const char *line)
+{
+    static char *argv[] = {"sh", "-c", "while read -r line; do n=$((n + 1)); eval \"$line\"; done",
+                           NULL};
+    char why[64];
+    if (mock->rule == NULL) {
+        mock->rule = raft_probe_field_make("^\\d+$", why, sizeof why);
+    }
+    return (struct raft_probe_request){
+        .argv = argv, .is_session = true, .body = {line, strlen(line)}};
+}
+
+static void expect_count(struct mock *mock, const char *count)
+{
+    run(mock, make_session_request(mock, "echo noise >&2; echo $n\n"));
+    assert_true(mock->answer.is_success);
+    assert_string_equal(mock->text, count);
+}
+
+static void test_a_session_is_reused_only_after_a_known_response(void **state)
+{
+    static const char *const cases[][2] = {
+        {"printf 'a\\nno module\\n\\n' >&2; exit 1\n", "the client has exited: no module"},
+        {"printf 7; kill -9 $$\n", "killed by a signal"},
+        {"kill -9 $PPID; exec sleep 600\n", "killed by a signal"}, /* its keeper */
+        {"printf '7\\n8\\n'\n", "more than one line"},
+        {"yes | tr -d '\\n'\n", "exceeds 2 MiB"},
+        {"echo hello\n", NULL}};
+    struct mock *mock = *state;
+    expect_count(mock, "1");
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        expect_count(mock, "2");
+        run(mock, make_session_request(mock, cases[i][0]));
+        assert_true(mock->answer.is_sent);
+        if (cases[i][1] != NULL) {
+            assert_non_null(mock->answer.failure);
+            assert_non_null(strstr(mock->answer.failure, cases[i][1]));
+        }
+        expect_count(mock, "1");
+    }
+}
+
+static void test_a_late_response_is_not_that_of_the_next_request(void **state)
+{
+    struct mock *mock = *state;
+    struct raft_probe_request late = make_session_request(mock, "read -r next; echo 99\n");
+    late.timeout_ms = 20;
+    run(mock, late);
+    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    expect_count(mock, "1");
+}
+
+static void ignore_answer(void *context, struct raft_probe_answer *answer)
+{
+    (void)context;
+    (void)answer;
+}
+
+static void test_a_busy_session_does_not_hold_up_other_requests(void **state)
+{
+    struct mock *mock = *state;
+    struct raft_probe_request busy = make_session_request(mock, "read -r next; echo 99\n");
+    busy.timeout_ms = 600000;
+    busy.done = ignore_answer;
+    expect_count(mock, "1");
+    raft_probe_ask(mock->probe, &busy);
+    expect_count(mock, "1");
+    expect_count(mock, "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -380,6 +455,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_reset_is_not_the_end_of_an_answer, open_mock,
                                         close_mock),
         cmocka_unit_test_setup_teardown(test_commands_are_bounded, open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_session_is_reused_only_after_a_known_response, open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_late_response_is_not_that_of_the_next_request, open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_busy_session_does_not_hold_up_other_requests, open_mock, close_mock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
