@@ -217,6 +217,9 @@ bool raft_recipe_marks_server(const char *program);
 /* Returns the name of the first word in a text that stands for a node or all nodes; NULL = none. */
 const char *raft_recipe_find_node_word(const char *text);
 
+/* Returns whether a text begins with any word other than {setup.NAME}. */
+bool raft_recipe_begins_with_word(const char *text);
+
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
     RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {all}, {peers} */

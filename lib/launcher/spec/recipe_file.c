@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "spec/program.h"
 #include "spec/recipe_bytes.h"
+#include "spec/recipe_rules.h"
 #include "spec/spec_reading.h"
 
 static void append_json_string(struct raft_spec *spec, const char *text, const char *end)
@@ -246,6 +247,69 @@ static void check_bytes(struct raft_fields *fields, const struct raft_tree *top)
     }
 }
 
+static bool is_rule(const struct raft_tree *at)
+{
+    if (at->parent->key != NULL && strcmp(at->parent->key, "keep") == 0) {
+        return true;
+    }
+
+    for (enum raft_recipe_rule rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
+        if (strcmp(at->key, raft_recipe_rule_name(rule)) == 0) {
+            return true;
+        }
+    }
+    return strcmp(at->key, "until") == 0;
+}
+
+/* Returns the words that a rule may have in the steps of this key, as bits of recipe_rules.h. */
+static unsigned find_rule_words(const char *step, const struct raft_tree *rule)
+{
+    if (strcmp(step, "get") == 0) {
+        return RAFT_RECIPE_RULE_KEY;
+    }
+    if (strcmp(step, "put") == 0) {
+        return RAFT_RECIPE_RULE_KEY | RAFT_RECIPE_RULE_VALUE;
+    }
+    if (strcmp(step, "cas") == 0) {
+        return RAFT_RECIPE_RULE_KEY | RAFT_RECIPE_RULE_VALUE | RAFT_RECIPE_RULE_OLD;
+    }
+
+    bool is_sequence = strcmp(step, "setup") == 0 || strcmp(step, "after_start") == 0;
+    return is_sequence && strcmp(rule->key, "ok") == 0 ? RAFT_RECIPE_RULE_NODE : 0;
+}
+
+/* A word that stayed literal would make its rule miss every response. A stored recipe may have one
+ * and must still open, so raft_recipe_read() does not check this. `top` is a key of the file. */
+static void check_rule_words(struct raft_fields *fields, const struct raft_tree *top)
+{
+    static const char *const steps[] = {"probe",    "put",      "get",   "cas",
+                                        "snapshot", "transfer", "setup", "after_start"};
+    bool has_steps = false;
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        has_steps |= strcmp(top->key, steps[i]) == 0;
+    }
+
+    for (const struct raft_tree *at = top; has_steps && at != NULL; at = find_next(at, top)) {
+        if (at->key == NULL || !is_rule(at)) {
+            continue;
+        }
+
+        char why[128];
+        const char *word = raft_recipe_find_stray_word(at->text, find_rule_words(top->key, at));
+        if (word != NULL) {
+            int bytes = (int)strcspn(word, "}");
+            raft_fields_complain(fields, at,
+                                 "%.*s} cannot be used in this rule; to match these characters, "
+                                 "write \\%.*s}",
+                                 bytes, word, bytes, word);
+        } else if (strstr(at->text, "\\{") == NULL &&
+                   !raft_recipe_check_words(at->text, RAFT_RECIPE_IN_NODE | RAFT_RECIPE_IN_CLIENT,
+                                            why, sizeof why)) {
+            raft_fields_notice(fields, at, "%s", why); /* It may be text that only looks mistyped. */
+        }
+    }
+}
+
 static void check_all_vote(struct raft_fields *fields, const struct raft_tree *root,
                            const struct raft_recipe *recipe)
 {
@@ -307,6 +371,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     check_all_vote(fields, root, recipe);
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         check_kept_words(fields, at, recipe);
+        check_rule_words(fields, at);
         check_bytes(fields, at);
     }
 

@@ -592,7 +592,7 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
                           message, message_bytes);
 }
 
-static bool begins_with_word(const char *text)
+bool raft_recipe_begins_with_word(const char *text)
 {
     for (size_t i = 0; i < CLIENT_TEXTS; i++) {
         if (raft_text_starts_with(text, length_words[i])) {
@@ -623,7 +623,7 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     }
 
     /* A text that begins with a word such as {key} also begins with a brace, but is no JSON. */
-    if (*first != 0 && strchr("{[\"", *first) != NULL && !begins_with_word(first)) {
+    if (*first != 0 && strchr("{[\"", *first) != NULL && !raft_recipe_begins_with_word(first)) {
         return JSON;
     }
 

@@ -24,6 +24,7 @@ struct raft_probe_field {
     uint64_t status;  /* the rule is this HTTP status; 0 = it is another kind */
     pcre2_code *code; /* the rule is this regular expression; NULL = it is another kind */
     const struct raft_grpc_status *grpc_status; /* the same for a status of gRPC */
+    bool is_path;
     char rule[];
 };
 
@@ -42,7 +43,8 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
     memcpy(field->rule, rule, length + 1);
 
     bool may_be_status = length == 3 && rule[0] != '0';
-    if (raft_recipe_is_path(rule) || (may_be_status && raft_text_number(rule, &field->status))) {
+    field->is_path = raft_recipe_is_path(rule);
+    if (field->is_path || (may_be_status && raft_text_number(rule, &field->status))) {
         return field;
     }
 
@@ -71,6 +73,14 @@ struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why,
     return field;
 }
 
+struct raft_probe_field *raft_probe_field_make_path(const char *path)
+{
+    struct raft_probe_field *field = raft_calloc(1, sizeof *field + strlen(path) + 1);
+    memcpy(field->rule, path, strlen(path) + 1);
+    field->is_path = true;
+    return field;
+}
+
 void raft_probe_field_free(struct raft_probe_field **field)
 {
     if (*field != NULL) {
@@ -78,6 +88,30 @@ void raft_probe_field_free(struct raft_probe_field **field)
     }
     free(*field);
     *field = NULL;
+}
+
+/* Returns the item of a list or an object that one name of a path selects; NULL = there is none. */
+static const struct raft_json *find_item(const struct raft_json *value, const char *name,
+                                         size_t length)
+{
+    char *key = raft_calloc(1, length + 1);
+    size_t bytes = 0;
+    for (size_t i = 0; i < length; i++) {
+        if (name[i] == '\\') {
+            const char pair[] = {name[i + 2], name[i + 3], 0};
+            key[bytes++] = (char)strtoul(pair, NULL, 16);
+            i += strlen("xHH");
+        } else {
+            key[bytes++] = name[i];
+        }
+    }
+
+    uint64_t index = 0;
+    bool is_item = raft_json_kind(value) == RAFT_JSON_ARRAY && raft_text_number(key, &index);
+    const struct raft_json *item = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
+    bool has_zero = strlen(key) < bytes;
+    free(key);
+    return has_zero ? NULL : item;
 }
 
 /* Returns the value at a path such as ".a.0.b"; NULL = there is none. */
@@ -94,12 +128,8 @@ static const struct raft_json *find_path(const char *path, struct raft_probe_tex
 
     const struct raft_json *value = text->json;
     for (size_t length = 0; value != NULL && *path == '.'; path += 1 + length) {
-        char key[128];
-        uint64_t index = 0;
         length = strcspn(path + 1, ".");
-        (void)snprintf(key, sizeof key, "%.*s", (int)length, path + 1);
-        bool is_item = raft_json_kind(value) == RAFT_JSON_ARRAY && raft_text_number(key, &index);
-        value = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
+        value = find_item(value, path + 1, length);
     }
 
     bool is_found = raft_json_kind(value) != RAFT_JSON_NULL;
@@ -237,7 +267,7 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
     list->words[0] = 0;
     if (field != NULL && field->code != NULL) {
         is_found = find_last(field->code, text, list).data != NULL;
-    } else if (field != NULL && raft_recipe_is_path(field->rule)) {
+    } else if (field != NULL && field->is_path) {
         char *value = read_path(field->rule, text);
         is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
@@ -263,7 +293,7 @@ static bool is_default(const struct raft_json *value)
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)
 {
     /* The response of a remote call shows every field, so a default value means "not set". */
-    bool is_path = field != NULL && raft_recipe_is_path(field->rule);
+    bool is_path = field != NULL && field->is_path;
     if (is_path && text->grpc_status != NULL && is_default(find_path(field->rule, text))) {
         return false;
     }

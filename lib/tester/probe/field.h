@@ -37,6 +37,8 @@ struct raft_probe_text {
 struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size_t why_bytes);
 /* The same for a rule of a grpc step. */
 struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why, size_t why_bytes);
+/* Makes a rule for a path in which \xHH stands for any byte of a name, even a dot. */
+struct raft_probe_field *raft_probe_field_make_path(const char *path);
 void raft_probe_field_free(struct raft_probe_field **field); /* NULL is allowed */
 
 /* Returns the value, which the caller frees. NULL: there is none, it has a NUL byte, or the field

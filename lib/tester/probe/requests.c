@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "probe/caller.h"
 #include "serializer/base64.h"
+#include "spec/recipe_rules.h"
 
 enum {
     OPEN_MAX = 256,        /* requests that wait for an answer */
@@ -19,6 +20,7 @@ struct step_request {
     int op; /* 0 = the command is invalid */
     raft_node_done done;
     void *context;
+    struct raft_probe_rules filled; /* those rules that have a placeholder such as {key} */
 };
 
 static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put", "get",      "del",
@@ -76,12 +78,19 @@ static void reject(const struct step_request *request, const char *why,
 
 /* -- responses --------------------------------------------------------------------------------- */
 
+static const struct raft_probe_field *find_rule(const struct step_request *request,
+                                                enum raft_recipe_rule rule)
+{
+    const struct raft_probe_field *filled = request->filled.fields[rule];
+    return filled != NULL ? filled : request->caller->rules[request->op].fields[rule];
+}
+
 /* After a rule was given up no later one counts, because that rule may have overruled it. */
 static bool matches(const struct step_request *request, enum raft_recipe_rule rule,
                     struct raft_probe_answer *answer)
 {
     return answer->failure == NULL && !answer->text.has_hit_limit &&
-           raft_probe_field_holds(request->caller->rules[request->op].fields[rule], &answer->text);
+           raft_probe_field_holds(find_rule(request, rule), &answer->text);
 }
 
 /* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
@@ -127,16 +136,16 @@ static void take_action_answer(const struct step_request *request, struct raft_p
 }
 
 /* Returns the allocated value in the answer to a get. NULL: it has none. */
-static char *read_value(const struct raft_probe_caller *caller, struct raft_probe_answer *answer,
+static char *read_value(const struct step_request *request, struct raft_probe_answer *answer,
                         size_t *bytes)
 {
     if (!answer->is_success || answer->text.has_hit_limit) {
         return NULL;
     }
 
-    char *text = raft_probe_field_copy(caller->rules[RAFT_KV_GET].fields[RAFT_RECIPE_VALUE],
+    char *text = raft_probe_field_copy(find_rule(request, RAFT_RECIPE_VALUE),
                                        &answer->text, bytes);
-    if (text == NULL || !caller->words.recipe->get.is_base64) {
+    if (text == NULL || !request->caller->words.recipe->get.is_base64) {
         return text;
     }
 
@@ -183,7 +192,7 @@ static const char *find_lasting_failure(const struct raft_probe_caller *caller,
 static void take_get_answer(const struct step_request *request, struct raft_probe_answer *answer)
 {
     size_t bytes = 0;
-    char *value = read_value(request->caller, answer, &bytes);
+    char *value = read_value(request, answer, &bytes);
     const char *why = value == NULL ? find_lasting_failure(request->caller, &answer->text) : NULL;
 
     if (value != NULL && bytes > RAFT_KV_VALUE_BYTES_MAX) {
@@ -251,6 +260,12 @@ static void finish_ambiguous(const struct step_request *request,
     request->done(request->context, RAFT_REPLY_UNKNOWN, 0, (struct raft_span){text, strlen(text)});
 }
 
+static void free_request(struct step_request *request)
+{
+    raft_probe_rules_finish(&request->filled);
+    free(request);
+}
+
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct step_request *request = context;
@@ -275,7 +290,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         take_write_answer(request, answer);
     }
 
-    free(request);
+    free_request(request);
 }
 
 /* -- commands ---------------------------------------------------------------------------------- */
@@ -311,7 +326,7 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
     if (step->source == RAFT_RECIPE_NONE) {
         raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help servers",
                          verbs[op]);
-        reject(&(struct step_request){caller, op, done, context}, why, NULL);
+        reject(&(struct step_request){caller, op, done, .context = context}, why, NULL);
         return false;
     }
 
@@ -331,6 +346,41 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
     return false;
 }
 
+/* Compiles a rule for one request if it has a placeholder. False: the result is too large. */
+static bool fill_rule(const struct raft_recipe_words *words, const char *rule,
+                      struct raft_probe_field **field)
+{
+    bool is_path;
+    char *filled = raft_recipe_fill_rule(words, rule, &is_path);
+    if (filled == NULL) {
+        return true;
+    }
+
+    char why[RAFT_PROBE_TEXT_BYTES];
+    *field = is_path ? raft_probe_field_make_path(filled)
+                     : raft_probe_field_make(filled, why, sizeof why);
+    free(filled);
+    return *field != NULL;
+}
+
+static bool fill_rules(struct step_request *request, const struct raft_recipe_step *step,
+                       const struct raft_kv_command *kv, char why[RAFT_PROBE_TEXT_BYTES])
+{
+    const struct raft_recipe_words words = {
+        .key = kv->key, .value = kv->value, .old = kv->expected};
+    bool is_filled = fill_rule(&words, step->until, &request->filled.until);
+    for (int rule = 0; is_filled && rule < RAFT_RECIPE_RULES; rule++) {
+        is_filled = fill_rule(&words, step->rules[rule], &request->filled.fields[rule]);
+    }
+
+    if (!is_filled) {
+        raft_text_format(why, RAFT_PROBE_TEXT_BYTES,
+                         "the key or value is too long for a rule in line %u of the recipe",
+                         step->line);
+    }
+    return is_filled;
+}
+
 bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span command,
                        raft_node_done done, void *context)
 {
@@ -347,17 +397,20 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
     }
 
     struct step_request *request = raft_malloc(sizeof *request);
-    *request = (struct step_request){caller, op, done, context};
-    const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
-                                             .until = caller->rules[op].until,
-                                             .done = take_answer,
-                                             .context = request};
+    *request = (struct step_request){caller, op, done, .context = context};
 
     char why[RAFT_PROBE_TEXT_BYTES];
     const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, op);
-    if (!raft_probe_call(caller, step, is_action(op) ? NULL : &kv, asked, why)) {
+    bool has_rules = is_action(op) || fill_rules(request, step, &kv, why);
+
+    const struct raft_probe_field *until = request->filled.until;
+    const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
+                                             .until = until != NULL ? until : caller->rules[op].until,
+                                             .done = take_answer,
+                                             .context = request};
+    if (!has_rules || !raft_probe_call(caller, step, is_action(op) ? NULL : &kv, asked, why)) {
         reject(request, why, NULL);
-        free(request);
+        free_request(request);
         return false;
     }
 

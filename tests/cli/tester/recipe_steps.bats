@@ -68,3 +68,20 @@ END
   assert_equal "$(raftctl get a)" 1
   raftctl down
 }
+
+@test "a key and a value match literally in a regular expression and in a path" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'exec sleep 600' {port}
+probe: {command: echo leader, role: '\w{6}'}
+put: {command: "sh -c 'echo a.b=1+1' {key} {value}", ok: '^{key}={value}$', missing: '^(?!{key}=)'}
+get: {command: "sh -c 'cat {folder}/data' {key}", value: '.data.{key}'}
+files: {data: '{"data": {"a": {"b": "nested"}, "a.b": "flat"}}'}
+END
+  cluster_up 1 -f recipe.yaml
+  raftctl put a.b 1+1
+  run -7 raftctl put a.b 1.1
+  run -1 raftctl put a+b 1+1
+  run ! raftctl put a.b "$(printf %060000d 0)"
+  assert_output --partial 'too long for a rule'
+  assert_equal "$(raftctl get a.b)" flat
+}

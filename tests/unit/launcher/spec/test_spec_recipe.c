@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "shm/node_kinds.h"
 #include "spec/recipe.h"
+#include "spec/recipe_rules.h"
 #include "spec/spec_file.h"
 
 static struct raft_spec_file file;
@@ -184,6 +185,22 @@ static void a_send_text_holds_any_byte(void **state)
     raft_recipe_request_finish(&request);
 }
 
+static void the_braces_of_a_regular_expression_are_no_words(void **state)
+{
+    static const char rule[] = "\\w{8}a{1,2}[^{}]\\{key}(?<id>a)\\k{id}\\p{Lu}\\Q{value}\\E{\"a\"}";
+    char text[256];
+    bool is_path;
+    (void)state;
+    snprintf(text, sizeof text,
+             "probe: {file: log, role: '%s'}\nsetup: {command: a, ok: 'a{{count}}'}", rule);
+    use(text);
+    assert_string_equal(file.notices, "");
+    assert_null(raft_recipe_fill_rule(&words, rule, &is_path));
+
+    use("put: {command: 'a {key} {value}', ok: '{vaule}'}");
+    assert_non_null(strstr(file.notices, "did you mean {value}?"));
+}
+
 static void a_request_has_one_random_word_and_the_next_has_another(void **state)
 {
     static const char step[] = "tcp: '{port}', send: '{random} {random} {value}'";
@@ -337,6 +354,12 @@ static const char *const errors[][2] = {
     {"put: {session: 'a {key}', send: '{value}', ok: x}", ":3: put.session: the program serves"},
     {"probe: {session: a, role: x}", ":3: probe: send is missing"},
     {"probe: {session: a, send: \"a\\nb\", role: x}", ":3: probe.send: the request of a session"},
+    {"probe: {file: log, role: 'n{id} (.*)'}", ":3: probe.role: {id} cannot be used in this rule"},
+    {"get: {command: 'a {key}', value: '{value}'}", ":3: get.value: {value} cannot be used in"},
+    {"get: {tcp: 80, send: '{key}', until: '{random}', value: x}", ":3: get.until: {random} can"},
+    {"setup: {command: a, ok: '{key}'}", ":3: setup.ok: {key} cannot be used in this rule"},
+    {"setup: {command: a, ok: x, keep: {a: '{port}'}}", ":3: setup.keep.a: {port} cannot be"},
+    {"transfer: {command: a, ok: 'n{to.id}'}", ":3: transfer.ok: {to.id} cannot be used in"},
     {"probe: {tcp: host, role: x}", ":3: probe.tcp: expected a port"},
     {"probe: {command: a, body: b, role: x}",
      ":3: probe.body: this field requires http, grpc, netrpc or tcp"},
@@ -531,6 +554,7 @@ int main(void)
         cmocka_unit_test(the_text_of_a_client_stays_one_value),
         cmocka_unit_test(a_request_has_one_random_word_and_the_next_has_another),
         cmocka_unit_test(a_send_text_holds_any_byte),
+        cmocka_unit_test(the_braces_of_a_regular_expression_are_no_words),
         cmocka_unit_test(a_start_writes_missing_files_and_makes_the_command),
         cmocka_unit_test(ports_are_given_or_chosen),
         cmocka_unit_test(the_way_of_saving_does_not_change_a_recipe),

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the words in a rule, and replaces those of a client. */
+#include "spec/recipe_rules.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/buffer.h"
+#include "base/text.h"
+#include "serializer/base64.h"
+
+enum { TEXTS = 3, WORDS = 2 * TEXTS }; /* The bit of a word is 1 << index % TEXTS. */
+static const char *const client_words[WORDS] = {"{key}",   "{value}",   "{old}",
+                                                "{key64}", "{value64}", "{old64}"};
+
+/* Returns the position after the escape sequence at `at`. */
+static const char *skip_escape(const char *at)
+{
+    if (at[1] == 'Q') {
+        const char *end = strstr(at, "\\E");
+        return end != NULL ? end + 2 : at + strlen(at);
+    }
+    if (at[1] == 0) {
+        return at + 1;
+    }
+
+    bool takes_braces = strchr("gkopxNP", at[1]) != NULL && at[2] == '{';
+    return takes_braces ? at + 3 : at + 2;
+}
+
+/* Returns the next brace that may begin a word; NULL = none. */
+static const char *find_brace(const char *at)
+{
+    while ((at = strpbrk(at, "\\{")) != NULL && *at == '\\') {
+        at = skip_escape(at);
+    }
+    return at;
+}
+
+/* Returns the index of the client's word at `at`, or WORDS. */
+static size_t read_client_word(const char *at)
+{
+    size_t index = 0;
+    while (index < WORDS && !raft_text_starts_with(at, client_words[index])) {
+        index++;
+    }
+    return index;
+}
+
+static bool is_allowed(const char *at, unsigned allowed)
+{
+    size_t index = read_client_word(at);
+    if (index < WORDS) {
+        return (allowed >> index % TEXTS & 1) != 0;
+    }
+
+    char word[32];
+    raft_text_format(word, sizeof word, "%.*s", (int)strcspn(at + 1, "{}") + 2, at);
+    if (raft_text_starts_with(word, "{setup.") || raft_recipe_find_node_word(word) != NULL) {
+        return (allowed & RAFT_RECIPE_RULE_NODE) != 0;
+    }
+    return !raft_recipe_begins_with_word(at);
+}
+
+const char *raft_recipe_find_stray_word(const char *rule, unsigned allowed)
+{
+    const char *at = find_brace(rule);
+    while (at != NULL && is_allowed(at, allowed)) {
+        at = find_brace(at + 1);
+    }
+    return at;
+}
+
+static void add_escaped(struct raft_buffer *rule, const struct raft_recipe_words *words,
+                        size_t index)
+{
+    const struct raft_span texts[TEXTS] = {words->key, words->value, words->old};
+    struct raft_span text = texts[index % TEXTS];
+    char *encoded = index >= TEXTS ? raft_base64_text(text) : NULL;
+    if (encoded != NULL) {
+        text = (struct raft_span){encoded, strlen(encoded)};
+    }
+
+    for (size_t i = 0; i < text.bytes; i++) {
+        char escape[sizeof "\\xff"];
+        raft_text_format(escape, sizeof escape, "\\x%02x", ((const uint8_t *)text.data)[i]);
+        raft_buffer_add(rule, escape, strlen(escape));
+    }
+    free(encoded);
+}
+
+/* Appends the rule with each word of a client replaced, or with a letter in its place if `words` is
+ * NULL. Returns whether it has such a word. */
+static bool replace_words(struct raft_buffer *result, const char *rule,
+                          const struct raft_recipe_words *words, bool is_path)
+{
+    const char *rest = rule;
+    for (const char *at = find_brace(rule); at != NULL; at = find_brace(at + 1)) {
+        size_t index = read_client_word(at);
+        if (index == WORDS) {
+            continue;
+        }
+
+        raft_buffer_add(result, rest, (size_t)(at - rest));
+        rest = at + strlen(client_words[index]);
+
+        if (words == NULL) {
+            raft_buffer_add(result, "x", 1);
+        } else if (is_path) {
+            add_escaped(result, words, index);
+        } else { /* With the group, a quantifier applies to the whole text. */
+            raft_buffer_add(result, "(?:", strlen("(?:"));
+            add_escaped(result, words, index);
+            raft_buffer_add(result, ")", 1);
+        }
+    }
+
+    raft_buffer_add(result, rest, strlen(rest));
+    return rest != rule;
+}
+
+char *raft_recipe_fill_rule(const struct raft_recipe_words *words, const char *rule, bool *is_path)
+{
+    struct raft_buffer outline = {0};
+    bool has_word = replace_words(&outline, rule, NULL, false);
+    *is_path = raft_recipe_is_path(outline.data);
+    free(outline.data);
+
+    struct raft_buffer filled = {0};
+    if (has_word) {
+        (void)replace_words(&filled, rule, words, *is_path); /* The result is known. */
+    }
+    return filled.data;
+}
