@@ -91,6 +91,18 @@ static void print_escaped(const char *before, const char *text)
     printf("%s%s", before, escaped);
 }
 
+/* The node has already escaped a response that contains a zero byte. */
+static void print_answer(const char *answer)
+{
+    if (strstr(answer, "\\x00") == NULL) {
+        print_escaped("\n  in: ", answer);
+        return;
+    }
+
+    printf("\n  in: ");
+    raft_text_print(stdout, answer);
+}
+
 void probes_print(const struct call *call, struct raft_json *list)
 {
     for (size_t i = 0; i < raft_json_count(list); i++) {
@@ -114,7 +126,7 @@ void probes_print(const struct call *call, struct raft_json *list)
             printf(" (HTTP %u)", probe.http_status);
         }
         if (probe.answer[0] != 0 && (!has_all_values || call->verbose)) {
-            print_escaped("\n  in: ", probe.answer);
+            print_answer(probe.answer);
         }
 
         printf("\n");

@@ -291,7 +291,8 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
         &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
 
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
-        raft_fields_complain(fields, map, "expected exactly one of http, grpc, netrpc, tcp, command%s",
+        raft_fields_complain(fields, map,
+                             "expected exactly one of http, grpc, netrpc, tcp, command%s",
                              needed_rule != NULL ? " and session" : ", session and file");
         return;
     }

@@ -81,7 +81,7 @@ enum raft_recipe_source {
     RAFT_RECIPE_TCP,
     RAFT_RECIPE_COMMAND,
     RAFT_RECIPE_SESSION, /* a command that stays alive, and answers each line of `send` */
-    RAFT_RECIPE_FILE /* probes only; "log" is the output of the program */
+    RAFT_RECIPE_FILE     /* probes only; "log" is the output of the program */
 };
 
 /* How a probe's response holds the term and the indexes. */

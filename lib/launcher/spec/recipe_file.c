@@ -305,7 +305,8 @@ static void check_rule_words(struct raft_fields *fields, const struct raft_tree 
         } else if (strstr(at->text, "\\{") == NULL &&
                    !raft_recipe_check_words(at->text, RAFT_RECIPE_IN_NODE | RAFT_RECIPE_IN_CLIENT,
                                             why, sizeof why)) {
-            raft_fields_notice(fields, at, "%s", why); /* It may be text that only looks mistyped. */
+            raft_fields_notice(fields, at, "%s",
+                               why); /* It may be text that only looks mistyped. */
         }
     }
 }

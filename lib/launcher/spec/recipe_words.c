@@ -68,7 +68,7 @@ struct expansion {
     const struct raft_recipe_words *words;
     const struct raft_recipe_step *step; /* NULL = the text is not part of a request */
     enum escape escape;
-    bool is_send; /* the text is the field `send` */
+    bool is_send;          /* the text is the field `send` */
     struct raft_span body; /* for {body} and {bytes} */
     uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */

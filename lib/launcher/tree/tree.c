@@ -143,7 +143,8 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
         raft_tree_complain(builder, scalar->line, "%s appears twice, first on line %u", key,
                            duplicate->line);
-    } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL && !may_have_zeros(scalar)) {
+    } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL &&
+               !may_have_zeros(scalar)) {
         raft_tree_complain(builder, scalar->line, "a string contains a NUL byte");
     } else if (scalar->key != NULL && builder->open->count == RAFT_TREE_FIELDS_MAX) {
         raft_tree_complain(builder, scalar->line, "more than %d fields in one map",

@@ -47,12 +47,12 @@ struct ask { /* a request that is under way */
     uint64_t deadline_ms;
     CURL *easy; /* for TCP it only connects */
     struct curl_slist *headers;
-    struct raft_program *program; /* the command; NULL = HTTP or TCP */
+    struct raft_program *program;       /* the command; NULL = HTTP or TCP */
     struct raft_probe_session *session; /* NULL = the request uses none */
-    int stream;                   /* the TCP connection, or the output of the command; -1 = none */
-    char *body;                   /* a copy of that of the request; NULL = it is a command */
-    size_t sent;                  /* bytes of it, over TCP or to a session */
-    char *received;               /* the answer so far */
+    int stream;     /* the TCP connection, or the output of the command; -1 = none */
+    char *body;     /* a copy of that of the request; NULL = it is a command */
+    size_t sent;    /* bytes of it, over TCP or to a session */
+    char *received; /* the answer so far */
     char why[256];
 };
 

@@ -40,7 +40,7 @@ struct raft_probe_request {
     char *const *argv;                    /* the answer is stdout and stderr of this command */
     const char *folder;                   /* of the command */
     bool is_session; /* the command stays alive; the body and the answer are one line each */
-    struct raft_probe_rpc rpc;            /* replaces the body over TCP; the host closes it */
+    struct raft_probe_rpc rpc; /* replaces the body over TCP; the host closes it */
     uint32_t timeout_ms;
     uint32_t node; /* the id of the server, by which a simulation routes the request */
     /* Gets the answer, and may make another request. It can set `failure` if the wrong server has

@@ -27,7 +27,7 @@ struct raft_probe_text {
     struct raft_span bytes;
     long status;            /* of HTTP; 0 = none */
     bool has_hit_limit;     /* a rule was given up, so it is not known whether it matches */
-    bool has_matched; /* some rule has found a value */
+    bool has_matched;       /* some rule has found a value */
     bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
     const struct raft_grpc_status *grpc_status; /* of a grpc or netrpc step (rpc.h); NULL = none */

@@ -231,9 +231,8 @@ static bool is_regression(const struct raft_recipe *recipe, int rule, const char
 {
     uint64_t number = 0;
     uint64_t former = 0;
-    return is_numeric(rule) &&
-           (!read_number(recipe, text, &number) ||
-            (read_number(recipe, old, &former) && number < former));
+    return is_numeric(rule) && (!read_number(recipe, text, &number) ||
+                                (read_number(recipe, old, &former) && number < former));
 }
 
 /* Returns what a rule finds as allocated text, in which a binary number has become digits. NULL:
@@ -270,8 +269,7 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     bool must_not_fall = is_line || next->is_error;
 
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
-        char *value =
-            i != RAFT_RECIPE_VOTERS ? read_value(recipe, &next->rules, i, text) : NULL;
+        char *value = i != RAFT_RECIPE_VOTERS ? read_value(recipe, &next->rules, i, text) : NULL;
         if (value != NULL && !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;

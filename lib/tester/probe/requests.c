@@ -143,8 +143,7 @@ static char *read_value(const struct step_request *request, struct raft_probe_an
         return NULL;
     }
 
-    char *text = raft_probe_field_copy(find_rule(request, RAFT_RECIPE_VALUE),
-                                       &answer->text, bytes);
+    char *text = raft_probe_field_copy(find_rule(request, RAFT_RECIPE_VALUE), &answer->text, bytes);
     if (text == NULL || !request->caller->words.recipe->get.is_base64) {
         return text;
     }
@@ -405,7 +404,8 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     const struct raft_probe_field *until = request->filled.until;
     const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
-                                             .until = until != NULL ? until : caller->rules[op].until,
+                                             .until =
+                                                 until != NULL ? until : caller->rules[op].until,
                                              .done = take_answer,
                                              .context = request};
     if (!has_rules || !raft_probe_call(caller, step, is_action(op) ? NULL : &kv, asked, why)) {

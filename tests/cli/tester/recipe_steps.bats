@@ -25,6 +25,7 @@ END
   raftctl down
   raftctl up -d
   wait_for leader term=258
+  until raftctl config -v | grep -F 'in: \x00\xferole\x00leader'; do poll_pause; done
 }
 
 # The client stores each key as a file, and lists its process ids in the file clients.

@@ -152,7 +152,7 @@ struct mock {
     bool resets;   /* the connection after each reply */
     bool hangs_up; /* closes the connection after a reply */
     int requests;
-    char request[1024]; /* the last one */
+    char request[1024];            /* the last one */
     struct raft_probe_field *rule; /* is applied to each answer; NULL = none */
     bool is_done;
     struct raft_probe_answer answer;
@@ -455,9 +455,12 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_reset_is_not_the_end_of_an_answer, open_mock,
                                         close_mock),
         cmocka_unit_test_setup_teardown(test_commands_are_bounded, open_mock, close_mock),
-        cmocka_unit_test_setup_teardown(test_a_session_is_reused_only_after_a_known_response, open_mock, close_mock),
-        cmocka_unit_test_setup_teardown(test_a_late_response_is_not_that_of_the_next_request, open_mock, close_mock),
-        cmocka_unit_test_setup_teardown(test_a_busy_session_does_not_hold_up_other_requests, open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_session_is_reused_only_after_a_known_response,
+                                        open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_late_response_is_not_that_of_the_next_request,
+                                        open_mock, close_mock),
+        cmocka_unit_test_setup_teardown(test_a_busy_session_does_not_hold_up_other_requests,
+                                        open_mock, close_mock),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
