@@ -174,6 +174,10 @@ static void begin_call(struct raft_guest_node *node, const struct raft_probe_req
 
 const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_request *request)
 {
+    if (request->url == NULL) {
+        return "runs a command, which is not possible in virtual time";
+    }
+
     const char *scheme_end = strstr(request->url, "://");
     const char *start = scheme_end != NULL ? scheme_end + strlen("://") : request->url;
     const struct raft_span host = {start, strcspn(start, "/?")};
