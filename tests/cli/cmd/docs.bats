@@ -204,6 +204,13 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_line --regexp 'ms +vote_reply +term [0-9]+, granted'
 }
 
+@test "page: raftctl-reference(7)" {
+  require_pidfd_getfd
+  run_page raftctl-reference.7
+  assert_line naive.out:0
+  assert_line mended.out:1
+}
+
 @test "page: raftctl-testing(7)" {
   require_pidfd_getfd
   run_page raftctl-testing.7

@@ -41,11 +41,11 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 }
 
 @test "the manual has each fault of the simulator" {
-  listed=$(sed -n '/^## In the simulator$/,/^##/{/^|/p}' "$ROOT/man/raftctl-faults.7.md")
+  listed=$(read_program raftctl-reference.7 Faults)
   faults=$(raftctl help sim-faults | sed -nE '/^Faults:/,/^[A-Z]/s/^  ([a-z]+): .*/\1/p')
   assert [ "$(wc -l <<< "$faults")" -ge 30 ]
   for name in $faults; do
-    grep -qw "$name" <<< "$listed" || fail "raftctl-faults(7) lacks the fault $name"
+    grep -qw "$name" <<< "$listed" || fail "raftctl-reference(7) lacks the fault $name"
   done
 }
 
