@@ -35,6 +35,13 @@
                                                "n6") "}, {\"name\": \"kv\", \"created\": \"x\", "  \
                                                      "\"cluster\": {\"name\": \"raftctl\", "
 
+#define BYTES(text) ((struct raft_span){text, sizeof(text) - 1})
+
+/* The fields of MongoDB's responses to replSetGetStatus and hello that show the role, as BSON. */
+#define MONGODB_ROLE(state, is_writable, is_secondary)                                             \
+    BYTES("\x10myState\0" state "\0\0\0\x12term\0\n\0\0\0\0\0\0\0"                                 \
+          "\x08isWritablePrimary\0" is_writable "\x08secondary\0" is_secondary)
+
 static struct raft_recipe recipe;
 
 /* Copies a recipe with another program in `run`: raftctl refuses one that is not installed. */
@@ -71,16 +78,21 @@ static void load(const char *installed)
     assert_int_equal(close(fd), 0);
 }
 
-static void expect_match(const char *rule, const char *answer, const char *wanted)
+static void expect_in_bytes(const char *rule, struct raft_span answer, const char *wanted)
 {
     char why[256];
     struct raft_probe_field *field = raft_probe_field_make(rule, why, sizeof why);
-    struct raft_probe_text text = {.bytes = {answer, strlen(answer)}};
+    struct raft_probe_text text = {.bytes = answer};
     assert_non_null(field);
     char *value = raft_probe_field_read(field, &text);
     assert_string_equal(value != NULL ? value : "(none)", wanted);
     free(value);
     raft_probe_field_free(&field);
+}
+
+static void expect_match(const char *rule, const char *answer, const char *wanted)
+{
+    expect_in_bytes(rule, (struct raft_span){answer, strlen(answer)}, wanted);
 }
 
 static void expect_get(enum raft_recipe_rule rule, const char *answer, const char *wanted)
@@ -173,6 +185,21 @@ static void the_peers_of_a_follower_of_nats_are_not_the_voters(void **state)
     raft_probe_field_free(&field);
 }
 
+static void mongodb_leads_only_if_both_responses_say_so(void **state)
+{
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/mongodb.yaml");
+    const char *rule = recipe.probes[0].rules[RAFT_RECIPE_ROLE];
+    expect_in_bytes(rule, MONGODB_ROLE("\1", "\1", "\0"), "isWritablePrimary");
+    expect_in_bytes(rule, MONGODB_ROLE("\2", "\0", "\1"), "secondary");
+
+    /* It has won an election, but does not accept writes yet. */
+    expect_in_bytes(rule, MONGODB_ROLE("\1", "\0", "\1"), "secondary");
+
+    /* It was elected between the responses, so the term in the first one is not its own. */
+    expect_in_bytes(rule, MONGODB_ROLE("\2", "\1", "\0"), "secondary");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -181,6 +208,7 @@ int main(void)
         cmocka_unit_test(the_leader_of_nats_is_that_of_the_stream_kv),
         cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
         cmocka_unit_test(zookeeper_gives_a_value_of_one_megabyte),
+        cmocka_unit_test(mongodb_leads_only_if_both_responses_say_so),
         cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,85 @@
+# MongoDB 8.3, as the replica set rs: raftctl up 3 --like mongodb
+#   A driver connects to "mongodb://$(raftctl port)/?replicaSet=rs".
+#   MONGODB_WRITE_CONCERN=1 raftctl up 3 --like mongodb makes put use w=1 instead of majority.
+# The probe sends two messages of the wire protocol: replSetGetStatus for the term, and hello for whether writes are accepted.
+# A leader must be the primary in both responses. Otherwise, an election between them would pair its role with an older term.
+# With the default timeouts of the oplog fetcher, a secondary keeps waiting for an isolated primary long after the election.
+# Only put and get need Python, with the driver pymongo.
+run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter enableDetailedConnectionHealthMetricLogLines=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
+package: micromamba install -c conda-forge mongodb pymongo
+tuning: 'the recipe sets electionTimeoutMillis to 2000 instead of 10000 and heartbeatIntervalMillis to 500 instead of 2000, and shortens the timeouts of replication and shutdown; it also shrinks the cache and the oplog, and turns off diagnostic data'
+notice: 'the leader is the primary of the replica set rs, from the moment that it accepts writes; drivers connect to mongodb://ADDRESSES/?replicaSet=rs, with the addresses that raftctl port prints'
+client: '{host}:{port}'
+election_timeout_ms: 2000
+probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})',
+  role: '(?s)\A(?|.*?\x10myState\x00\x01.*\x08(isWritablePrimary)\x00\x01|.*\x08(secondary)\x00)', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',
+  send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
+    {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
+roles: {isWritablePrimary: leader, secondary: follower}
+put: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}", "{value}"]', ok: .stored, refused: .refused}
+get: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}"]', value: .value, missing: .missing, refused: .refused}
+reads: linearizable
+setup:
+  - {command: 'bash {folder}/initiate.sh {host} {port} {all}', ok: '\x01ok\x00{7}\xf0\x3f|AlreadyInitialized'}
+  # A member cannot be elected until it has copied the data.
+  - {tcp: '{port}', until: '\x01ok\x00', ok: '(?s)\A(?>.*?stateStr\x00.{4}(?:PRIMARY|SECONDARY)){{count}}',
+    send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
+files:
+  data/.keep: ''
+  initiate.sh: |
+    # initiate.sh HOST PORT MEMBERS: sends replSetInitiate, and prints the response.
+    # The functions encode BSON, with each byte written as \xHH.
+    int32() { printf '\\x%02x\\x%02x\\x00\\x00' $(($1 % 256)) $(($1 / 256)); }
+    name() { for ((i = 0; i <= ${#1}; i++)); do printf '\\x%02x' "'${1:i:1}"; done; }
+    number() { echo "\x10$(name "$1")$(int32 "$2")"; }
+    string() { echo "\x02$(name "$1")$(int32 $((${#2} + 1)))$(name "$2")"; }
+    document() { echo "$(int32 $((${#1} / 4 + 5)))$1\x00"; }
+    object() { echo "\x03$(name "$1")$(document "$2")"; }
+    array() { echo "\x04$(name "$1")$(document "$2")"; }
+
+    members='' count=0
+    for address in ${3//,/ }; do
+      members+=$(object $count "$(number _id $count)$(string host "$address")")
+      count=$((count + 1))
+    done
+    settings=$(number electionTimeoutMillis 2000)$(number heartbeatIntervalMillis 500)
+    config=$(string _id rs)$(array members "$members")$(object settings "$settings")
+    body=$(document "$(object replSetInitiate "$config")$(string '$db' admin)")
+    header=$(int32 $((${#body} / 4 + 21)))$(int32 1)$(int32 0)$(int32 2013)$(int32 0)
+
+    exec 3<> "/dev/tcp/$1/$2" || exit
+    printf %b "$header\x00$body" >&3
+    dd bs=65536 count=1 <&3 2> /dev/null
+  client.py: |
+    # client.py ADDRESS: reads ["KEY"] or ["KEY", "VALUE"] from each line, and responds with a line of JSON.
+    import json, os, sys
+
+    def respond(**fields):
+        print(json.dumps(fields), flush=True)
+
+    try:
+        import pymongo
+    except ImportError:
+        for line in sys.stdin.buffer:
+            respond(refused="python3 lacks pymongo; install it: micromamba install -c conda-forge pymongo")
+        sys.exit()
+
+    concern = os.environ.get("MONGODB_WRITE_CONCERN") or "majority"
+    client = pymongo.MongoClient(sys.argv[1], directConnection=True, retryWrites=False, retryReads=False, timeoutMS=5000,
+                                 w=int(concern) if concern.isdigit() else concern, readConcernLevel="linearizable")
+    for line in sys.stdin.buffer:
+        key, *values = json.loads(line)
+        may_have_written = False
+        try:
+            # An error of the write itself does not prove that it had no effect, so the role is checked first.
+            if not client.admin.command("hello")["isWritablePrimary"]:
+                respond(refused="not the primary")
+            elif values:
+                may_have_written = True
+                client.test.kv.replace_one(dict(_id=key), dict(value=values[0]), upsert=True)
+                respond(stored=True)
+            else:
+                found = client.test.kv.find_one(dict(_id=key))
+                respond(value=found["value"]) if found else respond(missing=True)
+        except pymongo.errors.PyMongoError as error:
+            respond(unknown=str(error)) if may_have_written else respond(refused=str(error))
