@@ -28,8 +28,8 @@ const struct command command_transfer = {
                "If NODE cannot vote yet, `transfer` waits until it can. If NODE already leads,\n"
                "the command succeeds without an election.\n"
                "\n"
-               "A socket server needs a `transfer` step in its recipe. The default NODE is then\n"
-               "any running follower.\n"
+               "A socket server needs a `transfer` step in its recipe. If you omit NODE,\n"
+               "raftctl picks any of its running followers.\n"
                "\n"
                "The exit code is 1 if the transfer fails, or if you pass the literal target\n"
                "`leader`.",

@@ -25,8 +25,8 @@ const struct command command_held = {
                "  drop     Discard the message.\n"
                "  copy     Deliver the message and also keep it, so that it arrives twice.\n"
                "\n"
-               "Pass a node instead of an id to act on all of its messages, as in\n"
-               "`held drop all`.",
+               "To act on all messages that wait at a node, pass that node instead of an id, as\n"
+               "in `held drop n2`. `held drop all` drops the messages at every node.",
     .completes = "held",
     .completes_rest = "held",
     .args_max = -1,
