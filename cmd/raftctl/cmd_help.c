@@ -15,6 +15,7 @@
 #include "common/recipes.h"
 #include "failover/scratch.h"
 #include "manual.h"
+#include "manual_search.h"
 #include "pager.h"
 #include "sim/sim.h"
 #include "spec/program.h"
@@ -61,8 +62,8 @@ enum { OPTION_COLUMNS = 26 }; /* the width of "  -x, --name VALUE", before the o
 enum { SEARCH_LENGTH_MIN = 4, RELATED_COMMANDS_MAX = 3 };
 
 /* To fit two screens, the help of a command with many options is brief: it has only the first
- * paragraphs, and explains only the first options. */
-enum { MANY_OPTIONS = 15, BRIEF_PARAGRAPHS = 3, BRIEF_OPTIONS = 9 };
+ * paragraphs. It explains the first options of the table, and those that its paragraphs mention. */
+enum { MANY_OPTIONS = 15, BRIEF_PARAGRAPHS = 3, BRIEF_OPTIONS = 7 };
 
 static const struct {
     int code;
@@ -112,30 +113,47 @@ static void print_options(const struct option_row *rows, int count)
     }
 }
 
-static void print_paragraphs(const char *text, int count)
+/* Returns the length of the first paragraphs of a text, without the newlines after them. */
+static size_t measure_paragraphs(const char *text, int count)
 {
-    for (int i = 0; i < count && text[0] != '\0'; i++) {
-        const char *end = strstr(text, "\n\n");
+    const char *end = text;
+    for (int i = 0; i < count; i++) {
+        end = strstr(end + strspn(end, "\n"), "\n\n");
         if (end == NULL) {
-            end = text + strlen(text);
+            return strlen(text);
         }
-
-        printf("\n%.*s\n", (int)(end - text), text);
-        text = end + strspn(end, "\n");
     }
+    return (size_t)(end - text);
+}
+
+static bool mentions_option(const char *text, size_t length, const struct option_row *row)
+{
+    for (const char *at = strstr(text, "--"); at != NULL && at < text + length;
+         at = strstr(at + 2, "--")) {
+        size_t name_length = strspn(at + 2, "abcdefghijklmnopqrstuvwxyz-");
+        if (name_length == strlen(row->name) && strncmp(at + 2, row->name, name_length) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void print_brief(const struct command *command)
 {
-    print_paragraphs(command->details, BRIEF_PARAGRAPHS);
-
-    printf("\noptions:\n");
-    print_options(command->options, BRIEF_OPTIONS);
+    size_t length = measure_paragraphs(command->details, BRIEF_PARAGRAPHS);
+    printf("\n%.*s\n", (int)length, command->details);
 
     char names[1024] = "Also:";
-    for (int i = BRIEF_OPTIONS; command->options[i].kind != OPTION_END; i++) {
-        append(names, sizeof names, " --%s", command->options[i].name);
+    printf("\noptions:\n");
+    for (int i = 0; command->options[i].kind != OPTION_END; i++) {
+        const struct option_row *row = &command->options[i];
+        if (i < BRIEF_OPTIONS || mentions_option(command->details, length, row)) {
+            print_options(row, 1);
+        } else {
+            append(names, sizeof names, " --%s", row->name);
+        }
     }
+
     printf("\n");
     print_wrapped(names, 2);
     printf("For these options and the exit codes, run: raftctl help %s all\n", command->name);
@@ -241,7 +259,6 @@ static void print_all(void)
 
     printf("\nTopics (raftctl help TOPIC)\n"
            "  keys, conditions, targets, options, time, sim-faults, exit-codes, bats\n");
-    printf("\nManual pages (raftctl help PAGE)\n");
     manual_print_index();
 }
 
@@ -348,17 +365,19 @@ static void print_library_path(const struct call *call, const char *name)
     printf("%s/%s\n", folder, name);
 }
 
-/* Writes a line for each of the first few commands and sections that mention the topic. */
-static void find_related_help(const char *topic, char *text, size_t bytes)
+/* Writes a line for each of the first few commands whose summary mentions the topic, and for the
+ * best sections of the manual. */
+static void find_related_help(const char *topic, enum manual_scope scope, char *text, size_t bytes)
 {
     /* A very short word would match inside unrelated words. */
+    bool is_long = strlen(topic) >= SEARCH_LENGTH_MIN;
     text[0] = '\0';
-    if (strlen(topic) < SEARCH_LENGTH_MIN) {
+    if (!is_long && scope == MANUAL_TITLES) {
         return;
     }
 
     int found = 0;
-    for (uint32_t i = 0; i < commands_count && found < RELATED_COMMANDS_MAX; i++) {
+    for (uint32_t i = 0; is_long && i < commands_count && found < RELATED_COMMANDS_MAX; i++) {
         const struct command *command = commands[i];
         bool is_shown = (command->flags & COMMAND_HIDDEN) == 0;
         if (is_shown && strcasestr(command->summary, topic) != NULL) {
@@ -367,20 +386,20 @@ static void find_related_help(const char *topic, char *text, size_t bytes)
         }
     }
 
-    manual_find_sections(topic, text, bytes);
+    manual_search(topic, scope, text, bytes);
 }
 
 void help_print_orientation(const char *word)
 {
     char sections[1024];
-    find_related_help(word, sections, sizeof sections);
+    find_related_help(word, MANUAL_TITLES, sections, sizeof sections);
     fprintf(stderr,
             "%s  common commands: up, down, status, top, logs, kill, start, partition, heal, put, "
             "get\n",
             sections);
 }
 
-/* Someone who asks about an operating system wants to know how to install raftctl on it. */
+/* Someone who asks about an operating system wants to know whether raftctl runs on it. */
 static bool is_system_name(const char *topic)
 {
     static const char *const systems[] = {"linux",  "debian", "ubuntu", "fedora",  "arch",
@@ -393,17 +412,26 @@ static bool is_system_name(const char *topic)
     return false;
 }
 
+static void print_system(const char *topic)
+{
+    const char *name = strcasecmp(topic, "mac") == 0 ? "macos" : topic;
+    char sections[1024] = "";
+    manual_print_rows("raftctl-install", name);
+    manual_search(name, MANUAL_TEXT, sections, sizeof sections);
+    printf("%s  to learn how to install raftctl, run: raftctl help install\n", sections);
+}
+
 static int refuse_topic(const struct call *call, const char *topic)
 {
+    char titles[1024];
     char sections[1024];
-    find_related_help(topic, sections, sizeof sections);
+    find_related_help(topic, MANUAL_TITLES, titles, sizeof titles);
+    find_related_help(topic, MANUAL_TEXT, sections, sizeof sections);
 
     /* A section on the topic is a better guess than a command with a similar name. */
     char advice[96] = "";
     const char *nearest = command_nearest(topic);
-    if (sections[0] == '\0' && topic[0] != '\0') {
-        manual_find_word(topic, sections, sizeof sections);
-
+    if (titles[0] == '\0' && topic[0] != '\0') {
         /* A short word of the manual, such as "tls", is spelled like some command by chance. */
         bool is_short_word = sections[0] != '\0' && strlen(topic) < SEARCH_LENGTH_MIN;
         if (nearest != NULL && !(is_short_word && raft_text_mistakes(topic, nearest) == 1)) {
@@ -456,7 +484,9 @@ static int run_help(struct call *call)
     } else if (command != NULL &&
                ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != NULL)) {
         print_command(command, wants_all);
-    } else if (!manual_show(is_system_name(topic) ? "install" : topic)) {
+    } else if (is_system_name(topic)) {
+        print_system(topic);
+    } else if (!manual_show(topic)) {
         return refuse_topic(call, topic);
     }
     return EXIT_DONE;

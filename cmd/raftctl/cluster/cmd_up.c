@@ -27,7 +27,7 @@
 
 static int run_up(struct call *call);
 
-/* `help up` explains the first nine, and only names the others. */
+/* `help up` explains the first seven and those in its first paragraphs (cmd_help.c). */
 static const struct option_row up_options[] = {
     {.kind = OPTION_FLAG,
      .letter = 'd',
@@ -44,18 +44,19 @@ static const struct option_row up_options[] = {
      .env = "RAFTCTL_TIMING",
      .completes = "fast|lan|wan"},
     FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
-    {.kind = OPTION_FLAG,
-     .name = "force",
-     .since = 6,
-     .help = "with --fresh: stop the cluster first if it is running"},
-    YES_OPTION,
-    COUNT_OPTION('n', "nodes", "N", 1, RAFT_NODES_MAX, "the number of nodes, like the argument N"),
+    FLAG_OPTION(0, "disk-faults", "enable the disk command and kill --power; slows the nodes down"),
     {.kind = OPTION_TEXT,
      .name = "app",
      .metavar = "NAME",
      .help = "state machine: kv (default), bank or queue",
      .env = "RAFTCTL_APP",
      .completes = "apps"},
+    COUNT_OPTION('n', "nodes", "N", 1, RAFT_NODES_MAX, "the number of nodes, like the argument N"),
+    {.kind = OPTION_FLAG,
+     .name = "force",
+     .since = 6,
+     .help = "with --fresh: stop the cluster first if it is running"},
+    YES_OPTION,
     {.kind = OPTION_TEXT,
      .name = "transport",
      .metavar = "NAME",
@@ -129,7 +130,6 @@ static const struct option_row up_options[] = {
      .since = 11,
      .help = "enable pre-vote and check quorum again (default for a new cluster)"},
     FLAG_OPTION(0, "http-open", "let every user of this machine access the HTTP API"),
-    FLAG_OPTION(0, "disk-faults", "enable the disk command and kill --power; slows the nodes down"),
     FLAG_OPTION(0, "frozen", "start with the cluster frozen"),
     {.kind = OPTION_COUNT,
      .name = "owner",

@@ -30,7 +30,7 @@
 
 static int run_sim(struct call *call);
 
-/* `help sim` explains the first nine, and only names the others. */
+/* `help sim` explains the first seven and those in its first paragraphs (cmd_help.c). */
 static const struct option_row sim_options[] = {
     {.kind = OPTION_COUNT,
      .name = "seed",

@@ -28,8 +28,55 @@ load ../cli.bash
   done
 }
 
-@test "the name of an operating system opens the installation page" {
-  assert_equal "$(raftctl help macOS)" "$(raftctl help install)"
+@test "the short help explains every option that its text uses" {
+  for name in up sim; do
+    run -0 raftctl help $name
+    unexplained=$(sed -n '/^Also:/,$p' <<< "$output" | grep -oE -- '--[a-z-]+')
+    used=$(sed '/^options:/,$d' <<< "$output" | grep -oE -- '--[a-z-]+')
+    run -1 grep -xF -e "$used" -e --disk-faults <<< "$unexplained"
+  done
+}
+
+@test "the name of an operating system shows whether it is supported" {
+  run -0 raftctl help macOS
+  assert_line --index 0 --regexp '^macOS.*: untested'
+  assert_line --partial "raftctl help install"
+  assert [ "${#lines[@]}" -le 10 ]
+}
+
+@test "help all lists the six pages of the manual first, and every other page in a part" {
+  index=$(raftctl help all | sed -n '/^The manual/,$p')
+  assert_equal "$(grep -oE '^  raft[a-z-]+' <<< "$index" | sed -n '1,6s/.*raftctl-//p' | xargs)" \
+    "guide install dashboard experiments faults testing"
+  # A page that manual_pages.c does not list appears under a sixth heading.
+  assert_equal "$(grep -oE '^[A-Z][a-z]+' <<< "$index" | xargs)" "The Further Reference Running Libraries"
+}
+
+@test "a command or topic that has the name of a page points to that page" {
+  for page in "$CHECKOUT"/man/raftctl-*.md; do
+    name=$(basename "${page%.?.md}")
+    run -0 raftctl help "${name#raftctl-}"
+    [[ ${lines[0]} == "# $name("* ]] || assert_output --regexp "help[[:space:]]$name[^a-z]"
+  done
+}
+
+@test "a search ranks sections, whatever the order and the inflection of its words" {
+  cd "$BATS_TEST_TMPDIR"
+  mkdir -p bin share/raftctl/manual
+  cp "$RAFTCTL_BIN" bin
+  page() { printf '%s\n' "# $1" '' 'A summary.' "${@:2}" > "share/raftctl/manual/raftctl-$1.7.md"; }
+  page story '## Syntax' 'A lost write.'
+  page guide '## Links' 'A packet is lost, but that does not matter to any of the writes. See [this](#lost-writes).'
+  page faults '## Clocks' 'No write is lost.' '## Disks' 'It loses unsynced writes. Writes are' 'lost.'
+  page chaos '## Contents' '- [Lost writes](#lost-writes)' '## Lost writes'
+
+  run -2 bin/raftctl help lost write
+  assert_equal "$(sed -n 's/^  see "\(.*\)" in.*/\1/p' <<< "$output" | paste -sd ,)" "Lost writes,Disks,Syntax"
+}
+
+@test "a match in a title does not hide the matches in the text" {
+  run -2 raftctl help docker
+  assert_line --regexp '^  see ".*ontainer.*" in: raftctl help raftctl-install$'
 }
 
 @test "help prints the keys, the conditions and the pages of the manual" {

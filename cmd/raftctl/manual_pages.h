@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The installed pages of the manual, in the order in which a new user should meet them.
+ */
+#ifndef RAFTCTL_MANUAL_PAGES_H
+#define RAFTCTL_MANUAL_PAGES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdio.h>
+
+enum { MANUAL_PAGES_MAX = 64, MANUAL_NAME_BYTES = 64, MANUAL_LINE_BYTES = 1024 };
+enum { MANUAL_SUMMARY_LINE = 3 }; /* the line of a page that states its purpose */
+
+struct manual_part {
+    const char *heading;
+    int weight;            /* of a match in a search: a tutorial is a better answer than a table */
+    const char *pages[12]; /* with their sections; ends with NULL */
+};
+
+struct manual_page {
+    char name[MANUAL_NAME_BYTES];   /* "raftctl-guide" */
+    char section;                   /* '7' */
+    const struct manual_part *part; /* never NULL */
+    size_t place;                   /* within its part */
+};
+
+struct manual {
+    struct manual_page pages[MANUAL_PAGES_MAX];
+    size_t count;
+};
+
+/* The list is empty if the manual is not installed. */
+void manual_list_pages(struct manual *manual);
+
+/* Opens the page in a directory of share/raftctl; NULL if it is not there. */
+FILE *manual_open_page(const struct manual_page *page, const char *directory,
+                       const char *extension);
+
+/* Reads a line without its newline; false at the end. */
+bool manual_read_line(FILE *file, char line[MANUAL_LINE_BYTES]);
+
+/* Writes the argument of `help` that opens a page. */
+void manual_write_topic(const struct manual *manual, const struct manual_page *page,
+                        char topic[MANUAL_NAME_BYTES]);
+
+#endif
