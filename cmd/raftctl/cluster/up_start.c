@@ -10,6 +10,7 @@
 #include "cluster/backup/backup.h"
 #include "cluster/lab.h"
 #include "common/explain_traffic.h"
+#include "common/starter.h"
 #include "common/waiting.h"
 #include "dialect/names.h"
 #include "notes/probed.h"
@@ -87,8 +88,7 @@ void up_start_supervisor(struct up *up, bool is_frozen)
                                                 .owner = up->owner,
                                                 .sockets = sockets->fds,
                                                 .sockets_count = sockets->count};
-    enum raft_error error =
-        raft_supervisor_spawn(&call->paths, NULL, &start, message, sizeof message);
+    enum raft_error error = starter_spawn(&call->paths, &start, message, sizeof message);
     if (error == RAFT_BUSY) { /* Another `up` was faster, maybe with another run directory. */
         up_remove_empty(call);
     } else if (error != RAFT_OK) {

@@ -3,14 +3,17 @@
 #include "inject/client_command.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "common/starter.h"
 #include "inject/named_client.h"
 #include "process/switchboard.h"
 
@@ -23,7 +26,7 @@ struct client_run {
     const struct client_command *client;
     struct raft_foreground command;
     struct raft_switchboard *board; /* only for a runner */
-    int calls;                      /* for the relay, which takes it over; -1 = none */
+    int calls;                      /* the source of socket calls; -1 = none */
     struct raft_relay *relay;       /* NULL = nothing is intercepted */
 };
 
@@ -46,6 +49,14 @@ static bool prepare(struct client_run *run)
     run->board = raft_switchboard_open(&run->calls);
     return run->board != NULL && setenv(CLIENT_VARIABLE, "", 1) == 0 &&
            setenv(SWITCHBOARD_VARIABLE, raft_switchboard_address(run->board), 1) == 0;
+}
+
+/* A relay takes over its descriptor. It gets a copy, because another relay may follow it. */
+static void open_relay(const struct call *call, struct client_run *run, uint32_t slot)
+{
+    int calls = fcntl(run->calls, F_DUPFD_CLOEXEC, 0);
+    ASSERT(calls >= 0);
+    run->relay = named_client_open_relay(call, slot, calls, run->client->drops_packets);
 }
 
 static int start(const struct call *call, struct client_run *run)
@@ -72,7 +83,7 @@ static int start(const struct call *call, struct client_run *run)
     }
 
     if (run->calls >= 0) {
-        run->relay = named_client_open_relay(call, client->slot, run->calls, client->drops_packets);
+        open_relay(call, run, client->slot);
     }
     return EXIT_DONE;
 }
@@ -89,32 +100,66 @@ static void pause_relay(struct raft_relay *relay)
     raft_relay_resume(relay);
 }
 
-/* Runs the relay until the command has ended. */
-static void serve(const struct call *call, const struct client_run *run)
+/* Starts the cluster for an `up` of the command, and makes the command its client again. Socket
+ * calls wait meanwhile, so that no connection to a new node can escape the faults. */
+static void restart_cluster(struct call *call, struct client_run *run)
 {
-    enum { RELAY, BOARD, SIGNALS, GUARD, COUNT };
+    struct starter_reply reply = {.error = RAFT_OK};
+    int requester = starter_serve(*run->client->starter, &call->paths, &reply);
+    if (requester < 0) {
+        return;
+    }
+
+    if (reply.error == RAFT_OK && run->relay != NULL) {
+        raft_relay_close(&run->relay);
+        call_close(call);
+        uint32_t slot = named_client_register(call, run->client->name);
+        call_refresh(call);
+        open_relay(call, run, slot);
+    }
+    starter_finish(requester, &reply);
+}
+
+/* Returns whether it has warned. With a starter, the command stays a client after the next `up`. */
+static bool warn_of_stop(const struct call *call, const struct client_run *run)
+{
+    struct raft_shm_cluster cluster;
+    if (run->client->starter != NULL || !raft_shm_cluster_read(call->shm, &cluster) ||
+        cluster.going_down == 0) {
+        return false;
+    }
+
+    call_warn(call,
+              "cluster %s is stopping; restart %s after the next up, or faults will not affect it",
+              call->paths.name, run->client->name);
+    return true;
+}
+
+/* Runs the relay until the command has ended. */
+static void serve(struct call *call, struct client_run *run)
+{
+    enum { RELAY, BOARD, STARTER, SIGNALS, GUARD, COUNT };
+    const int *starter = run->client->starter;
     struct pollfd ready[COUNT] = {
-        [RELAY] = {.fd = run->relay != NULL ? raft_relay_fd(run->relay) : -1, .events = POLLIN},
+        [RELAY] = {.fd = -1, .events = POLLIN},
+        [STARTER] = {.fd = starter != NULL ? *starter : -1, .events = POLLIN},
         [BOARD] = {.fd = run->board != NULL ? raft_switchboard_fd(run->board) : -1,
                    .events = POLLIN},
         [SIGNALS] = {.fd = run->command.signals, .events = POLLIN},
         [GUARD] = {.fd = run->command.socket, .events = POLLIN}};
-    struct raft_shm_cluster cluster = {.going_down = 0};
+    bool has_warned = false;
     enum raft_foreground_state state = RAFT_FOREGROUND_RUNS;
     while (state != RAFT_FOREGROUND_ENDED) {
+        if (ready[STARTER].revents != 0) {
+            restart_cluster(call, run);
+        }
         if (ready[BOARD].revents != 0) {
             raft_switchboard_poll(run->board);
         }
         if (run->relay != NULL) {
             (void)raft_relay_poll(run->relay); /* Its result is for servers. */
-        }
-
-        if (cluster.going_down == 0 && raft_shm_cluster_read(call->shm, &cluster) &&
-            cluster.going_down != 0 && run->relay != NULL) {
-            call_warn(call,
-                      "cluster %s is stopping; restart %s after the next up, or faults will not "
-                      "affect it",
-                      call->paths.name, run->client->name);
+            ready[RELAY].fd = raft_relay_fd(run->relay);
+            has_warned = has_warned || warn_of_stop(call, run);
         }
 
         if (poll(ready, COUNT, -1) <= 0 || (ready[SIGNALS].revents | ready[GUARD].revents) == 0) {
@@ -179,7 +224,7 @@ static void warn_of_killed(const struct call *call, const char *program,
               call->command->name, killed->name, others, advice);
 }
 
-int client_command_run(const struct call *call, const struct client_command *client,
+int client_command_run(struct call *call, const struct client_command *client,
                        struct raft_foreground_end *end)
 {
     struct client_run run = {.client = client, .calls = -1};
@@ -198,6 +243,7 @@ int client_command_run(const struct call *call, const struct client_command *cli
         flush_relay(call, client->name, run.relay);
     }
     raft_relay_close(&run.relay);
+    raft_file_close(&run.calls);
     raft_switchboard_close(&run.board);
     return EXIT_DONE;
 }

@@ -22,6 +22,7 @@ struct client_command {
     uint32_t slot;           /* from named_client_register() */
     const char *const *argv; /* ends with NULL */
     bool drops_packets;
+    const int *starter; /* of common/starter.h, which is served meanwhile; NULL = none */
 };
 
 #define DROP_OPTION(version)                                                                       \
@@ -32,7 +33,7 @@ struct client_command {
 
 /* Runs the command until it has ended, and leaves the signals blocked. Returns an exit code after a
  * complaint if no process could be started; *end is not set then. */
-int client_command_run(const struct call *call, const struct client_command *client,
+int client_command_run(struct call *call, const struct client_command *client,
                        struct raft_foreground_end *end);
 
 /* Returns the exit code that a shell would report. Complains if the command could not be run. */

@@ -5,6 +5,7 @@
  */
 #include "common/command.h"
 #include "inject/fault_make.h"
+#include "inject/named_client.h"
 
 static int run_link(struct call *call);
 
@@ -49,6 +50,7 @@ static int run_link(struct call *call)
     struct raft_fault_line line;
     fault_read(call, &line);
     must(call_open(call, false));
+    named_client_refuse_unreached(call);
     fault_make(call, &line);
     return EXIT_DONE;
 }

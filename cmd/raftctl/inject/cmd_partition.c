@@ -10,6 +10,7 @@
 #include "common/successor.h"
 #include "faults/split.h"
 #include "inject/fault_make.h"
+#include "inject/named_client.h"
 
 static int run_partition(struct call *call);
 
@@ -120,6 +121,7 @@ static int run_partition(struct call *call)
 
     fault_read(call, &line);
     must(call_open(call, false));
+    named_client_refuse_unreached(call);
     if (!has_shape && !are_groups(call)) {
         refuse_kind(call);
     }

@@ -3,10 +3,12 @@
 #include "inject/named_client.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 
 #include "base/assert.h"
+#include "base/file.h"
 #include "common/test_warnings.h"
 
 enum { TIMEOUT_MS = 30000 };
@@ -87,6 +89,56 @@ uint32_t named_client_register(struct call *call, const char *name)
     }
 
     return find_slot(call, name);
+}
+
+/* The note is a file in the private home of the test. Returns false if there is no such home. */
+static bool find_note(const struct call *call, const char *name, char path[PATH_MAX])
+{
+    const char *home = getenv("RAFTCTL_HOME");
+    if (home == NULL) {
+        return false;
+    }
+
+    raft_text_format(path, PATH_MAX, "%s/.unreached-%s-%s", home, call->paths.name, name);
+    return true;
+}
+
+void named_client_note_unreached(const struct call *call, const char *name, const char *why)
+{
+    char path[PATH_MAX];
+    if (find_note(call, name, path)) { /* Without the note, the fault is refused all the same. */
+        (void)raft_file_replace(path, (struct raft_span){why, strlen(why)}, 0);
+    }
+}
+
+static void refuse_if_unreached(const struct call *call, const char *name)
+{
+    char path[PATH_MAX];
+    char why[512];
+
+    /* A proxy may have registered the name. */
+    if (!raft_spec_is_node_name(name) || raft_target_is_well_formed(name, call->view) ||
+        raft_fault_clients_find(&call->view->clients, name) != 0) {
+        return;
+    }
+
+    if (find_note(call, name, path) && raft_file_read(path, why, sizeof why) > 0) {
+        fatal(call, EXIT_REFUSED,
+              "faults cannot reach %s, because raftctl test cannot intercept its connections. "
+              "%s\n  raftctl proxy %s works without intercepting system calls.",
+              name, why, name);
+    }
+}
+
+void named_client_refuse_unreached(const struct call *call)
+{
+    for (int i = 0; i < call->argc; i++) {
+        char names[256];
+        raft_text_format(names, sizeof names, "%s", call->argv[i]);
+        for (char *rest = names; rest != NULL;) {
+            refuse_if_unreached(call, strsep(&rest, ",-:>/!| "));
+        }
+    }
 }
 
 struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slot, int calls,

@@ -5,6 +5,7 @@
  */
 #include "test/cmd_test.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -14,6 +15,7 @@
 #include "common/exit_watcher.h"
 #include "common/ignored_options.h"
 #include "common/self_command.h"
+#include "common/starter.h"
 #include "inject/client_command.h"
 #include "inject/named_client.h"
 #include "process/sockets.h"
@@ -175,6 +177,7 @@ static enum client_mode choose_mode(const struct call *call, const char *client)
               "cannot intercept the command's connections, so faults on %s will be refused unless "
               "the test connects through raftctl proxy %s. %s",
               client, client, why);
+    named_client_note_unreached(call, client, why);
     return CLIENT_UNINTERCEPTED;
 }
 
@@ -219,17 +222,25 @@ static int abandon(const struct call *call, struct test_home *home, int code)
     return code;
 }
 
-static int run_command(struct call *call, struct test_home *home,
-                       const struct client_command *client)
+static int run_command(struct call *call, struct test_home *home, struct client_command client)
 {
+    int starter = starter_open(&call->paths);
+    if (starter < 0) {
+        return abandon(call, home,
+                       complain(call, EXIT_FALSE, "cannot open a socket in %s: %s", home->path,
+                                strerror(errno)));
+    }
+
     struct raft_foreground_end end;
-    int code = client_command_run(call, client, &end);
+    client.starter = &starter;
+    int code = client_command_run(call, &client, &end);
+    raft_file_close(&starter);
     call_close(call);
     if (code != EXIT_DONE) {
         return abandon(call, home, code);
     }
 
-    code = client_command_code(call, client, &end);
+    code = client_command_code(call, &client, &end);
     if (end.start_error != 0 || is_interrupted(code)) {
         return abandon(call, home, code);
     }
@@ -271,7 +282,7 @@ static int run_test(struct call *call)
 
     if (code == EXIT_DONE) {
         sigprocmask(SIG_SETMASK, &mask, NULL); /* If a signal ends us now, the guard cleans up. */
-        code = run_command(call, &home, &client);
+        code = run_command(call, &home, client);
     } else {
         if (!is_interrupted(code) && call_exists(call)) {
             findings_keep(call);

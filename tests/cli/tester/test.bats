@@ -135,9 +135,47 @@ END
 }
 
 @test "without interception, test says so, runs its command and refuses client faults" {
-  run -9 "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" test 1 -- \
-    sh -c 'raftctl put colour blue && { raftctl partition isolate app || exit 9; }'
-  assert_output --partial 'cannot intercept'
+  run -5 "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" test 1 -- \
+    sh -c 'raftctl put colour blue && raftctl partition isolate app || raftctl link n1-app delay=1ms'
+  assert_output --partial 'warning: cannot intercept'
+  assert_line --regexp '^raftctl: partition: .*pidfd_getfd'
+  assert_line --regexp '^raftctl: link: .*pidfd_getfd'
+}
+
+@test "with --drop, a partition lets the TCP timeouts of the command of test fire" {
+  require_pidfd_getfd
+  cat > client.py << 'END'
+import os, socket
+line = socket.create_connection(os.environ["RAFTCTL_ADDRESSES"].split(":"))
+line.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, 300)
+assert os.system("raftctl -q partition isolate app") == 0
+line.sendall(b"GET /health HTTP/1.0\r\n\r\n")
+try:
+    line.recv(1)
+except TimeoutError as error:
+    print(error.strerror)
+END
+  run -0 raftctl test 1 --drop -- python3 client.py
+  assert_line 'Connection timed out'
+}
+
+@test "after down and up, the command of test is still a client, and servers still get network faults" {
+  require_pidfd_getfd
+  for nodes in --app=kv --like=etcd; do
+    run -0 run_script 2 "$nodes" << 'END'
+ask() { curl -s -o /dev/null -m "$1" "$(raftctl port n1)/health"; }
+raftctl down
+MARK=again raftctl up -d
+grep -qzx MARK=again "/proc/$(raftctl status n1 -o pid)/environ"
+raftctl partition isolate app
+[[ $(ask 0.5 || echo $?) == 28 ]]
+raftctl heal
+ask 60
+raftctl link n1-n2 delay=1ms
+END
+    refute_output --partial warning
+  done
+  await_removal
 }
 
 @test "test rejects a bad command line, and leaves nothing behind" {
