@@ -1,18 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""Records the pictures of the README (dashboard.svg) and the manual (dashboard-80x24.svg, report.png).
+"""Records the pictures of the README (dashboard.svg, report.png) and the manual (dashboard-80x24.svg).
 
 Starts a cluster of five nodes under load, opens the dashboard in tmux, and kills the leader a few times.
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:
 
     man/tools/dashboard.py [RAFTCTL]      (default: bin/raftctl)
-
-With --finding before RAFTCTL, it records finding.png instead: the page that `sim` writes for the README's bug.
 """
 import html
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -28,7 +25,6 @@ COLOURS = {31: '#ff7b72', 32: '#56d364', 33: '#e3b341', 34: '#79c0ff', 35: '#d2a
 # The colours that the dashboard chooses out of 256.
 MANY = {'196': '31', '28': '32', '130': '33', '27': '34', '133': '35', '30': '36', '243': '90'}
 STILL = 4  # the frame that is shown where nothing moves
-FINDING_SEED = '3925994798'  # finds the bug in its first run
 
 
 class Terminal:
@@ -188,15 +184,6 @@ def take_screenshot(folder, name, size):
     subprocess.run(['pngquant', '--nofs', '--force', '--ext', '.png', '64', f'{PICTURES}/{name}.png'], check=True)
 
 
-def save_finding(raftctl, folder):
-    shutil.copy(f'{HERE}/../../clusters/own/find_the_mistake.py', folder)
-    search = subprocess.run([raftctl, 'sim', '--nodes', '3', '--seed', FINDING_SEED, '--for', '600',
-                             '--report', 'finding.html', '--', 'python3', 'find_the_mistake.py'], cwd=folder)
-    if search.returncode != 10:
-        sys.exit('sim did not find the bug')
-    take_screenshot(folder, 'finding', '1120,865')
-
-
 def save_dashboard(raftctl, folder):
     os.environ['RAFTCTL_CLUSTER'] = 'demo'
     frames, small = record(raftctl, folder)
@@ -207,13 +194,11 @@ def save_dashboard(raftctl, folder):
 
 
 def main():
-    paths = [word for word in sys.argv[1:] if word != '--finding']
-    raftctl = os.path.abspath(paths[0] if paths else f'{HERE}/../../bin/raftctl')
-    save = save_finding if '--finding' in sys.argv else save_dashboard
+    raftctl = os.path.abspath(sys.argv[1] if sys.argv[1:] else f'{HERE}/../../bin/raftctl')
     with tempfile.TemporaryDirectory() as folder:
         os.environ.update(RAFTCTL_HOME=folder, LC_ALL='C.UTF-8')
         os.environ.pop('NO_COLOR', None)
-        save(raftctl, folder)
+        save_dashboard(raftctl, folder)
 
 
 main()

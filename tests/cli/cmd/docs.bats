@@ -20,10 +20,9 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  # Each search draws its own seeds, and the first finding may break another rule.
-  local LUCKY='^UNSAFE|rule:|steps show' LONG=find_the_mistake
+  local LONG='^UNSAFE|rule:|kv\.(story|html)'
   read_program ../README EXAMPLES 2 > first.bats
-  run_page ../README "$PATIENT; /buggy/d"
+  run_page ../README "$PATIENT"'; /^example=/,$d'
 }
 
 @test "page: raftctl-guide(7)" {
@@ -189,7 +188,6 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run raftctl sim --nodes 3 --seed 3925994798 --for 600 -- python3 my_raft.py
   [[ $output != *"this machine cannot"* ]] || skip "$output"
   expect_block raftctl-own-nodes.7 "Find bugs with sim" 1
-  expect_forms "$(sed -n '/^UNSAFE/,/^Watch/{s/find_the_mistake/my_raft/; p}' "$ROOT/README.md")" "$output"
 }
 
 @test "page: raftctl-servers(7)" {
