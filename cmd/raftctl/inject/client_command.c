@@ -102,10 +102,10 @@ static void pause_relay(struct raft_relay *relay)
 
 /* Starts the cluster for an `up` of the command, and makes the command its client again. Socket
  * calls wait meanwhile, so that no connection to a new node can escape the faults. */
-static void restart_cluster(struct call *call, struct client_run *run)
+static void restart_cluster(struct call *call, struct client_run *run, int starter)
 {
     struct starter_reply reply = {.error = RAFT_OK};
-    int requester = starter_serve(*run->client->starter, &call->paths, &reply);
+    int requester = starter_serve(starter, &call->paths, &reply);
     if (requester < 0) {
         return;
     }
@@ -151,7 +151,7 @@ static void serve(struct call *call, struct client_run *run)
     enum raft_foreground_state state = RAFT_FOREGROUND_RUNS;
     while (state != RAFT_FOREGROUND_ENDED) {
         if (ready[STARTER].revents != 0) {
-            restart_cluster(call, run);
+            restart_cluster(call, run, ready[STARTER].fd);
         }
         if (ready[BOARD].revents != 0) {
             raft_switchboard_poll(run->board);
