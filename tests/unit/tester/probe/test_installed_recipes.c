@@ -35,7 +35,7 @@
                                                "n6") "}, {\"name\": \"kv\", \"created\": \"x\", "  \
                                                      "\"cluster\": {\"name\": \"raftctl\", "
 
-#define BYTES(text) ((struct raft_span){text, sizeof(text) - 1})
+#define BYTES(text) ((struct raft_span){text, sizeof text - 1})
 
 /* The fields of MongoDB's responses to replSetGetStatus and hello that show the role, as BSON. */
 #define MONGODB_ROLE(state, is_writable, is_secondary)                                             \
