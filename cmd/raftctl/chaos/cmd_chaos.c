@@ -17,6 +17,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "chaos/clients/listed.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/clients/recipe_test.h"
 #include "chaos/events.h"
@@ -225,6 +226,14 @@ static int test_with_clients(struct chaos *chaos)
     return answers && chaos->child.signal == 0 ? read_writes_back(chaos, code) : code;
 }
 
+/* The last tests of a recipe that has no get. */
+static int test_without_clients(struct chaos *chaos)
+{
+    int code = test_stored_data(chaos);
+    bool can_list = chaos->puts.is_listed && code == EXIT_DONE && chaos->child.signal == 0;
+    return can_list ? chaos_list_check(chaos) : code;
+}
+
 /* A failed situation has decided the run, unless a write was also lost. The reads must follow a new
  * write (data/read_back.h). */
 static int look_for_lost_writes(struct chaos *chaos)
@@ -379,6 +388,8 @@ static int finish(struct chaos *chaos, int code)
         ending.code = chaos_demand_work(chaos);
     } else if (can_continue(&ending) && chaos->clients != NULL) {
         ending.code = look_for_lost_writes(chaos);
+    } else if (can_continue(&ending) && chaos->puts.is_listed) {
+        ending.code = chaos_list_check(chaos);
     }
     if (ending.signal == 0) {
         ending.signal = chaos->child.signal;
@@ -392,7 +403,7 @@ static int finish(struct chaos *chaos, int code)
     }
     if (needs_data_tests(chaos, &ending)) {
         end_test(chaos, &ending,
-                 chaos->clients != NULL ? test_with_clients(chaos) : test_stored_data(chaos));
+                 chaos->clients != NULL ? test_with_clients(chaos) : test_without_clients(chaos));
     }
 
     if (ending.code == EXIT_FALSE && has_failed_restore(chaos)) {
@@ -607,6 +618,11 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
         chaos_writes_start(chaos, for_ms);
     } else if (recipe != NULL && recipe->put.source != RAFT_RECIPE_NONE &&
                !chaos_has_data(recipe)) {
+        chaos->puts.is_listed =
+            recipe->list.source != RAFT_RECIPE_NONE && !chaos->plays_only_situations;
+        if (chaos->puts.is_listed) {
+            code = chaos_list_try(chaos);
+        }
         chaos_puts_start(chaos->call, &chaos->before.nodes, &chaos->puts);
     } else if (chaos->kind == RAFT_KIND_EMBEDDED) {
         chaos_puts_start_own(chaos->call, &chaos->puts);

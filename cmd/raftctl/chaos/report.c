@@ -181,6 +181,31 @@ static void report_last_tests(const struct chaos *chaos, int code, struct raft_j
     }
 }
 
+static void report_listed_writes(const struct chaos *chaos, struct raft_json *json)
+{
+    static const char *const keys[] = {"checked", "kept", "lost", "unread", "duplicated"};
+    const struct read_back_counts *acked = &chaos->acked;
+    uint64_t checked = acked->kept + acked->lost;
+    uint64_t unread = chaos->puts.acked - checked; /* The run may have ended before the list. */
+
+    const uint64_t counts[] = {checked, acked->kept, acked->lost, unread, chaos->list.duplicated};
+    report_counts(chaos, raft_json_add_object(json, "writes"),
+                  "acknowledged writes, looked up in the list", keys, counts,
+                  sizeof counts / sizeof counts[0]);
+
+    struct raft_json *not_checked = raft_json_get(json, "not_checked");
+    if (unread > 0) {
+        report_fact(chaos, not_checked, "not checked:", "writes",
+                    chaos->list.doubt[0] != 0 ? chaos->list.doubt
+                                              : "the run ended before a list was read");
+    } else if (checked == 0) {
+        report_fact(chaos, not_checked, "not checked:", "writes", "none was acknowledged");
+    }
+
+    report_detail(chaos, not_checked, "not checked:", "answers",
+                  "the recipe has no get, and the order of the list is not judged");
+}
+
 /* Shows the outcome of the last put and get at each node of a cluster that does not work. */
 static void report_last_requests(const struct chaos *chaos, struct raft_json *last)
 {
@@ -372,7 +397,8 @@ void chaos_report(struct chaos *chaos)
         print_checks(chaos);
     }
     chaos_rows_report(chaos, json);
-    if (chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe)) {
+    if (chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe) &&
+        !chaos->puts.is_listed) {
         raft_json_add_string(not_checked, "log", "the recipe lacks put or get");
     }
 
@@ -400,6 +426,8 @@ void chaos_report(struct chaos *chaos)
                              chaos->puts.acked);
         }
         report_fact(chaos, not_checked, "not checked:", "answers", text);
+    } else if (chaos->puts.is_listed) {
+        report_listed_writes(chaos, json);
     } else if (chaos->puts.is_used) {
         char text[96] = "";
         append(text, sizeof text, "the recipe has no get; %" PRIu64 " writes were acknowledged",

@@ -280,8 +280,8 @@ uint64_t chaos_timeout_ms(const struct chaos *chaos)
 /* Returns the wall time of the clients' start, from which the times of their answers count. */
 static uint64_t find_zero_us(const struct chaos *chaos)
 {
-    return raft_shm_wall(chaos->call->shm) / 1000 -
-           (raft_clock_ms() - chaos->clients->begin_ms) * 1000;
+    uint64_t begin_ms = chaos->clients != NULL ? chaos->clients->begin_ms : chaos->puts.begin_ms;
+    return raft_shm_wall(chaos->call->shm) / 1000 - (raft_clock_ms() - begin_ms) * 1000;
 }
 
 /* Gives the clients the present state of the cluster. Checks that their answers are linearizable:

@@ -36,6 +36,12 @@ struct chaos_row {
     bool shows_election;  /* it lacked a leader, and the messages show why */
 };
 
+/* What the recipe's list step has shown, besides the counts of the writes (clients/listed.h). */
+struct chaos_list {
+    uint64_t duplicated; /* acknowledged writes that it has more than once */
+    char doubt[300];     /* why some are unread; "" = none is, or no list was requested */
+};
+
 struct chaos {
     struct call *call;
     enum raft_kind kind; /* of the nodes; never RAFT_KIND_CONNECTED */
@@ -46,6 +52,7 @@ struct chaos {
     struct chaos_clients *clients; /* NULL = the cluster needs none */
     struct chaos_writes *writes;   /* NULL = no keys are written only once */
     struct chaos_puts puts;
+    struct chaos_list list;
     enum app_kind app;
     struct read_back_counts acked; /* the keys of `writes`, after they were read */
     uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */

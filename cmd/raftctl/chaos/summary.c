@@ -171,7 +171,8 @@ static const char *name_verdict(const struct chaos *chaos)
 /* Returns what the last tests have shown of the cluster. */
 static const char *name_proof(const struct chaos *chaos)
 {
-    if (chaos->clients == NULL) {
+    bool has_listed_writes = chaos->puts.is_listed && chaos->acked.kept > 0;
+    if (chaos->clients == NULL && !has_listed_writes) {
         return "has a leader";
     }
 
@@ -190,11 +191,19 @@ static const char *name_proof(const struct chaos *chaos)
 
 static bool lacks_requests(const struct chaos *chaos)
 {
-    return chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe);
+    return chaos->kind == RAFT_KIND_SERVER && !chaos_has_data(chaos->recipe) &&
+           chaos->acked.kept == 0;
 }
 
 static void print_how_to_test_log(const struct raft_recipe *recipe, const char *indent)
 {
+    if (recipe->list.source != RAFT_RECIPE_NONE) {
+        printf("%sto test the log, run chaos without --situations, and long enough for a put to "
+               "succeed\n",
+               indent);
+        return;
+    }
+
     printf("%sto test the log, add put and get steps like these to the recipe (raftctl help "
            "servers):\n",
            indent);

@@ -214,15 +214,20 @@ static void print_recipe(const struct call *call, const char *path, const struct
     char message[512];
     must_succeed(call, raft_recipe_read(spec, path, &recipe, message, sizeof message), message);
 
-    printf("%s: a recipe for %u server%s with %u probe%s%s%s%s%s%s; reads %s\nrun: %s\n", path,
+    printf("%s: a recipe for %u server%s with %u probe%s%s%s%s%s%s%s; reads %s\nrun: %s\n", path,
            spec->nodes_count, raft_plural(spec->nodes_count), recipe.probes_count,
            raft_plural(recipe.probes_count), recipe.put.source != RAFT_RECIPE_NONE ? ", put" : "",
            recipe.get.source != RAFT_RECIPE_NONE ? ", get" : "",
            recipe.cas.source != RAFT_RECIPE_NONE ? ", cas" : "",
+           recipe.list.source != RAFT_RECIPE_NONE ? ", list" : "",
            recipe.snapshot.source != RAFT_RECIPE_NONE ? ", snapshot" : "",
            recipe.transfer.source != RAFT_RECIPE_NONE ? ", transfer" : "",
            recipe.is_linearizable ? "are linearizable" : "may be stale",
            spec->program[0] != 0 ? spec->program : "nothing; they run elsewhere");
+
+    if (recipe.helper[0] != 0) {
+        printf("helper: %s\n", recipe.helper);
+    }
 }
 
 static void print_text(const struct call *call, const char *path, const struct raft_spec_file *file,

@@ -3,8 +3,15 @@
  * supervise (internal): runs the supervisor. Users do not type this command:
  * raft_supervisor_spawn() starts it.
  */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
 #include "common/command.h"
 #include "common/node_program.h"
+#include "process/process.h"
 #include "spec/spec.h"
 #include "supervisor/process_log.h"
 #include "supervisor/supervisor.h"
@@ -31,6 +38,29 @@ static const struct option_row rows[] = {
     {.kind = OPTION_END},
 };
 
+static struct raft_program *start_helper(const struct raft_helper_launch *how, char *why,
+                                         size_t bytes)
+{
+    const struct raft_program_options options = {.argv = how->argv,
+                                                 .environment = how->environment,
+                                                 .folder = how->folder,
+                                                 .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
+                                                 .output = how->output,
+                                                 .errors = how->output};
+    if (options.input < 0) {
+        raft_text_format(why, bytes, "cannot open /dev/null: %s", strerror(errno));
+        return NULL;
+    }
+
+    struct raft_program *program = NULL;
+    enum raft_error error = raft_program_start(&options, &program, why, bytes);
+    close(options.input);
+    return error == RAFT_OK ? program : NULL;
+}
+
+static const struct raft_helper_runner runner = {start_helper, raft_program_fd,
+                                                 raft_program_has_ended, raft_program_end};
+
 static int run_supervise(struct call *call)
 {
     static struct options options; /* lives as long as the process */
@@ -55,6 +85,7 @@ static int run_supervise(struct call *call)
     struct raft_supervisor_options supervisor = {
         .paths = &call->paths,
         .raftnode = raftnode,
+        .runner = &runner,
         .ready_fd =
             options_given(&options, "ready-fd") ? (int)options_number(&options, "ready-fd", 0) : -1,
         .sockets_count = (uint32_t)options_number(&options, "sockets", 0),

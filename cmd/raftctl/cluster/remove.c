@@ -47,6 +47,7 @@ static bool is_raftctl_file(const char *name)
                                         "client-keys",
                                         "unstarted",
                                         RAFT_OWNER_EXIT_FILE,
+                                        RAFT_RECIPE_HELPER_LOG,
                                         RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",
                                           ".log.1", ".ended", ".ids", ".ids.new", ".undo"};

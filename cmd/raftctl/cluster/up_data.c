@@ -530,7 +530,7 @@ static void update_write(const struct up *up, struct raft_spec *spec)
 }
 
 /* For a cluster with a recipe. The ports of its servers cannot change, so must_move is refused. The
- * ports of the raftserver processes beside them are replaced if one is taken. */
+ * ports of the raftserver processes beside them, and the helper's, are replaced if one is taken. */
 static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool must_move)
 {
     char message[MESSAGE_BYTES] = "";
@@ -541,10 +541,13 @@ static void prepare_server_ports(struct up *up, struct raft_spec *spec, bool mus
               raft_spec_base_port(spec));
     }
 
+    uint16_t helper_port = spec->helper_port;
     if (raft_spec_complete(spec, &(struct raft_spec_ports){0}, message, sizeof message) !=
         RAFT_OK) {
         must_succeed(up->call, raft_ports_move(spec, 0, &up->sockets, message, sizeof message),
                      message);
+        write_spec(up->call, spec);
+    } else if (spec->helper_port != helper_port) {
         write_spec(up->call, spec);
     }
 }

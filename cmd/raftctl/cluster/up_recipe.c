@@ -132,6 +132,7 @@ static bool has_same_setup(const struct raft_recipe *a, const struct raft_recipe
 static bool starts_same_servers(const struct raft_recipe *a, const struct raft_recipe *b)
 {
     return strcmp(a->each, b->each) == 0 && strcmp(a->join, b->join) == 0 &&
+           strcmp(a->helper, b->helper) == 0 &&
            memcmp(&a->files, &b->files, sizeof a->files) == 0 &&
            memcmp(a->base_ports, b->base_ports, sizeof a->base_ports) == 0 &&
            a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);

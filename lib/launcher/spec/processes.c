@@ -120,12 +120,26 @@ static bool logs_to_folder(pid_t pid, const struct stat *data)
     return is_in_folder(pid, log, data);
 }
 
-static bool is_supervisor(const struct raft_paths *paths, const struct stat *data, pid_t pid,
-                          const char *words)
+static bool looks_like_supervisor(const struct raft_paths *paths, const struct stat *data,
+                                  pid_t pid, const char *words)
 {
     const char *name = find_option(words, "--cluster");
     return strcmp(words, "raftctl") == 0 && strcmp(next_word(words), "supervise") == 0 &&
            name != NULL && strcmp(name, paths->name) == 0 && logs_to_folder(pid, data);
+}
+
+/* A supervisor forks a keeper with the same command line for the helper of a recipe. */
+static bool is_supervisor(const struct raft_paths *paths, const struct stat *data, pid_t pid,
+                          const char *words)
+{
+    if (!looks_like_supervisor(paths, data, pid, words)) {
+        return false;
+    }
+
+    char parent_words[WORDS_BYTES];
+    pid_t parent = raft_process_parent(pid);
+    return !raft_process_words(parent, parent_words, sizeof parent_words) ||
+           !looks_like_supervisor(paths, data, parent, parent_words);
 }
 
 /* A node forks a keeper process (process/keeper.h) for each program that it runs. The keeper has

@@ -27,7 +27,7 @@
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
-enum { IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER };
+enum { IN_LIST = 32, IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER | IN_LIST };
 
 static bool is_not_empty(const char *text)
 {
@@ -136,12 +136,22 @@ static void check_netrpc_target(struct raft_fields *fields, const struct raft_tr
     }
 }
 
+static void check_command(struct raft_fields *fields, const struct raft_tree *value)
+{
+    static const struct raft_words_rules rules = {.is_folded = true};
+    struct raft_words words = {.count = 0};
+    char why[128] = "must not be empty";
+
+    if (!raft_words_split(value->text, &rules, &words, why, sizeof why) || words.count == 0) {
+        raft_fields_complain(fields, value, "%s", why);
+    }
+    raft_words_finish(&words);
+}
+
 static void check_target(struct raft_fields *fields, const struct raft_tree *map,
                          const struct raft_recipe_step *step)
 {
     const char *text = step->target;
-    struct raft_words words = {.count = 0};
-    char why[128] = "must not be empty";
     if (step->source == RAFT_RECIPE_HTTP && !is_http_target(text)) {
         raft_fields_expect(fields, raft_tree_find(map, "http"),
                            "a method, a port and a path, such as \"GET {port}/status\"");
@@ -152,15 +162,10 @@ static void check_target(struct raft_fields *fields, const struct raft_tree *map
     } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
                strspn(text, "0123456789") == 0) {
         raft_fields_expect(fields, raft_tree_find(map, "tcp"), "a port, such as '{port}'");
-    } else if (raft_recipe_runs_program(step) &&
-               (!raft_words_split(text, &(struct raft_words_rules){.is_folded = true}, &words, why,
-                                  sizeof why) ||
-                words.count == 0)) {
+    } else if (raft_recipe_runs_program(step)) {
         const char *key = step->source == RAFT_RECIPE_COMMAND ? "command" : "session";
-        raft_fields_complain(fields, raft_tree_find(map, key), "%s", why);
+        check_command(fields, raft_tree_find(map, key));
     }
-
-    raft_words_finish(&words);
 }
 
 /* Checks that a key of a step fits its source. */
@@ -329,6 +334,18 @@ static void take_request(struct raft_fields *fields, const struct raft_tree *val
     } else {
         read_step(fields, value, strcmp(value->key, "put") == 0 ? &recipe->put : &recipe->cas,
                   IN_CLIENT, "ok");
+    }
+}
+
+/* Without `ok`, a truncated response would look like a list that has lost its other values. */
+static void take_list(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    read_step(fields, value, &recipe->list, IN_LIST, "value");
+
+    if (!fields->failed && recipe->list.rules[RAFT_RECIPE_OK][0] == 0) {
+        raft_fields_complain(fields, value,
+                             "ok is missing: expected a rule that matches only a complete list");
     }
 }
 
@@ -519,6 +536,7 @@ static const struct raft_fields_row rows[] = {
     {"each", TEXT((raft_recipe, each)), .wanted = "a string of 1 to 1023 bytes" QUOTES},
     {"join", RAFT_FIELD_TEXT, .is_fine = is_any_text, RAFT_FIELD_MEMBER(raft_recipe, join),
      .wanted = "a string of up to 255 bytes"},
+    {"helper", TEXT((raft_recipe, helper)), .wanted = "a command of 1 to 1023 bytes"},
     {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES},
     {"package", TEXT((raft_recipe, package)), .wanted = "a string of 1 to 255 bytes"},
     {"tuning", TEXT((raft_recipe, tuning)), .wanted = "a string of 1 to 255 bytes"},
@@ -537,6 +555,7 @@ static const struct raft_fields_row rows[] = {
     {"put", .take = take_request},
     {"get", .take = take_request},
     {"cas", .take = take_request},
+    {"list", .take = take_list},
     {"snapshot", .take = take_snapshot},
     {"transfer", .take = take_transfer},
     {"setup", .take = take_sequence},
@@ -544,7 +563,7 @@ static const struct raft_fields_row rows[] = {
     {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote)},
     {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up)},
     {"env", .take = take_env},
-    {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "a name prefix, such as VAULT_"},
+    {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_"},
     {"headers", .take = take_headers},
     {"tls", .take = take_tls},
 };
@@ -584,6 +603,11 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     if (error == RAFT_OK && raft_fields_read(&fields, root, raft_recipe_fields)) {
         raft_recipe_check_value(&fields, raft_tree_find(root, "each"), 0);
         raft_recipe_check_value(&fields, raft_tree_find(root, "client"), 0);
+    }
+
+    if (!fields.failed && recipe->helper[0] != 0) {
+        check_command(&fields, raft_tree_find(root, "helper"));
+        raft_recipe_check_value(&fields, raft_tree_find(root, "helper"), RAFT_RECIPE_IN_NODE);
     }
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;

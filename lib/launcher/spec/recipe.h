@@ -37,6 +37,7 @@ enum {
 };
 
 #define RAFT_RECIPE_SHARED_FOLDER "nodes-shared" /* beside the folders of the nodes */
+#define RAFT_RECIPE_HELPER_LOG    "helper.log"   /* in the same place */
 
 #define RAFT_RECIPE_NO_GRPC_TLS                                                                    \
     "a grpc step cannot use TLS; use a command step, or a port without TLS"
@@ -47,6 +48,9 @@ enum { RAFT_RECIPE_REST_MARK = 0xff };
 /* A command that begins with one of these bytes runs the step of that name. For a transfer, the
  * raft_id of the new leader follows, in the byte order of this machine. */
 enum { RAFT_RECIPE_SNAPSHOT_MARK = 0xfe, RAFT_RECIPE_TRANSFER_MARK = 0xfd };
+/* This byte alone runs the list step, which may take so long. Each value of the result ends with a
+ * NUL. */
+enum { RAFT_RECIPE_LIST_MARK = 0xfc, RAFT_RECIPE_LIST_MS = 60000 };
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
 #define RAFT_RECIPE_PROBE_RULES(X)                                                                 \
@@ -61,7 +65,7 @@ enum { RAFT_RECIPE_SNAPSHOT_MARK = 0xfe, RAFT_RECIPE_TRANSFER_MARK = 0xfd };
     X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
     X(OK, "ok")           /* all but get: it was done */                                           \
-    X(VALUE, "value")     /* get */                                                                \
+    X(VALUE, "value")     /* get, list */                                                          \
     X(MISSING, "missing") /* there is no such key */                                               \
     X(DIFFERS, "differs") /* cas: the key has another value */                                     \
     X(REFUSED, "refused") /* it was not done, and never will be */
@@ -140,6 +144,7 @@ enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
 struct raft_recipe {
     char each[RAFT_RECIPE_TEXT_BYTES];    /* the text for one node in {all} and {peers} */
     char join[RAFT_RECIPE_RULE_BYTES];    /* the separator between these texts */
+    char helper[RAFT_RECIPE_TEXT_BYTES];  /* a command that runs once for the whole cluster */
     char client[RAFT_RECIPE_RULE_BYTES];  /* the address for a node's clients */
     char package[RAFT_RECIPE_RULE_BYTES]; /* how to install the server */
     char tuning[RAFT_RECIPE_RULE_BYTES];  /* a sentence: which timeouts are not the server's own */
@@ -164,10 +169,10 @@ struct raft_recipe {
     bool is_hexadecimal;  /* radix: 16 */
     bool all_vote;
     bool sync_at_up;
-    char ignore_env[64]; /* the server gets no variable whose name begins so; "" = it gets all */
+    char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
-    struct raft_recipe_step put, get, cas;
+    struct raft_recipe_step put, get, cas, list;
     struct raft_recipe_step snapshot, transfer;
     struct raft_recipe_sequence setup;       /* once for the cluster */
     struct raft_recipe_sequence after_start; /* at each node */
@@ -222,7 +227,7 @@ bool raft_recipe_begins_with_word(const char *text);
 
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {
-    RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {all}, {peers} */
+    RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {helper_port}, {all}, {peers} */
     RAFT_RECIPE_IN_CLIENT = 2,  /* {key}, {value}, {old} and their Base64 forms */
     RAFT_RECIPE_IN_SEND = 4,    /* {body}, {bytes}, {random}, {hex:00} */
     RAFT_RECIPE_IN_TRANSFER = 8 /* {to.id}, {to.port} and the like */
@@ -249,6 +254,10 @@ struct raft_recipe_words {
  * case. */
 bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_words *command,
                          char *message, size_t message_bytes);
+
+/* The same for the helper. */
+bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct raft_words *command,
+                                char *message, size_t message_bytes);
 
 /* Adds `env` to the environment of this process. A variable that is set keeps its value. */
 void raft_recipe_set_variables(const struct raft_recipe_words *words);

@@ -119,6 +119,9 @@ static bool sends_word(const struct raft_tree *step, const char *word, const cha
 /* A request that does not send its key and values would make a correct server look unsafe. */
 static void check_sends(struct raft_fields *fields, const struct raft_tree *step)
 {
+    /* A queue has no keys. Another server may have only one value, so it gets only a notice. */
+    bool needs_key = raft_tree_find(step->parent, "list") == NULL;
+
     if (strcmp(step->key, "get") != 0 && !sends_word(step, "{value}", "{value64}")) {
         raft_fields_complain(fields, step,
                              "the request does not send the value; add {value} or {value64} to it");
@@ -126,13 +129,13 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
         raft_fields_complain(
             fields, step,
             "the request does not send the expected value; add {old} or {old64} to it");
-    } else if (!sends_word(step, "{key}", "{key64}")) { /* A server may have only one value. */
+    } else if (needs_key && !sends_word(step, "{key}", "{key64}")) {
         raft_fields_notice(fields, step,
                            "the request does not send {key}, so all keys would share one value");
     }
 }
 
-enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8, IN_ACTION = 16 };
+enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8, IN_ACTION = 16, IN_LIST = 32 };
 
 /* Refuses the keys that a request would ignore. A stored recipe may have them and must still open,
  * so raft_recipe_read() does not check this. */
@@ -142,12 +145,13 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
         const char *key;
         unsigned kinds;
         const char *names;
-    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_SEQUENCE | IN_ACTION, "put, cas and setup support"},
-                {"value", IN_GET, "get supports"},
+    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_LIST | IN_SEQUENCE | IN_ACTION,
+                 "put, cas, list and setup support"},
+                {"value", IN_GET | IN_LIST, "get and list support"},
                 {"base64", IN_GET, "get supports"},
                 {"differs", IN_CAS, "cas supports"},
                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas support"},
-                {"refused", IN_PUT | IN_GET | IN_CAS, "put, get and cas support"}};
+                {"refused", IN_PUT | IN_GET | IN_CAS | IN_LIST, "put, get, cas and list support"}};
 
     for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
         const struct raft_tree *key = raft_tree_find(step, keys[k].key);
@@ -162,7 +166,7 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
                              "the body is never sent; add {body} to the \"send\" field");
     }
 
-    if (kind != IN_SEQUENCE && kind != IN_ACTION) {
+    if ((kind & (IN_PUT | IN_GET | IN_CAS)) != 0) {
         check_sends(fields, step);
     }
 }
@@ -172,13 +176,10 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
     static const struct {
         const char *key;
         unsigned kind;
-    } requests[] = {{"put", IN_PUT},
-                    {"get", IN_GET},
-                    {"cas", IN_CAS},
-                    {"snapshot", IN_ACTION},
-                    {"transfer", IN_ACTION},
-                    {"setup", IN_SEQUENCE},
-                    {"after_start", IN_SEQUENCE}};
+    } requests[] = {{"put", IN_PUT},         {"get", IN_GET},
+                    {"cas", IN_CAS},         {"list", IN_LIST},
+                    {"snapshot", IN_ACTION}, {"transfer", IN_ACTION},
+                    {"setup", IN_SEQUENCE},  {"after_start", IN_SEQUENCE}};
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i].key);
@@ -208,7 +209,8 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
                              const struct raft_recipe *recipe)
 {
     bool is_for_start = strcmp(top->key, "run") == 0 || strcmp(top->key, "files") == 0 ||
-                        strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0;
+                        strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0 ||
+                        strcmp(top->key, "helper") == 0;
     for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
         for (const char *word = strstr(at->text, "{setup."); word != NULL;
              word = strstr(word + 1, "{setup.")) {
@@ -282,7 +284,7 @@ static unsigned find_rule_words(const char *step, const struct raft_tree *rule)
  * and must still open, so raft_recipe_read() does not check this. `top` is a key of the file. */
 static void check_rule_words(struct raft_fields *fields, const struct raft_tree *top)
 {
-    static const char *const steps[] = {"probe",    "put",      "get",   "cas",
+    static const char *const steps[] = {"probe",    "put",      "get",   "cas",        "list",
                                         "snapshot", "transfer", "setup", "after_start"};
     bool has_steps = false;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
@@ -322,6 +324,46 @@ static void check_all_vote(struct raft_fields *fields, const struct raft_tree *r
     if (recipe->all_vote && !has_rule) {
         raft_fields_notice(fields, raft_tree_find(root, "all_vote"),
                            "this field has no effect unless a probe has a voters rule");
+    }
+}
+
+static void check_list(struct raft_fields *fields, const struct raft_tree *root)
+{
+    const struct raft_tree *list = raft_tree_find(root, "list");
+    if (list == NULL) {
+        return;
+    }
+
+    if (raft_tree_find(root, "put") == NULL) {
+        raft_fields_complain(fields, list, "this step requires a put step");
+    } else if (raft_tree_find(root, "get") != NULL) {
+        raft_fields_complain(fields, list,
+                             "chaos reads the writes back with either get or list; omit one");
+    }
+}
+
+static void check_helper(struct raft_fields *fields, const struct raft_tree *root)
+{
+    static const char *const node_words[] = {"{id}", "{index}", "{host}", "{folder}", "{peers}"};
+    const struct raft_tree *helper = raft_tree_find(root, "helper");
+    if (helper == NULL) {
+        for (const struct raft_tree *at = root; at != NULL; at = find_next(at, root)) {
+            if (strstr(at->text, "{helper_port}") != NULL) {
+                raft_fields_complain(fields, at, "{helper_port} requires the field helper");
+            }
+        }
+        return;
+    }
+
+    bool names_node = raft_recipe_count_ports(helper->text) > 0;
+    for (size_t i = 0; i < sizeof node_words / sizeof node_words[0]; i++) {
+        names_node |= has_word(root, "helper", node_words[i]);
+    }
+
+    if (names_node) {
+        raft_fields_complain(fields, helper,
+                             "the helper belongs to no node, so it can use only {helper_port}, "
+                             "{shared_folder}, {all} and {count}");
     }
 }
 
@@ -369,6 +411,8 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
 
     raft_recipe_check_value(fields, raft_tree_find(root, "run"), RAFT_RECIPE_IN_NODE);
     check_requests(fields, root);
+    check_list(fields, root);
+    check_helper(fields, root);
     check_all_vote(fields, root, recipe);
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         check_kept_words(fields, at, recipe);

@@ -25,6 +25,7 @@ struct raft_recipe_steps raft_recipe_find_steps(const struct raft_recipe *recipe
     add_steps(&steps, &recipe->put, 1, source);
     add_steps(&steps, &recipe->get, 1, source);
     add_steps(&steps, &recipe->cas, 1, source);
+    add_steps(&steps, &recipe->list, 1, source);
     add_steps(&steps, &recipe->snapshot, 1, source);
     add_steps(&steps, &recipe->transfer, 1, source);
     add_steps(&steps, recipe->probes, recipe->probes_count, source);

@@ -9,7 +9,7 @@
 
 struct raft_recipe_steps {
     size_t count;
-    const struct raft_recipe_step *list[3 * RAFT_RECIPE_STEPS_MAX + 5];
+    const struct raft_recipe_step *list[3 * RAFT_RECIPE_STEPS_MAX + 6];
 };
 
 /* Lists the steps that have this source. */

@@ -38,11 +38,14 @@ bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *
 
 bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable)
 {
-    size_t bytes = strlen(recipe->ignore_env);
-    if (bytes > 0 && bytes <= strcspn(variable, "=") &&
-        strncmp(variable, recipe->ignore_env, bytes) == 0) {
-        return true;
+    for (const char *prefix = recipe->ignore_env; *prefix != 0; prefix += strspn(prefix, " ")) {
+        size_t bytes = strcspn(prefix, " ");
+        if (bytes > 0 && bytes <= strcspn(variable, "=") && strncmp(variable, prefix, bytes) == 0) {
+            return true;
+        }
+        prefix += bytes;
     }
+
     return raft_recipe_is_of_other_etcd(recipe, variable);
 }
 

@@ -33,6 +33,7 @@ enum word {
     HOST,
     FOLDER, /* From here on: not allowed in `each`, the text of one node in {all}. */
     SHARED_FOLDER,
+    HELPER_PORT,
     ALL,
     PEERS,
     KEY, /* From here on: a client's key, value and old, then the same in Base64. */
@@ -43,9 +44,9 @@ enum word {
     NO_WORD
 };
 static const char *const names[NO_WORD] = {
-    "port",  "port2", "port3",   "port4",         "port5", "port6", "id",    "index",
-    "count", "host",  "folder",  "shared_folder", "all",   "peers", "key",   "value",
-    "old",   "key64", "value64", "old64",         "body",  "bytes", "random"};
+    "port",  "port2", "port3",  "port4",         "port5",       "port6", "id",    "index",
+    "count", "host",  "folder", "shared_folder", "helper_port", "all",   "peers", "key",
+    "value", "old",   "key64",  "value64",       "old64",       "body",  "bytes", "random"};
 
 /* These words exist only in steps, and not in a command. Elsewhere they are text. */
 static const char *const length_words[CLIENT_TEXTS] = {"{key_bytes}", "{value_bytes}",
@@ -514,6 +515,8 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
             char path[PATH_MAX];
             raft_recipe_shared_path(find_folder(words), "", path);
             fputs(path, out);
+        } else if (word == HELPER_PORT) {
+            fprintf(out, "%u", words->spec->helper_port);
         } else if (word == ALL || word == PEERS) {
             write_node_list(out, words, word == ALL);
         } else if (word == BYTES) {
@@ -589,6 +592,14 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
 {
     *command = (struct raft_words){.count = 0};
     return expand_command(&(struct expansion){.words = words}, words->spec->program, command,
+                          message, message_bytes);
+}
+
+bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct raft_words *command,
+                                char *message, size_t message_bytes)
+{
+    *command = (struct raft_words){.count = 0};
+    return expand_command(&(struct expansion){.words = words}, words->recipe->helper, command,
                           message, message_bytes);
 }
 

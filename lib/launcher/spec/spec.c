@@ -249,6 +249,16 @@ static const char *find_program_problem(const struct raft_spec *spec)
     return NULL;
 }
 
+static bool has_helper(const struct raft_spec *spec)
+{
+    char unused[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool is_found = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK &&
+                    recipe->helper[0] != 0;
+    free(recipe);
+    return is_found;
+}
+
 /* For a cluster with a recipe: servers that raftctl starts, or connected ones. */
 static const char *find_server_problem(const struct raft_spec *spec)
 {
@@ -262,6 +272,10 @@ static const char *find_server_problem(const struct raft_spec *spec)
 
     if (spec->lease_reads) {
         return "lease_reads: not supported, because a socket server implements its own reads";
+    }
+
+    if (is_connected && has_helper(spec)) {
+        return "helper: raftctl starts no process for servers that run elsewhere; omit this field";
     }
 
     bool sets_core_options = !spec->pre_vote || !spec->check_quorum || spec->snapshot_every != 0 ||
@@ -286,6 +300,8 @@ static const char *find_service_problem(const struct raft_spec *spec)
     } else if (is_read && recipe->put.source == RAFT_RECIPE_NONE &&
                (recipe->get.source != RAFT_RECIPE_NONE || recipe->cas.source != RAFT_RECIPE_NONE)) {
         problem = "embedded: get and cas need a put step too";
+    } else if (is_read && (recipe->helper[0] != 0 || recipe->list.source != RAFT_RECIPE_NONE)) {
+        problem = "embedded: only socket servers can have helper and list; omit these fields";
     }
 
     free(recipe);

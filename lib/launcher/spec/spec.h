@@ -99,6 +99,7 @@ struct raft_spec {
     bool program_real_time;                      /* it uses the real clock; freeze is off */
     char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* for nodes with ports of their own; "" = none */
+    uint16_t helper_port;                /* {helper_port} of the recipe; 0 = it has no helper */
     bool is_embedded;                    /* the program embeds a node of our library */
     char write[RAFT_SPEC_WRITE_BYTES];   /* the command with which raftctl loads it; "" = none */
     bool has_own_ports; /* a person chose the ports: they are changed only on request */

@@ -232,5 +232,6 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
 
     enum raft_error error = raft_spec_fill(options, spec, message, message_bytes);
     spec->founded = raft_random_system() | 1; /* never 0, which means "not set" */
+    spec->helper_port = 0;                    /* A variant of another cluster needs its own. */
     return error == RAFT_OK ? raft_spec_complete(spec, &ports, message, message_bytes) : error;
 }

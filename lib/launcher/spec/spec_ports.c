@@ -65,6 +65,10 @@ static enum raft_reserve transport_socket_kind(const struct raft_spec *spec)
  * has just died can be free for a moment. host NULL = on any host. */
 static bool is_port_in_spec(const struct raft_spec *spec, const char *host, uint16_t port)
 {
+    if (port != 0 && port == spec->helper_port) {
+        return true;
+    }
+
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         bool is_taken = node->endpoint.port == port || node->http.port == port;
@@ -247,6 +251,21 @@ static enum raft_error give_server_port(struct raft_spec *spec, struct raft_spec
     return error;
 }
 
+/* The helper gets another port if a program has taken its own while the cluster was down. */
+static enum raft_error give_helper_port(struct raft_spec *spec, char *message, size_t message_bytes)
+{
+    if (spec->helper_port != 0 && raft_reserve_is_free("127.0.0.1", spec->helper_port)) {
+        return RAFT_OK;
+    }
+
+    spec->helper_port = find_server_port(spec, "127.0.0.1", 0);
+    if (spec->helper_port == 0) {
+        return raft_text_fail(message, message_bytes, RAFT_BUSY,
+                              "no free port was found for {helper_port}");
+    }
+    return RAFT_OK;
+}
+
 /* Gives each server all ports that the recipe uses. base_port overrides the recipe's base ports. */
 static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_port, char *message,
                                          size_t message_bytes)
@@ -262,6 +281,10 @@ static enum raft_error give_server_ports(struct raft_spec *spec, uint16_t base_p
             uint32_t from_base = base != 0 ? base + i : 0;
             error = give_server_port(spec, &spec->nodes[i], k, from_base, message, message_bytes);
         }
+    }
+
+    if (error == RAFT_OK && recipe->helper[0] != 0) {
+        error = give_helper_port(spec, message, message_bytes);
     }
 
     free(recipe);

@@ -21,6 +21,7 @@
 #include "shm/cause.h"
 #include "shm/clients.h"
 #include "shm/limits.h"
+#include "supervisor/helper.h"
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
@@ -195,6 +196,12 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     if (raft_store_is_unusable(supervisor, child) ||
         raft_program_is_missing(supervisor, child->failure, sizeof child->failure) ||
         raft_ports_are_taken(supervisor, child)) {
+        child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
+        return false;
+    }
+
+    if (!raft_helper_ensure(supervisor)) {
+        memcpy(child->failure, supervisor->helper.failure, sizeof child->failure);
         child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
         return false;
     }

@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "control/control.h"
 #include "supervisor/children.h"
+#include "supervisor/helper.h"
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
@@ -28,7 +29,7 @@ enum {
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
     ADOPTED_MS = 10,  /* poll interval while an adopted node is starting */
     WAIT_MAX_MS = 60000,
-    DESCRIPTORS_MAX = 5 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
+    DESCRIPTORS_MAX = 6 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
@@ -94,6 +95,10 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         end_freeze(&supervisor);
     }
 
+    if (has_processes(&supervisor)) {
+        raft_helper_resume(&supervisor);
+    }
+
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
         raft_child_start(&supervisor, &supervisor.children[i]);
     }
@@ -109,6 +114,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     report_ready(options, "ok");
 
     run_loop(&supervisor);
+    raft_helper_end(&supervisor);
     raft_missed_clients_check_all(&supervisor);
 
     raft_supervisor_follow_rename(&supervisor);
@@ -274,6 +280,7 @@ static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *w
     add_descriptor(waiting, supervisor->watch, NULL);
     add_descriptor(waiting, supervisor->owner, NULL);
     add_descriptor(waiting, supervisor->run_record.fd, NULL);
+    add_descriptor(waiting, raft_helper_fd(supervisor), NULL);
     add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_child *child = &supervisor->children[i];
@@ -292,6 +299,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
         handle_owner_end(supervisor);
     } else if (fd == supervisor->run_record.fd) {
         return; /* The end of the turn reads it. */
+    } else if (fd == raft_helper_fd(supervisor)) {
+        raft_helper_poll(supervisor);
     } else if (child == NULL) {
         serve_clients(supervisor);
     } else if (fd == child->process.ready) {

@@ -24,6 +24,25 @@
 #include "spec/paths.h"
 #include "supervisor/owner.h"
 
+struct raft_program;
+
+struct raft_helper_launch {
+    char *const *argv;
+    char *const *environment;
+    const char *folder;
+    int output; /* its stdout and stderr */
+};
+
+/* Runs the helper of a recipe (helper.h) so that it cannot outlive this process. These are the
+ * functions of process/process.h, which lies in a higher layer. */
+struct raft_helper_runner {
+    /* NULL: `why` says why it did not start. */
+    struct raft_program *(*start)(const struct raft_helper_launch *how, char *why, size_t bytes);
+    int (*fd)(const struct raft_program *program);
+    bool (*has_ended)(const struct raft_program *program, int *code, int *signal);
+    void (*end)(struct raft_program **program);
+};
+
 struct raft_supervisor_options {
     const struct raft_paths *paths;
     const char *raftnode; /* path of the node program */
@@ -33,6 +52,7 @@ struct raft_supervisor_options {
     bool start_all;          /* desired = up for every node (the verb `up`); else only adopt */
     bool frozen;             /* freeze the cluster before the first node starts */
     struct raft_owner owner; /* of a new run; one that goes on keeps its owner */
+    const struct raft_helper_runner *runner; /* needed only if the recipe has a helper */
 };
 
 /* Runs until `down`, SIGTERM, SIGINT, the end of the owner or the loss of cluster.json, and stops

@@ -90,6 +90,13 @@ struct raft_client_request {
     char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */
 };
 
+/* The helper of a recipe (helper.h). */
+struct raft_helper {
+    struct raft_program *program;  /* NULL = none runs */
+    uint64_t retry_ms;             /* after a failed start, no other is tried before this time */
+    char failure[RAFT_CHILD_TEXT]; /* why the last start failed */
+};
+
 struct raft_supervisor {
     const struct raft_supervisor_options *options;
     struct raft_paths paths;     /* running = &running */
@@ -104,6 +111,7 @@ struct raft_supervisor {
     uint64_t warned_breaks[RAFT_BREAKS_MAX];
     struct raft_breaks breaks;
     struct raft_supervisor_record run_record;
+    struct raft_helper helper;
     int lock;       /* data/lock: makes this the only supervisor */
     int run_lock;   /* run/lock: keeps out supervisors of versions that do not know data/lock */
     int run_folder; /* locked (flock) so that systemd-tmpfiles leaves its old files alone */

@@ -223,6 +223,10 @@ static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe
         request.url = address;
     }
 
+    if (step == &words->recipe->list) {
+        limit_ms = RAFT_RECIPE_LIST_MS;
+    }
+
     request.node = words->node->id;
     request.body = (struct raft_span){filled->data, filled->data_bytes};
     request.is_json = filled->is_json;

@@ -5,7 +5,7 @@
  * supplies the time. The hosts are real_time.c and, in a simulation, guest/server/calls.c.
  *
  *     caller.c    turns a step into a request, and quotes responses without their secrets
- *     requests.c  runs put, get, cas, snapshot and transfer
+ *     requests.c  runs put, get, cas, list, snapshot and transfer
  *     setup.c     runs `setup` and `after_start`
  *     check.c     checks a recipe before any server starts (check.h)
  *     poller.c    runs the probes (poller.h)
@@ -26,6 +26,7 @@ enum {
     RAFT_PROBE_REST = RAFT_KV_CAS + 1,
     RAFT_PROBE_SNAPSHOT,
     RAFT_PROBE_TRANSFER,
+    RAFT_PROBE_LIST,
     RAFT_PROBE_OPS
 };
 

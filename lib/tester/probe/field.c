@@ -137,14 +137,9 @@ static const struct raft_json *find_path(const char *path, struct raft_probe_tex
     return is_found ? value : NULL;
 }
 
-/* Returns the same as allocated text. */
-static char *read_path(const char *path, struct raft_probe_text *text)
+/* Returns a value as allocated text. */
+static char *write_json(const struct raft_json *value)
 {
-    const struct raft_json *value = find_path(path, text);
-    if (value == NULL) {
-        return NULL;
-    }
-
     const char *string = raft_json_as_string(value);
     char *found = string != NULL ? strdup(string) : raft_json_text(value);
     size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
@@ -153,6 +148,19 @@ static char *read_path(const char *path, struct raft_probe_text *text)
     }
 
     return found;
+}
+
+static char *read_path(const char *path, struct raft_probe_text *text)
+{
+    const struct raft_json *value = find_path(path, text);
+    return value != NULL ? write_json(value) : NULL;
+}
+
+/* The value ends at its first NUL, so that it cannot count as two. */
+static void add_value(struct raft_buffer *values, const char *value, size_t bytes)
+{
+    raft_buffer_add(values, value, strnlen(value, bytes));
+    raft_buffer_add(values, "", 1);
 }
 
 /* PCRE2 calls this at each step of a search. Ends the search after SEARCH_NS. PCRE2's own limit
@@ -178,7 +186,7 @@ static int count_step(pcre2_callout_block *block, void *context)
  * NULL if nothing matches or the search hits a limit. Adds each value to `all` unless it is NULL.
  */
 static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text *answer,
-                                  struct raft_probe_list *all)
+                                  struct raft_buffer *all)
 {
     const struct raft_span text = answer->bytes;
     pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, NULL);
@@ -214,8 +222,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
         /* After an empty match the search moves on by one byte, or it would never end. */
         from = offsets[1] > from ? offsets[1] : from + 1;
         if (all != NULL && found.bytes <= text.bytes) {
-            raft_text_append(all->words, sizeof all->words, "%.*s ", (int)found.bytes,
-                             (const char *)found.data);
+            add_value(all, found.data, found.bytes);
         }
     }
 
@@ -266,7 +273,12 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
     bool is_found = false;
     list->words[0] = 0;
     if (field != NULL && field->code != NULL) {
-        is_found = find_last(field->code, text, list).data != NULL;
+        struct raft_buffer values = {0};
+        is_found = find_last(field->code, text, &values).data != NULL;
+        for (size_t at = 0; at < values.bytes; at += strlen(values.data + at) + 1) {
+            raft_text_append(list->words, sizeof list->words, "%s ", values.data + at);
+        }
+        free(values.data);
     } else if (field != NULL && field->is_path) {
         char *value = read_path(field->rule, text);
         is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */
@@ -276,6 +288,28 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
 
     bool may_be_cut = strlen(list->words) + 1 >= sizeof list->words;
     return is_found && !may_be_cut;
+}
+
+bool raft_probe_field_collect(const struct raft_probe_field *field, struct raft_probe_text *text,
+                              struct raft_buffer *values)
+{
+    if (field->code != NULL) {
+        (void)find_last(field->code, text, values); /* A list may be empty. */
+        return !text->has_hit_limit;
+    }
+
+    const struct raft_json *list = field->is_path ? find_path(field->rule, text) : NULL;
+    if (raft_json_kind(list) != RAFT_JSON_ARRAY) {
+        return false;
+    }
+
+    for (size_t i = 0; i < raft_json_count(list); i++) {
+        char *value = write_json(raft_json_at(list, i));
+        ASSERT(value != NULL);
+        add_value(values, value, strlen(value));
+        free(value);
+    }
+    return true;
 }
 
 static bool is_default(const struct raft_json *value)

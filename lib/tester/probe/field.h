@@ -15,6 +15,7 @@
 #ifndef RAFT_PROBE_FIELD_H
 #define RAFT_PROBE_FIELD_H
 
+#include "base/buffer.h"
 #include "grpc/status.h"
 #include "json/json.h"
 
@@ -56,6 +57,11 @@ struct raft_probe_list {
 /* False: there is no list or match, the values do not fit, or the field is NULL or a status. */
 bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
                            struct raft_probe_list *list);
+
+/* Appends each item of the JSON list at a path, or the value of each match, with a NUL after it.
+ * False: there is no list at the path, the search has hit its limit, or the field is a status. */
+bool raft_probe_field_collect(const struct raft_probe_field *field, struct raft_probe_text *text,
+                              struct raft_buffer *values);
 
 /* Is there a value, other than `false` of JSON? In the response of a grpc or netrpc step, a path to
  * 0, "" or [] has none either. */

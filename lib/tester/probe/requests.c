@@ -23,8 +23,8 @@ struct step_request {
     struct raft_probe_rules filled; /* those rules that have a placeholder such as {key} */
 };
 
-static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put", "get",      "del",
-                                                  "cas",  "PUT", "snapshot", "transfer"};
+static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put",      "get",      "del", "cas",
+                                                  "PUT",  "snapshot", "transfer", "list"};
 static const struct raft_span no_value = {"", 0};
 
 const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *recipe, int op)
@@ -34,8 +34,8 @@ const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *re
                                                  .body = "{value}",
                                                  .rules = {[RAFT_RECIPE_REFUSED] = "307"}};
     const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {
-        &none,        &recipe->put, &recipe->get,      &none,
-        &recipe->cas, &rest,        &recipe->snapshot, &recipe->transfer};
+        &none, &recipe->put,      &recipe->get,      &none,        &recipe->cas,
+        &rest, &recipe->snapshot, &recipe->transfer, &recipe->list};
     return steps[op];
 }
 
@@ -210,6 +210,29 @@ static void take_get_answer(const struct step_request *request, struct raft_prob
     free(value);
 }
 
+static void take_list_answer(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    struct raft_buffer values = {0};
+    const struct raft_probe_field *rule = find_rule(request, RAFT_RECIPE_VALUE);
+
+    /* A queue may still hold back the values that it has delivered to this request. */
+    if (answer->failure != NULL && !answer->is_too_large) {
+        finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
+    } else if (!answer->is_success || !matches(request, RAFT_RECIPE_OK, answer)) {
+        reject(request, "", answer);
+    } else if (!raft_probe_field_collect(rule, &answer->text, &values)) {
+        reject(request, "the recipe's value rule finds no list: ", answer);
+    } else if (values.bytes > RAFT_KV_VALUE_BYTES_MAX) {
+        reject(request, "the values of the list exceed 1 MiB", NULL);
+    } else {
+        finish_with_result(request, RAFT_KV_OK,
+                           values.bytes > 0 ? (struct raft_span){values.data, values.bytes}
+                                            : no_value);
+    }
+
+    free(values.data);
+}
+
 /* Returns whether a write matches both `ok` and a path for `refused`. That path may lead to a field
  * that the server always sets, so a retry could repeat a write that has succeeded. */
 static bool is_ambiguous(const struct step_request *request, struct raft_probe_answer *answer)
@@ -281,6 +304,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
                            answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes : no_value);
     } else if (is_action(request->op)) {
         take_action_answer(request, answer);
+    } else if (request->op == RAFT_PROBE_LIST) {
+        take_list_answer(request, answer);
     } else if (matches(request, RAFT_RECIPE_MISSING, answer)) {
         finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
     } else if (request->op == RAFT_KV_GET) {
@@ -306,6 +331,9 @@ static int decode(const struct raft_recipe *recipe, struct raft_span command,
 
     if (command.bytes == 1 && bytes[0] == RAFT_RECIPE_SNAPSHOT_MARK) {
         return RAFT_PROBE_SNAPSHOT;
+    }
+    if (command.bytes == 1 && bytes[0] == RAFT_RECIPE_LIST_MARK) {
+        return RAFT_PROBE_LIST;
     }
     if (command.bytes == 1 + sizeof(raft_id) && bytes[0] == RAFT_RECIPE_TRANSFER_MARK) {
         return RAFT_PROBE_TRANSFER;
@@ -400,7 +428,8 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     char why[RAFT_PROBE_TEXT_BYTES];
     const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, op);
-    bool has_rules = is_action(op) || fill_rules(request, step, &kv, why);
+    bool has_key = !is_action(op) && op != RAFT_PROBE_LIST;
+    bool has_rules = !has_key || fill_rules(request, step, &kv, why);
 
     const struct raft_probe_field *until = request->filled.until;
     const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
@@ -408,7 +437,7 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
                                                  until != NULL ? until : caller->rules[op].until,
                                              .done = take_answer,
                                              .context = request};
-    if (!has_rules || !raft_probe_call(caller, step, is_action(op) ? NULL : &kv, asked, why)) {
+    if (!has_rules || !raft_probe_call(caller, step, has_key ? &kv : NULL, asked, why)) {
         reject(request, why, NULL);
         free_request(request);
         return false;

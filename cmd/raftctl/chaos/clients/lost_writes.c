@@ -243,6 +243,14 @@ bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_c
                              struct chaos_doubt *doubt)
 {
     doubt->seen[0] = 0;
+    if (counts->unread > 0 && chaos->list.doubt[0] != 0) {
+        append(doubt->seen, sizeof doubt->seen,
+               "%" PRIu64 " of the acknowledged writes were not checked: %s", counts->unread,
+               chaos->list.doubt);
+        doubt->advice = CHAOS_LIST_ADVICE;
+        return true;
+    }
+
     if (counts->doubted > 0) {
         append(doubt->seen, sizeof doubt->seen,
                "%" PRIu64
@@ -303,9 +311,8 @@ static int await_readers(struct chaos *chaos)
     return code;
 }
 
-static int accuse(struct chaos *chaos)
+int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked)
 {
-    const struct raft_acked *acked = &chaos->writes->acked;
     const struct raft_acked_write *first = acked->writes;
     char text[512];
     char causes[CHAOS_CAUSES_BYTES];
@@ -333,7 +340,10 @@ int chaos_writes_check(struct chaos *chaos)
     chaos->acked = read_back_end(&chaos->writes->round);
 
     /* A lost write replaces any other result, except that of a check that has failed already. */
-    return code != EXIT_VIOLATED && chaos->acked.lost > 0 ? accuse(chaos) : code;
+    if (code != EXIT_VIOLATED && chaos->acked.lost > 0) {
+        return chaos_writes_accuse(chaos, &chaos->writes->acked);
+    }
+    return code;
 }
 
 void chaos_writes_stop(struct chaos_writes **writes)

@@ -13,10 +13,13 @@
 #include "chaos/run.h"
 
 #define CHAOS_NO_LOSS "an acknowledged write is never lost"
+#define CHAOS_LIST_ADVICE                                                                          \
+    "check the recipe's list step, or start over with raftctl up --fresh if the list has grown "   \
+    "too long"
 
 /* A sign of a lost write that is no proof. */
 struct chaos_doubt {
-    char seen[160];
+    char seen[400];
     const char *advice; /* how to settle it */
 };
 
@@ -40,6 +43,9 @@ void chaos_writes_note_fault(struct chaos_writes *writes);
 /* Ends the writes, reads the keys from the healed cluster, and fills chaos->acked. Returns an exit
  * code. */
 int chaos_writes_check(struct chaos *chaos);
+
+/* Fails the run for the lost writes, of which there must be one. Returns an exit code. */
+int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked);
 
 void chaos_writes_stop(struct chaos_writes **writes); /* NULL is allowed */
 

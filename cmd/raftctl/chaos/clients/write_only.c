@@ -1,15 +1,44 @@
 /* SPDX-License-Identifier: MIT */
-/* Writes keys that are never read. */
+/* Writes keys that no get reads. */
 #include "chaos/clients/write_only.h"
 
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "base/clock.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
 #include "data/client_request.h"
 
 enum { ANSWER_MS = 1000, PAUSE_MS = 100, OWN_PAUSE_MS = 10 };
+
+/* A list must fit into one response, so the pause doubles whenever it has grown by LIST_STEP. */
+enum { LIST_STEP = 1000, DOUBLINGS_MAX = 10 };
+
+static void note_write(struct chaos_puts *puts, const struct client_request *put)
+{
+    puts->acked++;
+    if (!puts->is_listed) {
+        return;
+    }
+
+    pthread_mutex_lock(&puts->lock);
+    raft_acked_add(&puts->written,
+                   &(struct raft_acked_write){.key = put->facts.object,
+                                              .value = put->facts.argument,
+                                              .ms = raft_clock_ms() - puts->begin_ms,
+                                              .node = put->node});
+    pthread_mutex_unlock(&puts->lock);
+}
+
+static void pause_after_write(const struct chaos_puts *puts)
+{
+    uint64_t steps = puts->is_listed ? puts->acked / LIST_STEP : 0;
+    for (int left = 1 << MIN(steps, DOUBLINGS_MAX); left > 0 && !puts->pool.is_over; left--) {
+        (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
+    }
+}
 
 static void write_keys(struct client_thread *thread)
 {
@@ -20,16 +49,19 @@ static void write_keys(struct client_thread *thread)
     struct raft_client_answer answer;
 
     for (uint64_t value = 1; !thread->pool->is_over; value++) {
-        struct client_request put = {
-            .facts = {.action = RAFT_HISTORY_PUT,
-                      .object = client_keys_next(thread->pool->call, &keys),
-                      .argument = value}};
+        /* A list has no keys, so its values must differ from those of all threads and runs. */
+        uint64_t key = client_keys_next(thread->pool->call, &keys);
+        struct client_request put = {.facts = {.action = RAFT_HISTORY_PUT,
+                                               .object = key,
+                                               .argument = puts->is_listed ? key : value},
+                                     .node = target.only};
+
         client_request_send(APP_KV, thread->client, &put.facts, &target, &answer);
         if (client_request_read(&put, &answer)) {
-            puts->acked++;
+            note_write(puts, &put);
         }
 
-        (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
+        pause_after_write(puts);
     }
 }
 
@@ -37,6 +69,8 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
 {
     puts->is_used = true;
     puts->nodes = *nodes;
+    puts->begin_ms = raft_clock_ms();
+    pthread_mutex_init(&puts->lock, NULL);
     client_pool_open(call, &puts->pool, nodes->count, puts);
     client_pool_start(&puts->pool, nodes->count, write_keys);
 }
@@ -74,4 +108,5 @@ void chaos_puts_start_own(struct call *call, struct chaos_puts *puts)
 void chaos_puts_stop(struct chaos_puts *puts)
 {
     client_pool_close(&puts->pool);
+    raft_acked_finish(&puts->written);
 }

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT
  *
  * The client of `chaos` for a recipe that has a put and no get, and for an embedded app with a
- * command to write. Its answers prove nothing, but without writes the logs of many servers stay
- * empty, and no mistake with a log can show.
+ * command to write. Its answers prove nothing unless the recipe has a list (listed.h), but without
+ * writes the logs of many servers stay empty, and no mistake with a log can show.
  */
 #ifndef RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
 #define RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
 
 #include "data/client_pool.h"
+#include "history/acked.h"
 
 /* Begins as zeros. */
 struct chaos_puts {
@@ -16,6 +17,10 @@ struct chaos_puts {
     char own_command[RAFT_SPEC_WRITE_BYTES]; /* for an embedded app; "" = new keys are put */
     struct client_pool pool;
     _Atomic uint64_t acked;
+    bool is_listed;            /* set before the start: the writes will be looked up in a list */
+    uint64_t begin_ms;         /* raft_clock_ms() of the start */
+    pthread_mutex_t lock;      /* of `written`, while the threads run */
+    struct raft_acked written; /* with is_listed: the acknowledged writes */
 };
 
 /* Starts a thread for each node, which writes new keys only to it. */

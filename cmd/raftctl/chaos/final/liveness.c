@@ -256,7 +256,13 @@ int chaos_demand_work(struct chaos *chaos)
         return EXIT_INCONCLUSIVE;
     }
 
-    if (chaos->clients == NULL && !raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE)) {
+    /* Without roles, the write that precedes the list shows whether the cluster works. */
+    bool shows_roles = raft_view_can(chaos->call->view, RAFT_CAN_SHOW_ROLE);
+    if (!shows_roles && chaos->puts.is_listed && chaos->puts.acked > 0) {
+        return EXIT_DONE;
+    }
+
+    if (chaos->clients == NULL && !shows_roles) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but nothing else could be checked: add a probe, or put "
                         "and get steps, to the recipe (raftctl help servers)");
