@@ -183,11 +183,13 @@ fails_until_fixed() {
 
 @test "sim: a step that runs a command is left out, with what depends on it" {
   edit ''
-  printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' "put: {command: 'touch $PWD/ran {key} {value}', ok: done}" \
-    "get: {command: 'touch $PWD/ran {key}', value: '(.*)'}" > my.yaml
-  run -0 raftctl sim --nodes 3 --seeds 1..1 -f my.yaml
-  assert_line --regexp 'the put step in line 2 .* runs a command.*linearizability .* not checked'
-  [[ ! -e ran ]]
+  for source in "command: 'touch $PWD/ran {key} {value}'" "session: 'touch $PWD/ran', send: '{key} {value}'"; do
+    printf '%s\n' 'run: /usr/bin/python3 my.py {host}:{port} {peers}' "put: {$source, ok: done}" \
+      "get: {command: 'touch $PWD/ran {key}', value: '(.*)'}" > my.yaml
+    run -0 raftctl sim --nodes 3 --seeds 1..1 -f my.yaml
+    assert_line --regexp 'the put step in line 2 .* runs a command.*linearizability .* not checked'
+    [[ ! -e ran ]]
+  done
 }
 
 @test "sim: a server that cannot run in virtual time is not accused" {
