@@ -244,6 +244,25 @@ static void check_digest(struct raft_fields *fields, const struct raft_tree *map
     }
 }
 
+/* A path yields digits, whose character codes would be shown as a wrong number. */
+static void check_numbers(struct raft_fields *fields, const struct raft_tree *map,
+                          const struct raft_recipe_step *step)
+{
+    static const enum raft_recipe_rule numeric[] = {RAFT_RECIPE_TERM, RAFT_RECIPE_COMMIT,
+                                                    RAFT_RECIPE_APPLIED};
+    if (step->numbers == RAFT_RECIPE_DIGITS) {
+        return;
+    }
+
+    for (size_t i = 0; i < sizeof numeric / sizeof numeric[0]; i++) {
+        if (raft_recipe_is_path(step->rules[numeric[i]])) {
+            raft_fields_complain(fields, raft_tree_find(map, raft_recipe_rule_name(numeric[i])),
+                                 "a JSON path cannot find a binary number; use a regular "
+                                 "expression, or remove numbers");
+        }
+    }
+}
+
 static void check_session(struct raft_fields *fields, const struct raft_tree *map,
                           const struct raft_recipe_step *step)
 {
@@ -253,10 +272,11 @@ static void check_session(struct raft_fields *fields, const struct raft_tree *ma
         return;
     }
 
-    if (!raft_recipe_check_words(step->target, RAFT_RECIPE_IN_NODE, why, sizeof why)) {
+    if (!raft_recipe_check_words(step->target, RAFT_RECIPE_IN_NODE, why, sizeof why) ||
+        raft_recipe_has_request_word(step->target)) {
         raft_fields_complain(fields, raft_tree_find(map, "session"),
-                             "the program serves many requests, so move the key and the values "
-                             "to send");
+                             "the program serves many requests, so move the placeholders of a "
+                             "request to send");
     } else if (step->send[0] == 0) {
         raft_fields_complain(fields, map, "send is missing: expected the line of the request");
     } else if (line_end != NULL && line_end[1] != 0) {
@@ -276,6 +296,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
 
     check_session(fields, map, step);
     check_digest(fields, map, step);
+    check_numbers(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
     }

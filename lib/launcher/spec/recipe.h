@@ -224,6 +224,8 @@ const char *raft_recipe_find_node_word(const char *text);
 
 /* Returns whether a text begins with any word other than {setup.NAME}. */
 bool raft_recipe_begins_with_word(const char *text);
+/* Returns whether a text has {request_number} or a length such as {key_bytes}. */
+bool raft_recipe_has_request_word(const char *text);
 
 /* Bits for the words that a text may have besides {port}, {id}, {index}, {count} and {host}. */
 enum raft_recipe_place {

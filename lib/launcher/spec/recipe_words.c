@@ -603,6 +603,16 @@ bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct ra
                           message, message_bytes);
 }
 
+bool raft_recipe_has_request_word(const char *text)
+{
+    for (size_t i = 0; i < CLIENT_TEXTS; i++) {
+        if (strstr(text, length_words[i]) != NULL) {
+            return true;
+        }
+    }
+    return strstr(text, request_word) != NULL;
+}
+
 bool raft_recipe_begins_with_word(const char *text)
 {
     for (size_t i = 0; i < CLIENT_TEXTS; i++) {
