@@ -139,7 +139,7 @@ static const struct option_row up_options[] = {
      .env = "RAFTCTL_OWNER",
      .min = 1,
      .max = INT32_MAX},
-    TIMEOUT_OPTION("how long to wait for a leader (default: 30s)"),
+    TIMEOUT_OPTION("how long to wait for a leader (default: 30s; up to 2m for a slow server)"),
     {.kind = OPTION_END},
 };
 

@@ -268,15 +268,24 @@ static void explain_failure(struct call *call, int code)
     }
 }
 
+/* A server with a long election timeout, such as RabbitMQ, tends to start slowly too. */
+static uint64_t choose_timeout_ms(const struct raft_view *view)
+{
+    enum { TIMEOUTS = 20, LONGEST_MS = 120000 };
+    if (!raft_view_has_servers(view)) {
+        return START_MS;
+    }
+    return MIN(MAX(START_MS, TIMEOUTS * view->cluster.election_timeout / 1000), LONGEST_MS);
+}
+
 /* Waits for a leader. Waits only for running nodes if the cluster is frozen, shows no roles, or
  * needs an election that would take too long. Explains a failure, and returns the exit code.
  * start_seq is the number of the last event before the nodes were started. */
 static int wait_for_leader(struct call *call, uint64_t start_seq)
 {
-    struct waiting waiting = {.after = start_seq,
-                              .timeout_ms = options_number(&call->options, "timeout", START_MS),
-                              .quorum_matters = true};
     call_refresh(call);
+    uint64_t timeout_ms = options_number(&call->options, "timeout", choose_timeout_ms(call->view));
+    struct waiting waiting = {.after = start_seq, .timeout_ms = timeout_ms, .quorum_matters = true};
 
     int code;
     if (raft_view_reads_traffic(call->view)) {
