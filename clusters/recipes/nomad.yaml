@@ -1,0 +1,37 @@
+# Nomad 1.11, as servers without client agents: raftctl up 3 --like nomad; NOMAD_ADDR=$(raftctl port n1) nomad server members
+# put and get use Nomad's variables. It has no cas, because Nomad compares indexes, not values.
+# Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
+run: nomad agent -config c.hcl
+package: micromamba install -c conda-forge nomad
+ignore_env: NOMAD_ CONSUL_ VAULT_
+each: '"{host}:{port3}"'
+files:
+  c.hcl: |
+    name = "n{id}"
+    data_dir = "{folder}/data"
+    bind_addr = "{host}"
+    disable_update_check = true
+    advertise { http = "{host}", rpc = "{host}", serf = "{host}" }
+    ports { rpc = {port}, http = {port2}, serf = {port3} }
+    consul { address = "unix://no-consul", auto_advertise = false, server_auto_join = false, client_auto_join = false }
+    autopilot { cleanup_dead_servers = false, server_stabilization_time = "1s" }
+    server {
+      enabled = true
+      bootstrap_expect = {count}
+      server_join { retry_join = [{all}], retry_interval = "1s" }
+    }
+client: http://{host}:{port2}
+tuning: 'the recipe keeps the Raft timeouts of Nomad, but retries a join after 1 s instead of 30 s and keeps dead servers as voters; it turns off the update check and all use of Consul'
+notice: 'the leader is the Raft leader of the Nomad servers, from the moment that it accepts requests; no client agent runs, so jobs are accepted but not placed'
+election_timeout_ms: 1000
+# A new leader accepts no request until it has polled the other servers, which takes 1 s if one is unreachable.
+# Only the log shows the end of that wait, at which the leader enables its evaluation broker.
+probe:
+  - {http: 'GET {port2}/v1/agent/self', term: .stats.raft.term, commit: .stats.raft.commit_index}
+  - {file: log, role: 'nomad\.raft: entering (follower|candidate) state|nomad: eval (broker) status modified: paused=false|nomad: cluster leadership (lost)'}
+roles: {broker: leader, lost: follower}
+# Variables cannot be written until the first leader has created its key.
+setup: {http: 'PUT {port2}/v1/var/raftctl/ready', body: '{"Items": {"value": "1"}}', ok: '200'}
+put: {http: 'PUT {port2}/v1/var/{key}', body: '{"Items": {"value": "{value}"}}', ok: .ModifyIndex}
+get: {http: 'GET {port2}/v1/var/{key}', value: .Items.value, missing: '404'}
+sync_at_up: true
