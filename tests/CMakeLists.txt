@@ -213,7 +213,7 @@ target_link_libraries(convert_gob PRIVATE raft_netrpc)
 # What the bats tests run and install.
 add_custom_target(cli)
 add_dependencies(cli raftctl raftnode raftadapter raftserver raftctl_library raftctl_node raftctl_test completion_bash completion_zsh completion_fish
-    raftctl_m36 raftctl_m37 load_queue check_history steady everyday convert_proto convert_gob)
+    schema raftctl_m36 raftctl_m37 load_queue check_history steady everyday convert_proto convert_gob)
 
 # Programs that use the library. Those of compat/programs were written for an older version: the folder has its
 # number. The bats tests build them again with the installed library.

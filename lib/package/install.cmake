@@ -59,6 +59,12 @@ install(FILES ${PROJECT_BINARY_DIR}/completion/_raftctl # Debian's zsh looks her
     DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 completion(fish fish/vendor_completions.d raftctl.fish)
 
+# The schema for editors also comes from the program's tables. `config --schema` finds it in the build folder too.
+set(schema ${PROJECT_BINARY_DIR}/share/raftctl/cluster.schema.json)
+add_custom_command(OUTPUT ${schema} COMMAND raftctl config --schema --json > ${schema} DEPENDS raftctl VERBATIM)
+add_custom_target(schema ALL DEPENDS ${schema})
+install(FILES ${schema} DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
+
 install(TARGETS raftctl_library raftctl_test EXPORT raftctl-targets
     ARCHIVE COMPONENT development LIBRARY COMPONENT development)
 include(${CMAKE_CURRENT_LIST_DIR}/archives.cmake)

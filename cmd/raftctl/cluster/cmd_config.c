@@ -4,14 +4,17 @@
  * raftctl's own nodes, a user's program, or a "recipe" for servers such as etcd (spec/recipe.h).
  */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "cluster/cluster_file.h"
 #include "cluster/export/export.h"
 #include "cluster/up.h"
 #include "common/ignored_options.h"
+#include "common/node_program.h"
 #include "common/print.h"
 #include "comms/endpoint.h"
 #include "spec/recipe.h"
+#include "spec/schema.h"
 #include "spec/timing.h"
 #include "status/probes_print.h"
 #include "status/status_json.h"
@@ -21,6 +24,10 @@ static int run_config(struct call *call);
 static const struct option_row config_options[] = {
     FILE_OPTION("the same as FILE (default: ./raftctl.yaml)"),
     LIKE_OPTION,
+    {.kind = OPTION_FLAG,
+     .name = "schema",
+     .since = 11,
+     .help = "print the path of the JSON Schema of cluster files and recipes"},
     {.kind = OPTION_END},
 };
 
@@ -35,7 +42,11 @@ const struct command command_config = {
                "\n"
                "If the file is the recipe of a running cluster, `config` also prints what each\n"
                "probe reads. It adds the server's response if a field is missing or if you pass\n"
-               "`-v`. Without FILE and `--json`, it prints only the probes' results.",
+               "`-v`. Without FILE and `--json`, it prints only the probes' results.\n"
+               "\n"
+               "`--schema` prints the path of a JSON Schema, with which your editor can complete\n"
+               "and check the file; see \"Editors\" in `raftctl help cluster`. With `--json`, it\n"
+               "prints the schema itself.",
     .options = config_options,
     .completes = "files",
     .args_max = 1,
@@ -251,8 +262,40 @@ static void print_text(const struct call *call, const char *path, const struct r
     }
 }
 
+static int print_schema(const struct call *call)
+{
+    if (call->argc > 0 || options_typed(&call->options, "file") ||
+        options_typed(&call->options, "like")) {
+        return complain(call, EXIT_USAGE,
+                        "one schema describes all cluster files; use --schema without a file");
+    }
+
+    if (call->json) {
+        struct raft_json *schema = raft_spec_schema();
+        raft_json_print(schema, stdout, true);
+        raft_json_free(&schema);
+        return EXIT_DONE;
+    }
+
+    char installed[PATH_MAX];
+    char path[PATH_MAX];
+    if (!find_installed("../share/raftctl/cluster.schema.json", installed, sizeof installed) ||
+        realpath(installed, path) == NULL) {
+        return complain(call, EXIT_FALSE,
+                        "the schema is not installed; write a copy with: raftctl config --schema "
+                        "--json > cluster.schema.json");
+    }
+
+    printf("%s\n", path);
+    return EXIT_DONE;
+}
+
 static int run_config(struct call *call)
 {
+    if (options_given(&call->options, "schema")) {
+        return print_schema(call);
+    }
+
     /* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
     const char *path = call->argc > 0 ? call->argv[0] : cluster_file_like(call);
     struct export_plan plan = {.call = call, .source = path}; /* `export` has the checks we need. */

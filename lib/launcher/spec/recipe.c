@@ -24,6 +24,10 @@
     TEXT((raft_recipe_step, member)),                                                              \
         .wanted = "a JSON path or a regular expression of 1 to 255 bytes" QUOTES
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
+#define ROWS(rows)                                                                                 \
+    {                                                                                              \
+        rows, sizeof rows / sizeof rows[0]                                                         \
+    }
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
@@ -42,28 +46,47 @@ static bool is_any_text(const char *text)
 
 static const char *const number_forms[] = {"text", "little-endian", "big-endian", NULL};
 
+static const struct raft_fields_shape pairs_shape = {.types = RAFT_TYPE_MAP,
+                                                     .items = RAFT_TYPE_SCALAR};
+
+#define ABOUT_RULE "A JSON path or a regular expression that "
+
 static const struct raft_fields_row step_rows[] = {
-#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE},
+#define X(name, text, purpose)                                                                     \
+    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE, .about = ABOUT_RULE purpose},
     RAFT_RECIPE_PROBE_RULES(X)
 #undef X
-#define X(name, text) {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_REQUEST},
+#define X(name, text, purpose)                                                                     \
+    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_REQUEST, .about = ABOUT_RULE purpose},
         RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
-            {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP},
-    {"grpc", STEP(target), .given = 1 << RAFT_RECIPE_GRPC},
-    {"netrpc", STEP(target), .given = 1 << RAFT_RECIPE_NETRPC},
-    {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP},
-    {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND},
-    {"session", STEP(target), .given = 1 << RAFT_RECIPE_SESSION},
-    {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE},
-    {"body", STEP(body)},
-    {"send", STEP(send)},
-    {"until", RULE(until)},
+            {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP,
+             .about = "An HTTP request, such as GET {port}/status."},
+    {"grpc", STEP(target), .given = 1 << RAFT_RECIPE_GRPC,
+     .about = "A gRPC call, such as {port}/kv.Store/Put."},
+    {"netrpc", STEP(target), .given = 1 << RAFT_RECIPE_NETRPC,
+     .about = "A call of Go's net/rpc, such as {port}/Store.Put."},
+    {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP,
+     .about = "The port to connect to, such as {port}."},
+    {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND,
+     .about = "A command whose output is the response."},
+    {"session", STEP(target), .given = 1 << RAFT_RECIPE_SESSION,
+     .about = "A client program that stays alive, and answers each line of send with one line."},
+    {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE,
+     .about = "Use log to read each line that the server prints."},
+    {"body", STEP(body), .about = "The body of the request."},
+    {"send", STEP(send),
+     .about = "The data to send over the TCP connection, or the line to send to the session."},
+    {"until", RULE(until),
+     .about = "A regular expression that matches the end of the TCP response."},
     {"base64", RAFT_FIELD_BOOL, IN_CLIENT | IN_SEQUENCE,
-     RAFT_FIELD_MEMBER(raft_recipe_step, is_base64)},
+     RAFT_FIELD_MEMBER(raft_recipe_step, is_base64),
+     .about = "Set to true if the value in the response is encoded in base64."},
     {"numbers", RAFT_FIELD_WORD, IN_PROBE, RAFT_FIELD_MEMBER(raft_recipe_step, numbers),
-     .words = number_forms, .wanted = "text, little-endian or big-endian"},
-    {"keep", .forms = IN_SEQUENCE}, /* see take_kept() */
+     .words = number_forms, .wanted = "text, little-endian or big-endian",
+     .about = "How the numbers in the response are written (default: text)."},
+    {"keep", .forms = IN_SEQUENCE, .shape = &pairs_shape,
+     .about = "The names and rules of values to save for {setup.NAME}."}, /* see take_kept() */
 };
 
 /* The first rows are the rules, in the order of their enum. */
@@ -313,8 +336,7 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
     inner.into = step;
     inner.given = 0;
     inner.form = form;
-    fields->failed = !raft_fields_read(
-        &inner, map, (struct raft_fields_rows){step_rows, sizeof step_rows / sizeof step_rows[0]});
+    fields->failed = !raft_fields_read(&inner, map, (struct raft_fields_rows)ROWS(step_rows));
 
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
         raft_fields_complain(fields, map,
@@ -519,15 +541,19 @@ static void take_headers(struct raft_fields *fields, const struct raft_tree *map
     }
 }
 
+static const struct raft_fields_row tls_rows[] = {
+    {"ca", TEXT((raft_recipe, tls_ca)), .wanted = "a PEM file",
+     .about = "The certificate authority that signed the server's certificate."},
+    {"cert", TEXT((raft_recipe, tls_cert)), .wanted = "a PEM file",
+     .about = "The client's certificate."},
+    {"key", TEXT((raft_recipe, tls_key)), .wanted = "a PEM file",
+     .about = "The client's private key, without a password."},
+};
+
 static void take_tls(struct raft_fields *fields, const struct raft_tree *map)
 {
-    static const struct raft_fields_row files[] = {
-        {"ca", TEXT((raft_recipe, tls_ca)), .wanted = "a PEM file"},
-        {"cert", TEXT((raft_recipe, tls_cert)), .wanted = "a PEM file"},
-        {"key", TEXT((raft_recipe, tls_key)), .wanted = "a PEM file"}};
     const struct raft_recipe *recipe = fields->into;
-    if (raft_fields_read(fields, map,
-                         (struct raft_fields_rows){files, sizeof files / sizeof files[0]}) &&
+    if (raft_fields_read(fields, map, (struct raft_fields_rows)ROWS(tls_rows)) &&
         recipe->tls_key[0] != 0 && recipe->tls_cert[0] == 0) {
         raft_fields_complain(fields, map, "cert is missing: expected the certificate of this key");
     }
@@ -552,41 +578,88 @@ static const char *const wires[] = {"auto", "bytes", "etcd", NULL};
 static const char *const reads[] = {"stale", "linearizable", NULL};
 static const char *const radixes[] = {"10", "16", NULL};
 
+#define ONE_STEP(name, form)                                                                       \
+    {                                                                                              \
+        RAFT_TYPE_MAP, 0, name, ROWS(step_rows), form                                              \
+    }
+#define STEPS(name, form)                                                                          \
+    {                                                                                              \
+        RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), form                 \
+    }
+
+static const struct raft_fields_shape probes_shape = STEPS("probe", IN_PROBE);
+static const struct raft_fields_shape sequence_shape = STEPS("sequence", IN_SEQUENCE);
+static const struct raft_fields_shape request_shape = ONE_STEP("request", IN_CLIENT);
+static const struct raft_fields_shape list_shape = ONE_STEP("list", IN_LIST);
+static const struct raft_fields_shape snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
+static const struct raft_fields_shape transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
+static const struct raft_fields_shape tls_shape = {RAFT_TYPE_MAP, 0, "tls", ROWS(tls_rows),
+                                                   IN_FILE};
+static const struct raft_fields_shape ports_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
+                                                     .items = RAFT_TYPE_WORD};
+
 /* A new key also needs a row in spec_fields.c. */
 static const struct raft_fields_row rows[] = {
-    {"each", TEXT((raft_recipe, each)), .wanted = "a string of 1 to 1023 bytes" QUOTES},
+    {"each", TEXT((raft_recipe, each)), .wanted = "a string of 1 to 1023 bytes" QUOTES,
+     .about = "The format of each node in {all} and {peers} (default: {host}:{port})."},
     {"join", RAFT_FIELD_TEXT, .is_fine = is_any_text, RAFT_FIELD_MEMBER(raft_recipe, join),
-     .wanted = "a string of up to 255 bytes"},
-    {"helper", TEXT((raft_recipe, helper)), .wanted = "a command of 1 to 1023 bytes"},
-    {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES},
-    {"package", TEXT((raft_recipe, package)), .wanted = "a string of 1 to 255 bytes"},
-    {"tuning", TEXT((raft_recipe, tuning)), .wanted = "a string of 1 to 255 bytes"},
-    {"notice", TEXT((raft_recipe, notice)), .wanted = "a string of 1 to 255 bytes"},
-    {"wire", RAFT_FIELD_WORD, RECIPE(wire), .words = wires, .wanted = "auto, bytes or etcd"},
+     .wanted = "a string of up to 255 bytes",
+     .about = "The separator in {all} and {peers} (default: a comma)."},
+    {"helper", TEXT((raft_recipe, helper)), .wanted = "a command of 1 to 1023 bytes",
+     .about = "A command that runs once for the whole cluster, beside the servers."},
+    {"client", TEXT((raft_recipe, client)), .wanted = "an address such as '{host}:{port2}'" QUOTES,
+     .about = "The address that raftctl port prints."},
+    {"package", TEXT((raft_recipe, package)), .wanted = "a string of 1 to 255 bytes",
+     .about = "The installation hint to print if the server is missing."},
+    {"tuning", TEXT((raft_recipe, tuning)), .wanted = "a string of 1 to 255 bytes",
+     .about = "A note about any timeouts that the recipe changes."},
+    {"notice", TEXT((raft_recipe, notice)), .wanted = "a string of 1 to 255 bytes",
+     .about = "A note for raftctl up to print."},
+    {"wire", RAFT_FIELD_WORD, RECIPE(wire), .words = wires, .wanted = "auto, bytes or etcd",
+     .about = "How to decode the traffic between the servers (default: auto)."},
     {"reads", RAFT_FIELD_WORD, RECIPE(is_linearizable), .words = reads,
-     .wanted = "linearizable or stale"},
-    {"radix", RAFT_FIELD_WORD, RECIPE(is_hexadecimal), .words = radixes, .wanted = "10 or 16"},
-    {"udp", RAFT_FIELD_BOOL, RECIPE(has_udp)},
+     .wanted = "linearizable or stale",
+     .about = "Whether get may return an outdated value (default: stale)."},
+    {"radix", RAFT_FIELD_WORD, RECIPE(is_hexadecimal), .words = radixes, .wanted = "10 or 16",
+     .about = "The base of the numbers that probes read (default: 10)."},
+    {"udp", RAFT_FIELD_BOOL, RECIPE(has_udp),
+     .about = "Set to true if the servers communicate over UDP."},
     {"rest", RAFT_FIELD_BOOL, RECIPE(has_rest)},
     {"identity", TEXT((raft_recipe, identity)), .wanted = "16 hexadecimal digits"},
-    {"base_port", .take = take_base_ports},
-    {"files", .take = take_pairs},
-    {"roles", .take = take_pairs},
-    {"probe", .take = take_probes},
-    {"put", .take = take_request},
-    {"get", .take = take_request},
-    {"cas", .take = take_request},
-    {"list", .take = take_list},
-    {"snapshot", .take = take_snapshot},
-    {"transfer", .take = take_transfer},
-    {"setup", .take = take_sequence},
-    {"after_start", .take = take_sequence},
-    {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote)},
-    {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up)},
-    {"env", .take = take_env},
-    {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_"},
-    {"headers", .take = take_headers},
-    {"tls", .take = take_tls},
+    {"base_port", .take = take_base_ports, .shape = &ports_shape,
+     .about = "The {port} of n1, or a list of its ports (default: free ports)."},
+    {"files", .take = take_pairs, .shape = &pairs_shape,
+     .about = "The names and contents of files to create in each node's directory."},
+    {"roles", .take = take_pairs, .shape = &pairs_shape,
+     .about = "A map from the server's role names to leader, follower and candidate."},
+    {"probe", .take = take_probes, .shape = &probes_shape,
+     .about = "The steps that read a node's state."},
+    {"put", .take = take_request, .shape = &request_shape, .about = "The step that writes a key."},
+    {"get", .take = take_request, .shape = &request_shape, .about = "The step that reads a key."},
+    {"cas", .take = take_request, .shape = &request_shape,
+     .about = "The step that writes a key only if it has the expected value."},
+    {"list", .take = take_list, .shape = &list_shape,
+     .about = "The step that reads all values, so that chaos can check a queue for lost messages."},
+    {"snapshot", .take = take_snapshot, .shape = &snapshot_shape,
+     .about = "The step that makes a server take a snapshot."},
+    {"transfer", .take = take_transfer, .shape = &transfer_shape,
+     .about = "The step that makes the leader transfer its leadership."},
+    {"setup", .take = take_sequence, .shape = &sequence_shape,
+     .about = "The steps that run once per cluster, when all nodes are up."},
+    {"after_start", .take = take_sequence, .shape = &sequence_shape,
+     .about = "The steps that run on every node whenever it starts."},
+    {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote),
+     .about = "Set to true if every node should become a voter."},
+    {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up),
+     .about = "Treat everything that the servers write before up returns as synced."},
+    {"env", .take = take_env, .shape = &pairs_shape,
+     .about = "Environment variables for the server."},
+    {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_",
+     .about = "Environment variables with these prefixes are not passed to the server."},
+    {"headers", .take = take_headers, .shape = &pairs_shape,
+     .about = "The headers of every http and grpc step."},
+    {"tls", .take = take_tls, .shape = &tls_shape,
+     .about = "The PEM files for a server that requires TLS."},
 };
 const struct raft_fields_rows raft_recipe_fields = {rows, sizeof rows / sizeof rows[0]};
 

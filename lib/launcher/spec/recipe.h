@@ -54,24 +54,24 @@ enum { RAFT_RECIPE_LIST_MARK = 0xfc, RAFT_RECIPE_LIST_MS = 60000 };
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
 #define RAFT_RECIPE_PROBE_RULES(X)                                                                 \
-    X(ROLE, "role")                                                                                \
-    X(TERM, "term")                                                                                \
-    X(LEADER, "leader")                                                                            \
-    X(COMMIT, "commit")                                                                            \
-    X(APPLIED, "applied")                                                                          \
-    X(DIGEST, "digest")   /* of the state at `applied`, which the same answer has */               \
-    X(VOTERS, "voters")   /* their names, as `leader` has them */                                  \
-    X(CLUSTER, "cluster") /* the same on all nodes, and on no other server */                      \
-    X(SELF, "self")       /* the server's own name for this node, as `leader` has it */
+    X(ROLE, "role", "finds the node's role.")                                                      \
+    X(TERM, "term", "finds the node's term.")                                                      \
+    X(LEADER, "leader", "finds the leader's name or address.")                                     \
+    X(COMMIT, "commit", "finds the commit index.")                                                 \
+    X(APPLIED, "applied", "finds the applied index.")                                              \
+    X(DIGEST, "digest", "finds a hash of the state at the applied index of this response.")        \
+    X(VOTERS, "voters", "finds the voters' names, in the form that leader has.")                   \
+    X(CLUSTER, "cluster", "finds a value that only the nodes of this cluster share.")              \
+    X(SELF, "self", "finds the node's own name, in the form that leader has.")
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
-    X(OK, "ok")           /* all but get: it was done */                                           \
-    X(VALUE, "value")     /* get, list */                                                          \
-    X(MISSING, "missing") /* there is no such key */                                               \
-    X(DIFFERS, "differs") /* cas: the key has another value */                                     \
-    X(REFUSED, "refused") /* it was not done, and never will be */
+    X(OK, "ok", "matches if the request succeeded.")                                               \
+    X(VALUE, "value", "finds the value for get, or each value for list.")                          \
+    X(MISSING, "missing", "matches if the key does not exist.")                                    \
+    X(DIFFERS, "differs", "matches if cas found a different value.")                               \
+    X(REFUSED, "refused", "matches if the request did not and never will take effect.")
 
 enum raft_recipe_rule {
-#define X(name, text) RAFT_RECIPE_##name,
+#define X(name, text, purpose) RAFT_RECIPE_##name,
     RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
         RAFT_RECIPE_RULES

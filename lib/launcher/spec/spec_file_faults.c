@@ -38,15 +38,19 @@ static void read_quality(struct raft_fields *fields, const struct raft_tree *val
 }
 
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
+#define ABOUT_SHARE   "The share of messages that are affected, such as 20%."
+#define ABOUT_TIME    "The time, such as 80ms."
 
 /* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file (IN_FILE)
  * gives a text such as "20%", and the stored cluster.json (IN_STORE) a plain number. */
 static const struct raft_fields_row fault_rows[] = {
-    {"link", .forms = IN_FILE, .needed = IN_FILE, .take = read_link, .wanted = LINK_WANTED},
+    {"link", .forms = IN_FILE, .needed = IN_FILE, .take = read_link, .wanted = LINK_WANTED,
+     .shape = &raft_spec_word_shape, .about = "The affected links: all, n2, n1-n2 or n1>n2."},
     {"links", RAFT_FIELD_TEXT, .forms = IN_STORE, .needed = IN_STORE, FAULT(links),
      .is_fine = raft_spec_links_are_fine, .wanted = LINK_WANTED},
 #define X(name, text, unit)                                                                        \
-    {text, .forms = IN_FILE, .take = read_quality},                                                \
+    {text, .forms = IN_FILE, .take = read_quality, .shape = &raft_spec_word_shape,                 \
+     .about = ABOUT_##unit},                                                                       \
         {text,                                                                                     \
          RAFT_FIELD_NUMBER,                                                                        \
          .forms = IN_STORE,                                                                        \
@@ -56,10 +60,18 @@ static const struct raft_fields_row fault_rows[] = {
          .wanted = "millionths or microseconds"},
     RAFT_LINK_QUALITIES(X)
 #undef X
-        {.name = "_comment"},
+        RAFT_SPEC_COMMENT_ROW,
 };
 const struct raft_fields_rows raft_spec_fault_fields = {fault_rows,
                                                         sizeof fault_rows / sizeof fault_rows[0]};
+
+const struct raft_fields_shape raft_spec_faults_shape = {
+    .types = RAFT_TYPE_LIST,
+    .items = RAFT_TYPE_MAP,
+    .name = "fault",
+    .rows = {fault_rows, sizeof fault_rows / sizeof fault_rows[0]},
+    .form = IN_FILE,
+};
 
 void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *value)
 {

@@ -146,22 +146,26 @@ const char *raft_spec_member_name(enum raft_spec_member member)
  * forms that need it, and its `given` bit (0 here). After the member come the least and the largest
  * value (tree/fields.h). */
 static const struct raft_fields_row rows[] = {
-    {"id", .forms = IN_FILE, .take = take_id},
+    {"id", .forms = IN_FILE, .take = take_id, .shape = &raft_spec_word_shape,
+     .about = "The node's id, such as n1 or 1 (default: the next number)."},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,
      .wanted = "an id"},
     {"name", RAFT_FIELD_TEXT, IN_BOTH, 0, 0, NODE(name), .is_fine = raft_spec_is_node_name,
-     .wanted = RAFT_SPEC_NODE_NAME_RULE},
+     .wanted = RAFT_SPEC_NODE_NAME_RULE,
+     .about = "An alias by which commands can select the node."},
     {"slot", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(slot), 0, RAFT_NODES_MAX - 1,
      .wanted = "0 to 62", .names_max = true},
     {"member", RAFT_FIELD_WORD, IN_STORE, 0, 0, NODE(member), .words = members,
      .wanted = "voter, learner, joining, new or gone"},
     {"ip", .forms = IN_COURSE, .needed = IN_COURSE, .take = take_host,
      .wanted = "an address such as \"127.0.0.1\""},
-    {"host", .forms = IN_FILE, .take = take_host},
+    {"host", .forms = IN_FILE, .take = take_host, .shape = &raft_spec_word_shape,
+     .about = "The node's address (default: 127.0.0.1)."},
     {"host", RAFT_FIELD_TEXT, IN_STORE, IN_STORE, 0, NODE(endpoint.host),
      .wanted = "an address or a host name"},
     {"port", RAFT_FIELD_NUMBER, IN_BOTH, IN_STORE, 0, NODE(endpoint.port), 1, UINT16_MAX,
-     .wanted = PORT_WANTED, .names_max = true},
+     .wanted = PORT_WANTED, .names_max = true,
+     .about = "The port for Raft messages, or a server's {port} (default: a free port)."},
     {"port", RAFT_FIELD_NUMBER, IN_COURSE, IN_COURSE, 0, NODE(http.port), 1, UINT16_MAX,
      .wanted = PORT_WANTED, .names_max = true},
     {"internal_port", RAFT_FIELD_NUMBER, IN_COURSE, 0, 0, NODE(endpoint.port), 1, UINT16_MAX,
@@ -173,13 +177,15 @@ static const struct raft_fields_row rows[] = {
     {"server_host", RAFT_FIELD_TEXT, IN_STORE, 0, 0, NODE(server.host),
      .wanted = "an address or a host name"},
     {"port1", RAFT_FIELD_NUMBER, IN_STORE, SERVER_PORT(0)},
-    {"port2", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(1)},
-    {"port3", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(2)},
-    {"port4", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(3)},
-    {"port5", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(4)},
-    {"port6", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(5)},
-    {"http", .forms = IN_FILE, .take = take_http},
-    {"start", .forms = IN_FILE, .take = defer_start},
+    {"port2", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(1), .about = "A server's {port2}."},
+    {"port3", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(2), .about = "A server's {port3}."},
+    {"port4", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(3), .about = "A server's {port4}."},
+    {"port5", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(4), .about = "A server's {port5}."},
+    {"port6", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(5), .about = "A server's {port6}."},
+    {"http", .forms = IN_FILE, .take = take_http, .shape = &raft_spec_word_shape,
+     .about = "The HTTP endpoint: a port, ADDRESS:PORT or none."},
+    {"start", .forms = IN_FILE, .take = defer_start, .shape = &raft_start_shape,
+     .about = "The initial role, term and log of a built-in node."},
     /* The fields of a start state; they are read when all nodes are known. */
     {"role", .forms = IN_COURSE},
     {"term", .forms = IN_COURSE},
@@ -187,9 +193,18 @@ static const struct raft_fields_row rows[] = {
     {"next_index", .forms = IN_COURSE},
     {"match_index", .forms = IN_COURSE},
     {"log", .forms = IN_COURSE},
-    {.name = "_comment"},
+    RAFT_SPEC_COMMENT_ROW,
 };
 const struct raft_fields_rows raft_spec_node_fields = {rows, sizeof rows / sizeof rows[0]};
+
+const struct raft_fields_shape raft_spec_nodes_shape = {
+    .types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
+    .items = RAFT_TYPE_MAP,
+    .name = "node",
+    .rows = {rows, sizeof rows / sizeof rows[0]},
+    .form = IN_FILE,
+};
+const struct raft_fields_shape raft_spec_word_shape = {.types = RAFT_TYPE_WORD};
 
 /* node is spec->nodes[i]. Without an id it gets the one after that of the previous node. */
 static void set_defaults(struct raft_spec_node *node, uint32_t i)

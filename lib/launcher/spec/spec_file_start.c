@@ -121,9 +121,10 @@ static void check_index(struct raft_fields *fields, const struct raft_tree *valu
 }
 
 static const struct raft_fields_row entry_rows[] = {
-    {"term", .needed = IN_FILE | IN_COURSE, .wanted = "a term, 1 or more"},
+    {"term", .needed = IN_FILE | IN_COURSE, .wanted = "a term, 1 or more",
+     .shape = &raft_spec_word_shape, .about = "The term of the entry."},
     {"index", .forms = IN_COURSE, .take = check_index},
-    {.name = "command"},
+    {.name = "command", .about = "The command of the entry, such as put KEY VALUE."},
     {"result", .forms = IN_COURSE},
 };
 
@@ -195,25 +196,47 @@ static const struct raft_fields_row peer_rows[] = {
 };
 static const struct raft_fields_rows peers = {peer_rows, sizeof peer_rows / sizeof peer_rows[0]};
 
+static const struct raft_fields_shape vote_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_NULL};
+static const struct raft_fields_shape progress_shape = {.types = RAFT_TYPE_LIST | RAFT_TYPE_MAP,
+                                                        .items = RAFT_TYPE_WORD};
+static const struct raft_fields_shape log_shape = {
+    .types = RAFT_TYPE_LIST,
+    .items = RAFT_TYPE_WORD | RAFT_TYPE_MAP,
+    .name = "entry",
+    .rows = {entry_rows, sizeof entry_rows / sizeof entry_rows[0]},
+    .form = IN_FILE,
+};
+
 static const struct raft_fields_row rows[] = {
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, START(id), 1, UINT32_MAX, .wanted = "an id"},
     {"role", RAFT_FIELD_WORD, 0, IN_STORE, 0, START(role), .words = roles,
-     .wanted = "leader, candidate or follower"},
+     .wanted = "leader, candidate or follower", .about = "The role in which the node starts."},
     {"term", RAFT_FIELD_NUMBER, 0, IN_STORE, 0, START(term), 0, NUMBER_MAX,
-     .wanted = "a term, 0 or more"},
-    {"voted_for", .forms = IN_FILE | IN_COURSE, .take = take_vote},
+     .wanted = "a term, 0 or more", .about = "The node's current term."},
+    {"voted_for", .forms = IN_FILE | IN_COURSE, .take = take_vote, .shape = &vote_shape,
+     .about = "The node that this node has voted for, or null."},
     {"voted_for", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, START(voted_for), 0, UINT32_MAX,
      .wanted = "an id, or 0"},
-    {"next_index", .forms = IN_FILE | IN_COURSE, .take = take_progress},
-    {"match_index", .forms = IN_FILE | IN_COURSE, .take = take_progress},
+    {"next_index", .forms = IN_FILE | IN_COURSE, .take = take_progress, .shape = &progress_shape,
+     .about = "A leader's next index for each other node, as a list or a map."},
+    {"match_index", .forms = IN_FILE | IN_COURSE, .take = take_progress, .shape = &progress_shape,
+     .about = "A leader's match index for each other node, as a list or a map."},
     {"peers", RAFT_FIELD_LIST, IN_STORE, 0, 0, offsetof(struct raft_start_state, peers_count),
      offsetof(struct raft_start_state, peers), sizeof(struct raft_start_peer), 0, RAFT_NODES_MAX,
      .rows = &peers, .wanted = "at most 63 nodes"},
-    {"log", .forms = IN_FILE | IN_COURSE, .take = take_log},
+    {"log", .forms = IN_FILE | IN_COURSE, .take = take_log, .shape = &log_shape,
+     .about = "The log. Each entry is a term, or a map with term and command."},
     {"log", .forms = IN_STORE}, /* start_file.c reads and writes it */
-    {.name = "_comment"},
+    RAFT_SPEC_COMMENT_ROW,
 };
 const struct raft_fields_rows raft_start_fields = {rows, sizeof rows / sizeof rows[0]};
+
+const struct raft_fields_shape raft_start_shape = {
+    .types = RAFT_TYPE_MAP,
+    .name = "start",
+    .rows = {rows, sizeof rows / sizeof rows[0]},
+    .form = IN_FILE,
+};
 
 void raft_spec_take_start(struct raft_fields *fields, const struct raft_tree *value)
 {

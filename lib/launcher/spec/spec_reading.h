@@ -5,8 +5,8 @@
  * spec_fields.c has the table of settings, and spec_file.c reads a file. spec_file_nodes.c,
  * spec_file_faults.c and spec_file_start.c have the tables of nodes, faults and start states. Start
  * states are read last, when all ids are known. spec_file_check.c checks what depends on several
- * fields. Files, cluster.json and the comparison use the same rows. So an added option needs only
- * one row, and a line in raft_spec_file_hash.
+ * fields. Files, cluster.json, the comparison and the schema for editors use the same rows. So an
+ * added option needs only one row, and a line in raft_spec_file_hash.
  */
 #ifndef RAFT_CLUSTER_SPEC_READING_H
 #define RAFT_CLUSTER_SPEC_READING_H
@@ -30,6 +30,18 @@ extern const struct raft_fields_rows raft_spec_fields;
 extern const struct raft_fields_rows raft_spec_node_fields;
 extern const struct raft_fields_rows raft_spec_fault_fields;
 extern const struct raft_fields_rows raft_start_fields;
+
+/* For the schema: the values of `nodes`, `faults` and `start`, and a text or a number. */
+extern const struct raft_fields_shape raft_spec_nodes_shape;
+extern const struct raft_fields_shape raft_spec_faults_shape;
+extern const struct raft_fields_shape raft_start_shape;
+extern const struct raft_fields_shape raft_spec_word_shape;
+
+/* The row of a field for remarks, which JSON has no other way to express. */
+#define RAFT_SPEC_COMMENT_ROW                                                                      \
+    {                                                                                              \
+        .name = "_comment", .about = "Any text, which raftctl ignores."                            \
+    }
 
 /* The state while one file is read; fields->context points to it. */
 struct raft_spec_reading {

@@ -5,7 +5,7 @@
  * A row names a field, its kind, its range and the member of a C struct that holds the value. One
  * table reads a map into the struct (raft_fields_read), makes a JSON object of the struct
  * (raft_fields_write) and prints a value for a message (raft_fields_show). A field that needs more
- * than that has its own function, `take`.
+ * than that has its own function, `take`. The same table gives editors a schema (spec/schema.h).
  *
  * A table can serve several forms of one description, for example the file that a person writes and
  * the file that the program stores. Each row lists the forms that it belongs to.
@@ -47,6 +47,7 @@ enum raft_fields_kind {
 };
 
 struct raft_fields_rows;
+struct raft_fields_shape;
 struct raft_fields_row {
     const char *name;
     enum raft_fields_kind kind;
@@ -67,11 +68,34 @@ struct raft_fields_row {
     bool names_max;                    /* a number: `wanted` states `max` */
     const struct raft_fields_rows *rows;
     void (*take)(struct raft_fields *fields, const struct raft_tree *value);
+    const struct raft_fields_shape *shape; /* of a custom field's value; NULL = any value */
+    const char *about;                     /* the sentence that an editor shows for the field */
+    bool is_hint;                          /* not a field: the row only improves an error message */
 };
 
 struct raft_fields_rows {
     const struct raft_fields_row *rows;
     size_t count;
+};
+
+enum raft_fields_type {
+    RAFT_TYPE_TEXT = 1,
+    RAFT_TYPE_NUMBER = 2,
+    RAFT_TYPE_BOOL = 4,
+    RAFT_TYPE_NULL = 8,
+    RAFT_TYPE_LIST = 16,
+    RAFT_TYPE_MAP = 32,
+    RAFT_TYPE_WORD = RAFT_TYPE_TEXT | RAFT_TYPE_NUMBER,
+    RAFT_TYPE_SCALAR = RAFT_TYPE_WORD | RAFT_TYPE_BOOL | RAFT_TYPE_NULL
+};
+
+/* Tells an editor what a `take` function accepts. The reader itself does not use it. */
+struct raft_fields_shape {
+    uint32_t types;   /* of the value, as bits of enum raft_fields_type */
+    uint32_t items;   /* of the values in a list, or in a map without rows */
+    const char *name; /* a unique name for the map that has rows; NULL = there is none */
+    struct raft_fields_rows rows; /* of the value if it is a map, or else of its items */
+    uint32_t form;                /* in which those rows are read */
 };
 
 /* Sets offset and bytes of a row. */
