@@ -29,7 +29,7 @@ static int run_resume(struct call *call);
 
 static const struct option_row pause_options[] = {
     WAIT_OPTION,
-    TIMEOUT_OPTION("how long to wait for the change (at most 5s) and for --wait (default: 30s)"),
+    TIMEOUT_OPTION("time limit for --wait (default: 30s); the pause itself gets at most 5s"),
     {.kind = OPTION_END},
 };
 
@@ -81,9 +81,11 @@ const struct command command_start = {
                "not an error, but `start down` exits with 4 if no node is down.\n"
                "\n"
                "If a node has lost log entries that no other node can supply, start it with\n"
-               "`--accept-loss`. raftctl lists the entries and asks for confirmation. It marks\n"
-               "the cluster as edited, because clients may have seen the results of those\n"
-               "entries. See \"A node is repairing\" in `raftctl help troubleshooting`.\n"
+               "`--accept-loss`. raftctl lists the entries and asks for confirmation. Clients\n"
+               "may have seen the results of those entries, so their loss could look like a bug\n"
+               "in Raft. raftctl therefore marks the cluster as edited, and its checks report no\n"
+               "verdict until `down --wipe`. See \"A node is repairing\" in\n"
+               "`raftctl help troubleshooting`.\n"
                "\n"
                "Examples:\n"
                "  raftctl start n2\n"

@@ -30,7 +30,7 @@ static const struct option_row failover_options[] = {
     {.kind = OPTION_SECONDS,
      .name = "keep-fault",
      .metavar = "T",
-     .help = "keep the fault this long after the election, in addition to --timeout (default: 0s)",
+     .help = "keep the fault this long after the election; extends --timeout by T (default: 0s)",
      .since = 7},
     ONCE_OPTION(0, "report", "FILE", "files",
                 "write an HTML report, or only the plot (FILE.svg) or the data (FILE.json)"),

@@ -21,8 +21,9 @@ const struct command command_clock = {
                "  rate=4      all clocks run at this speed, from 0.1 to 20\n"
                "  offset=+1h  the date is this far ahead, or with - behind\n"
                "\n"
-               "Built-in and embedded nodes support only `rate`. To change the speed of the\n"
-               "whole cluster, use the `rate` command.\n"
+               "Built-in and embedded nodes support `rate=`, but not `offset=`. To change the\n"
+               "speed of the whole cluster instead of one node's clock, use the separate command\n"
+               "`raftctl rate`.\n"
                "\n"
                "Examples:\n"
                "  raftctl clock leader rate=0.5 --for 10s",

@@ -37,9 +37,9 @@ const struct command command_report = {
     .summary = "write an HTML report of a run",
     .usage = "FILE.html",
     .details = "Writes a self-contained HTML page that shows the run's verdict, leaders, commit\n"
-               "rate, outages, failovers, elections and faults. `--for` adds the logs and\n"
-               "latency of the observed period. Use `-` to write to stdout. For a simulated run,\n"
-               "use `sim --report`.\n"
+               "rate, outages, failovers, elections and faults. With `--for 10s`, `report` first\n"
+               "watches the cluster for 10 s, and adds the logs and latency of that period. Use\n"
+               "`-` to write to stdout. For a simulated run, use `sim --report`.\n"
                "\n"
                "The page can replay the last 2,000 steps. The arrow keys move by one step, Space\n"
                "plays, and `FILE.html#1.18` links to step 18. Pending messages are dashed, and\n"

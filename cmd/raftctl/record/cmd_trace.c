@@ -54,8 +54,9 @@ const struct command command_trace = {
                "following index 2, whose term is 3. See \"Message types\" in\n"
                "`raftctl help raftctl-time`.\n"
                "\n"
-               "No messages are available for a connected cluster, or for a server whose traffic\n"
-               "raftctl cannot decode. In that case, `--election` exits with 1.",
+               "No messages are available for a cluster that you have attached with\n"
+               "`raftctl connect`, or for a server whose traffic raftctl cannot decode. In that\n"
+               "case, `--election` exits with 1.",
     .options = trace_options,
     .run = run_trace,
 };

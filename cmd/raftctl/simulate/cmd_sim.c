@@ -168,7 +168,8 @@ static const char sim_details[] =
     "  13  A simulated node crashed.\n"
     "\n"
     "With `--report` or `--svg`, `sim` exits with 0 if it wrote the file, even if the\n"
-    "simulated run failed. A search for bugs always uses the exit codes above.";
+    "simulated run failed. This does not apply to a search for bugs, which uses the\n"
+    "exit codes above even with these options.";
 
 const struct command command_sim = {
     .name = "sim",
