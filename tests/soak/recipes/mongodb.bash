@@ -15,25 +15,31 @@ find_missing() {
 
 write_steadily() { exec python3 "$here/mongodb.py" write "$("$raftctl" port)"; }
 
-# expect_violation OPTION..: starts a cluster with w=1 and these options, in which chaos must find a violation.
-expect_violation() {
-  local code=0
-  MONGODB_WRITE_CONCERN=1 "$raftctl" up 3 -d -t 180 "$@"
-  "$raftctl" chaos --json --for 60 --faults partition > "$work/chaos" || code=$?
-  [[ $code == 10 ]] || fail "recipes: with w=1, chaos has exited with $code: $(tail -n 1 "$work/chaos")"
-  "$raftctl" down --wipe --yes
+# MongoDB saves each document that it rolls back, so its files confirm the loss.
+await_rollback() {
+  local end=$((SECONDS + 120))
+  until grep -rqsF "$1" "$("$raftctl" path)"/n*/data/rollback; do
+    [[ $SECONDS -lt $end ]] || fail "recipes: chaos has accused key $1, which MongoDB has not rolled back"
+    sleep 0.5
+  done
 }
 
-# The first read that misses a write ends a run. If reads may be stale, chaos goes on and counts the lost writes.
+# The first read that misses a write ends the run. If there is no such read, the loss is found at the end.
 check_lost_writes() {
-  local lost
-  expect_violation --like mongodb
+  local code=0 key
+  MONGODB_WRITE_CONCERN=1 "$raftctl" up 3 -d -t 180 --like mongodb
+  "$raftctl" chaos --json --for 60 --faults partition > "$work/chaos" || code=$?
+  [[ $code == 10 ]] || fail "recipes: with w=1, chaos has exited with $code: $(tail -n 1 "$work/chaos")"
 
-  sed 's/^reads: .*/reads: stale/' "$root/clusters/recipes/mongodb.yaml" > "$work/stale.yaml"
-  expect_violation -f "$work/stale.yaml"
-  lost=$(count_writes "$work/chaos" lost)
-  echo "recipes: with w=1, chaos found $lost lost and $(count_writes "$work/chaos" kept) kept writes"
-  [[ $lost -gt 0 ]] || fail "recipes: chaos has failed without finding a lost write: $(tail -n 1 "$work/chaos")"
+  key=$(tail -n 1 "$work/chaos" | python3 -c 'import json, sys; print(json.load(sys.stdin)["wrong_answers"].get("key", ""))')
+  if [[ -n $key ]]; then
+    await_rollback "$key"
+    echo "recipes: with w=1, chaos found a lost write of key $key, which MongoDB has rolled back"
+  else
+    [[ $(count_writes "$work/chaos" lost) -gt 0 ]] || fail "recipes: chaos has found no lost write: $(tail -n 1 "$work/chaos")"
+    echo "recipes: with w=1, chaos found $(count_writes "$work/chaos" lost) lost writes"
+  fi
+  "$raftctl" down --wipe --yes
 }
 
 check_without_pymongo() {
