@@ -3,16 +3,17 @@
 #   MONGODB_WRITE_CONCERN=1 raftctl up 3 --like mongodb makes put use w=1 instead of majority.
 # The probe sends two messages of the wire protocol: replSetGetStatus for the term, and hello for whether writes are accepted.
 # A leader must be the primary in both responses. Otherwise, an election between them would pair its role with an older term.
+# It must also have committed an entry of its term. That can take another heartbeat, for which a majority write has to wait.
 # With the default timeouts of the oplog fetcher, a secondary keeps waiting for an isolated primary long after the election.
 # Only put and get need Python, with the driver pymongo.
 run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter enableDetailedConnectionHealthMetricLogLines=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
 package: micromamba install -c conda-forge mongodb pymongo
 tuning: 'the recipe sets electionTimeoutMillis to 2000 instead of 10000 and heartbeatIntervalMillis to 500 instead of 2000, and shortens the timeouts of replication and shutdown; it also shrinks the cache and the oplog, and turns off diagnostic data'
-notice: 'the leader is the primary of the replica set rs, from the moment that it accepts writes; drivers connect to mongodb://ADDRESSES/?replicaSet=rs, with the addresses that raftctl port prints'
+notice: 'the leader is the primary of the replica set rs, from the moment that it can commit writes; drivers connect to mongodb://ADDRESSES/?replicaSet=rs, with the addresses that raftctl port prints'
 client: '{host}:{port}'
 election_timeout_ms: 2000
-probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})',
-  role: '(?s)\A(?|.*?\x10myState\x00\x01.*\x08(isWritablePrimary)\x00\x01|.*\x08(secondary)\x00)', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',
+probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',
+  role: '(?s)\A(?|(?=.*\x08(isWritablePrimary)\x00\x01).*?\x10myState\x00\x01.*?\x12term\x00(.{8}).*?\x03lastCommittedOpTime\x00.{16}\x12t\x00\2|.*\x08(secondary)\x00)',
   send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
     {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
 roles: {isWritablePrimary: leader, secondary: follower}
@@ -42,6 +43,11 @@ files:
       members+=$(object $count "$(number _id $count)$(string host "$address")")
       count=$((count + 1))
     done
+    if ((count > 7)); then
+      echo 'MongoDB allows at most 7 voters; start fewer nodes'
+      exit 1
+    fi
+
     settings=$(number electionTimeoutMillis 2000)$(number heartbeatIntervalMillis 500)
     config=$(string _id rs)$(array members "$members")$(object settings "$settings")
     body=$(document "$(object replSetInitiate "$config")$(string '$db' admin)")

@@ -37,10 +37,11 @@
 
 #define BYTES(text) ((struct raft_span){text, sizeof text - 1})
 
-/* The fields of MongoDB's responses to replSetGetStatus and hello that show the role, as BSON. */
-#define MONGODB_ROLE(state, is_writable, is_secondary)                                             \
+/* The fields of MongoDB's responses to replSetGetStatus and hello that show the role in term 10. */
+#define MONGODB_ROLE(state, committed_term, is_writable)                                           \
     BYTES("\x10myState\0" state "\0\0\0\x12term\0\n\0\0\0\0\0\0\0"                                 \
-          "\x08isWritablePrimary\0" is_writable "\x08secondary\0" is_secondary)
+          "\x03lastCommittedOpTime\0\x1c\0\0\0\x11ts\0\1\0\0\0\1\0\0\0\x12t\0" committed_term      \
+          "\0\0\0\0\0\0\0\0\x08isWritablePrimary\0" is_writable "\x08secondary\0\0")
 
 static struct raft_recipe recipe;
 
@@ -185,19 +186,20 @@ static void the_peers_of_a_follower_of_nats_are_not_the_voters(void **state)
     raft_probe_field_free(&field);
 }
 
-static void mongodb_leads_only_if_both_responses_say_so(void **state)
+static void mongodb_leads_once_it_has_committed_in_its_term(void **state)
 {
     (void)state;
     load(CHECKOUT "/clusters/recipes/mongodb.yaml");
     const char *rule = recipe.probes[0].rules[RAFT_RECIPE_ROLE];
-    expect_in_bytes(rule, MONGODB_ROLE("\1", "\1", "\0"), "isWritablePrimary");
-    expect_in_bytes(rule, MONGODB_ROLE("\2", "\0", "\1"), "secondary");
+    expect_in_bytes(rule, MONGODB_ROLE("\1", "\n", "\1"), "isWritablePrimary");
+    expect_in_bytes(rule, MONGODB_ROLE("\2", "\n", "\0"), "secondary");
 
-    /* It has won an election, but does not accept writes yet. */
-    expect_in_bytes(rule, MONGODB_ROLE("\1", "\0", "\1"), "secondary");
+    /* It has won an election, but cannot commit writes yet. */
+    expect_in_bytes(rule, MONGODB_ROLE("\1", "\t", "\0"), "secondary");
+    expect_in_bytes(rule, MONGODB_ROLE("\1", "\t", "\1"), "secondary");
 
     /* It was elected between the responses, so the term in the first one is not its own. */
-    expect_in_bytes(rule, MONGODB_ROLE("\2", "\1", "\0"), "secondary");
+    expect_in_bytes(rule, MONGODB_ROLE("\2", "\n", "\1"), "secondary");
 }
 
 int main(void)
@@ -208,7 +210,7 @@ int main(void)
         cmocka_unit_test(the_leader_of_nats_is_that_of_the_stream_kv),
         cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
         cmocka_unit_test(zookeeper_gives_a_value_of_one_megabyte),
-        cmocka_unit_test(mongodb_leads_only_if_both_responses_say_so),
+        cmocka_unit_test(mongodb_leads_once_it_has_committed_in_its_term),
         cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
