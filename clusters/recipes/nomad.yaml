@@ -1,5 +1,6 @@
 # Nomad 1.11, as servers without client agents: raftctl up 3 --like nomad; NOMAD_ADDR=$(raftctl port n1) nomad server members
 # put and get use Nomad's variables. It has no cas, because Nomad compares indexes, not values.
+# Reads can be stale: the leader answers from its own state without asking the other servers.
 # Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
 run: nomad agent -config c.hcl
 package: micromamba install -c conda-forge nomad
@@ -34,4 +35,5 @@ roles: {broker: leader, lost: follower}
 setup: {http: 'PUT {port2}/v1/var/raftctl/ready', body: '{"Items": {"value": "1"}}', ok: '200'}
 put: {http: 'PUT {port2}/v1/var/{key}', body: '{"Items": {"value": "{value}"}}', ok: .ModifyIndex}
 get: {http: 'GET {port2}/v1/var/{key}', value: .Items.value, missing: '404'}
+reads: stale
 sync_at_up: true

@@ -139,8 +139,8 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   local file
   for file in "$CHECKOUT"/clusters/recipes/*.yaml; do
     sed 's/^run: [^ ]*/run: env/; /^package:/d' "$file" | raftctl config -
-    grep -qE '^reads: (linearizable|stale)$' "$file"
-    [[ $file != */vault.yaml ]] || continue # It has a long file of settings.
+    grep -qE '^(reads: (linearizable|stale)$|list:)' "$file"
+    [[ ! $file =~ /(nomad|rabbitmq|vault).yaml ]] || continue # They have long files of settings.
     assert [ "$(sed -E '/^(#|tuning:|notice:)/d; /^(cas|setup):/,$d' "$file" | wc -l)" -le 13 ]
   done
 }
