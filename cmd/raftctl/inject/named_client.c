@@ -17,6 +17,10 @@ enum { TIMEOUT_MS = 30000 };
 static const struct call *running;
 static const char *running_name;
 
+/* The relay borrows these. */
+static struct raft_relay_destination planned[RAFT_NODES_MAX * RAFT_SPEC_SERVER_PORTS];
+static uint32_t planned_count;
+
 static void report_missed(uint32_t kind, const char *text)
 {
     (void)kind;
@@ -141,6 +145,29 @@ void named_client_refuse_unreached(const struct call *call)
     }
 }
 
+void named_client_plan_ports(const struct call *call)
+{
+    static struct raft_spec spec;
+    planned_count = 0;
+    if (!raft_view_has_servers(call->view)) {
+        return;
+    }
+
+    must(call_spec(call, &spec));
+    for (const struct raft_spec_node *node = spec.nodes; node < spec.nodes + spec.nodes_count;
+         node++) {
+        for (int i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
+            if (node->server.ports[i] != 0) {
+                planned[planned_count++] =
+                    (struct raft_relay_destination){.node = node->id,
+                                                    .slot = node->slot,
+                                                    .host = node->server.host,
+                                                    .port = node->server.ports[i]};
+            }
+        }
+    }
+}
+
 struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slot, int calls,
                                            bool drops_packets)
 {
@@ -148,6 +175,8 @@ struct raft_relay *named_client_open_relay(const struct call *call, uint32_t slo
     struct raft_relay_options options = {.is_client = true,
                                          .drops_packets = drops_packets,
                                          .slot = slot,
+                                         .planned = planned,
+                                         .planned_count = planned_count,
                                          .seed = raft_random_system(),
                                          .shm = call->shm,
                                          .report = report_missed};

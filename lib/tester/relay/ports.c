@@ -225,11 +225,29 @@ static struct raft_relay_target find_http(const struct raft_relay *relay,
     return (struct raft_relay_target){.port = *port};
 }
 
+/* A connect() that is left to the kernel could reach a server that opens the port just then. */
+static struct raft_relay_target find_planned(const struct raft_relay *relay,
+                                             const struct raft_shm_port *port)
+{
+    for (uint32_t i = 0; port->protocol == RAFT_SHM_TCP && i < relay->options.planned_count; i++) {
+        const struct raft_relay_destination *planned = &relay->options.planned[i];
+        if (planned->port == port->port && listens_at(planned->host, port)) {
+            return (struct raft_relay_target){*port, planned->node, planned->slot};
+        }
+    }
+    return (struct raft_relay_target){.port = *port};
+}
+
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port)
 {
-    const struct raft_relay_target target = raft_relay_find_other(relay, port, 0);
-    return target.node == 0 && relay->options.is_client ? find_http(relay, port) : target;
+    struct raft_relay_target target = raft_relay_find_other(relay, port, 0);
+    if (target.node != 0 || !relay->options.is_client) {
+        return target;
+    }
+
+    target = find_planned(relay, port);
+    return target.node != 0 ? target : find_http(relay, port);
 }
 
 bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target)

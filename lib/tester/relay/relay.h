@@ -57,6 +57,15 @@ struct raft_relay_decoder {
     bool only_reads;
 };
 
+/* A TCP port of a node, such as the one to which an entrance leads. */
+struct raft_relay_destination {
+    raft_id node;
+    uint32_t slot;
+    const char *host; /* on which the node listens: a name, an address, 0.0.0.0 or :: */
+    uint16_t port;
+    bool accepts_any_user; /* the node would also serve another user who connected directly */
+};
+
 struct raft_relay_options {
     bool is_client;
     bool drops_packets; /* of a client, in a cut */
@@ -66,6 +75,9 @@ struct raft_relay_options {
     /* The node's IPv4 address, if the nodes do not all share 127.0.0.1; else NULL. Like the address
      * of a container, it stands for all interfaces, and is the source of its traffic. Borrowed. */
     const char *host;
+    /* For a client: the ports that servers will open, and may not have claimed yet. Borrowed. */
+    const struct raft_relay_destination *planned;
+    uint32_t planned_count;
     uint64_t cluster;
     uint64_t seed;
     struct raft_shm *shm;                     /* borrowed */
@@ -100,15 +112,6 @@ void raft_relay_poll_at(struct raft_relay *relay, uint64_t at);
 /* For a client: this process will stop. No command then waits for it to apply a cut. */
 void raft_relay_pause(const struct raft_relay *relay);
 void raft_relay_resume(const struct raft_relay *relay);
-
-/* Where an entrance leads. */
-struct raft_relay_destination {
-    raft_id node;
-    uint32_t slot;
-    const char *host; /* on which the node listens: a name, an address, 0.0.0.0 or :: */
-    uint16_t port;
-    bool accepts_any_user; /* the node would also serve another user who connected directly */
-};
 
 /* For a client without drops_packets: opens an entrance on 127.0.0.1, which refuses users other
  * than this one and root. Returns its port, or 0 with errno set. */

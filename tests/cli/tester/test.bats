@@ -178,6 +178,25 @@ END
   await_removal
 }
 
+# If the relay passes a connect() to the kernel because no server has the port yet, a client that keeps
+# trying often reaches the starting server directly.
+@test "a client that keeps dialling while its server starts does not escape the faults" {
+  require_pidfd_getfd
+  cat > client.py << 'END'
+import contextlib, os, socket, subprocess
+host, port = os.environ["RAFTCTL_ADDRESSES"].removeprefix("http://").split(":")
+for _ in range(4):
+    assert os.system("raftctl down") == 0
+    up = subprocess.Popen(["raftctl", "up", "-d"])
+    while (line := socket.socket()).connect_ex((host, int(port))) != 0:
+        assert not up.poll()
+    with contextlib.suppress(OSError):  # The connection may have been reset.
+        assert line.getpeername()[1] != int(port), "the relay does not carry this connection"
+    assert up.wait() == 0
+END
+  run -0 raftctl test 1 --like etcd -- python3 client.py
+}
+
 @test "test rejects a bad command line, and leaves nothing behind" {
   run -2 raftctl test
   run -2 raftctl test npm test
