@@ -56,7 +56,7 @@ load ../cli.bash
   for page in "$CHECKOUT"/man/raftctl-*.md; do
     name=$(basename "${page%.?.md}")
     run -0 raftctl help "${name#raftctl-}"
-    [[ ${lines[0]} == "# $name("* ]] || assert_output --regexp "help[[:space:]]$name[^a-z]"
+    [[ ${lines[0]} == "# $name("* ]] || assert_output --regexp "help[[:space:]]${name}[^a-z]"
   done
 }
 
