@@ -15,30 +15,28 @@ find_missing() {
 
 write_steadily() { exec python3 "$here/mongodb.py" write "$("$raftctl" port)"; }
 
+poll_pause() { sleep 0.5; }
+
 # MongoDB saves each document that it rolls back, so its files confirm the loss.
 await_rollback() {
   local end=$((SECONDS + 120))
   until grep -rqsF "$1" "$("$raftctl" path)"/n*/data/rollback; do
     [[ $SECONDS -lt $end ]] || fail "recipes: chaos has accused key $1, which MongoDB has not rolled back"
-    sleep 0.5
+    poll_pause
   done
 }
 
-# The first read that misses a write ends the run. If there is no such read, the loss is found at the end.
+# Either a client or the final check reads the key first. Both name it in the text of the broken check.
 check_lost_writes() {
   local code=0 key
   MONGODB_WRITE_CONCERN=1 "$raftctl" up 3 -d -t 180 --like mongodb
   "$raftctl" chaos --json --for 60 --faults partition > "$work/chaos" || code=$?
   [[ $code == 10 ]] || fail "recipes: with w=1, chaos has exited with $code: $(tail -n 1 "$work/chaos")"
 
-  key=$(tail -n 1 "$work/chaos" | python3 -c 'import json, sys; print(json.load(sys.stdin)["wrong_answers"].get("key", ""))')
-  if [[ -n $key ]]; then
-    await_rollback "$key"
-    echo "recipes: with w=1, chaos found a lost write of key $key, which MongoDB has rolled back"
-  else
-    [[ $(count_writes "$work/chaos" lost) -gt 0 ]] || fail "recipes: chaos has found no lost write: $(tail -n 1 "$work/chaos")"
-    echo "recipes: with w=1, chaos found $(count_writes "$work/chaos" lost) lost writes"
-  fi
+  key=$(grep -oP '"state":"broken"[^}]*?(key|put) \K\d{7,}' "$work/chaos") ||
+    fail "recipes: chaos has named no key: $(tail -n 1 "$work/chaos")"
+  await_rollback "$key"
+  echo "recipes: with w=1, chaos found a lost write of key $key, which MongoDB has rolled back"
   "$raftctl" down --wipe --yes
 }
 
