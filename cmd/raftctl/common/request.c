@@ -82,7 +82,7 @@ static void warn_of_missed_clients(const struct call *call, const struct raft_js
         test_warn(call, "%s", raft_json_string_at(warnings, i));
     }
 
-    const struct raft_json *remarks = raft_json_get(answer, "idle_clients");
+    const struct raft_json *remarks = raft_json_get(answer, "client_remarks");
     for (size_t i = 0; i < raft_json_count(remarks); i++) {
         test_note(call, "%s", raft_json_string_at(remarks, i));
     }

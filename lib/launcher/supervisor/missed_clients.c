@@ -12,11 +12,12 @@ enum { WARNINGS_MAX = 16 }; /* that wait for a command; the events list all */
 
 /* The lists of supervisor->missed_clients, and of a response. */
 #define WARNINGS "missed_clients"
-#define REMARKS  "idle_clients"
+#define REMARKS  "client_remarks"
 
 /* One client of a fault. The masks contain the slots of nodes. */
 struct client_use {
     const char *name;
+    uint32_t slot;
     uint64_t affected; /* by the fault, on their links with this client */
     uint64_t ever;     /* contacted over TCP at any time */
     uint64_t during;   /* contacted over TCP while the fault was active */
@@ -106,6 +107,25 @@ static bool describe_idle(const struct raft_fault *fault, const struct client_us
     return true;
 }
 
+/* The protocol may need no handshake, so this is only a remark. Returns whether there is one. */
+static bool describe_handshake(const struct raft_shm *shm, const struct raft_fault *fault,
+                               const struct client_use *use, char text[RAFT_SHM_DETAIL])
+{
+    if (!raft_shm_client_has_activity(shm, use->slot, RAFT_SHM_ACTIVITY_CONNECTING, fault->id) ||
+        raft_shm_client_has_activity(shm, use->slot, RAFT_SHM_ACTIVITY_REQUESTED, fault->id)) {
+        return false;
+    }
+
+    raft_text_format(
+        text, RAFT_SHM_DETAIL,
+        "client %s had not finished connecting when f%" PRIu64
+        " began to hold back the replies. If its driver needs a handshake, as those for MongoDB, "
+        "AMQP, gRPC and TLS do, it cannot have sent its request during the fault. Make a first "
+        "request before the fault, and keep that connection open",
+        use->name, fault->id);
+    return true;
+}
+
 static void report(struct raft_supervisor *supervisor, const char *list_name, const char *text)
 {
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
@@ -135,6 +155,7 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
         uint32_t slot = (uint32_t)__builtin_ctzll(left);
         const struct client_use use = {
             .name = clients.names[slot],
+            .slot = slot,
             .affected = find_affected(fault, ids, slot),
             .ever = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, 0),
             .during = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, fault->id),
@@ -147,7 +168,7 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
         char text[RAFT_SHM_DETAIL];
         if (describe_miss(fault, ids, &use, text)) {
             report(supervisor, WARNINGS, text);
-        } else if (describe_idle(fault, &use, text)) {
+        } else if (describe_idle(fault, &use, text) || describe_handshake(shm, fault, &use, text)) {
             report(supervisor, REMARKS, text);
         }
     }

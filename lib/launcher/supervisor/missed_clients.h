@@ -29,7 +29,7 @@ void raft_missed_nodes_check(struct raft_supervisor *supervisor);
 void raft_missed_clients_check_all(struct raft_supervisor *supervisor);
 
 /* Moves the waiting warnings into the list "missed_clients" of a response, which it returns. The
- * list "idle_clients" gets the remarks on clients that may have bypassed their proxy. */
+ * list "client_remarks" gets the likely mistakes, which a correct test may cause too. */
 struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor,
                                               struct raft_json *answer);
 

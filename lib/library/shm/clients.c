@@ -27,6 +27,7 @@ _Static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is cop
 struct client_room {
     struct raft_shm_client_contacts contacts;
     uint8_t has_proxy;
+    struct raft_shm_client_activities activities;
 };
 
 void raft_shm_client_add(struct raft_shm *shm, uint32_t slot, const char *name)
@@ -72,6 +73,28 @@ uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
         }
     }
     return slots;
+}
+
+void raft_shm_client_note_activity(const struct raft_shm *shm, uint32_t slot, uint32_t position,
+                                   enum raft_shm_activity activity, uint32_t fault_id)
+{
+    size_t index = (size_t)position * RAFT_SHM_ACTIVITY_KINDS + activity;
+    size_t offset = offsetof(struct client_room, activities) + index * sizeof fault_id;
+    raft_shm_client_room_write(shm, slot, offset, &fault_id, sizeof fault_id);
+}
+
+bool raft_shm_client_has_activity(const struct raft_shm *shm, uint32_t slot,
+                                  enum raft_shm_activity activity, uint64_t fault_id)
+{
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+
+    for (uint32_t position = 0; position < RAFT_FAULTS_MAX; position++) {
+        if (room.activities.during[position][activity] == fault_id) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot)

@@ -35,6 +35,23 @@ uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
                                    const raft_id ids[RAFT_NODES_MAX],
                                    enum raft_shm_contact_kind kind, uint64_t fault_id);
 
+/* What a client has done while a one-way cut held back the replies to it. */
+enum raft_shm_activity {
+    RAFT_SHM_ACTIVITY_CONNECTING, /* It had a connection without any answer from before the cut. */
+    RAFT_SHM_ACTIVITY_REQUESTED,  /* It has sent bytes that did not depend on a new handshake. */
+    RAFT_SHM_ACTIVITY_KINDS
+};
+
+struct raft_shm_client_activities {
+    uint32_t during[RAFT_FAULTS_MAX][RAFT_SHM_ACTIVITY_KINDS]; /* a fault's id, by its position */
+};
+
+/* `position` is the index of the fault in raft_faults.list. */
+void raft_shm_client_note_activity(const struct raft_shm *shm, uint32_t slot, uint32_t position,
+                                   enum raft_shm_activity activity, uint32_t fault_id);
+bool raft_shm_client_has_activity(const struct raft_shm *shm, uint32_t slot,
+                                  enum raft_shm_activity activity, uint64_t fault_id);
+
 /* Notes that the client has a proxy. Unlike `exec`, a proxy does not see all its connections. */
 void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot);
 bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);

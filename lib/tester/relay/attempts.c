@@ -97,6 +97,7 @@ int raft_relay_begin_attempt(struct raft_relay *relay, int fd, bool is_ipv4,
     attempt->client = raft_relay_own_port(fd, RAFT_SHM_TCP);
     raft_relay_watch(relay, &attempt->listener, EPOLLIN | EPOLLET);
     relay->attempts = attempt;
+    raft_relay_note_waiting(relay, &dialling->peer, 0);
     return result;
 }
 

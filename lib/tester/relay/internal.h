@@ -121,8 +121,9 @@ struct raft_relay {
     struct raft_relay_watch to[RAFT_NODES_MAX]; /* sockets to other relays, by slot */
     int copies[RAFT_NODES_MAX];                 /* the same for copies.c; -1 = not open */
     struct raft_relay_watch from[RAFT_RELAY_FROM_MAX];
-    uint64_t newest_sent[RAFT_NODES_MAX];     /* id of a datagram, by slot */
-    struct raft_shm_client_contacts contacts; /* as this relay has last published them */
+    uint64_t newest_sent[RAFT_NODES_MAX];         /* id of a datagram, by slot */
+    struct raft_shm_client_contacts contacts;     /* as this relay has last published them */
+    struct raft_shm_client_activities activities; /* the same */
     struct raft_relay_entrance *entrances;
     int accounts; /* for raft_account_find(); -1 = not open */
     struct raft_relay_port *ports;

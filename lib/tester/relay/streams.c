@@ -234,6 +234,10 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
             return;
         }
 
+        if (relay->options.is_client && piece->bytes > 0) {
+            raft_relay_note_passed(connection, (struct raft_span){piece->data, piece->bytes});
+        }
+
         connection->first = piece->next;
         connection->held++;
         raft_relay_give(relay, &piece->input, peer);
@@ -350,6 +354,7 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
 
     if (relay->options.is_client) {
         raft_relay_note_contact(relay, &connection->peer, RAFT_SHM_CONTACT_TCP);
+        raft_relay_note_waiting(relay, &connection->peer, connection->answered);
     }
 
     if (connection->remote.watch.fd < 0 && !connection->is_reset) {

@@ -43,11 +43,12 @@ struct raft_relay_connection {
     struct piece *first, *last;         /* that wait for the link */
     size_t bytes;                       /* of all pieces */
     uint32_t held;                      /* pieces at the gate */
-    int opener;       /* an epoll set: ready until the program closes the socket; -1 once dialled */
-    uid_t user;       /* for whom it is dialled */
-    uint64_t faults;  /* of both directions as bits of raft_faults.used */
-    bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
-    bool has_entered; /* the client has connected to an entrance, so there is no `opener` */
+    int opener;      /* an epoll set: ready until the program closes the socket; -1 once dialled */
+    uid_t user;      /* for whom it is dialled */
+    uint64_t faults; /* of both directions as bits of raft_faults.used */
+    uint64_t answered; /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
+    bool is_outgoing;  /* it carries a client's bytes: `remote` leads to it, `local` to the node */
+    bool has_entered;  /* the client has connected to an entrance, so there is no `opener` */
     bool is_reset;
     struct raft_relay_loss loss; /* as it is set on the socket */
     bool has_lost_peer;          /* the node has lost its power, and with it this connection */
@@ -94,6 +95,12 @@ static inline bool raft_relay_has_loss(struct raft_relay_loss loss)
  * Returns the result for its connect(): -errno. */
 int raft_relay_begin_attempt(struct raft_relay *relay, int fd, bool is_ipv4,
                              const struct raft_relay_dialling *dialling);
+
+/* handshakes.c, for a client. Notes an attempt, or a connection with this value of `answered`. */
+void raft_relay_note_waiting(struct raft_relay *relay, const struct raft_relay_target *to,
+                             uint64_t answered);
+/* Notes the bytes that pass a connection of a client. */
+void raft_relay_note_passed(struct raft_relay_connection *connection, struct raft_span bytes);
 
 /* Reports a response that sends the client of an entrance to a node's own address (entrances.c). */
 void raft_relay_look_for_redirect(const struct raft_relay_connection *connection,

@@ -65,3 +65,30 @@ END
   run -0 raftctl heal
   assert_line --partial 'warning: f1 did not affect the UDP traffic from client app to n1'
 }
+
+# A driver that connects during the fault waits in its handshake, so the test loses no reply.
+@test "a one-way cut that can only have stopped a handshake gets a remark, which fails no test" {
+  cat > client.py << 'END'
+import os, socket, sys
+address, sender, greeting = sys.argv[1].split(":"), sys.argv[2], sys.argv[3]
+lines = {name: socket.create_connection(address) for name in ("used", "unused")}
+lines["used"].sendall(b"GET /health HTTP/1.1\r\nHost: localhost\r\n\r\n")
+assert lines["used"].recv(4096)
+assert os.system('"$RAFTCTL_BIN" -q partition one-way all:app') == 0
+lines["new"] = socket.create_connection(address)
+lines[sender].sendall(greeting.encode() + b"\r\n")
+END
+  send_and_heal() { raftctl exec app -- python3 client.py "$(raftctl port n1)" "$@" && raftctl heal --reset; }
+
+  run -0 send_and_heal new 'PRI * HTTP/2.0'
+  assert_output --regexp 'app had not finished connecting when f1 .*handshake.*first request'
+  assert grep -q handshake "$RAFTCTL_TEST_WARNINGS.notes"
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+
+  run -0 send_and_heal unused 'PRI * HTTP/2.0'
+  assert_output --partial handshake
+  run -0 send_and_heal used 'PRI * HTTP/2.0'
+  refute_output --partial handshake
+  run -0 send_and_heal new 'GET /health HTTP/1.1'
+  refute_output --partial handshake
+}
