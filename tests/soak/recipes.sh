@@ -15,6 +15,7 @@ source "$(dirname "$0")/common.bash"
 make_work_folder
 export RAFTCTL_HOME=$work/home RAFTCTL_CLUSTER=recipes
 here=$root/tests/soak/recipes
+cd "$work" # A failed run of chaos saves its history in the current directory.
 
 # count_writes FILE FIELD: prints a field of "writes" in the result of chaos.
 count_writes() {
