@@ -90,6 +90,25 @@ static int revive(struct call *call, struct script_child *child, const struct un
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
 }
 
+static int thaw_nodes(struct call *call, struct script_child *child,
+                      const struct undo_baseline *before)
+{
+    /* Only a user freezes the whole cluster. */
+    if (!before->must_thaw || call->view->frozen) {
+        return EXIT_DONE;
+    }
+
+    uint64_t nodes = 0;
+    for (uint32_t i = 0; i < before->nodes.count; i++) {
+        const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
+        nodes |= (uint64_t)(node != NULL && node->frozen) << i;
+    }
+
+    char line[LINE_BYTES] = "thaw ";
+    undo_write_nodes(before, nodes, line + strlen(line), TARGET_BYTES);
+    return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
+}
+
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before)
 {
     char line[LINE_BYTES] = "heal";
@@ -112,6 +131,11 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     }
 
     int code = has_new_faults ? undo_run_command(call, child, line) : EXIT_DONE;
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    code = thaw_nodes(call, child, before);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -172,6 +196,9 @@ static int run_guard(struct call *call)
 
     while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
+
+    /* Only an embedded node is ever frozen: see chaos_stage_freeze_leader(). */
+    before.must_thaw = raft_view_kind(call->view) == RAFT_KIND_EMBEDDED;
 
     script_child_open(call, &child);
     code = undo_faults(call, &child, &before);

@@ -16,13 +16,14 @@
 struct undo_baseline {
     struct raft_target nodes; /* that were up */
     uint64_t fault;           /* id of the first new fault */
+    bool must_thaw;           /* the run may have left one of these nodes frozen */
 };
 
 /* Runs a raftctl command, given as one text, for the cluster of this call. Complains with its
  * output if it fails. */
 int undo_run_command(struct call *call, struct script_child *child, const char *text);
 
-/* Resumes, starts and heals what differs from before. */
+/* Resumes, starts, thaws and heals what differs from before. */
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before);
 
 /* Writes names like "n1,n3". Bit i of nodes is before->nodes.ids[i]. */

@@ -76,6 +76,17 @@ describe() {
   assert_line --partial 'not checked: write'
 }
 
+@test "service: chaos finds a leader that reads its own memory, and leaves no node frozen" {
+  describe local
+  cluster_up 3 -f store.yaml
+  run raftctl chaos --situations --faults pause
+  # A busy machine can keep the situation from taking place, but it must never pass.
+  until [[ $output =~ (ok|FAILED)\ +a\ deposed\ leader ]]; do run raftctl chaos --situations --faults pause; done
+  assert_line --regexp '^FAILED +a deposed leader gives no old value +n. returned a stale value'
+  assert_line '  raftctl freeze $old'
+  raftctl wait healthy
+}
+
 # play CODE TRAITS STEP...
 play() {
   raftctl sim --story /dev/null -- cat 2> why || true

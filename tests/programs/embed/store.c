@@ -15,6 +15,7 @@
  *     sum        the digest covers only the rows, so it is 0 without any
  *     bare       the snapshot has only the rows, so it is empty without any
  *     hasty      the port answers a put before it is committed
+ *     local      the port answers a get from memory if the node believes that it leads
  *     tardy      the port opens two seconds after the node
  *     blind      there is no digest; "zero" makes it 0, and "other" computes it differently
  *     farewell   after SIGTERM, it joins its workers, runs a last command and closes the node
@@ -118,19 +119,26 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
     }
 }
 
-static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
+static void look_up(const char *question, size_t bytes, char text[LINE])
 {
-    char text[LINE] = "missing\n";
     char verb[8] = "";
     struct row row;
     size_t at = parse(question, bytes, verb, &row);
-    (void)context;
 
     if (strcmp(verb, "count") == 0) {
-        snprintf(text, sizeof text, "%llu", (unsigned long long)head.count);
+        snprintf(text, LINE, "%llu", (unsigned long long)head.count);
     } else if (at < rows_count) {
-        snprintf(text, sizeof text, "value %.63s\n", rows[at].value);
+        snprintf(text, LINE, "value %.63s\n", rows[at].value);
+    } else {
+        snprintf(text, LINE, "missing\n");
     }
+}
+
+static void query(void *context, const void *question, size_t bytes, struct raftctl_output *answer)
+{
+    char text[LINE];
+    (void)context;
+    look_up(question, bytes, text);
     raftctl_write(answer, text, strlen(text));
 }
 
@@ -200,17 +208,28 @@ static enum raftctl_error put(const char *line, size_t bytes)
     return raftctl_call(node, line, bytes, 1000, NULL, NULL);
 }
 
+static size_t get(const char *line, size_t bytes, char answer[LINE])
+{
+    bool leads = raftctl_status_number(node, "leader") == raftctl_status_number(node, "id");
+    if (has("local") && leads) {
+        look_up(line, bytes, answer);
+        return strlen(answer);
+    }
+
+    size_t room = LINE;
+    raftctl_ask(node, line, bytes, 1000, answer, &room);
+    return room;
+}
+
 static void *serve(void *context)
 {
     int client = *(int *)context;
     char line[LINE];
     char answer[LINE];
-    size_t bytes = sizeof answer;
     ssize_t got = read(client, line, sizeof line);
 
     if (got > 0 && line[0] == 'g') {
-        raftctl_ask(node, line, (size_t)got, 1000, answer, &bytes);
-        send(client, answer, bytes, MSG_NOSIGNAL);
+        send(client, answer, get(line, (size_t)got, answer), MSG_NOSIGNAL);
     } else if (got > 0 && put(line, (size_t)got) == RAFTCTL_OK) {
         send(client, "stored\n", 7, MSG_NOSIGNAL);
     }

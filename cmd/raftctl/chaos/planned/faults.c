@@ -223,6 +223,31 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
     return chaos_stage_goes_on(stage) && chaos_stage_revive(stage) && wait != CHAOS_ENDED;
 }
 
+static bool act_on_leader(struct chaos_stage *stage, const char *verb)
+{
+    char line[32] = "";
+    append(line, sizeof line, "%s n%u", verb, stage->leader);
+    stage->code = chaos_act(stage->chaos, line);
+    return end_command(stage);
+}
+
+bool chaos_stage_freeze_leader(struct chaos_stage *stage)
+{
+    stage->chaos->before.must_thaw = true;
+    return act_on_leader(stage, "freeze");
+}
+
+bool chaos_stage_thaw_leader(struct chaos_stage *stage)
+{
+    /* After a failed check or a signal, the end of the run thaws the node. */
+    if (!chaos_stage_goes_on(stage) || !act_on_leader(stage, "thaw")) {
+        return false;
+    }
+
+    stage->chaos->before.must_thaw = false;
+    return true;
+}
+
 bool chaos_stage_heal(struct chaos_stage *stage)
 {
     /* After a failed check or a signal, the end of the run undoes the faults. */

@@ -26,6 +26,9 @@ bool chaos_stage_resume(struct chaos_stage *stage, uint64_t nodes);
 /* Resumes the paused leader. Before that, the requests that wait for it reach its server, as those
  * of a real client do during a pause. */
 bool chaos_stage_resume_with_requests(struct chaos_stage *stage);
+/* Stops and continues Raft in the embedded node stage->leader. Its program keeps running. */
+bool chaos_stage_freeze_leader(struct chaos_stage *stage);
+bool chaos_stage_thaw_leader(struct chaos_stage *stage);
 /* Starts or resumes the nodes that the situation has halted. */
 bool chaos_stage_revive(struct chaos_stage *stage);
 /* Ends all faults of the situation. */

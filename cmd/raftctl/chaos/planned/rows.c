@@ -75,6 +75,10 @@ static bool is_command_useful(const struct chaos *chaos, const struct chaos_row 
     if (raft_text_starts_with(command, "raftctl get")) {
         return chaos_can_get(chaos);
     }
+    if (raft_text_starts_with(command, "raftctl freeze") ||
+        raft_text_starts_with(command, "raftctl thaw")) {
+        return chaos->kind == RAFT_KIND_EMBEDDED;
+    }
     if (raft_text_starts_with(command, "raftctl trace")) {
         return row->shows_election;
     }

@@ -368,6 +368,37 @@ static bool overwrite_during_pause(struct situation_clients *clients, struct cli
            chaos_requests_write(clients, puts[0].facts.object, &puts[1]);
 }
 
+static bool have_reads_ended(struct chaos_stage *stage, void *context)
+{
+    const struct situation_clients *clients = context;
+    (void)stage;
+    return clients->ended == CHAOS_WAITING;
+}
+
+/* An embedded node steps down as soon as its thread runs again, usually before the program's own
+ * threads have seen the reads. A scheduler may choose the opposite order, and the freeze forces
+ * that order. */
+static bool resume_program_first(struct situation_clients *clients)
+{
+    struct chaos_stage *stage = clients->stage;
+    uint64_t ms = chaos_timeout_ms(stage->chaos);
+    if (!chaos_stage_freeze_leader(stage)) {
+        return false;
+    }
+
+    bool goes_on = chaos_stage_revive(stage) &&
+                   chaos_stage_await(stage, ms, have_reads_ended, clients) != CHAOS_ENDED;
+    return chaos_stage_thaw_leader(stage) && goes_on;
+}
+
+static bool resume_old_leader(struct situation_clients *clients)
+{
+    if (clients->stage->chaos->kind == RAFT_KIND_EMBEDDED) {
+        return resume_program_first(clients);
+    }
+    return chaos_stage_resume_with_requests(clients->stage);
+}
+
 static bool read_late(struct situation_clients *clients, enum raft_fault_kind kind)
 {
     struct chaos_stage *stage = clients->stage;
@@ -381,7 +412,7 @@ static bool read_late(struct situation_clients *clients, enum raft_fault_kind ki
         clients->waiting[i] = chaos_requests_make_get(clients, puts[0].facts.object);
     }
     chaos_requests_start_waiting(clients);
-    if (!chaos_stage_look(stage) || !chaos_stage_resume_with_requests(stage)) {
+    if (!chaos_stage_look(stage) || !resume_old_leader(clients)) {
         return false;
     }
 

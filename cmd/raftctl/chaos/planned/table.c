@@ -83,8 +83,9 @@ static const struct planned_situation {
     {"late_read", "a deposed leader gives no old value", RAFT_FAULT_PAUSE, NEEDS_FRESH_READS,
      chaos_play_late_read,
      FIND_LEADER "raftctl put 1 1\nraftctl partition isolate $old\nraftctl pause $old\n" AWAIT_OTHER
-                 "raftctl put 1 2\nraftctl get --at $old 1 &  # must not print 1\n"
-                 "sleep 1; raftctl resume $old; wait\nraftctl heal\n" AWAIT_ALL},
+                 "raftctl put 1 2\nraftctl freeze $old\n"
+                 "raftctl get --at $old 1 &  # must not print 1\n"
+                 "sleep 1; raftctl resume $old; wait\nraftctl thaw $old\nraftctl heal\n" AWAIT_ALL},
     {"crash_of_all", "term and writes survive a crash of all nodes", RAFT_FAULT_CRASH,
      NEEDS_NOTHING, chaos_play_crash_of_all,
      WRITE "raftctl status  # note the term\nraftctl kill all\n"
