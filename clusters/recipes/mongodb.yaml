@@ -17,8 +17,8 @@ probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s
   send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
     {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
 roles: {isWritablePrimary: leader, secondary: follower}
-put: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}", "{value}"]', ok: .stored, refused: .refused}
-get: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}"]', value: .value, missing: .missing, refused: .refused}
+put: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}", "{value}"]', ok: .stored, refused: .refused, error: .error}
+get: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}"]', value: .value, missing: .missing, refused: .refused, error: .error}
 reads: linearizable
 setup:
   - {command: 'bash {folder}/initiate.sh {host} {port} {all}', ok: '\x01ok\x00{7}\xf0\x3f|AlreadyInitialized'}
@@ -64,11 +64,21 @@ files:
         print(json.dumps(fields), flush=True)
 
     try:
-        import pymongo
+        import bson.json_util, pymongo
     except ImportError:
         for line in sys.stdin.buffer:
-            respond(refused="python3 lacks pymongo; install it: micromamba install -c conda-forge pymongo")
+            respond(error=f"{sys.executable} lacks pymongo; install it for that Python with pip or conda, and try again. "
+                          "To use another Python, put it first in PATH, and run raftctl down and raftctl up")
         sys.exit()
+
+    def respond_with(document):
+        if document is None:
+            respond(missing=True)
+        elif "value" not in document:
+            respond(error='the document in test.kv has no field "value"; get reads only documents of the form {_id: KEY, value: VALUE}')
+        else:
+            value = document["value"]
+            respond(value=value if isinstance(value, str) else bson.json_util.dumps(value))
 
     concern = os.environ.get("MONGODB_WRITE_CONCERN") or "majority"
     client = pymongo.MongoClient(sys.argv[1], directConnection=True, retryWrites=False, retryReads=False, timeoutMS=5000,
@@ -85,7 +95,6 @@ files:
                 client.test.kv.replace_one(dict(_id=key), dict(value=values[0]), upsert=True)
                 respond(stored=True)
             else:
-                found = client.test.kv.find_one(dict(_id=key))
-                respond(value=found["value"]) if found else respond(missing=True)
+                respond_with(client.test.kv.find_one(dict(_id=key)))
         except pymongo.errors.PyMongoError as error:
             respond(unknown=str(error)) if may_have_written else respond(refused=str(error))

@@ -68,7 +68,8 @@ enum { RAFT_RECIPE_LIST_MARK = 0xfc, RAFT_RECIPE_LIST_MS = 60000 };
     X(VALUE, "value", "finds the value for get, or each value for list.")                          \
     X(MISSING, "missing", "matches if the key does not exist.")                                    \
     X(DIFFERS, "differs", "matches if cas found a different value.")                               \
-    X(REFUSED, "refused", "matches if the request did not and never will take effect.")
+    X(REFUSED, "refused", "matches if the request did not and never will take effect.")            \
+    X(ERROR, "error", "finds the message for a request that had no effect and would fail again.")
 
 enum raft_recipe_rule {
 #define X(name, text, purpose) RAFT_RECIPE_##name,

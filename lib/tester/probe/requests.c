@@ -93,6 +93,27 @@ static bool matches(const struct step_request *request, enum raft_recipe_rule ru
            raft_probe_field_holds(find_rule(request, rule), &answer->text);
 }
 
+/* Ends a request with the message that its rule `error` has found. */
+static void reject_with_message(const struct step_request *request,
+                                struct raft_probe_answer *answer)
+{
+    const struct raft_probe_caller *caller = request->caller;
+    char *found = raft_probe_field_read(find_rule(request, RAFT_RECIPE_ERROR), &answer->text);
+
+    /* A rule such as an HTTP status matches without finding a text. */
+    if (found == NULL || found[0] == 0) {
+        reject(request, "", answer);
+    } else {
+        char text[2 * RAFT_PROBE_TEXT_BYTES];
+        (void)raft_probe_quote(caller, (struct raft_span){found, strlen(found)}, text, sizeof text);
+        reject(request, text, NULL);
+    }
+    free(found);
+
+    /* This ends a session's client. The next one can load a driver that is installed meanwhile. */
+    answer->text.has_matched = false;
+}
+
 /* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
 static bool is_rejection(const struct raft_probe_answer *answer)
 {
@@ -110,6 +131,8 @@ static void take_write_answer(const struct step_request *request, struct raft_pr
         finish_with_result(request, RAFT_KV_MISMATCH, no_value);
     } else if (answer->is_success && matches(request, RAFT_RECIPE_OK, answer)) {
         finish_with_result(request, RAFT_KV_OK, no_value);
+    } else if (matches(request, RAFT_RECIPE_ERROR, answer)) {
+        reject_with_message(request, answer);
     } else if (is_rejection(answer)) {
         reject(request, "", answer);
     } else {
@@ -198,6 +221,8 @@ static void take_get_answer(const struct step_request *request, struct raft_prob
         reject(request, "the value exceeds 1 MiB, the limit of raftctl get", NULL);
     } else if (value != NULL) {
         finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, bytes});
+    } else if (matches(request, RAFT_RECIPE_ERROR, answer)) {
+        reject_with_message(request, answer);
     } else if (answer->is_too_large || answer->text.has_hit_limit) {
         reject(request, "", answer);
     } else if (why != NULL) {

@@ -32,10 +32,12 @@ END
 write_session_recipe() {
   cat > client.sh << END
 cd '$PWD' && echo \$\$ >> clients
+driver=\$(ls driver 2> /dev/null)
 while read -r verb key value; do
   case \$verb.\$key in
   state.) echo leader ;;
   put.crash) echo 'out of luck' >&2 && exit 1 ;;
+  *.driven) [ "\$driver" ] && echo "stored \$key" || echo '{"error": "install the driver"}' ;;
   put.*) echo "\$value" > "\$key" && echo "stored \$key" ;;
   get.*) echo "value \$(cat "\$key")" ;;
   esac
@@ -44,8 +46,8 @@ exec sleep 600
 END
   cat > steps.yaml << END
 probe: {session: sh $PWD/client.sh, send: state, role: '^\w+', cluster: '^'}
-put: {session: sh $PWD/client.sh, send: 'put {key} {value}', ok: '^stored'}
-get: {session: sh $PWD/client.sh, send: 'get {key}', value: '^value (.*)'}
+put: {session: sh $PWD/client.sh, send: 'put {key} {value}', ok: '^stored', error: .error}
+get: {session: sh $PWD/client.sh, send: 'get {key}', value: '^value (.*)', error: .error}
 END
   { echo "run: sh -c 'exec sleep 600' {port}" && cat steps.yaml; } > recipe.yaml
 }
@@ -59,6 +61,17 @@ END
   assert_equal "$(raftctl get a)" 1
   raftctl kill n1
   while read -r pid; do await_exit "$pid"; done < clients
+}
+
+@test "the rule error ends a request with its message, and the next request gets a new client" {
+  write_session_recipe
+  cluster_up 1 -f recipe.yaml
+  run -1 raftctl put driven 1
+  assert_output --regexp ': install the driver$'
+  run -5 raftctl get driven
+  assert_output --regexp ': install the driver$'
+  touch driver
+  raftctl put driven 1
 }
 
 @test "a session serves a connected cluster" {

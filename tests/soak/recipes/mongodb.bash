@@ -46,6 +46,9 @@ check_without_pymongo() {
   PYTHONPATH=$work/python "$raftctl" up 3 -d -t 180 --like mongodb
   "$raftctl" wait converged -t 180
   [[ $("$raftctl" put a 1 2>&1) == *"lacks pymongo"* ]] || fail "recipes: put does not name the missing pymongo"
+
+  rm -r "${work:?}"/python/*
+  "$raftctl" put a 1 || fail "recipes: put still fails after pymongo has become available"
   "$raftctl" down --wipe --yes
 }
 
