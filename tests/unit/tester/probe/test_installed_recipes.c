@@ -202,6 +202,15 @@ static void mongodb_leads_once_it_has_committed_in_its_term(void **state)
     expect_in_bytes(rule, MONGODB_ROLE("\2", "\n", "\1"), "secondary");
 }
 
+static void nomad_has_no_commit_index_right_after_a_restart(void **state)
+{
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/nomad.yaml");
+    const char *rule = recipe.probes[0].rules[RAFT_RECIPE_COMMIT];
+    expect_match(rule, "{\"stats\":{\"raft\":{\"commit_index\":\"10\"}}}", "10");
+    expect_match(rule, "{\"stats\":{\"raft\":{\"commit_index\":\"0\"}}}", "(none)");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +220,7 @@ int main(void)
         cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
         cmocka_unit_test(zookeeper_gives_a_value_of_one_megabyte),
         cmocka_unit_test(mongodb_leads_once_it_has_committed_in_its_term),
+        cmocka_unit_test(nomad_has_no_commit_index_right_after_a_restart),
         cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
