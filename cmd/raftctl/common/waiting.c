@@ -19,7 +19,7 @@
 #include "shm/event_fields.h"
 #include "view/condition_term.h"
 
-enum { SETTLE_MS = 1000, REPORT_MS = 5000, RECHECK_NS = 20000000 };
+enum { SETTLE_MS = 1000, LATE_SERVER_MS_MAX = 10000, REPORT_MS = 5000, RECHECK_NS = 20000000 };
 enum { KEEP_WAITING = -1 }; /* in place of an exit code */
 
 /* One run of waiting_run. */
@@ -96,10 +96,40 @@ int waiting_for(struct call *call, struct waiting *waiting, const char *conditio
     return code;
 }
 
+/* A majority can elect a leader while another server is still loading its data. */
+static bool has_late_server(const struct raft_view *view)
+{
+    if (!raft_view_has_servers(view)) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        if (node->process == RAFT_SHM_PROCESS_STARTING) {
+            return true;
+        }
+        if (node->cause.kind == RAFT_SHM_CAUSE_APART && !raft_view_knows(node, RAFT_KNOWN_ROLE)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A server with a long election timeout tends to start slowly too. */
+static uint64_t choose_settle_ms(const struct raft_view *view, const struct waiting *waiting)
+{
+    if (!has_late_server(view)) {
+        return SETTLE_MS;
+    }
+
+    uint64_t ms = MIN(view->cluster.election_timeout / 1000, LATE_SERVER_MS_MAX);
+    return MAX(SETTLE_MS, MIN(ms, waiting->timeout_ms));
+}
+
 int waiting_settle(struct call *call, struct waiting *waiting, int code)
 {
     bool had_leader = code == EXIT_DONE && call->view->leader != 0;
-    uint64_t end = raft_clock_ms() + SETTLE_MS;
+    uint64_t end = raft_clock_ms() + choose_settle_ms(call->view, waiting);
 
     /* Only built-in nodes report a new leader at once; others show it with a later message or
      * probe. */

@@ -57,7 +57,8 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor, uint64_t duration_ms);
 
 /* After a leader was found, gives other servers or programs a second to show that they follow it.
- * Waits again if the leader is lost meanwhile. Takes and returns the exit code of the wait. */
+ * A server that has shown no role yet gets up to an election timeout. Waits again if the leader is
+ * lost meanwhile. Takes and returns the exit code of the wait. */
 int waiting_settle(struct call *call, struct waiting *waiting, int code);
 
 #endif

@@ -135,6 +135,16 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   run -4 raftctl status
 }
 
+@test "up waits for a server that shows its role seconds after the election" {
+  cat > "$BATS_TEST_TMPDIR/late.yaml" << 'END'
+run: sh -c 'case $0 in 1) echo leader ;; 2) echo follower ;; 3) sleep 2 && echo follower ;; esac; exec sleep 600' {id} {port}
+probe: {file: log, role: '^(leader|follower)$'}
+election_timeout_ms: 10000
+END
+  run -0 raftctl up 3 -d -f "$BATS_TEST_TMPDIR/late.yaml"
+  assert_output --partial healthy
+}
+
 @test "each installed recipe is valid, says how it reads, and has at most 13 lines before cas and setup" {
   local file
   for file in "$CHECKOUT"/clusters/recipes/*.yaml; do
