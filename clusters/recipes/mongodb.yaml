@@ -8,8 +8,8 @@
 # Only put and get need Python, with the driver pymongo.
 run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter enableDetailedConnectionHealthMetricLogLines=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
 package: micromamba install -c conda-forge mongodb pymongo
-tuning: 'the recipe sets electionTimeoutMillis to 2000 instead of 10000 and heartbeatIntervalMillis to 500 instead of 2000, and shortens the timeouts of replication and shutdown; it also shrinks the cache and the oplog, and turns off diagnostic data'
-notice: 'the leader is the primary of the replica set rs, from the moment that it can commit writes; drivers connect to mongodb://ADDRESSES/?replicaSet=rs, with the addresses that raftctl port prints'
+tuning: 'the recipe shortens the election timeout (10 s to 2 s), heartbeat (2 s to 0.5 s), replication and shutdown timeouts, shrinks the cache and oplog, and turns off diagnostic data'
+notice: 'the leader is the primary, once it can commit writes; connect to mongodb://$(raftctl port)/?replicaSet=rs'
 client: '{host}:{port}'
 election_timeout_ms: 2000
 probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',

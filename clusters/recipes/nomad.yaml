@@ -22,8 +22,8 @@ files:
       server_join { retry_join = [{all}], retry_interval = "1s" }
     }
 client: http://{host}:{port2}
-tuning: 'the recipe keeps the Raft timeouts of Nomad, but retries a join after 1 s instead of 30 s and keeps dead servers as voters; it turns off the update check and all use of Consul'
-notice: 'the leader is the Raft leader of the Nomad servers, from the moment that it accepts requests; no client agent runs, so jobs are accepted but not placed'
+tuning: 'the recipe keeps the Raft timeouts, shortens join retries (30 s to 1 s), keeps dead servers as voters, and turns off update checks and Consul'
+notice: 'the leader is the Raft leader, once it accepts requests; no client agent runs, so jobs are accepted but not placed'
 election_timeout_ms: 1000
 # A new leader accepts no request until it has polled the other servers, which takes 1 s if one is unreachable.
 # Only the log shows the end of that wait, at which the leader enables its evaluation broker.

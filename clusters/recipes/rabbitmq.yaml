@@ -38,8 +38,8 @@ files:
     cluster_formation.peer_discovery_backend = classic_config
     {all}
 client: '{host}:{port2}'
-tuning: 'the recipe sets net_ticktime to 8 s instead of 60 s, so nodes drop a silent peer sooner; it runs one Erlang scheduler per node, enables the management plugin, and logs Raft at the debug level'
-notice: 'the leader is that of the quorum queue jobs; other queues and the metadata store elect their own. Drivers connect to amqp://guest:guest@ADDRESS, with any address that raftctl port prints'
+tuning: 'the recipe shortens net_ticktime (60 s to 8 s), runs one Erlang scheduler per node, and enables the management plugin and Raft debug logs'
+notice: 'the leader is that of the quorum queue jobs; other queues and the metadata store elect their own; connect to amqp://guest:guest@$(raftctl port n1)'
 election_timeout_ms: 5000
 headers: {Authorization: Basic Z3Vlc3Q6Z3Vlc3Q=}
 setup:
