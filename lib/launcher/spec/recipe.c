@@ -578,13 +578,13 @@ static const char *const wires[] = {"auto", "bytes", "etcd", NULL};
 static const char *const reads[] = {"stale", "linearizable", NULL};
 static const char *const radixes[] = {"10", "16", NULL};
 
-#define ONE_STEP(name, form)                                                                       \
+#define ONE_STEP(name, in)                                                                         \
     {                                                                                              \
-        RAFT_TYPE_MAP, 0, name, ROWS(step_rows), form                                              \
+        RAFT_TYPE_MAP, 0, name, ROWS(step_rows), .form = (in)                                      \
     }
-#define STEPS(name, form)                                                                          \
+#define STEPS(name, in)                                                                            \
     {                                                                                              \
-        RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), form                 \
+        RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), .form = (in)         \
     }
 
 static const struct raft_fields_shape probes_shape = STEPS("probe", IN_PROBE);
@@ -594,7 +594,7 @@ static const struct raft_fields_shape list_shape = ONE_STEP("list", IN_LIST);
 static const struct raft_fields_shape snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
 static const struct raft_fields_shape transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
 static const struct raft_fields_shape tls_shape = {RAFT_TYPE_MAP, 0, "tls", ROWS(tls_rows),
-                                                   IN_FILE};
+                                                   .form = IN_FILE};
 static const struct raft_fields_shape ports_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
                                                      .items = RAFT_TYPE_WORD};
 

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "spec/spec_reading.h"
 
-enum { PATTERN_BYTES = 1024, MAPS_MAX = 32 };
+enum { PATTERN_BYTES = 1024, MESSAGE_BYTES = 256, MAPS_MAX = 32, WORDS_MAX = 16 };
 
 /* The kinds of map that have been referred to so far. Each becomes a definition of the schema. */
 struct schema_maps {
@@ -21,7 +21,8 @@ struct schema_maps {
 static void add_types(struct raft_json *to, uint32_t types)
 {
     /* In the order of the bits of enum raft_fields_type. */
-    static const char *const names[] = {"string", "number", "boolean", "null", "array", "object"};
+    static const char *const names[] = {"string", "number", "boolean", "null",
+                                        "array",  "object", "integer"};
     struct raft_json *list = raft_json_add_array(to, "type");
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if ((types >> i & 1) != 0) {
@@ -74,19 +75,53 @@ static void add_word_pattern(struct raft_json *to, const char *const *words)
     raft_json_add_string(to, "pattern", pattern);
 }
 
+/* Accepts these words in any case, and returns the schema for all other values. A validator never
+ * reports the failure of an `if`, so its message does not show the pattern. */
+static struct raft_json *accept_words(struct raft_json *to, const char *const *words)
+{
+    struct raft_json *is_word = raft_json_add_object(to, "if");
+    add_types(is_word, RAFT_TYPE_TEXT);
+    add_word_pattern(is_word, words);
+    return raft_json_add_object(to, "else");
+}
+
+static void add_words(struct raft_json *to, const char *keyword, const char *const *words)
+{
+    struct raft_json *values = raft_json_add_array(to, keyword);
+    for (size_t i = 0; words[i] != NULL; i++) {
+        uint64_t number;
+        if (raft_fields_digits(words[i], INT64_MAX, &number)) {
+            raft_json_add_count(values, NULL, number);
+        } else {
+            raft_json_add_string(values, NULL, words[i]);
+        }
+    }
+}
+
+/* Some editors show patternErrorMessage instead of the pattern. Other validators ignore it. */
+static void add_pattern(struct raft_json *to, const char *pattern, const char *wanted)
+{
+    char message[MESSAGE_BYTES];
+    raft_text_format(message, sizeof message, "Expected %s.", wanted);
+    raft_json_add_string(to, "pattern", pattern);
+    raft_json_add_string(to, "patternErrorMessage", message);
+}
+
 static void describe_bool(struct raft_json *to)
 {
     add_types(to, RAFT_TYPE_BOOL | RAFT_TYPE_TEXT);
-    add_word_pattern(to, (const char *const[]){"true", "false", NULL});
+
+    struct raft_json *others = accept_words(to, (const char *const[]){"true", "false", NULL});
+    struct raft_json *values = raft_json_add_array(others, "enum");
+    raft_json_add_bool(values, NULL, true);
+    raft_json_add_bool(values, NULL, false);
 }
 
 /* A number may stand in quotes. */
 static void describe_number(struct raft_json *to, const struct raft_fields_row *row)
 {
-    struct raft_json *types = raft_json_add_array(to, "type");
-    raft_json_add_string(types, NULL, "integer");
-    raft_json_add_string(types, NULL, "string");
-    raft_json_add_string(to, "pattern", "^[0-9]+$");
+    add_types(to, RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER);
+    add_pattern(to, "^[0-9]+$", row->wanted);
 
     raft_json_add_count(to, "minimum", row->min);
     if (row->max <= INT64_MAX) {
@@ -94,34 +129,54 @@ static void describe_number(struct raft_json *to, const struct raft_fields_row *
     }
 }
 
-/* An editor offers the values of the first alternative. The second has their other spellings. */
-static void describe_word(struct raft_json *to, const struct raft_fields_row *row)
+/* An editor offers the examples as completions. */
+static void describe_words(struct raft_json *to, const char *const *words)
 {
-    struct raft_json *alternatives = raft_json_add_array(to, "anyOf");
-    struct raft_json *values =
-        raft_json_add_array(raft_json_add_object(alternatives, NULL), "enum");
-    for (size_t i = 0; row->words[i] != NULL; i++) {
-        uint64_t number;
-        if (raft_fields_digits(row->words[i], INT64_MAX, &number)) {
-            raft_json_add_count(values, NULL, number);
-        } else {
-            raft_json_add_string(values, NULL, row->words[i]);
-        }
+    add_words(to, "examples", words);
+    add_words(accept_words(to, words), "enum", words);
+}
+
+static void describe_limits(struct raft_json *to, const struct raft_fields_shape *shape)
+{
+    if (shape->max == 0) {
+        return;
     }
 
-    struct raft_json *spellings = raft_json_add_object(alternatives, NULL);
-    add_types(spellings, RAFT_TYPE_TEXT);
-    add_word_pattern(spellings, row->words);
+    if ((shape->types & (RAFT_TYPE_NUMBER | RAFT_TYPE_INTEGER)) != 0) {
+        raft_json_add_count(to, "minimum", shape->min);
+        raft_json_add_count(to, "maximum", shape->max);
+    }
+    if ((shape->types & RAFT_TYPE_LIST) != 0) {
+        raft_json_add_count(to, "minItems", shape->min);
+        raft_json_add_count(to, "maxItems", shape->max);
+    }
+}
+
+static void describe_syntax(struct raft_json *to, const struct raft_fields_shape *shape)
+{
+    const char *words[WORDS_MAX + 1] = {NULL};
+    for (size_t i = 0; shape->word != NULL && shape->word(i) != NULL; i++) {
+        ASSERT(i < WORDS_MAX);
+        words[i] = shape->word(i);
+    }
+
+    if (words[0] != NULL && shape->pattern != NULL) {
+        add_words(to, "examples", words);
+        add_pattern(accept_words(to, words), shape->pattern, shape->wanted);
+    } else if (words[0] != NULL) {
+        describe_words(to, words);
+    } else if (shape->pattern != NULL) {
+        add_pattern(to, shape->pattern, shape->wanted);
+    }
 }
 
 static void describe_shape(struct raft_json *to, const struct raft_fields_shape *shape,
                            struct schema_maps *maps)
 {
-    if (shape == NULL) {
-        return;
-    }
-
     add_types(to, shape->types);
+    describe_limits(to, shape);
+    describe_syntax(to, shape);
+
     if ((shape->types & RAFT_TYPE_MAP) != 0 && shape->name != NULL) {
         add_reference(to, shape, maps);
     } else if ((shape->types & RAFT_TYPE_MAP) != 0) {
@@ -144,6 +199,11 @@ static void describe_row(struct raft_json *to, const struct raft_fields_row *row
         raft_json_add_string(to, "description", row->about);
     }
 
+    if (row->shape != NULL) {
+        describe_shape(to, row->shape, maps);
+        return;
+    }
+
     switch (row->kind) {
     case RAFT_FIELD_BOOL:
         describe_bool(to);
@@ -152,15 +212,14 @@ static void describe_row(struct raft_json *to, const struct raft_fields_row *row
         describe_number(to, row);
         return;
     case RAFT_FIELD_WORD:
-        describe_word(to, row);
+        describe_words(to, row->words);
         return;
     case RAFT_FIELD_HEX:
     case RAFT_FIELD_TEXT: /* An editor may take a text for a number or a boolean. */
         add_types(to, RAFT_TYPE_WORD | RAFT_TYPE_BOOL);
         return;
     case RAFT_FIELD_LIST:
-    case RAFT_FIELD_CUSTOM:
-        describe_shape(to, row->shape, maps);
+    case RAFT_FIELD_CUSTOM: /* Without a shape, it may have any value. */
         return;
     }
 }

@@ -3,8 +3,8 @@
  * The JSON Schema of cluster files and recipes, with which an editor completes and checks them.
  *
  * It is generated from the tables that parse those files (spec_reading.h), so it has exactly their
- * fields. It checks the names and types of fields, and the ranges and words that the rows state. It
- * leaves the syntax of texts, and the rules that involve several fields, to the parser.
+ * fields. It checks the names and types of fields, and the ranges, words and patterns that the
+ * rows state. It leaves other texts, and the rules that involve several fields, to the parser.
  */
 #ifndef RAFT_SPEC_SCHEMA_H
 #define RAFT_SPEC_SCHEMA_H

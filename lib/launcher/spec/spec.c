@@ -12,6 +12,7 @@
 #include "comms/endpoint.h"
 #include "spec/paths.h"
 #include "spec/recipe.h"
+#include "spec/timing.h"
 
 enum { HEARTBEAT_MIN_US = 1000, ELECTION_TIMEOUT_MAX_US = 600 * 1000 * 1000 };
 
@@ -25,6 +26,11 @@ static const struct {
     {"lan", 500000, 50000},
     {"wan", 2000000, 200000},
 };
+
+const char *raft_timing_name(size_t n)
+{
+    return n < sizeof timings / sizeof timings[0] ? timings[n].name : NULL;
+}
 
 bool raft_spec_timing(const char *name, raft_time *election_timeout, raft_time *heartbeat_interval)
 {

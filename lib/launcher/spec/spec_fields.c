@@ -39,12 +39,17 @@ static bool has_text(const char *text)
     return text[0] != 0;
 }
 
-/* A command may have several lines, but no other control character. */
 static bool is_app(const char *text)
 {
     return raft_app_exists(text) || strcmp(text, RAFT_SPEC_APP_EMBEDDED) == 0;
 }
 
+static const char *name_app(size_t n)
+{
+    return n == 0 ? RAFT_SPEC_APP_EMBEDDED : raft_app_name(n - 1);
+}
+
+/* A command may have several lines, but no other control character. */
 static bool is_command(const char *text)
 {
     bool has_word = false;
@@ -78,6 +83,25 @@ static void take_election_timeout(struct raft_fields *fields, const struct raft_
     }
 }
 
+/* The syntax that timing.c reads. `timing` is read in lower case, so a unit may have capitals. */
+#define TIME_PATTERN  " *[0-9]+([.][0-9]*)?([uUmM]?[sS]|[mMhH])? *"
+#define RANGE_PATTERN TIME_PATTERN "(-" TIME_PATTERN ")?"
+
+static const struct raft_fields_shape app_shape = {.types = RAFT_TYPE_TEXT, .word = name_app};
+static const struct raft_fields_shape timing_shape = {
+    .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER,
+    RANGE(1, 600000),
+    .pattern = "^" RANGE_PATTERN "(/" TIME_PATTERN ")?$",
+    .wanted = RAFT_TIMING_WANTED,
+    .word = raft_timing_name,
+};
+static const struct raft_fields_shape election_timeout_shape = {
+    .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER,
+    RANGE(1, 600000),
+    .pattern = "^" RANGE_PATTERN "$",
+    .wanted = TIME_WANTED ", or a range such as 150-300",
+};
+
 static const struct raft_fields_row id_rows[] = {{.kind = RAFT_FIELD_NUMBER,
                                                   .bytes = sizeof(raft_id),
                                                   RANGE(1, UINT32_MAX - 1),
@@ -103,12 +127,13 @@ static const struct raft_fields_row rows[] = {
     {"stores", RAFT_FIELD_HEX, IN_STORE, SPEC(stores)},
     {"app", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_APP, SPEC(app),
      .is_fine = is_app, .is_lower = true, .wanted = "an app: one of " RAFT_APP_NAMES,
-     .about = "The state machine: kv (default), bank or queue."},
+     .shape = &app_shape, .about = "The state machine: kv (default), bank or queue."},
     {"timing", RAFT_FIELD_TEXT, IN_ALL, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_TIMING,
      SPEC(timing), .is_fine = has_text, .is_lower = true, .wanted = RAFT_TIMING_WANTED,
+     .shape = &timing_shape,
      .about = "fast, lan (default), wan, or an election timeout such as 300 or 150-300."},
     {"election_timeout_ms", RAFT_FIELD_CUSTOM, IN_FILE, .given = RAFT_SPEC_GIVEN_TIMING,
-     .take = take_election_timeout, .shape = &raft_spec_word_shape,
+     .take = take_election_timeout, .shape = &election_timeout_shape,
      .about = "The election timeout, as a number or as a range such as 150-300."},
     {"election_timeout_ms", RAFT_FIELD_NUMBER, IN_STORE, ALWAYS_STORED,
      .given = RAFT_SPEC_GIVEN_TIMING, SPEC(election_timeout), RANGE(1, 600000), .unit = US_PER_MS,

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/units.h"
 #include "spec/spec_faults.h"
 #include "spec/spec_reading.h"
 
@@ -41,6 +42,22 @@ static void read_quality(struct raft_fields *fields, const struct raft_tree *val
 #define ABOUT_SHARE   "The share of messages that are affected, such as 20%."
 #define ABOUT_TIME    "The time, such as 80ms."
 
+/* The syntax that raft_link_read() accepts. A bare number is a percentage, or milliseconds. */
+#define SHAPE_SHARE (&share_shape)
+#define SHAPE_TIME  (&time_shape)
+static const struct raft_fields_shape share_shape = {
+    .types = RAFT_TYPE_WORD,
+    .max = 100,
+    .pattern = "^0*([0-9]{1,2}([.][0-9]+)?|100([.]0+)?)%?$",
+    .wanted = "a percentage from 0% to 100%, such as 20%",
+};
+static const struct raft_fields_shape time_shape = {
+    .types = RAFT_TYPE_WORD,
+    .max = RAFT_LINK_TIME_MAX / US_PER_MS,
+    .pattern = "^[0-9]+([.][0-9]*)?(us|ms|s|m|h)?$",
+    .wanted = "a duration, such as 80ms",
+};
+
 /* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file (IN_FILE)
  * gives a text such as "20%", and the stored cluster.json (IN_STORE) a plain number. */
 static const struct raft_fields_row fault_rows[] = {
@@ -49,8 +66,7 @@ static const struct raft_fields_row fault_rows[] = {
     {"links", RAFT_FIELD_TEXT, .forms = IN_STORE, .needed = IN_STORE, FAULT(links),
      .is_fine = raft_spec_links_are_fine, .wanted = LINK_WANTED},
 #define X(name, text, unit)                                                                        \
-    {text, .forms = IN_FILE, .take = read_quality, .shape = &raft_spec_word_shape,                 \
-     .about = ABOUT_##unit},                                                                       \
+    {text, .forms = IN_FILE, .take = read_quality, .shape = SHAPE_##unit, .about = ABOUT_##unit},  \
         {text,                                                                                     \
          RAFT_FIELD_NUMBER,                                                                        \
          .forms = IN_STORE,                                                                        \
@@ -71,6 +87,7 @@ const struct raft_fields_shape raft_spec_faults_shape = {
     .name = "fault",
     .rows = {fault_rows, sizeof fault_rows / sizeof fault_rows[0]},
     .form = IN_FILE,
+    .max = RAFT_SPEC_FAULTS_MAX,
 };
 
 void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *value)

@@ -11,7 +11,8 @@
 #include "comms/endpoint.h"
 #include "spec/spec_reading.h"
 
-#define PORT_WANTED "a port 1..65535"
+#define PORT_WANTED  "a port 1..65535"
+#define NODES_WANTED "a number from 1 to 63 or a list of nodes"
 
 enum { ID_MAX = 1000000000 }; /* leaves room for the ids of later nodes */
 
@@ -141,12 +142,22 @@ const char *raft_spec_member_name(enum raft_spec_member member)
     return member < RAFT_SPEC_MEMBER_KINDS ? members[member] : "unknown";
 }
 
+static const struct raft_fields_shape id_shape = {
+    .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER,
+    .min = 1,
+    .max = ID_MAX,
+    .pattern = "^n?[1-9][0-9]*$",
+    .wanted = "a node's id, such as 2 or n2",
+};
+static const struct raft_fields_shape http_shape = {
+    .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER, .min = 1, .max = UINT16_MAX};
+
 /* A form is a kind of file: IN_FILE is a cluster file, IN_STORE is cluster.json, IN_BOTH is both,
  * and IN_COURSE is a config.json. A row begins with the key, its kind, the forms that allow it, the
  * forms that need it, and its `given` bit (0 here). After the member come the least and the largest
  * value (tree/fields.h). */
 static const struct raft_fields_row rows[] = {
-    {"id", .forms = IN_FILE, .take = take_id, .shape = &raft_spec_word_shape,
+    {"id", .forms = IN_FILE, .take = take_id, .shape = &id_shape,
      .about = "The node's id, such as n1 or 1 (default: the next number)."},
     {"id", RAFT_FIELD_NUMBER, IN_STORE, IN_STORE, 0, NODE(id), 1, UINT32_MAX - 1,
      .wanted = "an id"},
@@ -182,7 +193,7 @@ static const struct raft_fields_row rows[] = {
     {"port4", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(3), .about = "A server's {port4}."},
     {"port5", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(4), .about = "A server's {port5}."},
     {"port6", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(5), .about = "A server's {port6}."},
-    {"http", .forms = IN_FILE, .take = take_http, .shape = &raft_spec_word_shape,
+    {"http", .forms = IN_FILE, .take = take_http, .shape = &http_shape,
      .about = "The HTTP endpoint: a port, ADDRESS:PORT or none."},
     {"start", .forms = IN_FILE, .take = defer_start, .shape = &raft_start_shape,
      .about = "The initial role, term and log of a built-in node."},
@@ -198,11 +209,15 @@ static const struct raft_fields_row rows[] = {
 const struct raft_fields_rows raft_spec_node_fields = {rows, sizeof rows / sizeof rows[0]};
 
 const struct raft_fields_shape raft_spec_nodes_shape = {
-    .types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
+    .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER | RAFT_TYPE_LIST,
     .items = RAFT_TYPE_MAP,
     .name = "node",
     .rows = {rows, sizeof rows / sizeof rows[0]},
     .form = IN_FILE,
+    .min = 1,
+    .max = RAFT_NODES_MAX,
+    .pattern = "^[1-9][0-9]*$",
+    .wanted = NODES_WANTED,
 };
 const struct raft_fields_shape raft_spec_word_shape = {.types = RAFT_TYPE_WORD};
 
@@ -256,8 +271,7 @@ void raft_spec_take_nodes(struct raft_fields *fields, const struct raft_tree *va
         return;
     }
 
-    const struct raft_fields_range range = {
-        1, RAFT_NODES_MAX, "a number from 1 to 63 or a list of nodes", .names_max = true};
+    const struct raft_fields_range range = {1, RAFT_NODES_MAX, NODES_WANTED, .names_max = true};
     if (!raft_fields_number(fields, value, range, &count)) {
         return;
     }

@@ -68,7 +68,7 @@ struct raft_fields_row {
     bool names_max;                    /* a number: `wanted` states `max` */
     const struct raft_fields_rows *rows;
     void (*take)(struct raft_fields *fields, const struct raft_tree *value);
-    const struct raft_fields_shape *shape; /* of a custom field's value; NULL = any value */
+    const struct raft_fields_shape *shape; /* of a custom field or a text; NULL = any value */
     const char *about;                     /* the sentence that an editor shows for the field */
     bool is_hint;                          /* not a field: the row only improves an error message */
 };
@@ -85,17 +85,24 @@ enum raft_fields_type {
     RAFT_TYPE_NULL = 8,
     RAFT_TYPE_LIST = 16,
     RAFT_TYPE_MAP = 32,
+    RAFT_TYPE_INTEGER = 64,
     RAFT_TYPE_WORD = RAFT_TYPE_TEXT | RAFT_TYPE_NUMBER,
     RAFT_TYPE_SCALAR = RAFT_TYPE_WORD | RAFT_TYPE_BOOL | RAFT_TYPE_NULL
 };
 
-/* Tells an editor what a `take` function accepts. The reader itself does not use it. */
+/* Tells an editor what a `take` or `is_fine` function accepts. The reader itself does not use it.
+ * A shape may allow more than that function, but never less. */
 struct raft_fields_shape {
     uint32_t types;   /* of the value, as bits of enum raft_fields_type */
     uint32_t items;   /* of the values in a list, or in a map without rows */
     const char *name; /* a unique name for the map that has rows; NULL = there is none */
-    struct raft_fields_rows rows; /* of the value if it is a map, or else of its items */
-    uint32_t form;                /* in which those rows are read */
+    struct raft_fields_rows rows;  /* of the value if it is a map, or else of its items */
+    uint32_t form;                 /* in which those rows are read */
+    uint64_t min;                  /* of a number, and of the length of a list */
+    uint64_t max;                  /* the same; 0 = there are no limits */
+    const char *pattern;           /* a regular expression for any text but a word; NULL = none */
+    const char *wanted;            /* describes the pattern in the editor's message */
+    const char *(*word)(size_t n); /* word n, which may have any case; NULL after the last one */
 };
 
 /* Sets offset and bytes of a row. */

@@ -28,12 +28,13 @@ END
 
 @test "the schema and the parser both reject a misspelt field at every level, and a wrong value" {
   run='run: sleep {port}'
+  files=() words=()
   while IFS='|' read -r word text; do
-    printf '%b\n' "$text" > wrong.yaml
-    run -1 validate wrong.yaml
-    assert_output --partial "$word"
-    run -2 raftctl config wrong.yaml
-    assert_output --partial "$word"
+    file=wrong${#files[@]}.yaml
+    printf '%b\n' "$text" > "$file"
+    run -2 raftctl config "$file"
+    assert_output --regexp "$file:.*$word"
+    files+=("$file") words+=("$word")
   done << END
 timming|timming: fast
 like|like: etcd
@@ -46,18 +47,40 @@ rolle|$run\nprobe: {file: log, rolle: a}
 rolle|$run\nprobe: [{file: log, rolle: a}]
 role|$run\nput: {command: 'echo {key} {value}', ok: a, role: a}
 kep|$run\nsetup: [{command: 'true', ok: a, kep: {a: b}}]
-crt|$run\ntls: {crt: wrong.yaml}
+crt|$run\ntls: {crt: wrong0.yaml}
 sctp|transport: sctp
 maybe|pre_vote: maybe
 513|entries_per_append: 513
+three|nodes: three
+0|nodes: 0
+64|nodes: 64
+2.5|nodes: 2.5
+|nodes: []
+first|nodes: [{id: first}]
+65536|nodes: [{http: 65536}]
+kvs|app: kvs
+slow|timing: slow
+600001|timing: 600001
+150..300|election_timeout_ms: 150..300
+120%|faults: [{link: all, loss: 120%}]
+120|faults: [{link: all, loss: 120}]
+soon|faults: [{link: all, delay: soon}]
 END
+
+  run -1 validate "${files[@]}"
+  for i in "${!files[@]}"; do assert_line --regexp "^${files[i]}: .*${words[i]}"; done
+  refute_output --partial '[tT]'
 }
 
 @test "the schema and the parser both accept other spellings of a value, and a reference to the schema" {
   echo '{"$schema": "cluster.schema.json", "name": 2024, "transport": "TCP", "pre_vote": "False", "seed": "7",
          "nodes": [{"id": 1, "start": {"voted_for": null}}], "_comment": ["a"]}' > right.json
-  run -0 validate right.json
-  run -0 raftctl config right.json
+  echo '{nodes: "63", app: Bank, timing: LAN}' > words.yaml
+  echo '{nodes: [{id: n7, http: none}], timing: 0.5S - 1s/50}' > timing.yaml
+  echo '{election_timeout_ms: 150-300, faults: [{link: all, loss: 100.0%, dup: 5, corrupt: 0.5%, delay: 1.5s, jitter: 2.5}]}' \
+    > faults.yaml
+  run -0 validate right.json ./*.yaml
+  for file in right.json ./*.yaml; do raftctl config "$file"; done
 }
 
 @test "every field of the schema has a description and a type" {
@@ -66,7 +89,7 @@ import json, sys
 for kind, fields in json.load(open(sys.argv[1]))["definitions"].items():
     for name, field in fields["properties"].items():
         is_free = name == "_comment" or (kind, name) == ("entry", "command")
-        if "description" not in field or not (is_free or field.keys() & {"type", "anyOf"}):
+        if "description" not in field or not (is_free or field.keys() & {"type", "else"}):
             print(f"the row of {name} in a {kind} needs .about and .shape")
 END
   assert_output ''
