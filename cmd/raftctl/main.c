@@ -4,6 +4,7 @@
  */
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@ int main(int argc, char **argv)
     raft_standard_fds_open();
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
+    call.starts_test = argc > 0 && strcmp(argv[0], PROGRAM_OF_TEST) == 0;
     ending_prepare(&call, argc - 1, argv + 1, &advice_advisor);
 
     /* Removes the owner's bits from the umask: new files must be usable by this user. */

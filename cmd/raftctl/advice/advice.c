@@ -163,6 +163,11 @@ static void search_advice(const struct draft *original, struct advice *advice)
 
 static bool needs_advice(const struct call *call)
 {
+    /* Only `test` itself has the line that was typed. */
+    if (call->starts_test) {
+        return false;
+    }
+
     const struct command *command = call->command;
     if (command == NULL) {
         return true;

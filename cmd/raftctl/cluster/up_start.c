@@ -228,16 +228,30 @@ static int wait_for_election(struct call *call, struct waiting *waiting)
     return waiting_for(call, waiting, "leader");
 }
 
+static void explain_slow_start(const struct call *call, raft_id node)
+{
+    /* The cluster of a test is removed, and its logs are saved as files. */
+    if (call->starts_test) {
+        complain(
+            call, EXIT_TIMEOUT,
+            "n%u is still starting; check n%u.log, or wait longer with raftctl test -t 300 (%s)",
+            node, node, describe_start(call->view));
+        return;
+    }
+
+    complain(call, EXIT_TIMEOUT,
+             "n%u is still starting; check raftctl logs n%u, or wait longer with raftctl "
+             "up -t 300 (%s)",
+             node, node, describe_start(call->view));
+}
+
 static void explain_timeout(const struct call *call)
 {
     const struct raft_view *view = call->view;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->process == RAFT_SHM_PROCESS_STARTING) {
-            complain(call, EXIT_TIMEOUT,
-                     "n%u is still starting; check raftctl logs n%u, or wait longer with raftctl "
-                     "up -t 300 (%s)",
-                     node->id, node->id, describe_start(view));
+            explain_slow_start(call, node->id);
             return;
         }
     }
@@ -448,7 +462,7 @@ int up_start(struct up *up, uint64_t *seq)
         up_warn_of_shared_files(call, start_date);
     }
 
-    if (code == EXIT_TIMEOUT) {
+    if (code == EXIT_TIMEOUT && !call->starts_test) {
         say(call, "cluster %s is still running; stop it with: raftctl -c %s down", call->paths.name,
             call->paths.name);
     }

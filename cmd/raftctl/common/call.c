@@ -39,7 +39,7 @@ int complain(const struct call *call, int code, const char *format, ...)
     fflush(stdout);
     fprintf(stderr, "raftctl: ");
     if (call->command != NULL) {
-        fprintf(stderr, "%s: ", call->command->name);
+        fprintf(stderr, "%s: ", call->starts_test ? "test" : call->command->name);
     }
     raft_text_print(stderr, text); /* arguments and file names may hold any bytes */
     fputc('\n', stderr);

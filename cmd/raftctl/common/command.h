@@ -73,6 +73,9 @@ struct command {
     int (*run)(struct call *call);
 };
 
+/* The argv[0] with which `test` runs `up`. Unlike a variable, it does not reach the nodes. */
+#define PROGRAM_OF_TEST "raftctl-test-up"
+
 struct call {
     const struct command *command;
     struct options options; /* the command's and the global ones */
@@ -82,7 +85,8 @@ struct call {
     bool json;
     bool quiet;
     bool verbose;
-    bool colour; /* on stdout */
+    bool colour;      /* on stdout */
+    bool starts_test; /* `test` runs this `up`, so the messages speak of `test` */
     struct raft_paths paths;
     struct raft_shm *shm;
     struct raft_view *view;   /* of call_open or call_refresh */

@@ -117,7 +117,7 @@ static bool is_option_of_up(const struct option_row *row)
 static int start_cluster(const struct call *call, const struct test_home *home, int signals)
 {
     enum { FIXED_WORDS = 7 };
-    const char *argv[FIXED_WORDS + OPTIONS_MAX] = {"raftctl", "up", "--detach"};
+    const char *argv[FIXED_WORDS + OPTIONS_MAX] = {PROGRAM_OF_TEST, "up", "--detach"};
     char *options[OPTIONS_MAX] = {NULL};
     size_t count = 3;
 
@@ -145,6 +145,10 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
     const struct self_command up = {
         .argv = argv, .signals = &signals, .inherited = &home->lifeline};
     int code = self_command_run(call, &up);
+    if (code == EXIT_USAGE) {
+        ending_note_complaint(code,
+                              ""); /* `up` has complained, and the advice follows from here. */
+    }
 
     for (uint32_t i = 0; i < call->options.count; i++) {
         free(options[i]);

@@ -201,7 +201,10 @@ END
   run -2 raftctl test
   run -2 raftctl test npm test
   run -2 raftctl test --owner $$ -- true
-  run -2 raftctl test --like nothing -- true
+  run -2 raftctl test --like etdc -- true
+  assert_line --regexp '^raftctl: test: no recipe'
+  assert_line '  did you mean: raftctl test --like etcd -- true'
+  refute_output --partial 'raftctl up'
   run -2 raftctl test 1 --client n1 -- true
   run -127 raftctl test 1 -- ./missing
   await_removal
