@@ -7,7 +7,9 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -265,4 +267,52 @@ int client_command_code(const struct call *call, const struct client_command *cl
 
     return WIFSIGNALED(end->status) ? EXIT_SIGNAL + WTERMSIG(end->status)
                                     : WEXITSTATUS(end->status);
+}
+
+/* Returns the errno with which execve() would refuse this file, or 0. */
+static int check_file(const char *path)
+{
+    struct stat about;
+    if (stat(path, &about) != 0 || access(path, X_OK) != 0) {
+        return errno;
+    }
+    return S_ISREG(about.st_mode) ? 0 : EACCES;
+}
+
+/* The same for a name that execvp() looks up in these folders. An empty one is the current one. */
+static int check_name(const char *name, const char *folders)
+{
+    int error = ENOENT;
+    for (const char *at = folders;; at++) {
+        char path[PATH_MAX];
+        int bytes = (int)strcspn(at, ":");
+        raft_text_format(path, sizeof path, "%.*s%s%s", bytes, at, bytes > 0 ? "/" : "", name);
+
+        int found = check_file(path);
+        if (found == 0) {
+            return 0;
+        }
+        if (found == EACCES) {
+            error = EACCES;
+        }
+
+        at += bytes;
+        if (*at == '\0') {
+            return error;
+        }
+    }
+}
+
+int client_command_check(const struct call *call, const struct client_command *client)
+{
+    const char *program = client->argv[0];
+    const char *folders = getenv("PATH");
+    struct raft_foreground_end end = {.start_error = 0};
+
+    if (program[0] == '\0' || strchr(program, '/') != NULL) {
+        end.start_error = check_file(program);
+    } else if (folders != NULL) {
+        end.start_error = check_name(program, folders);
+    }
+    return end.start_error != 0 ? client_command_code(call, client, &end) : EXIT_DONE;
 }

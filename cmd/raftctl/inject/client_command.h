@@ -31,6 +31,10 @@ struct client_command {
         .help = "drop packets during a partition, so that keepalives and TCP timeouts fire"        \
     }
 
+/* Looks for the program without running it. If it is missing or not executable, complains and
+ * returns the exit code that client_command_code() would. */
+int client_command_check(const struct call *call, const struct client_command *client);
+
 /* Runs the command until it has ended, and leaves the signals blocked. Returns an exit code after a
  * complaint if no process could be started; *end is not set then. */
 int client_command_run(struct call *call, const struct client_command *client,

@@ -189,7 +189,13 @@ static enum client_mode choose_mode(const struct call *call, const char *client)
 static int set_up(struct call *call, const struct test_home *home, struct client_command *client,
                   int signals)
 {
-    int code = start_cluster(call, home, signals);
+    /* Some servers take half a minute to start. */
+    int code = client_command_check(call, client);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    code = start_cluster(call, home, signals);
     if (code != EXIT_DONE) {
         return code;
     }

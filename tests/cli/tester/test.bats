@@ -211,6 +211,19 @@ END
   assert [ ! -e failures ]
 }
 
+@test "test looks for its command before it starts the cluster" {
+  printf '%s\n' "run: sh -c 'touch $PWD/started; echo leader; exec sleep 600' {port}" \
+    "probe: {file: log, role: '^(leader)'}" > marks.yaml
+  run -127 raftctl test 1 -f marks.yaml -- no-such-runner
+  run -126 raftctl test 1 -f marks.yaml -- ./marks.yaml
+  run -126 raftctl test 1 -f marks.yaml -- ./tmp
+  assert [ ! -e started ]
+
+  # An empty entry of PATH is the current directory.
+  ln -s /bin/true runner
+  PATH=$PATH: run -0 raftctl test 1 -- runner
+}
+
 @test "under test, a naive retry writes twice to etcd, and a correct one does not" {
   require_pidfd_getfd
   cat > retry.sh << END
