@@ -218,7 +218,6 @@ static int set_up(struct call *call, const struct test_home *home, struct client
     return EXIT_DONE;
 }
 
-/* After Ctrl-C the user knows why the test has ended, and wants no files. */
 static bool is_interrupted(int code)
 {
     return code == EXIT_SIGNAL + SIGINT;
@@ -251,7 +250,7 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     }
 
     code = client_command_code(call, &client, &end);
-    if (end.start_error != 0 || is_interrupted(code)) {
+    if (end.start_error != 0) {
         return abandon(call, home, code);
     }
 
@@ -294,6 +293,7 @@ static int run_test(struct call *call)
         sigprocmask(SIG_SETMASK, &mask, NULL); /* If a signal ends us now, the guard cleans up. */
         code = run_command(call, &home, client);
     } else {
+        /* After Ctrl-C during the start, no test has run that the logs could explain. */
         if (!is_interrupted(code) && call_exists(call)) {
             findings_keep(call);
         }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/file.h"
 #include "common/self_command.h"
 
 #define CRASHES_FILE ".test-crashes"
@@ -94,7 +95,15 @@ void findings_keep(const struct call *call)
 
     const char *keep[] = {"raftctl", "review", "--", "keep", folder, NULL};
     bool is_whole = self_command_run(call, &(struct self_command){.argv = keep}) == EXIT_DONE;
-    complain(call, EXIT_DONE, "the logs %s in %s", is_whole ? "and a report are" : "are", folder);
+
+    /* Each cluster of the test has its own directory. */
+    DIR *clusters = opendir(folder);
+    for (const char *name; (name = raft_file_next(&clusters)) != NULL;) {
+        if (name[0] != '.') {
+            complain(call, EXIT_DONE, "the logs %s in %s/%s", is_whole ? "and a report are" : "are",
+                     folder, name);
+        }
+    }
 }
 
 /* Records the violations and the crashes. Returns whether all clusters could be read. */

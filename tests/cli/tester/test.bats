@@ -35,7 +35,7 @@ END
   assert [ ! -e failures ]
 
   run -42 raftctl test 1 -- sh -c 'exit 42'
-  assert_output --partial "$PWD/failures/test-"
+  assert_line "raftctl: test: the logs and a report are in $(echo "$PWD"/failures/test-*/test-*)"
   for file in n1.log events.txt report.html; do assert [ -s failures/*/*/"$file" ]; done
   assert grep -q leader failures/*/*/status.txt
   assert_equal "$(ls -A "$TMPDIR")" ''
@@ -105,7 +105,7 @@ END
   assert_output --partial 'cluster rivals is UNSAFE'
 }
 
-@test "test removes its cluster and its command after SIGINT and after kill -9" {
+@test "test removes its cluster and its command after SIGINT and after kill -9, and keeps the logs after SIGINT" {
   for signal in INT KILL; do
     rm -f started
     env --default-signal=INT "$RAFTCTL_BIN" test 1 -- sh -c 'touch started; exec sleep 600' 3>&- &
@@ -117,7 +117,7 @@ END
     assert_equal "$(kill -l "$code")" "$signal"
     await_removal
   done
-  assert [ ! -e failures ]
+  assert [ -s failures/*/*/n1.log ]
 }
 
 @test "test removes a cluster that is still starting after SIGINT and after kill -9" {
