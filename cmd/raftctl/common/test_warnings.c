@@ -58,6 +58,34 @@ void test_record(enum test_file file, const char *format, ...)
     }
 }
 
+/* The link leads to the stderr of the process that prints the files. */
+#define SUMMARY_LINK "stderr"
+
+void test_announce_summary(void)
+{
+    char link[PATH_MAX];
+    char stream[48];
+    raft_text_format(stream, sizeof stream, "/proc/%d/fd/%d", getpid(), STDERR_FILENO);
+    if (find_path(SUMMARY_LINK, link)) {
+        int result = symlink(stream, link);
+        (void)result; /* Without the link, a warning only appears twice. */
+    }
+}
+
+/* Prints a recorded warning, unless the summary will print it to the same stream. */
+static void print_recorded(const struct call *call, const char *text)
+{
+    char link[PATH_MAX];
+    struct stat summary;
+    struct stat own;
+    bool is_repeated = find_path(SUMMARY_LINK, link) && stat(link, &summary) == 0 &&
+                       fstat(STDERR_FILENO, &own) == 0 && summary.st_dev == own.st_dev &&
+                       summary.st_ino == own.st_ino;
+    if (!is_repeated) {
+        call_warn(call, "%s", text);
+    }
+}
+
 static void record_warning(const struct call *call, const char *text)
 {
     test_record(TEST_WARNINGS, "raftctl: %s: warning: %s", call->command->name, text);
@@ -72,7 +100,7 @@ void test_warn(const struct call *call, const char *format, ...)
     va_end(arguments);
 
     record_warning(call, text);
-    call_warn(call, "%s", text);
+    print_recorded(call, text);
 }
 
 void test_warn_on_terminal(const struct call *call, const char *format, ...)
@@ -85,7 +113,7 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...)
 
     record_warning(call, text);
     if (isatty(STDERR_FILENO)) {
-        call_warn(call, "%s", text);
+        print_recorded(call, text);
     }
 }
 
@@ -98,7 +126,7 @@ void test_note(const struct call *call, const char *format, ...)
     va_end(arguments);
 
     test_record(TEST_NOTES, "raftctl: %s: note: %s", call->command->name, text);
-    call_warn(call, "%s", text);
+    print_recorded(call, text);
 }
 
 bool test_repeats(const char *step)

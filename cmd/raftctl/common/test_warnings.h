@@ -27,6 +27,10 @@ bool test_is_running(void);
 void test_record(enum test_file file, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Says that this process will print the test's files to its stderr. Commands that have the same
+ * stderr then only record their warnings and notes, so that each appears once. */
+void test_announce_summary(void);
+
 /* Prints a warning like call_warn(), and records it. */
 void test_warn(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

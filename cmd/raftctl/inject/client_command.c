@@ -18,6 +18,7 @@
 #include "common/starter.h"
 #include "inject/named_client.h"
 #include "process/switchboard.h"
+#include "shm/clients.h"
 
 /* In the environment of a runner: the address of its switchboard. */
 #define SWITCHBOARD_VARIABLE "RAFTCTL_IN_TEST"
@@ -58,6 +59,10 @@ static void open_relay(const struct call *call, struct client_run *run, uint32_t
 {
     int calls = fcntl(run->calls, F_DUPFD_CLOEXEC, 0);
     ASSERT(calls >= 0);
+
+    if (run->client->mode == CLIENT_RUNNER) {
+        raft_shm_client_note_runner(call->shm, slot);
+    }
     run->relay = named_client_open_relay(call, slot, calls, run->client->drops_packets);
 }
 

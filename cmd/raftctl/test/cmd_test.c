@@ -16,6 +16,7 @@
 #include "common/ignored_options.h"
 #include "common/self_command.h"
 #include "common/starter.h"
+#include "common/test_warnings.h"
 #include "inject/client_command.h"
 #include "inject/named_client.h"
 #include "process/sockets.h"
@@ -242,6 +243,7 @@ static int run_command(struct call *call, struct test_home *home, struct client_
 
     struct raft_foreground_end end;
     client.starter = &starter;
+    test_announce_summary();
     int code = client_command_run(call, &client, &end);
     raft_file_close(&starter);
     call_close(call);

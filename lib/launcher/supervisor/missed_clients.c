@@ -23,6 +23,7 @@ struct client_use {
     uint64_t during;   /* contacted over TCP while the fault was active */
     uint64_t bypassed; /* contacted with a protocol that faults do not affect */
     bool has_proxy;
+    bool is_runner; /* the command of `raftctl test` */
 };
 
 /* Two such lists must fit into one message. */
@@ -48,6 +49,25 @@ static uint64_t find_affected(const struct raft_fault *fault, const raft_id ids[
     return slots;
 }
 
+static void describe_absence(const struct client_use *use, char text[RAFT_SHM_DETAIL])
+{
+    raft_text_format(
+        text, RAFT_SHM_DETAIL,
+        "client %s has never tried to connect to a node, so the fault had no effect on it. ",
+        use->name);
+
+    if (use->is_runner) {
+        raft_text_append(text, RAFT_SHM_DETAIL,
+                         "Let the test connect to the addresses in $RAFTCTL_ADDRESSES; the raftctl "
+                         "commands that it runs do not count");
+    } else {
+        raft_text_append(text, RAFT_SHM_DETAIL,
+                         "Run it with raftctl exec %s -- COMMAND, or give it the addresses that "
+                         "raftctl proxy %s prints",
+                         use->name, use->name);
+    }
+}
+
 /* Returns whether the fault missed the client, and if so writes the warning. */
 static bool describe_miss(const struct raft_fault *fault, const raft_id ids[RAFT_NODES_MAX],
                           const struct client_use *use, char text[RAFT_SHM_DETAIL])
@@ -62,11 +82,7 @@ static bool describe_miss(const struct raft_fault *fault, const raft_id ids[RAFT
     }
 
     if (use->ever == 0) {
-        raft_text_format(text, RAFT_SHM_DETAIL,
-                         "client %s has never tried to connect to a node, so the fault had no "
-                         "effect on it. Run it with raftctl exec %s -- COMMAND, or give it the "
-                         "addresses that raftctl proxy %s prints",
-                         use->name, use->name, use->name);
+        describe_absence(use, text);
         return true;
     }
 
@@ -160,7 +176,8 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
             .ever = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, 0),
             .during = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_TCP, fault->id),
             .bypassed = raft_shm_client_contacted(shm, slot, ids, RAFT_SHM_CONTACT_OTHER, 0),
-            .has_proxy = raft_shm_client_has_proxy(shm, slot)};
+            .has_proxy = raft_shm_client_has_proxy(shm, slot),
+            .is_runner = raft_shm_client_is_runner(shm, slot)};
         if (use.affected == 0) {
             continue;
         }

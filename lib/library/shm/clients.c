@@ -27,6 +27,7 @@ _Static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is cop
 struct client_room {
     struct raft_shm_client_contacts contacts;
     uint8_t has_proxy;
+    uint8_t is_runner;
     struct raft_shm_client_activities activities;
 };
 
@@ -109,6 +110,20 @@ bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot)
     struct client_room room;
     raft_shm_client_room_read(shm, slot, &room, sizeof room);
     return room.has_proxy != 0;
+}
+
+void raft_shm_client_note_runner(const struct raft_shm *shm, uint32_t slot)
+{
+    const uint8_t is_runner = 1;
+    raft_shm_client_room_write(shm, slot, offsetof(struct client_room, is_runner), &is_runner,
+                               sizeof is_runner);
+}
+
+bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot)
+{
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+    return room.is_runner != 0;
 }
 
 /* Locks or unlocks the times before this one; 0 = all times. Without locks no command waits. */

@@ -56,6 +56,10 @@ bool raft_shm_client_has_activity(const struct raft_shm *shm, uint32_t slot,
 void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot);
 bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);
 
+/* Notes that the client is the command of `raftctl test`. */
+void raft_shm_client_note_runner(const struct raft_shm *shm, uint32_t slot);
+bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot);
+
 /* The relay of `exec --drop` must set socket options for a cut, and does so at its next poll. Until
  * then the kernel still acknowledges the client's packets. So such a relay "subscribes" to the
  * faults, and a command that makes a cut waits until each subscriber has confirmed it.

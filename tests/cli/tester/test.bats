@@ -105,6 +105,19 @@ END
   assert_output --partial 'cluster rivals is UNSAFE'
 }
 
+@test "a warning appears once in the output of test, and its advice fits" {
+  require_pidfd_getfd
+  run -11 run_script 1 << 'END'
+raftctl partition isolate app
+raftctl heal
+raftctl partition isolate app
+raftctl heal 2> own.txt
+END
+  assert_equal "$(grep -c 'never tried to connect.*RAFTCTL_ADDRESSES' <<< "$output")" 1
+  refute_output --partial 'exec app'
+  assert grep -q 'never tried to connect' own.txt
+}
+
 @test "test removes its cluster and its command after SIGINT and after kill -9, and keeps the logs after SIGINT" {
   for signal in INT KILL; do
     rm -f started
