@@ -8,6 +8,7 @@
 #include "advice/accept.h"
 #include "advice/lookup.h"
 #include "command_find.h"
+#include "test/cmd_test.h"
 
 /* The cost of a correction. A phrase of another tool costs less than any of these. */
 enum { LIKELY = 2, POSSIBLE = 3, UNLIKELY = 4 };
@@ -104,6 +105,13 @@ static void correct_by_list(const struct place *place, const char *list)
     }
 }
 
+static void correct_value(const struct place *place, const struct option_row *rows)
+{
+    for (const struct option_row *row = rows; row != NULL && row->kind != OPTION_END; row++) {
+        correct_by_list(place, lookup_values(row));
+    }
+}
+
 static void correct_argument(const struct place *place)
 {
 #define X(name, text) text "|"
@@ -125,10 +133,8 @@ static void correct_argument(const struct place *place)
         correct_by_list(place, subcommands);
     }
 
-    for (const struct option_row *row = place->command->options;
-         row != NULL && row->kind != OPTION_END; row++) {
-        correct_by_list(place, lookup_values(row));
-    }
+    correct_value(place, place->command->options);
+    correct_value(place, command_further_options(place->command));
 }
 
 /* Translates "five", "10sec", "100MS" and the like. "5 min" is two words. */
@@ -455,6 +461,7 @@ static void rewrite_argument(const struct place *place)
 static void rewrite_option(const struct place *place)
 {
     correct_option_name(place, place->command->options);
+    correct_option_name(place, command_further_options(place->command));
     correct_option_name(place, global_options);
     lower_case(place);
     if (place->command->app == NULL) {
