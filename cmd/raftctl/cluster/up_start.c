@@ -232,10 +232,9 @@ static void explain_slow_start(const struct call *call, raft_id node)
 {
     /* The cluster of a test is removed, and its logs are saved as files. */
     if (call->starts_test) {
-        complain(
-            call, EXIT_TIMEOUT,
-            "n%u is still starting; check n%u.log, or wait longer with raftctl test -t 300 (%s)",
-            node, node, describe_start(call->view));
+        complain(call, EXIT_TIMEOUT,
+                 "n%u is still starting; check n%u.log, or wait longer by adding -t 300 (%s)", node,
+                 node, describe_start(call->view));
         return;
     }
 

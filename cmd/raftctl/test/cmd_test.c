@@ -146,9 +146,10 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
     const struct self_command up = {
         .argv = argv, .signals = &signals, .inherited = &home->lifeline};
     int code = self_command_run(call, &up);
+
+    /* `up` has complained, but the advice must be for the line of `test`. */
     if (code == EXIT_USAGE) {
-        ending_note_complaint(code,
-                              ""); /* `up` has complained, and the advice follows from here. */
+        ending_note_complaint(code, "");
     }
 
     for (uint32_t i = 0; i < call->options.count; i++) {
