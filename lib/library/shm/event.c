@@ -123,13 +123,18 @@ uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
     uint32_t count = 1 + cut_parts(&filled, parts);
 
     claim_records(cell, head, count);
-    uint64_t seq = atomic_fetch_add_explicit(&table->header.next_seq, 1, memory_order_acq_rel) + 1;
     atomic_thread_fence(memory_order_release);
 
-    for (uint32_t i = count; i-- > 0;) {
-        const void *record = i > 0 ? (const void *)&parts[i - 1] : &filled;
+    /* If the writer is stopped after it has taken a number, readers count the event as lost. So the
+     * contents come first: storing them can cause a page fault, in which a SIGSTOP takes effect. */
+    for (uint32_t i = 0; i < count; i++) {
+        const unsigned char *record = i > 0 ? (const void *)&parts[i - 1] : &filled;
         raft_shm_words_store(cell->records[(head + i) % RAFT_SHM_RING_EVENTS] + 1,
-                             (const unsigned char *)record + sizeof seq, RECORD_BYTES - sizeof seq);
+                             record + sizeof filled.seq, RECORD_BYTES - sizeof filled.seq);
+    }
+
+    uint64_t seq = atomic_fetch_add_explicit(&table->header.next_seq, 1, memory_order_acq_rel) + 1;
+    for (uint32_t i = count; i-- > 0;) {
         write_first_word(cell, head + i, seq);
     }
 

@@ -3,11 +3,14 @@
  * The rings of messages and marks at their limits, and what events say.
  */
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -279,6 +282,45 @@ static void the_next_timeout_is_the_earliest_unless_one_has_passed(void **state)
     }
 }
 
+static volatile struct {
+    char *page; /* the next one that is write-protected */
+    size_t page_bytes;
+    uint64_t seq; /* at the last fault */
+    uint32_t count;
+} faults;
+
+static void on_page_fault(int number)
+{
+    (void)number;
+    faults.seq = raft_shm_seq(fixture.shm);
+    faults.count++;
+    (void)mprotect(faults.page, faults.page_bytes, PROT_READ | PROT_WRITE);
+    faults.page += faults.page_bytes;
+}
+
+/* A pause takes effect in a page fault. A writer that held a number there would lose its event. */
+static void a_writer_holds_no_number_during_a_page_fault(void **state)
+{
+    enum { PAGES = 2 };
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_ROLE, .node = 1};
+    const struct sigaction action = {.sa_handler = on_page_fault};
+    struct sigaction old;
+    char *records = (char *)fixture.shm->table->rings[1].records[1];
+    (void)state;
+
+    faults.page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+    faults.page = records + faults.page_bytes - (uintptr_t)records % faults.page_bytes;
+    assert_int_equal(sigaction(SIGSEGV, &action, &old), 0);
+    assert_int_equal(mprotect(faults.page, PAGES * faults.page_bytes, PROT_READ), 0);
+
+    while (faults.count < PAGES) {
+        uint32_t count = faults.count;
+        uint64_t seq = raft_shm_event_write(fixture.shm, 1, &event);
+        assert_true(faults.count == count || faults.seq < seq);
+    }
+    assert_int_equal(sigaction(SIGSEGV, &old, NULL), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -287,6 +329,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(marks_stay_at_three_distances_until_they_are_cleared,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_sentence_names_only_a_known_term, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_writer_holds_no_number_during_a_page_fault, set_up,
+                                        tear_down),
         cmocka_unit_test(the_sentence_of_a_change_follows_from_its_data),
         cmocka_unit_test_setup_teardown(messages_are_wanted_for_a_second, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_record_of_a_ring_is_whole_or_lost, set_up, tear_down),
