@@ -123,13 +123,29 @@ static bool describe_idle(const struct raft_fault *fault, const struct client_us
     return true;
 }
 
-/* The protocol may need no handshake, so this is only a remark. Returns whether there is one. */
-static bool describe_handshake(const struct raft_shm *shm, const struct raft_fault *fault,
-                               const struct client_use *use, char text[RAFT_SHM_DETAIL])
+/* Does the fault hold back the replies of a node, while the client's requests still reach it? */
+static bool cuts_only_replies(const struct raft_fault *fault, const struct client_use *use)
 {
-    if (!raft_shm_client_has_activity(shm, use->slot, RAFT_SHM_ACTIVITY_CONNECTING, fault->id) ||
+    return !raft_link_is_shaped(&fault->link) && (use->affected & ~fault->row[use->slot]) != 0;
+}
+
+/* The protocol may need no handshake, and the client may wait for something that it has requested
+ * earlier, so this is only a remark. Returns whether there is one. */
+static bool describe_unsent(const struct raft_shm *shm, const struct raft_fault *fault,
+                            const struct client_use *use, char text[RAFT_SHM_DETAIL])
+{
+    if (!cuts_only_replies(fault, use) ||
         raft_shm_client_has_activity(shm, use->slot, RAFT_SHM_ACTIVITY_REQUESTED, fault->id)) {
         return false;
+    }
+
+    if (!raft_shm_client_has_activity(shm, use->slot, RAFT_SHM_ACTIVITY_CONNECTING, fault->id)) {
+        raft_text_format(text, RAFT_SHM_DETAIL,
+                         "no request of client %s reached a node while f%" PRIu64
+                         " held back the replies. To lose the reply to a write, wait until the "
+                         "write has arrived before you heal, as by polling with raftctl get",
+                         use->name, fault->id);
+        return true;
     }
 
     raft_text_format(
@@ -185,7 +201,7 @@ void raft_missed_clients_check(struct raft_supervisor *supervisor, const struct 
         char text[RAFT_SHM_DETAIL];
         if (describe_miss(fault, ids, &use, text)) {
             report(supervisor, WARNINGS, text);
-        } else if (describe_idle(fault, &use, text) || describe_handshake(shm, fault, &use, text)) {
+        } else if (describe_idle(fault, &use, text) || describe_unsent(shm, fault, &use, text)) {
             report(supervisor, REMARKS, text);
         }
     }

@@ -88,7 +88,19 @@ END
   run -0 send_and_heal unused 'PRI * HTTP/2.0'
   assert_output --partial handshake
   run -0 send_and_heal used 'PRI * HTTP/2.0'
-  refute_output --partial handshake
+  refute_output --regexp 'handshake|no request'
   run -0 send_and_heal new 'GET /health HTTP/1.1'
-  refute_output --partial handshake
+  refute_output --regexp 'handshake|no request'
+}
+
+@test "a one-way cut that is healed before the client has sent anything gets a remark" {
+  raftctl exec app -- bash -c ': < "/dev/tcp/$1"' - "$(raftctl port n1 | tr : /)"
+  raftctl partition one-way app:all
+  run -0 raftctl heal --reset
+  refute_output --partial 'no request'
+
+  raftctl partition one-way all:app
+  run -0 raftctl heal --reset
+  assert_output --partial 'no request of client app reached a node while f2 held back the replies'
+  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
 }
