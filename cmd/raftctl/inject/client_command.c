@@ -297,7 +297,9 @@ static int check_name(const char *name, const char *folders)
         if (found == 0) {
             return 0;
         }
-        if (found == EACCES) {
+
+        /* Like a shell, this ignores a folder that the user may not search. */
+        if (found == EACCES && access(path, F_OK) == 0) {
             error = EACCES;
         }
 

@@ -228,6 +228,9 @@ END
   printf '%s\n' "run: sh -c 'touch $PWD/started; echo leader; exec sleep 600' {port}" \
     "probe: {file: log, role: '^(leader)'}" > marks.yaml
   run -127 raftctl test 1 -f marks.yaml -- no-such-runner
+  mkdir -m 0 closed
+  PATH=$PATH:$PWD/closed run -127 raftctl test 1 -f marks.yaml -- no-such-runner
+  rmdir closed
   run -126 raftctl test 1 -f marks.yaml -- ./marks.yaml
   run -126 raftctl test 1 -f marks.yaml -- ./tmp
   assert [ ! -e started ]
