@@ -295,6 +295,7 @@ int chaos_list_try(struct chaos *chaos)
     struct raft_acked acked = {.count = 0};
     int code = look_up(chaos, &acked, true);
     const struct read_back_counts counts = read_back_count(&acked);
+    bool has_written = acked.count > 0;
     raft_acked_finish(&acked);
 
     const struct chaos_list tried = chaos->list;
@@ -312,7 +313,7 @@ int chaos_list_try(struct chaos *chaos)
     }
     fatal(chaos->call, EXIT_INCONCLUSIVE,
           "no fault was injected, because writes cannot be checked: %s; %s", tried.doubt,
-          CHAOS_LIST_ADVICE);
+          has_written ? CHAOS_LIST_ADVICE : "check the recipe's put step with raftctl put");
 }
 
 int chaos_list_check(struct chaos *chaos)
