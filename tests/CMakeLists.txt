@@ -23,6 +23,10 @@ include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=gold HAS_GOLD)
 if(HAS_GOLD AND NOT RAFT_FUZZ)
     target_link_options(raft_all INTERFACE -fuse-ld=gold)
+else()
+    # Debian 13 installs no gold. With this flag, GNU ld does not load the libraries that our libraries depend on, which
+    # halves its time.
+    target_link_options(raft_all INTERFACE LINKER:--allow-shlib-undefined)
 endif()
 
 # ctest first runs this test, which builds all others. bin/test leaves it out, and builds only what it runs.
