@@ -59,9 +59,13 @@ teardown() { cluster_down; }
 
 @test "step --until continues through the transfer of a snapshot" {
   cluster_up 3
+  head -c 60000 /dev/urandom | base64 -w 0 | raftctl put large -
+  wait_for converged
+
+  # The entry that n3 misses must be small: the fragments of a large one may be sent again after the restart.
   raftctl kill n3
   wait_for leader
-  head -c 60000 /dev/urandom | base64 -w 0 | raftctl put large -
+  raftctl put small 1
   raftctl snapshot leader --keep 0
   raftctl break add snapshot --node n3 --once
   raftctl start n3
@@ -69,7 +73,7 @@ teardown() { cluster_down; }
 
   run -0 raftctl held
   refute_output --partial 'finished write'
-  run -0 raftctl step --until 'last n3>=2'
+  run -0 raftctl step --until 'last n3>=3'
 }
 
 @test "step of one node, of several steps, and as JSON" {
