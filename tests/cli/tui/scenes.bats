@@ -19,13 +19,15 @@ teardown() {
   "$raftctl" down --all >/dev/null 2>&1 || true
 }
 
-# Waits for the text before it presses Enter: keys that arrive together count as pasted text.
+# Waits before and after it presses Enter: keys that arrive together count as pasted text.
 type_line() {
   screen_keys :
   screen_until '^: a command'
   screen_send "$1"
   screen_until "^:$1\$"
   screen_keys Enter
+  screen_until_not "^:$1\$"
+  screen_until_not '^:.*  running'
 }
 
 # press KEY REGEX: presses a key, and waits until its command has printed this.
