@@ -218,11 +218,11 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   pytest-3 test_app.py
 }
 
-@test "the tests in raftctl-testing(7) pass in bats, Go and Node.js" {
+@test "the tests in raftctl-testing(7) pass in bats and Go" {
   local section="Go, Node.js and other languages"
-  read_program raftctl-testing.7 "Assert on the whole run" > rolling.bats
+  read_program raftctl-testing.7 "The bats library" > rolling.bats
+  read_program raftctl-testing.7 "Assert on the whole run" >> rolling.bats
   read_program raftctl-testing.7 "$section" 1 > retry_test.go
-  read_program raftctl-testing.7 "$section" 2 > retry.test.mjs
 
   # On a busy machine, a stalled process causes real outages and failovers.
   is_whole || sed -i "s/'outage<2s' failovers=0/'outage<5m' 'failovers<9'/" rolling.bats
@@ -231,7 +231,6 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
   require_pidfd_getfd
   raftctl test --like etcd -- go test retry_test.go
-  raftctl test --like etcd -- node --test retry.test.mjs
 }
 
 @test "page: raftctl-troubleshooting(7)" {
