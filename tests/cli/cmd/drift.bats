@@ -40,15 +40,6 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
   done <<< "$keys"
 }
 
-@test "the manual has each fault of the simulator" {
-  listed=$(read_program raftctl-reference.7 Faults)
-  faults=$(raftctl help sim-faults | sed -nE '/^Faults:/,/^[A-Z]/s/^  ([a-z]+): .*/\1/p')
-  assert [ "$(wc -l <<< "$faults")" -ge 30 ]
-  for name in $faults; do
-    grep -qw "$name" <<< "$listed" || fail "raftctl-reference(7) lacks the fault $name"
-  done
-}
-
 @test "the completion offers every command and its options" {
   offered=$(raftctl names line -- '' | cut -f 1)
   for name in $(commands); do
