@@ -110,7 +110,7 @@ void up_hint_at_recipes(const struct call *call)
     const char *word = raft_recipe_find_node_word(spec.program);
     if (word != NULL) {
         say(call,
-            "{%s} was not replaced, because the command is treated as a stdio node. A socket "
+            "%s was not replaced, because the command is treated as a stdio node. A socket "
             "server requires {port}, --each, --join or a recipe (see raftctl help servers)",
             word);
     }

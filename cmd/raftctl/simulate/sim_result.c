@@ -50,7 +50,7 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     const char *word = search->spec == NULL ? raft_recipe_find_node_word(search->words) : NULL;
     if (word != NULL) {
         (void)fprintf(stderr,
-                      "  hint: {%s} was not replaced, because the command is treated as a stdio "
+                      "  hint: %s was not replaced, because the command is treated as a stdio "
                       "node. For a socket server, use {port}, or add --each '{host}:{port}' (see "
                       "raftctl help servers)\n",
                       word);

@@ -8,10 +8,10 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "serializer/base64.h"
+#include "spec/recipe_placeholders.h"
 
-enum { TEXTS = 3, WORDS = 2 * TEXTS }; /* The bit of a word is 1 << index % TEXTS. */
-static const char *const client_words[WORDS] = {"{key}",   "{value}",   "{old}",
-                                                "{key64}", "{value64}", "{old64}"};
+/* A client's words have these indexes. The bit of a word is 1 << index % TEXTS. */
+enum { TEXTS = RAFT_CLIENT_TEXTS, WORDS = 2 * TEXTS };
 
 /* Returns the position after the escape sequence at `at`. */
 static const char *skip_escape(const char *at)
@@ -40,11 +40,8 @@ static const char *find_brace(const char *at)
 /* Returns the index of the client's word at `at`, or WORDS. */
 static size_t read_client_word(const char *at)
 {
-    size_t index = 0;
-    while (index < WORDS && !raft_text_starts_with(at, client_words[index])) {
-        index++;
-    }
-    return index;
+    const struct raft_placeholder found = raft_placeholder_read(at, at);
+    return found.kind == RAFT_WORD_OF_CLIENT ? found.word - RAFT_WORD_KEY : WORDS;
 }
 
 static bool is_allowed(const char *at, unsigned allowed)
@@ -54,12 +51,11 @@ static bool is_allowed(const char *at, unsigned allowed)
         return (allowed >> index % TEXTS & 1) != 0;
     }
 
-    char word[32];
-    raft_text_format(word, sizeof word, "%.*s", (int)strcspn(at + 1, "{}") + 2, at);
-    if (raft_text_starts_with(word, "{setup.") || raft_recipe_find_node_word(word) != NULL) {
+    enum raft_word_kind kind = raft_placeholder_read(at, at).kind;
+    if (kind == RAFT_WORD_OF_SETUP || kind == RAFT_WORD_OF_NODE || kind == RAFT_WORD_OF_CLUSTER) {
         return (allowed & RAFT_RECIPE_RULE_NODE) != 0;
     }
-    return !raft_recipe_begins_with_word(at);
+    return kind == RAFT_WORD_IS_TEXT;
 }
 
 const char *raft_recipe_find_stray_word(const char *rule, unsigned allowed)
@@ -102,7 +98,7 @@ static bool replace_words(struct raft_buffer *result, const char *rule,
         }
 
         raft_buffer_add(result, rest, (size_t)(at - rest));
-        rest = at + strlen(client_words[index]);
+        rest = at + raft_placeholder_read(at, at).bytes;
 
         if (words == NULL) {
             raft_buffer_add(result, "x", 1);
