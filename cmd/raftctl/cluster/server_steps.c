@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "data/ask.h"
 #include "spec/recipe.h"
+#include "spec/recipe_order.h"
 
 /* Sends the step at most once. Sets call->answer, whose seq is that from before the request. */
 static void run_step(struct call *call, raft_id id, struct raft_span command, uint32_t timeout_ms)
@@ -55,8 +56,9 @@ void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms)
               raft_shm_process_name(node->process));
     }
 
-    const uint8_t command = RAFT_RECIPE_SNAPSHOT_MARK;
-    run_step(call, id, (struct raft_span){&command, 1}, timeout_ms);
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+    const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_SNAPSHOT};
+    run_step(call, id, raft_recipe_order_encode(order, bytes), timeout_ms);
 
     const struct raft_target target = {.count = 1, .ids = {id}};
     print_change(call, call->answer, &target, "n%u has completed the snapshot step", id);
@@ -108,7 +110,7 @@ void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms)
         fatal(call, EXIT_FALSE, "no other node is up, so the transfer was not started");
     }
 
-    uint8_t command[1 + sizeof to] = {RAFT_RECIPE_TRANSFER_MARK};
-    memcpy(command + 1, &to, sizeof to);
-    run_step(call, call->view->leader, (struct raft_span){command, sizeof command}, timeout_ms);
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+    const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_TRANSFER, .to = to};
+    run_step(call, call->view->leader, raft_recipe_order_encode(order, bytes), timeout_ms);
 }

@@ -45,12 +45,8 @@ enum {
 /* With has_rest: a put command that follows this byte is sent as the HTTP request PUT /KEY, with
  * the value as its body. */
 enum { RAFT_RECIPE_REST_MARK = 0xff };
-/* A command that begins with one of these bytes runs the step of that name. For a transfer, the
- * raft_id of the new leader follows, in the byte order of this machine. */
-enum { RAFT_RECIPE_SNAPSHOT_MARK = 0xfe, RAFT_RECIPE_TRANSFER_MARK = 0xfd };
-/* This byte alone runs the list step, which may take so long. Each value of the result ends with a
- * NUL. */
-enum { RAFT_RECIPE_LIST_MARK = 0xfc, RAFT_RECIPE_LIST_MS = 60000 };
+
+enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
 
 /* What is read from an answer, by a JSON path (".a.0.b") or a regular expression. */
 #define RAFT_RECIPE_PROBE_RULES(X)                                                                 \
@@ -220,7 +216,7 @@ uint32_t raft_recipe_base_port(const struct raft_recipe *recipe, uint32_t kind);
  * argument. Inside an argument these two may be code, as in python3 -c. */
 bool raft_recipe_marks_server(const char *program);
 
-/* Returns the name of the first word in a text that stands for a node or all nodes; NULL = none. */
+/* Returns the first word in a text that stands for a node or all nodes, as "{id}"; NULL = none. */
 const char *raft_recipe_find_node_word(const char *text);
 
 /* Returns whether a text begins with any word other than {setup.NAME}. */

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "probe/caller.h"
 #include "serializer/base64.h"
+#include "spec/recipe_order.h"
 #include "spec/recipe_rules.h"
 
 enum {
@@ -354,14 +355,16 @@ static int decode(const struct raft_recipe *recipe, struct raft_span command,
         return raft_kv_decode(rest, kv) ? RAFT_PROBE_REST : 0;
     }
 
-    if (command.bytes == 1 && bytes[0] == RAFT_RECIPE_SNAPSHOT_MARK) {
-        return RAFT_PROBE_SNAPSHOT;
-    }
-    if (command.bytes == 1 && bytes[0] == RAFT_RECIPE_LIST_MARK) {
-        return RAFT_PROBE_LIST;
-    }
-    if (command.bytes == 1 + sizeof(raft_id) && bytes[0] == RAFT_RECIPE_TRANSFER_MARK) {
-        return RAFT_PROBE_TRANSFER;
+    struct raft_recipe_order order;
+    if (raft_recipe_order_decode(command, &order)) {
+        switch (order.step) {
+        case RAFT_RECIPE_ORDER_SNAPSHOT:
+            return RAFT_PROBE_SNAPSHOT;
+        case RAFT_RECIPE_ORDER_TRANSFER:
+            return RAFT_PROBE_TRANSFER;
+        case RAFT_RECIPE_ORDER_LIST:
+            return RAFT_PROBE_LIST;
+        }
     }
 
     return raft_kv_decode(command, kv) ? (int)kv->op : 0;
@@ -442,10 +445,10 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     struct raft_kv_command kv;
     int op = decode(caller->words.recipe, command, &kv);
-    if (op == RAFT_PROBE_TRANSFER) {
-        raft_id to;
-        memcpy(&to, (const uint8_t *)command.data + 1, sizeof to);
-        caller->words.to = raft_spec_find(caller->words.spec, to);
+
+    struct raft_recipe_order order;
+    if (op == RAFT_PROBE_TRANSFER && raft_recipe_order_decode(command, &order)) {
+        caller->words.to = raft_spec_find(caller->words.spec, order.to);
     }
 
     struct step_request *request = raft_malloc(sizeof *request);

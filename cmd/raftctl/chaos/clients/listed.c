@@ -14,6 +14,7 @@
 #include "chaos/waiting.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
+#include "spec/recipe_order.h"
 
 enum {
     PUT_MS = 15 * 1000,
@@ -135,9 +136,10 @@ static bool request_list(struct client_thread *self, struct listed_values *list)
 {
     struct list_reader *reader = self->pool->context;
     const struct raft_client_target target = {.only = find_node(reader), .timeout_ms = LIST_MS};
-    const uint8_t command = RAFT_RECIPE_LIST_MARK;
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+    const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_LIST};
     struct raft_client_answer answer;
-    ask_send(self->client, (struct raft_span){&command, 1}, RAFT_READ_NOT, &target, &answer);
+    ask_send(self->client, raft_recipe_order_encode(order, bytes), RAFT_READ_NOT, &target, &answer);
 
     const char *result = answer.result.data;
     if (answer.outcome != RAFT_CLIENT_OK || answer.result.bytes == 0 || result[0] != RAFT_KV_OK) {

@@ -12,6 +12,7 @@
 #include "etcd/etcd.h"
 #include "guest/server/embedded.h"
 #include "raft/known.h"
+#include "spec/recipe_order.h"
 
 static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
 {
@@ -344,13 +345,14 @@ static void finish_transfer(void *context, enum raft_reply_status status, raft_i
 enum raft_error raft_guest_snapshot(struct raft_node *base, uint32_t keep, raft_index *index)
 {
     struct raft_guest_node *node = (struct raft_guest_node *)base;
-    const uint8_t command = RAFT_RECIPE_SNAPSHOT_MARK;
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+    const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_SNAPSHOT};
     (void)keep;
     *index = 0;
 
     if (raft_guest_can_run(node)) {
-        (void)raft_probe_submit(&raft_guest_host_of(node)->caller, (struct raft_span){&command, 1},
-                                finish_snapshot, node);
+        (void)raft_probe_submit(&raft_guest_host_of(node)->caller,
+                                raft_recipe_order_encode(order, bytes), finish_snapshot, node);
     }
     return RAFT_OK;
 }
@@ -381,9 +383,9 @@ enum raft_refusal raft_guest_transfer(struct raft_node *base, raft_id to, raft_i
                        "chooses its successor itself, because the transfer step names none");
     }
 
-    uint8_t command[1 + sizeof *chosen] = {RAFT_RECIPE_TRANSFER_MARK};
-    memcpy(command + 1, chosen, sizeof *chosen);
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+    const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_TRANSFER, .to = *chosen};
     (void)raft_probe_submit(&raft_guest_host_of(node)->caller,
-                            (struct raft_span){command, sizeof command}, finish_transfer, node);
+                            raft_recipe_order_encode(order, bytes), finish_transfer, node);
     return RAFT_REFUSAL_NONE;
 }

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * An order asks a server's node to run a step of its recipe that has no key. It travels to the node
+ * in the place of a key-value command (app/kv.h).
+ */
+#ifndef RAFT_SPEC_RECIPE_ORDER_H
+#define RAFT_SPEC_RECIPE_ORDER_H
+
+#include "base/span.h"
+#include "spec/spec.h"
+
+/* Each value is the first byte of the order. No key-value command begins with it, and nodes that an
+ * earlier release has started expect it. */
+enum raft_recipe_order_step {
+    RAFT_RECIPE_ORDER_LIST = 0xfc, /* Each value of the result ends with a NUL. */
+    RAFT_RECIPE_ORDER_TRANSFER = 0xfd,
+    RAFT_RECIPE_ORDER_SNAPSHOT = 0xfe
+};
+
+struct raft_recipe_order {
+    enum raft_recipe_order_step step;
+    raft_id to; /* the new leader, for a transfer */
+};
+
+enum { RAFT_RECIPE_ORDER_BYTES = 1 + sizeof(raft_id) };
+
+/* Returns the command, which lies in `buffer`. */
+struct raft_span raft_recipe_order_encode(struct raft_recipe_order order,
+                                          uint8_t buffer[RAFT_RECIPE_ORDER_BYTES]);
+
+/* False: the command is not an order. */
+bool raft_recipe_order_decode(struct raft_span command, struct raft_recipe_order *order);
+
+#endif
