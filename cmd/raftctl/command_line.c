@@ -47,6 +47,10 @@ int command_line_run(struct call *call, int argc, char **argv)
 
     check_arguments(call);
     join_targets(call);
+    if (call->command->check != NULL) {
+        call->command->check(call);
+    }
+
     choose_cluster(call);
     ignored_options_note(call);
     return call->command->run(call);

@@ -7,6 +7,10 @@
  * A call is one run of a command. After call_open() it has the cluster's status table in shared
  * memory (the "table") and a copy of the table's contents (the "view").
  *
+ * The dispatcher (command_line.c) calls a command's `check`, and then its `run`. To find out
+ * whether a line is valid, the advice "rehearses" it: a child process stops after `check`, or
+ * silently at the first error or warning.
+ *
  * An error is printed where it is found: "raftctl: COMMAND: what, why, what to do". If the command
  * cannot go on, fatal() ends the program there. A function that returns an exit code leaves this
  * choice to its caller, which mostly writes `must(call_open(call, false));`.
@@ -70,6 +74,9 @@ struct command {
     unsigned flags;
     int args_min;
     int args_max; /* -1 = any number */
+    /* Ends the program if the arguments or options are wrong. It changes nothing and opens no
+     * cluster; see arguments.h. NULL: the advice suggests only the command's name. */
+    void (*check)(struct call *call);
     int (*run)(struct call *call);
 };
 
@@ -85,8 +92,9 @@ struct call {
     bool json;
     bool quiet;
     bool verbose;
-    bool colour;      /* on stdout */
-    bool starts_test; /* `test` runs this `up`, so the messages speak of `test` */
+    bool colour;       /* on stdout */
+    bool starts_test;  /* `test` runs this `up`, so the messages speak of `test` */
+    bool is_rehearsal; /* then `view` has the stored nodes, as if all ran, and `paths` is empty */
     struct raft_paths paths;
     struct raft_shm *shm;
     struct raft_view *view;   /* of call_open or call_refresh */

@@ -193,6 +193,9 @@ static inline void run_command(const char *line)
     call.json = options_given(&call.options, "json");
     call.argc = call.options.argc;
     call.argv = call.options.argv;
+    if (call.command->check != NULL) {
+        call.command->check(&call);
+    }
     must(call_choose(&call, "demo"));
     call.shm = is_stopped ? NULL : fixture.shm;
     end_program(call.command->run(&call));
