@@ -12,6 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/process.h"
@@ -21,10 +22,20 @@
 
 enum { EVENTS_MAX = 64, CALLS_MAX = 64, ADDRESS_BYTES = 40 };
 
+/* A line carries so many unanswered calls at most. Its socket then has room in both directions,
+ * which matters because the relay of the main line sends its results from our own thread. */
+enum { SENT_MAX = 64 };
+
 struct switchboard_line {
     struct switchboard_line *next;
     pid_t owner; /* It gets the calls of the descendants of this process. */
     int fd;
+    /* A ring of the unanswered calls, oldest first. Each is a stopped thread, which bounds it. */
+    struct raft_sockets_call *calls;
+    size_t capacity;
+    size_t head;
+    size_t count;
+    size_t sent; /* The relay has got so many of them, and answers them in order. */
 };
 
 struct raft_switchboard {
@@ -57,6 +68,20 @@ static void add_line(struct raft_switchboard *board, pid_t owner, int fd)
     watch(board, fd, line);
 }
 
+static struct raft_sockets_call *find_call(const struct switchboard_line *line, size_t position)
+{
+    return &line->calls[(line->head + position) % line->capacity];
+}
+
+static void answer_oldest(const struct raft_switchboard *board, struct switchboard_line *line,
+                          int64_t result)
+{
+    ASSERT(line->count > 0);
+    raft_sockets_answer(board->calls, find_call(line, 0), result);
+    line->head = (line->head + 1) % line->capacity;
+    line->count--;
+}
+
 static void remove_line(struct raft_switchboard *board, struct switchboard_line *line)
 {
     struct switchboard_line **at = &board->lines;
@@ -65,9 +90,15 @@ static void remove_line(struct raft_switchboard *board, struct switchboard_line 
     }
     *at = line->next;
 
+    /* Passing these calls to the kernel would let them bypass the faults. */
+    while (line->count > 0) {
+        answer_oldest(board, line, -ECONNABORTED);
+    }
+
     /* close() does not remove it from the set while a forked child has a copy. */
     epoll_ctl(board->epoll, EPOLL_CTL_DEL, line->fd, NULL);
     raft_file_close(&line->fd);
+    free(line->calls);
     free(line);
 }
 
@@ -169,9 +200,21 @@ static void accept_line(struct raft_switchboard *board)
     }
 }
 
+/* If a send fails, the next result repeats it, or the end of the line ends the call. */
+static void send_calls(struct switchboard_line *line)
+{
+    while (line->sent < line->count && line->sent < SENT_MAX) {
+        const struct raft_sockets_call *call = find_call(line, line->sent);
+        if (send(line->fd, call, sizeof *call, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
+            return;
+        }
+        line->sent++;
+    }
+}
+
 static void route_call(const struct raft_switchboard *board, const struct raft_sockets_call *call)
 {
-    const struct switchboard_line *line = find_line(board, call->thread);
+    struct switchboard_line *line = find_line(board, call->thread);
 
     /* A relay that has joined cannot answer its own call. The requests of our commands and the
      * connections of a proxy do not belong to the client of the main line. */
@@ -181,10 +224,11 @@ static void route_call(const struct raft_switchboard *board, const struct raft_s
         return;
     }
 
-    /* Passing the call to the kernel instead would let it bypass the faults. */
-    if (send(line->fd, call, sizeof *call, MSG_NOSIGNAL | MSG_DONTWAIT) < 0) {
-        raft_sockets_answer(board->calls, call, -ENOBUFS);
+    if (line->count == line->capacity) {
+        line->calls = raft_array_grow_ring(line->calls, &line->capacity, line->head, sizeof *call);
     }
+    *find_call(line, line->count++) = *call;
+    send_calls(line);
 }
 
 static void route_calls(const struct raft_switchboard *board)
@@ -200,13 +244,19 @@ static void return_results(struct raft_switchboard *board, struct switchboard_li
     struct raft_sockets_result result;
     ssize_t got;
     while ((got = recv(line->fd, &result, sizeof result, MSG_DONTWAIT)) == (ssize_t)sizeof result) {
-        raft_sockets_answer(board->calls, &(struct raft_sockets_call){.id = result.id},
-                            result.value);
+        /* Any descendant can join, so a result may be one that no call awaits. */
+        if (line->sent == 0 || result.id != find_call(line, 0)->id) {
+            break;
+        }
+        answer_oldest(board, line, result.value);
+        line->sent--;
     }
 
     if (got >= 0 || errno != EAGAIN) {
         remove_line(board, line);
+        return;
     }
+    send_calls(line);
 }
 
 void raft_switchboard_poll(struct raft_switchboard *board)

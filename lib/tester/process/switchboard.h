@@ -8,6 +8,8 @@
  * socket that sockets.h accepts in place of the filter's descriptor. A descendant of this process
  * can join the switchboard, and then gets the calls of its own descendants. The main line gets all
  * other calls, except those of this program itself, which are left to the kernel.
+ *
+ * A relay must answer its calls in order. While it is busy or paused, further calls wait.
  */
 #ifndef RAFT_PROCESS_SWITCHBOARD_H
 #define RAFT_PROCESS_SWITCHBOARD_H
