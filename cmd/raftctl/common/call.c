@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "common/command.h"
+#include "common/remark.h"
 #include "common/test_warnings.h"
 #include "notes/program.h"
 #include "process/process.h"
@@ -76,11 +77,7 @@ void call_warn(const struct call *call, const char *format, ...)
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
 
-    if (!call->quiet && getenv("RAFTCTL_IN_RUN") != NULL) { /* `raftctl run` has started us. */
-        raft_spawn_result_warn(text);
-    } else if (!call->quiet) {
-        (void)complain(call, EXIT_DONE, "warning: %s", text);
-    }
+    remark_print(call, "warning", text);
 }
 
 void say_frozen(const struct call *call, const char *advice)

@@ -56,6 +56,7 @@ int self_command_run(const struct call *call, const struct self_command *command
 
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
     const struct raft_spawn_self self = {.argv = (char *const *)(uintptr_t)command->argv,
+                                         .input = command->input,
                                          .kept =
                                              command->inherited != NULL ? *command->inherited : -1};
     pid_t child =

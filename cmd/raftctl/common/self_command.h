@@ -9,6 +9,7 @@
 
 struct self_command {
     const char *const *argv; /* begins with "raftctl", and ends with NULL */
+    const int *input;        /* a descriptor for its stdin; NULL = /dev/null */
     const char *output;      /* the path for its stdout; NULL = /dev/null */
     bool joins_errors;       /* its stderr goes there too; else it is ours */
     const int *signals;      /* a signalfd whose signals end it; NULL = it runs to its end */

@@ -76,13 +76,14 @@ static void review_unused_breakpoint(const struct call *call, const struct raft_
     /* Only the end of the test shows that a server's traffic never became readable. */
     if (breakpoint->point == RAFT_POINT_ROLE && !raft_view_can(call->view, RAFT_CAN_SHOW_ROLE)) {
         test_record(TEST_WARNINGS,
-                    "b%" PRIu64 " of cluster %s could not trigger, because no role was ever known",
+                    "raftctl: warning: b%" PRIu64
+                    " of cluster %s could not trigger, because no role was ever known",
                     breakpoint->id, call->paths.name);
         return;
     }
 
-    test_record(TEST_NOTES, "b%" PRIu64 " of cluster %s never triggered: %s", breakpoint->id,
-                call->paths.name, breakpoint->text);
+    test_record(TEST_NOTES, "raftctl: note: b%" PRIu64 " of cluster %s never triggered: %s",
+                breakpoint->id, call->paths.name, breakpoint->text);
 }
 
 void test_review_effects(const struct call *call)
@@ -98,7 +99,8 @@ void test_review_effects(const struct call *call)
     const struct raft_idle_faults idle = raft_idle_faults_read(call->shm, &view->faults);
     if (idle.brief_partition != 0) {
         test_record(TEST_NOTES,
-                    "f%" PRIu64 " of cluster %s was shorter than a heartbeat interval, so no node "
+                    "raftctl: note: f%" PRIu64
+                    " of cluster %s was shorter than a heartbeat interval, so no node "
                     "may have noticed it; use partition --wait before you heal it",
                     idle.brief_partition, call->paths.name);
     }

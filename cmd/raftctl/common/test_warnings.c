@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/remark.h"
+
 enum { WARNING_BYTES = 1024 };
 
 /* Writes the path of the warnings with this suffix. Returns false outside a test. */
@@ -72,8 +74,8 @@ void test_announce_summary(void)
     }
 }
 
-/* Prints a recorded warning, unless the summary will print it to the same stream. */
-static void print_recorded(const struct call *call, const char *text)
+/* Prints a recorded remark, unless the summary will print it to the same stream. */
+static void print_recorded(const struct call *call, const char *label, const char *text)
 {
     char link[PATH_MAX];
     struct stat summary;
@@ -82,7 +84,7 @@ static void print_recorded(const struct call *call, const char *text)
                        fstat(STDERR_FILENO, &own) == 0 && summary.st_dev == own.st_dev &&
                        summary.st_ino == own.st_ino;
     if (!is_repeated) {
-        call_warn(call, "%s", text);
+        remark_print(call, label, text);
     }
 }
 
@@ -100,7 +102,7 @@ void test_warn(const struct call *call, const char *format, ...)
     va_end(arguments);
 
     record_warning(call, text);
-    print_recorded(call, text);
+    print_recorded(call, "warning", text);
 }
 
 void test_warn_on_terminal(const struct call *call, const char *format, ...)
@@ -113,7 +115,7 @@ void test_warn_on_terminal(const struct call *call, const char *format, ...)
 
     record_warning(call, text);
     if (isatty(STDERR_FILENO)) {
-        print_recorded(call, text);
+        print_recorded(call, "warning", text);
     }
 }
 
@@ -126,7 +128,7 @@ void test_note(const struct call *call, const char *format, ...)
     va_end(arguments);
 
     test_record(TEST_NOTES, "raftctl: %s: note: %s", call->command->name, text);
-    print_recorded(call, text);
+    print_recorded(call, "note", text);
 }
 
 bool test_repeats(const char *step)

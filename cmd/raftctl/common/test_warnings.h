@@ -5,7 +5,7 @@
  * Test runners hide the output of a passing test, so these warnings are also appended to the file
  * named by RAFTCTL_TEST_WARNINGS, one per line and even with --quiet. The libraries in
  * clusters/testing set that variable and report the file when the test ends. In strict mode any
- * line fails the test, so use call_warn() for anything that a correct test can cause.
+ * line fails the test, so use test_note() for anything that a correct test can cause.
  *
  * Two more files have the same path with a suffix. The libraries print both after the test.
  */
@@ -40,7 +40,7 @@ void test_warn(const struct call *call, const char *format, ...)
 void test_warn_on_terminal(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Prints a warning like call_warn(), and records it as a note, which fails no test. */
+/* Prints and records a note, which fails no test. */
 void test_note(const struct call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -107,6 +107,15 @@ static void pause_relay(struct raft_relay *relay)
     raft_relay_resume(relay);
 }
 
+/* Call it before the table is closed, because each run of the cluster has its own. A test may run
+ * its application under another name, so every client counts. */
+static void note_contacts(const struct call *call, const struct client_command *client)
+{
+    if (client->has_connected != NULL) {
+        *client->has_connected |= raft_shm_clients_have_contact(call->shm);
+    }
+}
+
 /* Starts the cluster for an `up` of the command, and makes the command its client again. Socket
  * calls wait meanwhile, so that no connection to a new node can escape the faults. */
 static void restart_cluster(struct call *call, struct client_run *run, int starter)
@@ -119,6 +128,7 @@ static void restart_cluster(struct call *call, struct client_run *run, int start
 
     if (reply.error == RAFT_OK && run->relay != NULL) {
         raft_relay_close(&run->relay);
+        note_contacts(call, run->client);
         call_close(call);
         uint32_t slot = named_client_register(call, run->client->name);
         call_refresh(call);
@@ -249,6 +259,7 @@ int client_command_run(struct call *call, const struct client_command *client,
 
     if (run.relay != NULL) {
         flush_relay(call, client->name, run.relay);
+        note_contacts(call, client);
     }
     raft_relay_close(&run.relay);
     raft_file_close(&run.calls);

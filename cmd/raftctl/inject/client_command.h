@@ -22,7 +22,8 @@ struct client_command {
     uint32_t slot;           /* from named_client_register() */
     const char *const *argv; /* ends with NULL */
     bool drops_packets;
-    const int *starter; /* of common/starter.h, which is served meanwhile; NULL = none */
+    bool *has_connected; /* is set if any client has tried to connect to a node; may be NULL */
+    const int *starter;  /* of common/starter.h, which is served meanwhile; NULL = none */
 };
 
 #define DROP_OPTION(version)                                                                       \

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "common/command.h"
 #include "common/inactive_nodes.h"
+#include "common/test_warnings.h"
 #include "faults/clocks.h"
 #include "inject/fault_make.h"
 #include "view/fields.h"
@@ -74,6 +75,20 @@ static uint64_t find_newest(const struct raft_faults *faults)
     return newest;
 }
 
+/* A test resets connections to lose the data that its fault holds back. Without the fault, that
+ * data has arrived, and the test passes whatever its client would have done. */
+static void note_missing_fault(const struct call *call)
+{
+    bool has_had_fault = call->view->faults.next_id > 1;
+    if (!test_is_running() || !options_given(&call->options, "reset") || !has_had_fault) {
+        return;
+    }
+
+    test_note(call, "--reset lost no data, because the fault had already expired or been healed. "
+                    "If the tests run in parallel workers, they heal each other's faults and may "
+                    "pass without testing anything; run them one at a time (raftctl help testing)");
+}
+
 static int run_heal(struct call *call)
 {
     struct heal_targets wanted = {.faults_count = 0};
@@ -115,6 +130,10 @@ static int run_heal(struct call *call)
     } else {
         print_change(call, call->answer, nodes, "nothing to heal: %s %s", arguments_text,
                      wanted.faults_count > 0 ? "ended before" : "has no fault");
+    }
+
+    if (healed == 0) {
+        note_missing_fault(call);
     }
 
     if (heals_all || nodes != NULL) {

@@ -198,11 +198,26 @@ void fault_find_missed(const struct call *call, struct raft_note_missed *all)
     }
 }
 
+/* Servers that the command of `test` starts inherit its filter, and cannot get their own. */
+static bool is_under_runner(void)
+{
+    const char *client = getenv(CLIENT_VARIABLE);
+    return client != NULL && client[0] == '\0';
+}
+
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
 {
     struct raft_note_missed missed;
     fault_find_missed(call, &missed);
     const char *cause = raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY);
+    if (cause != NULL && is_under_runner()) {
+        raft_text_format(why, why_bytes,
+                         "raftctl test supports network faults only on the servers that it has "
+                         "started itself, and not on cluster %s.",
+                         call->paths.name);
+        return false;
+    }
+
     if (cause != NULL) {
         raft_text_format(
             why, why_bytes,
@@ -229,6 +244,30 @@ static void check_links(const struct call *call)
     fault_find_missed(call, &missed);
     for (size_t i = 0; i < missed.count; i++) {
         say(call, "%s", missed.reports[i].text);
+    }
+}
+
+/* `exec` recognizes a server by the ports that the server's relay has claimed. Only a proxy works
+ * without them. */
+static void check_clients(const struct call *call, const struct raft_fault *fault)
+{
+    const struct raft_fault_clients *clients = &call->view->clients;
+    struct raft_note_missed missed;
+    fault_find_missed(call, &missed);
+    if (raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY) == NULL) {
+        return;
+    }
+
+    for (uint64_t left = raft_fault_slots(fault) & clients->slots; left != 0; left &= left - 1) {
+        uint32_t slot = (uint32_t)__builtin_ctzll(left);
+        char why[512];
+        if (!raft_shm_client_has_proxy(call->shm, slot) &&
+            !fault_test_links(call, why, sizeof why)) {
+            fatal(call, EXIT_REFUSED,
+                  "faults cannot reach client %s. %s\n  They do reach a client that connects "
+                  "through raftctl proxy %s, so start that first.",
+                  clients->names[slot], why, clients->names[slot]);
+        }
     }
 }
 
@@ -391,7 +430,9 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         has_links = true;
 
         /* A client's own relay applies its faults, even where those of the servers cannot work. */
-        if (!raft_fault_is_of_clients(&fault, site.ids)) {
+        if (raft_fault_is_of_clients(&fault, site.ids)) {
+            check_clients(call, &fault);
+        } else {
             check_links(call);
         }
         break;

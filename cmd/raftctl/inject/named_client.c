@@ -24,11 +24,12 @@ static uint32_t planned_count;
 static void report_missed(uint32_t kind, const char *text)
 {
     (void)kind;
-    call_warn(running, "%s: %s", running_name, text);
 
     /* A test does not show the output of its proxy. */
     if (running->command == &command_proxy) {
-        test_record(TEST_NOTES, "raftctl: proxy: warning: %s: %s", running_name, text);
+        test_note(running, "%s: %s", running_name, text);
+    } else {
+        call_warn(running, "%s: %s", running_name, text);
     }
 }
 

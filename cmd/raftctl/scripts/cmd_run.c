@@ -201,7 +201,7 @@ static void print_warnings(const struct script_run *run, const struct script_lin
     char text[8192];
     raft_spawn_result_warnings(run->child.result, text, sizeof text);
     for (char *rest = text; !run->call->quiet && rest != NULL && rest[0] != 0;) {
-        complain(run->call, EXIT_DONE, "%s:%u: warning: %s", run->script.file, line->number,
+        complain(run->call, EXIT_DONE, "%s:%u: %s", run->script.file, line->number,
                  strsep(&rest, "\n"));
     }
 }

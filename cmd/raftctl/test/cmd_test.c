@@ -8,10 +8,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "common/exit_watcher.h"
 #include "common/ignored_options.h"
 #include "common/self_command.h"
@@ -21,6 +24,7 @@
 #include "inject/named_client.h"
 #include "process/sockets.h"
 #include "test/findings.h"
+#include "tree/tree.h"
 
 static int run_test(struct call *call);
 
@@ -57,7 +61,7 @@ const struct command command_test = {
                "  20  A node crashed.\n"
                "\n"
                "Examples:\n"
-               "  raftctl test --like etcd -- go test -p 1 ./...\n"
+               "  raftctl test --like etcd -- go test -p 1 -count=1 ./...\n"
                "  raftctl test 5 --like nats -- npm test",
     .options = test_options,
     .completes = "program",
@@ -67,6 +71,8 @@ const struct command command_test = {
     .run = run_test,
 };
 
+#define EXPECTED_COMMAND "expected -- and a command, as in: raftctl test --like etcd -- npm test"
+
 /* Parses the command line here, because its options come from two tables. */
 static void read_options(struct call *call)
 {
@@ -75,9 +81,18 @@ static void read_options(struct call *call)
     const char **words = options->argv;
     options_add(options, command_further_options(call->command));
 
+    /* Without --, the options of the command are taken for ours. */
+    bool has_separator = false;
+    for (int i = 0; i < call->argc; i++) {
+        has_separator |= strcmp(words[i], "--") == 0;
+    }
+
     bool is_valid = options_parse(options, call->argc, (char *const *)(uintptr_t)words, false,
                                   message, sizeof message);
     free(words);
+    if (!is_valid && !has_separator) {
+        fatal(call, EXIT_USAGE, "%s; " EXPECTED_COMMAND, message);
+    }
     if (!is_valid) {
         fatal(call, EXIT_USAGE, "%s (raftctl help test)", message);
     }
@@ -91,8 +106,7 @@ static void read_options(struct call *call)
 static void check_arguments(const struct call *call, const char *client)
 {
     if (call->options.plain > 1 || call->options.plain == call->argc) {
-        fatal(call, EXIT_USAGE,
-              "expected -- and a command, as in: raftctl test --like etcd -- npm test");
+        fatal(call, EXIT_USAGE, EXPECTED_COMMAND);
     }
     if (options_given(&call->options, "json")) {
         fatal(call, EXIT_USAGE, "it has no JSON output; omit --json");
@@ -114,8 +128,38 @@ static bool is_option_of_up(const struct option_row *row)
     return false;
 }
 
-/* Runs `up` with the options that were typed. Returns its exit code. */
-static int start_cluster(const struct call *call, const struct test_home *home, int signals)
+/* `up` shares neither our stdin nor our other descriptors, such as the one of -f <(COMMAND).
+ * Returns a copy of a cluster file that comes from one of them, or -1 for any other file. */
+static int copy_piped_file(const struct call *call)
+{
+    const char *path = options_text(&call->options, "file", "");
+    bool is_descriptor = strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0 ||
+                         raft_text_starts_with(path, "/dev/fd/") ||
+                         raft_text_starts_with(path, "/proc/self/fd/");
+    if (!is_descriptor) {
+        return -1;
+    }
+
+    char message[PATH_MAX + 256];
+    char *text;
+    size_t bytes;
+    if (raft_input_read(path, RAFT_TREE_BYTES_MAX, &text, &bytes, message, sizeof message) !=
+        RAFT_OK) {
+        fatal(call, EXIT_USAGE, "%s", message);
+    }
+
+    int copy = memfd_create("cluster file", MFD_CLOEXEC);
+    if (copy < 0 || pwrite(copy, text, bytes, 0) != (ssize_t)bytes) {
+        fatal(call, EXIT_FALSE, "cannot copy the cluster file: %s", strerror(errno));
+    }
+    free(text);
+    return copy;
+}
+
+/* Runs `up` with the options that were typed. Returns its exit code. file: see copy_piped_file().
+ */
+static int start_cluster(const struct call *call, const struct test_home *home, int signals,
+                         int file)
 {
     enum { FIXED_WORDS = 7 };
     const char *argv[FIXED_WORDS + OPTIONS_MAX] = {PROGRAM_OF_TEST, "up", "--detach"};
@@ -125,6 +169,11 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
     for (uint32_t i = 0; i < call->options.count; i++) {
         const struct option_value *value = &call->options.values[i];
         if (!is_option_of_up(value->row) || !options_typed(&call->options, value->row->name)) {
+            continue;
+        }
+
+        if (file >= 0 && strcmp(value->row->name, "file") == 0) {
+            argv[count++] = "--file=-";
             continue;
         }
 
@@ -143,8 +192,10 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
     }
 
     /* With the lifeline, the guard removes nothing while `up` is still creating it. */
-    const struct self_command up = {
-        .argv = argv, .signals = &signals, .inherited = &home->lifeline};
+    const struct self_command up = {.argv = argv,
+                                    .input = file >= 0 ? &file : NULL,
+                                    .signals = &signals,
+                                    .inherited = &home->lifeline};
     int code = self_command_run(call, &up);
 
     /* `up` has complained, but the advice must be for the line of `test`. */
@@ -189,7 +240,7 @@ static enum client_mode choose_mode(const struct call *call, const char *client)
 
 /* Starts the cluster and prepares the client. Returns an exit code. */
 static int set_up(struct call *call, const struct test_home *home, struct client_command *client,
-                  int signals)
+                  int signals, int file)
 {
     /* Some servers take half a minute to start. */
     int code = client_command_check(call, client);
@@ -197,7 +248,7 @@ static int set_up(struct call *call, const struct test_home *home, struct client
         return code;
     }
 
-    code = start_cluster(call, home, signals);
+    code = start_cluster(call, home, signals, file);
     if (code != EXIT_DONE) {
         return code;
     }
@@ -233,6 +284,16 @@ static int abandon(const struct call *call, struct test_home *home, int code)
     return code;
 }
 
+/* An existing suite goes on using its usual server, and then passes whatever happens to the nodes.
+ */
+static void note_unused_cluster(const struct call *call, const char *client)
+{
+    test_note(call,
+              "%s never connected to a node, so the tests did not use this cluster except through "
+              "raftctl commands. Give your application the addresses in $RAFTCTL_ADDRESSES",
+              client);
+}
+
 static int run_command(struct call *call, struct test_home *home, struct client_command client)
 {
     int starter = starter_open(&call->paths);
@@ -243,7 +304,9 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     }
 
     struct raft_foreground_end end;
+    bool has_connected = false;
     client.starter = &starter;
+    client.has_connected = &has_connected;
     test_announce_summary();
     int code = client_command_run(call, &client, &end);
     raft_file_close(&starter);
@@ -255,6 +318,11 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     code = client_command_code(call, &client, &end);
     if (end.start_error != 0) {
         return abandon(call, home, code);
+    }
+
+    /* Without interception, the connections are unknown. */
+    if (client.mode == CLIENT_RUNNER && !has_connected && !is_interrupted(code)) {
+        note_unused_cluster(call, client.name);
     }
 
     int review_code = findings_review(call, home, code != EXIT_DONE);
@@ -282,6 +350,8 @@ static int run_test(struct call *call)
                                     .drops_packets = options_given(&call->options, "drop")};
     check_arguments(call, client.name);
 
+    int file = copy_piped_file(call);
+
     /* The command must start with the mask that this process has been given. */
     sigset_t mask;
     sigprocmask(SIG_SETMASK, NULL, &mask);
@@ -289,7 +359,8 @@ static int run_test(struct call *call)
 
     static struct test_home home;
     test_home_open(call, &home);
-    int code = set_up(call, &home, &client, signals);
+    int code = set_up(call, &home, &client, signals, file);
+    raft_file_close(&file);
     raft_file_close(&signals);
 
     if (code == EXIT_DONE) {

@@ -191,22 +191,24 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
 }
 
 /* In the child of raft_spawn_self(). It gets SIGINT when `parent` ends; 0 = it gets no signal. */
-_Noreturn static void exec_self(char *const *argv, int output, int errors, int kept, pid_t parent)
+_Noreturn static void exec_self(const struct raft_spawn_self *self, int output, int errors,
+                                pid_t parent)
 {
-    int null = open("/dev/null", O_RDONLY);
+    int kept = self->kept;
+    int input = self->input != NULL ? *self->input : open("/dev/null", O_RDONLY);
     int out = fcntl(output, F_DUPFD, 10); /* out of the way of 0 to 3, which are replaced */
     int err = fcntl(errors, F_DUPFD, 10);
-    int copy = fcntl(kept >= 0 ? kept : null, F_DUPFD, 10);
+    int copy = fcntl(kept >= 0 ? kept : input, F_DUPFD, 10);
 
     setpgid(0, 0);
-    if (null >= 0 && out >= 0 && copy >= 0 && dup2(null, 0) >= 0 && dup2(out, 1) >= 0 &&
+    if (input >= 0 && out >= 0 && copy >= 0 && dup2(input, 0) >= 0 && dup2(out, 1) >= 0 &&
         dup2(err, 2) >= 0 && dup2(copy, KEPT_FD) >= 0) {
         raft_process_close(kept >= 0 ? KEPT_FD + 1 : KEPT_FD, INT_MAX);
         reset_signals();
         if (parent != 0 && prctl(PR_SET_PDEATHSIG, SIGINT) == 0 && getppid() != parent) {
             _exit(126); /* The parent has ended before prctl(). */
         }
-        execv("/proc/self/exe", argv);
+        execv("/proc/self/exe", self->argv);
     }
 
     dprintf(STDERR_FILENO, "raftctl: cannot re-execute itself: %s\n", strerror(errno));
@@ -226,7 +228,7 @@ enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_
 
     process->pid = fork();
     if (process->pid == 0) {
-        exec_self(self->argv, ends[1], ends[1], self->kept, parent);
+        exec_self(self, ends[1], ends[1], parent);
     }
 
     close(ends[1]);
@@ -239,7 +241,7 @@ pid_t raft_spawn_self_into(const struct raft_spawn_self *self, int output, int e
     pid_t parent = self->outlives_us ? 0 : getpid();
     pid_t pid = fork();
     if (pid == 0) {
-        exec_self(self->argv, output, errors, self->kept, parent);
+        exec_self(self, output, errors, parent);
     }
     return pid;
 }

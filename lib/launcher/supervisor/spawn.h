@@ -49,11 +49,12 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
 struct raft_spawn_self {
     char *const *argv;
     int kept;         /* the child gets this descriptor as number 3; -1 = none */
+    const int *input; /* its stdin; NULL = an empty one */
     bool outlives_us; /* false: it gets SIGINT when the calling thread ends, also by kill -9 */
 };
 
 /* Starts this program again as a child, with our environment and a process group of its own. Its
- * stdin is empty; stdout and stderr are a pipe (process->ready, non-blocking). */
+ * stdout and stderr are a pipe (process->ready, non-blocking). */
 enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
@@ -84,7 +85,7 @@ void raft_spawn_result_write(struct raft_spawn_result result);
 void raft_spawn_result_fail(const char *verb, const char *text); /* verb may be NULL */
 struct raft_spawn_result raft_spawn_result_take(int file);
 
-/* The child adds a warning to that file. The parent reads them as lines, before the result. */
+/* The child adds a remark to that file. The parent reads them as lines, before the result. */
 void raft_spawn_result_warn(const char *text);
 void raft_spawn_result_warnings(int file, char *text, size_t bytes);
 

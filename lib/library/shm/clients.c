@@ -76,6 +76,23 @@ uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
     return slots;
 }
 
+bool raft_shm_clients_have_contact(const struct raft_shm *shm)
+{
+    struct raft_fault_clients clients;
+    raft_shm_clients_read(shm, &clients);
+
+    bool has_contact = false;
+    for (uint64_t left = clients.slots; left != 0; left &= left - 1) {
+        struct raft_shm_client_contacts contacts;
+        raft_shm_client_room_read(shm, (uint32_t)__builtin_ctzll(left), &contacts, sizeof contacts);
+        for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
+            has_contact |= contacts.with[i][RAFT_SHM_CONTACT_TCP].node != 0;
+            has_contact |= contacts.with[i][RAFT_SHM_CONTACT_OTHER].node != 0;
+        }
+    }
+    return has_contact;
+}
+
 void raft_shm_client_note_activity(const struct raft_shm *shm, uint32_t slot, uint32_t position,
                                    enum raft_shm_activity activity, uint32_t fault_id)
 {

@@ -34,6 +34,8 @@ void raft_shm_client_note_contact(const struct raft_shm *shm, uint32_t slot, uin
 uint64_t raft_shm_client_contacted(const struct raft_shm *shm, uint32_t slot,
                                    const raft_id ids[RAFT_NODES_MAX],
                                    enum raft_shm_contact_kind kind, uint64_t fault_id);
+/* Returns whether any client has tried to reach a node, even one that has been removed since. */
+bool raft_shm_clients_have_contact(const struct raft_shm *shm);
 
 /* What a client has done while a one-way cut held back the replies to it. */
 enum raft_shm_activity {

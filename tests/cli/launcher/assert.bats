@@ -15,12 +15,12 @@ teardown() { cluster_down; }
   run -1 raftctl assert not leader
   for condition in 'not down n9' 'leader!=n9'; do
     run -0 raftctl assert "$condition"
-    assert_output --partial "warning: $condition is true, but there is no node n9 in cluster "
+    assert_output --partial "note: $condition is true, but there is no node n9 in cluster "
   done
   run -0 raftctl wait 'not up n9'
-  assert_output --partial "warning: not up n9 is true, but "
+  assert_output --partial "note: not up n9 is true, but "
   run -0 raftctl run - <<< $'assert not up n9\nexpect =\nassert up n1'
-  assert_line --index 1 --partial "raftctl: run: stdin:1: warning: not up n9 is true, but "
+  assert_line --index 1 --partial "raftctl: run: stdin:1: note: not up n9 is true, but "
   assert_equal "${#lines[@]}" 4
   run -0 raftctl assert 'not down down' 'up n9 | up n1'
   assert_output ""

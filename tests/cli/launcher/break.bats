@@ -71,9 +71,9 @@ teardown() { cluster_down; }
   assert_line --regexp '^b1 +[1-9][0-9]*  after-send --type heartbeat --then mark$'
   assert_line --regexp '^b2 +0  term=99$'
   run -0 raftctl break ls --node n2
-  assert_line "raftctl: break: warning: --node has no effect with ls"
+  assert_line "raftctl: break: note: --node has no effect with ls"
   run -0 raftctl break rm all --node n2
-  assert_line "raftctl: break: warning: --node has no effect with rm"
+  assert_line "raftctl: break: note: --node has no effect with rm"
   assert_output --partial "removed 2 breakpoints"
   raftctl break add term=98
   raftctl break add term=99

@@ -152,7 +152,7 @@ write_history() {
   write_history '"verb":"get","key":"a";"status":"ok","value":"old"' '"verb":"put","key":"a","value":"1";"status":"unknown"' \
     '"verb":"get","key":"a";"status":"ok","value":"1"' '"verb":"put","key":"a","value":"2";"status":"failed"'
   run -0 raftctl check --history "$RAFTCTL_HOME/history" --freeze
-  assert_line "raftctl: check: warning: --freeze has no effect with --history"
+  assert_line "raftctl: check: note: --freeze has no effect with --history"
 }
 
 @test "check --history judges a call without a cluster with the only cluster of the file" {

@@ -224,20 +224,20 @@ teardown() { cluster_down; }
 @test "sim names the options that have no effect" {
   printf 'nodes 1\nstart all\n' >a.story
   run -0 raftctl sim --story a.story --nodes 5 --churn
-  assert_line "raftctl: sim: warning: --nodes has no effect with a story"
-  assert_line "raftctl: sim: warning: --churn has no effect with a story"
+  assert_line "raftctl: sim: note: --nodes has no effect with a story"
+  assert_line "raftctl: sim: note: --churn has no effect with a story"
   echo $'nodes 1\nexpect leader' > false.story
   run -0 raftctl sim false.story --report a.html
   assert_output --partial 'false.story:2: not true: leader'
   run -0 raftctl sim a.story --report a.html --seed 3
-  assert_line "raftctl: sim: warning: --seed has no effect with a story"
+  assert_line "raftctl: sim: note: --seed has no effect with a story"
   run -0 raftctl sim --seeds 1..1 --nodes 1 --time 10 --faults none --choices some
-  assert_line --index 0 "raftctl: sim: warning: --choices has no effect with --seeds"
+  assert_line --index 0 "raftctl: sim: note: --choices has no effect with --seeds"
   assert_line --index 1 --partial "1 passed"
   run -1 raftctl sim --replay nosuch --choices some --json
-  assert_line "raftctl: sim: warning: --choices has no effect with --replay"
+  assert_line "raftctl: sim: note: --choices has no effect with --replay"
   run -4 raftctl sim --from nosuch --faults none
-  assert_line "raftctl: sim: warning: --faults has no effect with --from"
+  assert_line "raftctl: sim: note: --faults has no effect with --from"
   run -2 raftctl sim --for 0 -- a.story
   assert_output --partial "a story has its own nodes and faults"
 }

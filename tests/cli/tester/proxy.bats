@@ -86,11 +86,11 @@ print(client.recv(8).decode())' "${addresses[0]}"
   run -3 raftctl proxy app
 }
 
-@test "a redirect through the proxy causes a warning, which a test shows without failing" {
+@test "a redirect through the proxy causes a note, which a test shows without failing" {
   calm_up 2
   start_proxy app followers
   until [[ $(curl -s -o /dev/null -w '%{http_code}' -X PUT -d v "http://${addresses[0]}/kv/k") == 307 ]]; do poll_pause; done
-  assert grep -q 'warning: app: n. has redirected the client' said
+  assert grep -q 'note: app: n. has redirected the client' said
   assert grep -q redirected "$RAFTCTL_TEST_WARNINGS.notes"
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
 }
@@ -207,7 +207,7 @@ END
   raftctl partition app,n1 n2
   ask 0
   run -0 raftctl heal
-  refute_output --partial warning
+  refute_output --regexp 'warning|note:'
 }
 
 @test "a client that bypasses its proxy after a first request gets a remark, which fails no test" {
@@ -226,7 +226,7 @@ END
   raftctl link app delay=1ms
   ask 0
   run -0 raftctl heal
-  refute_output --partial warning
+  refute_output --regexp 'warning|note:'
 }
 
 @test "cluster_proxy ends with its test, and --strict fails a test whose fault missed the client" {

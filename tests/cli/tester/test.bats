@@ -118,6 +118,99 @@ END
   assert grep -q 'never tried to connect' own.txt
 }
 
+@test "test notes, without failing, that no client has ever connected to a node" {
+  require_pidfd_getfd
+  run -0 raftctl test 1 -- raftctl put colour blue
+  assert_line --regexp '^raftctl: test: note: app never connected.*RAFTCTL_ADDRESSES'
+
+  for client in '' 'raftctl exec worker --'; do
+    run -0 run_script 1 << END
+$client curl -sf "http://\$RAFTCTL_ADDRESSES/health"
+raftctl down
+raftctl up -d
+END
+    refute_output --partial note:
+  done
+}
+
+@test "heal --reset notes that another worker has removed its fault, and a note keeps its label" {
+  require_pidfd_getfd
+  run -0 run_script 1 << 'END'
+curl -sf "http://$RAFTCTL_ADDRESSES/health"
+raftctl heal --reset 2> before.txt
+raftctl partition isolate app
+raftctl heal --reset 2>> before.txt
+raftctl heal 2>> before.txt
+raftctl heal --reset 2> after.txt
+END
+  assert_equal "$(cat before.txt)" ''
+  assert grep -q '^raftctl: heal: note: .*parallel workers' after.txt
+  assert_line "$(cat after.txt)"
+}
+
+@test "a fault on a client of a second server is refused, unless the client has a proxy" {
+  require_pidfd_getfd
+  run -0 run_script 1 << 'END'
+export RAFTCTL_CLUSTER=db
+raftctl up 1 -d --like etcd
+raftctl exec worker -- true
+raftctl partition isolate worker || echo "refused with $?"
+
+mkfifo ready
+raftctl proxy worker > ready &
+read -r proxied < ready
+raftctl partition isolate worker
+[[ $(curl -s -m 0.5 "$proxied/version" || echo $?) == 28 ]]
+raftctl heal
+kill $!
+wait
+END
+  assert_line 'refused with 5'
+  assert_line --regexp '^raftctl: partition: .*client worker.*cluster db'
+}
+
+@test "connections wait while their relay is busy, however many there are" {
+  require_pidfd_getfd
+  cat > burst.py << 'END'
+import socket, sys, threading
+listener = socket.create_server(("127.0.0.1", 0))
+results = []
+def dial():
+    with socket.socket() as line:
+        line.setblocking(False)
+        results.append(line.connect_ex(listener.getsockname()))
+print("ready", flush=True)
+sys.stdin.readline()
+threads = [threading.Thread(target=dial) for _ in range(500)]
+for thread in threads:
+    thread.start()
+print("started", flush=True)
+for thread in threads:
+    thread.join()
+print(len(results), *set(results) - {0, 115}, flush=True)  # 115 is EINPROGRESS.
+END
+  run -0 run_script 1 << 'END'
+mkfifo input output
+raftctl exec burst -- python3 burst.py < input > output &
+exec 4> input 5< output
+read -r <&5
+kill -STOP $!
+echo >&4
+read -r <&5
+curl -sf -o /dev/null "http://$RAFTCTL_ADDRESSES/health" # It passes the switchboard after the burst.
+kill -CONT $!
+cat <&5
+END
+  assert_output 500
+}
+
+@test "test reads a cluster file from a pipe" {
+  run -0 --separate-stderr raftctl test -f - -- raftctl status -o id <<< 'nodes: 2'
+  assert_output $'n1\nn2'
+  run -0 --separate-stderr raftctl test -f <(echo 'nodes: 1') -- raftctl status -o id
+  assert_output n1
+}
+
 @test "test removes its cluster and its command after SIGINT and after kill -9, and keeps the logs after SIGINT" {
   for signal in INT KILL; do
     rm -f started
@@ -213,6 +306,8 @@ END
 @test "test rejects a bad command line, and leaves nothing behind" {
   run -2 raftctl test
   run -2 raftctl test npm test
+  run -2 raftctl test go test -p 1
+  assert_output --partial 'expected -- and a command'
   run -2 raftctl test --owner $$ -- true
   run -2 raftctl test --like etdc -- true
   assert_line --regexp '^raftctl: test: no recipe'
