@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/arguments.h"
 #include "common/command.h"
 
 static int run_completion(struct call *call);
@@ -27,6 +28,7 @@ const struct command command_completion = {
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
     .args_min = 1,
     .args_max = 1,
+    .check = check_by_running,
     .run = run_completion,
 };
 

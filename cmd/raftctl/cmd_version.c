@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "common/arguments.h"
 #include "common/command.h"
 
 static int run_version(struct call *call);
@@ -16,6 +17,7 @@ const struct command command_version = {
     .details = "Prints the version of raftctl. `-v` adds the format and protocol versions, which\n"
                "matter when you upgrade (see `raftctl help install`).",
     .flags = COMMAND_NO_CLUSTER,
+    .check = check_nothing_more,
     .run = run_version,
 };
 

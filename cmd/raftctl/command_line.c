@@ -203,20 +203,6 @@ static void check_arguments(const struct call *call)
               command->name, call->argv[0]);
     }
 
-    if (command == &command_down && call->argc > 0) {
-        fatal(call, EXIT_USAGE,
-              "unexpected argument \"%s\"; to stop a node, use raftctl stop NODE, and to choose a "
-              "cluster, use raftctl down -c NAME",
-              call->argv[0]);
-    }
-
-    if (command == &command_rate && call->argc == 2) {
-        fatal(call, EXIT_USAGE,
-              "unexpected argument \"%s\": rate applies to the whole cluster; for single nodes, "
-              "use raftctl clock TARGET rate=FACTOR",
-              call->argv[1]);
-    }
-
     if (command->args_max >= 0 && call->argc > command->args_max) {
         fatal(call, EXIT_USAGE, "unexpected argument \"%s\"; usage: raftctl %s%s%s",
               call->argv[command->args_max], command->name, command->usage[0] != 0 ? " " : "",

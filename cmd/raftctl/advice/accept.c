@@ -269,7 +269,7 @@ static bool accept_cluster(const struct parsed *parsed)
 
 static bool accept_number(const struct parsed *parsed)
 {
-    return parsed->argc == 0 || strtod(parsed->argv[0], NULL) > 0;
+    return parsed->argc == 0 || (parsed->argc == 1 && strtod(parsed->argv[0], NULL) > 0);
 }
 
 static bool accept_condition(const struct parsed *parsed)

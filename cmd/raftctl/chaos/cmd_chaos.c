@@ -45,6 +45,7 @@ enum {
     FOLLOW_MS = 2500
 };
 
+static void check_chaos(struct call *call);
 static int run_chaos(struct call *call);
 
 static const struct option_row chaos_options[] = {
@@ -114,6 +115,7 @@ const struct command command_chaos = {
                "  raftctl chaos --seed 7 --faults crash,partition",
     .options = chaos_options,
     .args_max = 1, /* for a better error */
+    .check = check_chaos,
     .run = run_chaos,
 };
 
@@ -672,6 +674,15 @@ static void announce(const struct chaos *chaos)
         chaos->plan.count < call->view->nodes_count
             ? "; the others are not running and will not be started"
             : "");
+}
+
+static void check_chaos(struct call *call)
+{
+    /* A real call reads the options at its start, and keeps what it has read. */
+    if (call->is_rehearsal) {
+        struct raft_fault_list list;
+        read_options(&(struct chaos){.call = call}, &list);
+    }
 }
 
 static int run_chaos(struct call *call)

@@ -19,6 +19,7 @@
 #include "status/probes_print.h"
 #include "status/status_json.h"
 
+static void check_config(struct call *call);
 static int run_config(struct call *call);
 
 static const struct option_row config_options[] = {
@@ -55,6 +56,7 @@ const struct command command_config = {
     .completes = "files",
     .args_max = 1,
     .flags = COMMAND_NO_CLUSTER,
+    .check = check_config,
     .run = run_config,
 };
 
@@ -268,11 +270,6 @@ static void print_text(const struct call *call, const char *path, const struct r
 
 static int print_schema(const struct call *call)
 {
-    if (call->argc > 0 || options_typed(&call->options, "file") ||
-        options_typed(&call->options, "like")) {
-        return complain(call, EXIT_USAGE,
-                        "one schema describes all cluster files; use --schema without a file");
-    }
 
     if (call->json) {
         struct raft_json *schema = raft_spec_schema();
@@ -294,21 +291,51 @@ static int print_schema(const struct call *call)
     return EXIT_DONE;
 }
 
+/* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
+static const char *find_path(const struct call *call)
+{
+    return call->argc > 0 ? call->argv[0] : cluster_file_like(call);
+}
+
+static const struct raft_spec_file *read_file(const struct call *call, const char *path)
+{
+    if (path == NULL) {
+        fatal(call, EXIT_USAGE, "./%s does not exist; specify a cluster file with -f FILE",
+              CLUSTER_FILE_DEFAULT);
+    }
+    return cluster_file_read(call, path, true);
+}
+
+static void check_config(struct call *call)
+{
+    if (options_given(&call->options, "schema")) {
+        if (call->argc > 0 || options_typed(&call->options, "file") ||
+            options_typed(&call->options, "like")) {
+            fatal(call, EXIT_USAGE,
+                  "one schema describes all cluster files; use --schema without a file");
+        }
+        return;
+    }
+
+    const char *option = options_given(&call->options, "like") ? "like" : "file";
+    if (call->argc > 0 && options_given(&call->options, option)) {
+        fatal(call, EXIT_USAGE, "expected one file, but got both %s and --%s %s", call->argv[0],
+              option, options_text(&call->options, option, ""));
+    }
+
+    if (call->is_rehearsal) {
+        (void)read_file(call, find_path(call));
+    }
+}
+
 static int run_config(struct call *call)
 {
     if (options_given(&call->options, "schema")) {
         return print_schema(call);
     }
 
-    /* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
-    const char *path = call->argc > 0 ? call->argv[0] : cluster_file_like(call);
+    const char *path = find_path(call);
     struct export_plan plan = {.call = call, .source = path}; /* `export` has the checks we need. */
-
-    const char *option = options_given(&call->options, "like") ? "like" : "file";
-    if (call->argc > 0 && options_given(&call->options, option)) {
-        return complain(call, EXIT_USAGE, "expected one file, but got both %s and --%s %s", path,
-                        option, options_text(&call->options, option, ""));
-    }
 
     /* Without a file, prints what the probes of the running cluster have read. */
     struct raft_json *probes = path == NULL && !call->json ? probes_fetch(call, NULL, NULL) : NULL;
@@ -318,13 +345,7 @@ static int run_config(struct call *call)
     }
     raft_json_free(&probes);
 
-    if (path == NULL) {
-        return complain(call, EXIT_USAGE,
-                        "./%s does not exist; specify a cluster file with -f FILE",
-                        CLUSTER_FILE_DEFAULT);
-    }
-
-    const struct raft_spec_file *file = cluster_file_read(call, path, true);
+    const struct raft_spec_file *file = read_file(call, path);
     if (!raft_spec_has_servers(&file->spec)) {
         ignored_options_note_cluster(call, "with a file that is not a recipe");
     }

@@ -14,6 +14,7 @@
 #include "cluster/project.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
+#include "common/arguments.h"
 #include "common/status_table.h"
 #include "common/waiting.h"
 #include "spec/recipe.h"
@@ -62,6 +63,7 @@ const struct command command_connect = {
     .completes = "files",
     .args_min = 1,
     .args_max = 1,
+    .check = check_files,
     .run = run_connect,
 };
 

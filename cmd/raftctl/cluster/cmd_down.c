@@ -13,6 +13,7 @@
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
 
+static void check_down(struct call *call);
 static int run_down(struct call *call);
 
 static const struct option_row down_options[] = {
@@ -44,6 +45,8 @@ const struct command command_down = {
                "  raftctl down --wipe --yes  # delete the cluster",
     .options = down_options,
     .flags = COMMAND_ANY_VERSION,
+    .args_max = -1, /* for a better error */
+    .check = check_down,
     .run = run_down,
 };
 
@@ -218,17 +221,27 @@ static const char *find_typed_name(const struct call *call)
     return name;
 }
 
+static void check_down(struct call *call)
+{
+    if (call->argc > 0) {
+        fatal(call, EXIT_USAGE,
+              "unexpected argument \"%s\"; to stop a node, use raftctl stop NODE, and to choose a "
+              "cluster, use raftctl down -c NAME",
+              call->argv[0]);
+    }
+
+    const char *name = find_typed_name(call);
+    if (name != NULL && options_given(&call->options, "all")) {
+        fatal(call, EXIT_USAGE,
+              "-c %s and --all cannot be used together, because --all stops every cluster", name);
+    }
+}
+
 static int run_down(struct call *call)
 {
     bool wipes = options_given(&call->options, "wipe");
 
     if (options_given(&call->options, "all")) {
-        const char *name = find_typed_name(call);
-        if (name != NULL) {
-            return complain(
-                call, EXIT_USAGE,
-                "-c %s and --all cannot be used together, because --all stops every cluster", name);
-        }
 
         if (wipes) {
             call_confirm(call, "Remove all data of all clusters?");

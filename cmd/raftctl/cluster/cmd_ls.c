@@ -5,6 +5,7 @@
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "cluster/project.h"
+#include "common/arguments.h"
 #include "common/print.h"
 #include "spec/recipe.h"
 #include "status/check_results.h"
@@ -18,6 +19,7 @@ const struct command command_ls = {
     .usage = "",
     .details = "Lists all clusters, whether running or stopped. `*` marks the current cluster.",
     .flags = COMMAND_NO_CLUSTER | COMMAND_ANY_VERSION,
+    .check = check_nothing_more,
     .run = run_ls,
 };
 

@@ -2,6 +2,7 @@
 /* path: prints the directory of a cluster. */
 #include <stdio.h>
 
+#include "common/arguments.h"
 #include "common/command.h"
 
 static int run_path(struct call *call);
@@ -17,6 +18,7 @@ const struct command command_path = {
                "Examples:\n"
                "  du -sh \"$(raftctl path)/n1\"",
     .flags = COMMAND_NO_JSON | COMMAND_ANY_VERSION,
+    .check = check_nothing_more,
     .run = run_path,
 };
 

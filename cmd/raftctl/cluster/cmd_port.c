@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/addresses.h"
+#include "common/arguments.h"
 
 static int run_port(struct call *call);
 
@@ -30,6 +31,7 @@ const struct command command_port = {
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS | COMMAND_NO_JSON,
     .args_max = -1,
+    .check = check_targets,
     .run = run_port,
 };
 

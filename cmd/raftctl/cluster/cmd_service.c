@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cluster/accept_loss.h"
 #include "cluster/lab.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/disk_faults.h"
 #include "common/inactive_nodes.h"
@@ -23,8 +24,10 @@
 static int run_start(struct call *call);
 static int run_stop(struct call *call);
 static int run_restart(struct call *call);
+static void check_kill(struct call *call);
 static int run_kill(struct call *call);
 static int run_pause(struct call *call);
+static void check_resume(struct call *call);
 static int run_resume(struct call *call);
 
 static const struct option_row pause_options[] = {
@@ -94,6 +97,7 @@ const struct command command_start = {
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
+    .check = check_targets,
     .run = run_start,
 };
 
@@ -112,6 +116,7 @@ const struct command command_stop = {
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
+    .check = check_targets,
     .run = run_stop,
 };
 
@@ -129,6 +134,7 @@ const struct command command_restart = {
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
+    .check = check_targets,
     .run = run_restart,
 };
 
@@ -160,6 +166,7 @@ const struct command command_kill = {
     ANY_TARGETS,
     .flags = COMMAND_TARGETS | COMMAND_SIGNALS,
     .args_min = 1,
+    .check = check_kill,
     .run = run_kill,
 };
 
@@ -177,6 +184,7 @@ const struct command command_pause = {
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
     .args_min = 1,
+    .check = check_targets,
     .run = run_pause,
 };
 
@@ -192,6 +200,7 @@ const struct command command_resume = {
     .options = resume_options,
     ANY_TARGETS,
     .flags = COMMAND_TARGETS,
+    .check = check_resume,
     .run = run_resume,
 };
 
@@ -409,6 +418,22 @@ static bool has_paused(const struct call *call, const struct raft_target *nodes)
     return is_found;
 }
 
+static void require_target(const struct call *call)
+{
+    if (call->argc == 0) {
+        fatal(call, EXIT_USAGE, "missing argument; usage: raftctl resume TARGET...");
+    }
+}
+
+static void check_resume(struct call *call)
+{
+    /* A real call without an argument first looks whether the cluster is frozen. */
+    if (call->is_rehearsal) {
+        require_target(call);
+    }
+    check_targets(call);
+}
+
 /* Users also type `resume` after `freeze`. They get that hint even without an argument. */
 static int run_resume(struct call *call)
 {
@@ -421,9 +446,7 @@ static int run_resume(struct call *call)
                         "the cluster is frozen, not paused; use raftctl thaw to resume time");
     }
 
-    if (call->argc == 0) {
-        return complain(call, EXIT_USAGE, "missing argument; usage: raftctl resume TARGET...");
-    }
+    require_target(call);
 
     return change_nodes(call, "resumed", 0);
 }
@@ -480,21 +503,27 @@ void translate_signal(int argc, char **argv)
     }
 }
 
-static int run_kill(struct call *call)
+static void check_kill(struct call *call)
 {
     const char *text = options_text(&call->options, "signal", "KILL");
     int signal = parse_signal(text);
     if (signal == 0) {
-        return complain(call, EXIT_USAGE,
-                        "unknown signal \"%s\": expected a name or number, such as TERM or 15",
-                        text);
+        fatal(call, EXIT_USAGE,
+              "unknown signal \"%s\": expected a name or number, such as TERM or 15", text);
     }
 
     if (signal != SIGKILL &&
         (options_given(&call->options, "power") || options_given(&call->options, "torn"))) {
-        return complain(call, EXIT_USAGE, "--power and --torn always use SIGKILL; omit the signal");
+        fatal(call, EXIT_USAGE, "--power and --torn always use SIGKILL; omit the signal");
     }
 
+    check_targets(call);
+}
+
+static int run_kill(struct call *call)
+{
+
+    int signal = parse_signal(options_text(&call->options, "signal", "KILL"));
     char done[48] = "killed";
     if (signal != SIGKILL) {
         snprintf(done, sizeof done, "sent SIG%s to", signal_name(signal));

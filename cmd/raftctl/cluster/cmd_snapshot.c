@@ -4,6 +4,7 @@
  */
 
 #include "cluster/server_steps.h"
+#include "common/arguments.h"
 #include "common/waiting.h"
 #include "shm/event_fields.h"
 
@@ -30,6 +31,7 @@ const struct command command_snapshot = {
     .flags = COMMAND_OWN_NODES,
     .args_min = 1,
     .args_max = 1,
+    .check = check_nodes,
     .run = run_snapshot,
 };
 

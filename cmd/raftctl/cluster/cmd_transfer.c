@@ -8,6 +8,7 @@
 
 #include "cluster/connected.h"
 #include "cluster/server_steps.h"
+#include "common/arguments.h"
 #include "common/waiting.h"
 #include "time/parked.h"
 
@@ -37,6 +38,7 @@ const struct command command_transfer = {
     .completes = "nodes",
     .flags = COMMAND_OWN_NODES | COMMAND_ASKS_LEADER,
     .args_max = 1,
+    .check = check_nodes,
     .run = run_transfer,
 };
 
@@ -58,6 +60,7 @@ const struct command command_campaign = {
     .flags = COMMAND_OWN_NODES,
     .args_min = 1,
     .args_max = 1,
+    .check = check_targets,
     .run = run_campaign,
 };
 

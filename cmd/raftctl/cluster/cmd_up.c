@@ -25,6 +25,7 @@
 #include "status/status_json.h"
 #include "top/top.h"
 
+static void check_up(struct call *call);
 static int run_up(struct call *call);
 
 /* `help up` explains the first seven and those in its first paragraphs (cmd_help.c). */
@@ -187,6 +188,7 @@ const struct command command_up = {
     .completes = "program",
     .completes_rest = "program",
     .args_max = -1,
+    .check = check_up,
     .run = run_up,
 };
 
@@ -225,9 +227,9 @@ static void delete_cluster(struct up *up)
     must(remove_cluster(call));
 }
 
-static void check_options(struct call *call)
+static void check_up(struct call *call)
 {
-    up_tuning_check(call); /* before --fresh deletes anything */
+    up_tuning_check(call);
 
     const char *app = options_text(&call->options, "app", NULL);
     if (app != NULL && !raft_app_exists(app)) {
@@ -242,6 +244,17 @@ static void check_options(struct call *call)
 
     if (options_given(&call->options, "force") && !options_given(&call->options, "fresh")) {
         fatal(call, EXIT_USAGE, "--force needs --fresh");
+    }
+
+    /* These steps of read_wanted() look only at the line, and at the files that it names. */
+    if (call->is_rehearsal) {
+        struct up up = {.call = call};
+        (void)read_node_count(call, call->argc - up_read_program(&up));
+        up.path = cluster_file_like(call);
+        if (options_given(&call->options, "file")) {
+            up.file = cluster_file_read(call, up.path, false);
+        }
+        up_read_recipe(&up);
     }
 }
 
@@ -315,7 +328,6 @@ static void say_logs_are_kept(const struct up *up)
 static int run_up(struct call *call)
 {
     struct up up = {.call = call, .lock = -1};
-    check_options(call);
     up_read_owner(&up);
     read_wanted(&up);
 

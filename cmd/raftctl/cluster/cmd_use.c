@@ -6,6 +6,7 @@
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 
+static void check_use(struct call *call);
 static int run_use(struct call *call);
 
 const struct command command_use = {
@@ -18,6 +19,7 @@ const struct command command_use = {
     .flags = COMMAND_NO_CLUSTER,
     .args_min = 1,
     .args_max = 1,
+    .check = check_use,
     .run = run_use,
 };
 
@@ -34,6 +36,14 @@ static void warn_if_overridden(const struct call *call)
     if (other[0] != 0 && strcmp(other, call->paths.name) != 0) {
         say(call, "however, %s takes precedence here and selects cluster %s",
             has_variable ? "RAFTCTL_CLUSTER" : "the cluster file", other);
+    }
+}
+
+static void check_use(struct call *call)
+{
+    if (call->is_rehearsal) {
+        must(call_choose(call, call->argv[0]));
+        must(call_exists(call) ? EXIT_DONE : EXIT_NO_SUCH);
     }
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/explain.h"
 #include "common/inactive_nodes.h"
 #include "data/history.h"
@@ -354,6 +355,17 @@ void ask_check_recipe(struct call *call, const char *verb)
     }
 }
 
+void ask_check_nodes(struct call *call)
+{
+    const char *at = options_text(&call->options, "at", NULL);
+    const char *via = options_text(&call->options, "via", NULL);
+    if (at != NULL && via != NULL) {
+        fatal(call, EXIT_USAGE, "--at and --via cannot be used together");
+    }
+    check_node(call, at);
+    check_node(call, via);
+}
+
 void ask_open(struct call *call, bool changes, struct asking *asking)
 {
     *asking = (struct asking){.id.fd = -1};
@@ -370,9 +382,6 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
 
     const char *at = options_text(&call->options, "at", NULL);
     const char *via = options_text(&call->options, "via", NULL);
-    if (at != NULL && via != NULL) {
-        fatal(call, EXIT_USAGE, "--at and --via cannot be used together");
-    }
 
     if (at != NULL) {
         must(call_node(call, at, &asking->target.only));

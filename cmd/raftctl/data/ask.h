@@ -111,4 +111,7 @@ bool ask_uses_service(const struct call *call);
 /* Returns the app whose commands this command must send. */
 const char *ask_find_app(const struct call *call);
 
+/* The part of a command's `check` that concerns --at and --via. */
+void ask_check_nodes(struct call *call);
+
 #endif

@@ -10,6 +10,7 @@
 #include "app/bank.h"
 #include "data/ask.h"
 
+static void check_bank(struct call *call);
 static int run_bank(struct call *call);
 
 const struct command command_bank = {
@@ -24,6 +25,7 @@ const struct command command_bank = {
     .app = "bank",
     .args_min = 1,
     .args_max = 2,
+    .check = check_bank,
     .run = run_bank,
 };
 
@@ -98,6 +100,19 @@ static int print_result(const struct call *call, const struct raft_bank_command 
     return EXIT_DONE;
 }
 
+static void check_bank(struct call *call)
+{
+    const struct ask_verb *verb = ask_find_verb(call, verbs);
+    if (verb->args > 0) {
+        (void)read_amount(call, call->argv[1]);
+    }
+    if (!verb->reads && options_given(&call->options, "stale")) {
+        fatal(call, EXIT_USAGE, "--stale works only with query, because %s changes the balance",
+              verb->name);
+    }
+    ask_check_nodes(call);
+}
+
 static int run_bank(struct call *call)
 {
     char bytes[RAFT_BANK_COMMAND_BYTES_MAX];
@@ -107,11 +122,6 @@ static int run_bank(struct call *call)
                                             verb->args > 0 ? read_amount(call, call->argv[1]) : 0};
     struct raft_client_answer answer;
     struct asking asking;
-
-    if (!verb->reads && options_given(&call->options, "stale")) {
-        fatal(call, EXIT_USAGE, "--stale works only with query, because %s changes the balance",
-              verb->name);
-    }
 
     ask_open(call, !verb->reads, &asking);
     /* Only for a debit does EXIT_FALSE say something about the data: the balance is too low. */

@@ -32,6 +32,7 @@ enum {
     RATE_MAX = 1000000,
 };
 
+static void check_bench(struct call *call);
 static int run_bench(struct call *call);
 
 static const struct option_row bench_options[] = {
@@ -83,6 +84,7 @@ const struct command command_bench = {
                "  raftctl bench --clients 16 --reads 50 --for 5s",
     .completes = "failover",
     .options = bench_options,
+    .check = check_bench,
     .run = run_bench,
 };
 
@@ -396,6 +398,13 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
     print_result(call, &result);
     say_if_limited(call, &result);
     return find_exit_code(call, &result);
+}
+
+static void check_bench(struct call *call)
+{
+    struct bench_plan plan;
+    read_plan(call, &plan);
+    ask_check_nodes(call);
 }
 
 static int run_bench(struct call *call)

@@ -8,6 +8,7 @@
 #include "common/print.h"
 #include "data/ask.h"
 
+static void check_request(struct call *call);
 static int run_request(struct call *call);
 
 const struct command command_call = {
@@ -31,6 +32,7 @@ const struct command command_call = {
     .options = ask_call_options,
     .app = RAFT_SPEC_APP_EMBEDDED,
     .args_max = -1, /* for a better error */
+    .check = check_request,
     .run = run_request,
 };
 
@@ -50,6 +52,7 @@ const struct command command_ask = {
     .app = RAFT_SPEC_APP_EMBEDDED,
     .args_min = 1,
     .args_max = -1,
+    .check = check_request,
     .run = run_request,
 };
 
@@ -85,18 +88,23 @@ static struct raft_span find_default_command(const struct call *call)
     return ask_span(spec.write);
 }
 
-static int run_request(struct call *call)
+static void check_request(struct call *call)
 {
-    static char input[RAFT_COMMAND_BYTES_MAX + 1];
-    bool is_command = call->command == &command_call;
-    bool is_raw = options_given(&call->options, "raw");
-    if (call->json && is_raw) {
+    if (call->json && options_given(&call->options, "raw")) {
         fatal(call, EXIT_USAGE, "--raw and --json cannot be used together");
     }
 
     if (call->argc > 1) {
         refuse_words(call);
     }
+    ask_check_nodes(call);
+}
+
+static int run_request(struct call *call)
+{
+    static char input[RAFT_COMMAND_BYTES_MAX + 1];
+    bool is_command = call->command == &command_call;
+    bool is_raw = options_given(&call->options, "raw");
 
     /* Stdin is read first, so that the cluster's state is fresh when the request leaves. */
     struct raft_span request = {.bytes = 0};

@@ -12,7 +12,9 @@
 
 enum { ENCODING_BYTES = 64 }; /* reserved in a command for all but its key and values */
 
+static void check_key(struct call *call);
 static int run_kv(struct call *call);
+static void check_get(struct call *call);
 static int run_get(struct call *call);
 
 const struct command command_put = {
@@ -38,6 +40,7 @@ const struct command command_put = {
     .app = "kv",
     .args_min = 2,
     .args_max = 2,
+    .check = check_key,
     .run = run_kv,
 };
 
@@ -63,6 +66,7 @@ const struct command command_get = {
     .app = "kv",
     .args_min = 1,
     .args_max = 1,
+    .check = check_get,
     .run = run_get,
 };
 
@@ -77,6 +81,7 @@ const struct command command_del = {
     .flags = COMMAND_OWN_NODES,
     .args_min = 1,
     .args_max = 1,
+    .check = check_key,
     .run = run_kv,
 };
 
@@ -91,6 +96,7 @@ const struct command command_cas = {
     .app = "kv",
     .args_min = 3,
     .args_max = 3,
+    .check = check_key,
     .run = run_kv,
 };
 
@@ -107,15 +113,12 @@ static struct raft_kv_command read_command(const struct call *call)
         command.value = ask_span(call->argv[2]);
     } else if (call->command == &command_del) {
         command.op = RAFT_KV_DEL;
-    } else if (call->json && options_given(&call->options, "raw")) {
-        fatal(call, EXIT_USAGE, "--raw and --json cannot be used together");
     }
     return command;
 }
 
 static void check_command(const struct call *call, const struct raft_kv_command *command)
 {
-    ask_check(call, "key", command->key, 1, RAFT_KV_KEY_BYTES_MAX);
     ask_check(call, "expected value", command->expected, 0, RAFT_KV_VALUE_BYTES_MAX);
     ask_check(call, "value", command->value, 0, RAFT_KV_VALUE_BYTES_MAX);
 
@@ -220,6 +223,12 @@ static int print_result(const struct call *call, enum raft_kv_op op,
     return EXIT_DONE;
 }
 
+static void check_key(struct call *call)
+{
+    ask_check(call, "key", ask_span(call->argv[0]), 1, RAFT_KV_KEY_BYTES_MAX);
+    ask_check_nodes(call);
+}
+
 static int run_kv(struct call *call)
 {
     static char bytes[RAFT_KV_COMMAND_BYTES_MAX];
@@ -248,14 +257,32 @@ static int run_kv(struct call *call)
     return code;
 }
 
-static int run_get(struct call *call)
+static void check_get(struct call *call)
 {
+    bool is_raw = options_given(&call->options, "raw");
     if (options_given(&call->options, "prefix")) {
-        return list_keys(call);
+        if (is_raw) {
+            fatal(call, EXIT_USAGE,
+                  "--raw cannot be used with --prefix; use --json for exact bytes");
+        }
+        ask_check(call, "prefix", ask_span(call->argv[0]), 0, RAFT_KV_KEY_BYTES_MAX);
+        ask_check_nodes(call);
+        return;
     }
 
     if (options_given(&call->options, "keys-only")) {
         fatal(call, EXIT_USAGE, "--keys-only requires --prefix; use --prefix '' to list all keys");
+    }
+    if (is_raw && call->json) {
+        fatal(call, EXIT_USAGE, "--raw and --json cannot be used together");
+    }
+    check_key(call);
+}
+
+static int run_get(struct call *call)
+{
+    if (options_given(&call->options, "prefix")) {
+        return list_keys(call);
     }
 
     return run_kv(call);

@@ -45,6 +45,7 @@ const struct command command_load = {
                "Examples:\n"
                "  raftctl load --rate 50 --for 10s",
     .options = load_options,
+    .check = ask_check_nodes,
     .run = run_load,
 };
 

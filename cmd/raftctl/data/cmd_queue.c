@@ -12,6 +12,7 @@
 #include "data/ask.h"
 #include "json/bytes.h"
 
+static void check_queue(struct call *call);
 static int run_queue(struct call *call);
 
 const struct command command_queue = {
@@ -34,6 +35,7 @@ const struct command command_queue = {
     .app = "queue",
     .args_min = 1,
     .args_max = 3,
+    .check = check_queue,
     .run = run_queue,
 };
 
@@ -174,8 +176,9 @@ static bool add_page(struct queue_listing *listing, struct raft_queue_page *page
     return is_good && !page->records.bad;
 }
 
-static void check_options(const struct call *call, const struct ask_verb *verb)
+static void check_queue(struct call *call)
 {
+    const struct ask_verb *verb = ask_find_verb(call, verbs);
     if (options_given(&call->options, "raw") && (verb->op != RAFT_QUEUE_GET || call->json)) {
         fatal(call, EXIT_USAGE, "--raw works only with get, and not with --json");
     }
@@ -184,6 +187,11 @@ static void check_options(const struct call *call, const struct ask_verb *verb)
         fatal(call, EXIT_USAGE,
               "--stale works only with topics and view, because %s changes the queue", verb->name);
     }
+
+    if (verb->args > 0) {
+        ask_check(call, "topic", ask_span(call->argv[1]), 1, RAFT_QUEUE_TOPIC_BYTES_MAX);
+    }
+    ask_check_nodes(call);
 }
 
 static struct raft_queue_command read_command(const struct call *call, const struct ask_verb *verb)
@@ -192,7 +200,6 @@ static struct raft_queue_command read_command(const struct call *call, const str
     struct raft_queue_command command = {.op = (enum raft_queue_op)verb->op};
     if (verb->args > 0) {
         command.topic = ask_span(call->argv[1]);
-        ask_check(call, "topic", command.topic, 1, RAFT_QUEUE_TOPIC_BYTES_MAX);
     }
 
     if (verb->args > 1) {
@@ -245,7 +252,6 @@ static int run_queue(struct call *call)
     struct asking asking;
     int code = EXIT_DONE;
 
-    check_options(call, verb);
     struct raft_queue_command command = read_command(call, verb);
 
     ask_open(call, !verb->reads, &asking);

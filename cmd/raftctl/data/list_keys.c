@@ -130,11 +130,6 @@ int list_keys(struct call *call)
 {
     struct listing listing = {.query.prefix = ask_span(call->argv[0]),
                               .query.with_values = !options_given(&call->options, "keys-only")};
-    if (options_given(&call->options, "raw")) {
-        fatal(call, EXIT_USAGE, "--raw cannot be used with --prefix; use --json for exact bytes");
-    }
-
-    ask_check(call, "prefix", listing.query.prefix, 0, RAFT_KV_KEY_BYTES_MAX);
     check_cluster(call);
 
     struct asking asking;

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/arguments.h"
 #include "common/ignored_options.h"
 #include "failover/plot.h"
 #include "failover/vary.h"
@@ -15,6 +16,7 @@
 
 enum { TIMES = 20, TIMEOUT_MS = 30000 };
 
+static void check_failover(struct call *call);
 static int run_failover(struct call *call);
 
 static const struct option_row failover_options[] = {
@@ -108,6 +110,7 @@ const struct command command_failover = {
     .options = failover_options,
     .flags = COMMAND_HIDDEN,
     .args_max = -1,
+    .check = check_failover,
     .run = run_failover,
 };
 
@@ -255,11 +258,8 @@ static const char *const *read_command(const struct call *call)
     return words;
 }
 
-static int run_failover(struct call *call)
+static struct failover_plan read_plan(const struct call *call)
 {
-    static struct failover_comparison all;
-    static struct failover_variants variants;
-    const char *report = options_text(&call->options, "report", NULL);
     struct failover_plan plan = {
         .by = failover_find_fault(options_text(&call->options, "by", "kill")),
         .command = read_command(call),
@@ -267,6 +267,22 @@ static int run_failover(struct call *call)
         .timeout_ms = call_timeout(call, TIMEOUT_MS),
         .keep_ms = options_number(&call->options, "keep-fault", 0)};
     check_options(call, &plan);
+    return plan;
+}
+
+static void check_failover(struct call *call)
+{
+    if (call->is_rehearsal) {
+        (void)read_plan(call);
+    }
+}
+
+static int run_failover(struct call *call)
+{
+    static struct failover_comparison all;
+    static struct failover_variants variants;
+    const char *report = options_text(&call->options, "report", NULL);
+    struct failover_plan plan = read_plan(call);
     plan.timeout_ms += plan.keep_ms;
 
     if (options_given(&call->options, "vary")) {

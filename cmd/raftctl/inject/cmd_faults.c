@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/inactive_nodes.h"
 #include "common/print.h"
@@ -19,6 +20,7 @@ const struct command command_faults = {
     .usage = "",
     .details = "Lists the active faults. `-v` and `--json` include the command that created each\n"
                "one. For the kinds of faults, see `raftctl help raftctl-faults`.",
+    .check = check_nothing_more,
     .run = run_faults,
 };
 

@@ -11,11 +11,13 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "common/addresses.h"
+#include "common/arguments.h"
 #include "inject/named_client.h"
 #include "shm/clients.h"
 
 enum { CHECK_MS = 250 }; /* how often to check that the cluster is still running */
 
+static void check_proxy(struct call *call);
 static int run_proxy(struct call *call);
 
 static const struct option_row proxy_options[] = {
@@ -50,6 +52,7 @@ const struct command command_proxy = {
     .flags = COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
     .args_min = 1,
     .args_max = -1,
+    .check = check_proxy,
     .run = run_proxy,
 };
 
@@ -127,6 +130,14 @@ static void serve(struct call *call, struct raft_relay *relay, int signals)
 
         (void)poll(ready, COUNT, CHECK_MS); /* After an error the loop tries again. */
         (void)raft_relay_poll(relay);       /* Its result is for servers. */
+    }
+}
+
+static void check_proxy(struct call *call)
+{
+    named_client_check_name(call, call->argv[0]);
+    for (int i = 1; i < call->argc; i++) {
+        check_target(call, call->argv[i]);
     }
 }
 

@@ -22,6 +22,7 @@
 #include "simulate/sim_stories.h"
 #include "tree/tree.h"
 
+static void check_lab(struct call *call);
 static int run_lab(struct call *call);
 
 static const struct option_row lab_options[] = {
@@ -48,6 +49,7 @@ const struct command command_lab = {
     .completes = "exercises",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
     .args_max = 1,
+    .check = check_lab,
     .run = run_lab,
 };
 
@@ -349,24 +351,28 @@ static int run_exercise(const struct call *call, const struct course *course,
     return lab.child.signal != 0 ? EXIT_SIGNAL + lab.child.signal : code;
 }
 
-static int list_or_run(const struct call *call, const struct course *course)
+static const struct raft_tree *find_exercise(const struct call *call, const struct course *course)
 {
     for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
         char number[16];
         (void)snprintf(number, sizeof number, "%u", one->position + 1);
-        if (call->argc == 0) {
-            printf("%2s  %s\n", number, get_text(one, "title"));
-        } else if (strcmp(call->argv[0], number) == 0) {
-            return run_exercise(call, course, one);
+        if (strcmp(call->argv[0], number) == 0) {
+            return one;
         }
     }
+    fatal(call, EXIT_USAGE, "unknown exercise \"%s\": expected 1 to %u (raftctl lab lists them)",
+          call->argv[0], course->exercises->count);
+}
 
+static int list_or_run(const struct call *call, const struct course *course)
+{
     if (call->argc > 0) {
-        return complain(call, EXIT_USAGE,
-                        "unknown exercise \"%s\": expected 1 to %u (raftctl lab lists them)",
-                        call->argv[0], course->exercises->count);
+        return run_exercise(call, course, find_exercise(call, course));
     }
 
+    for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
+        printf("%2u  %s\n", one->position + 1, get_text(one, "title"));
+    }
     printf("\nraftctl lab N                    set up exercise N on a real cluster\nraftctl lab "
            "--page course.html   write all exercises as one HTML page\n");
     return EXIT_DONE;
@@ -383,7 +389,7 @@ void lab_print_names(struct call *call)
     raft_tree_free(&course.exercises);
 }
 
-static int run_lab(struct call *call)
+static void check_lab(struct call *call)
 {
     const struct options *options = &call->options;
     const char *page = options_text(options, "page", NULL);
@@ -393,10 +399,20 @@ static int run_lab(struct call *call)
 
     report_check_name(call, options_text(options, "page", ""), "");
     if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
-        return complain(call, EXIT_USAGE,
-                        "usage: lab N [--check | --answers | --text], or lab --page FILE");
+        fatal(call, EXIT_USAGE, "usage: lab N [--check | --answers | --text], or lab --page FILE");
     }
 
+    if (call->is_rehearsal && has_number) {
+        struct course course = {.exercises = NULL};
+        must(read_course(call, &course));
+        (void)find_exercise(call, &course);
+    }
+}
+
+static int run_lab(struct call *call)
+{
+
+    const char *page = options_text(&call->options, "page", NULL);
     struct course course = {.exercises = NULL};
     int code = read_course(call, &course);
     if (code == EXIT_DONE) {

@@ -15,6 +15,7 @@
 
 enum { POLL_MS = 30, BACKLOG = 64, OWN_FDS = 3 /* for signals, and the two listeners */ };
 
+static void check_web(struct call *call);
 static int run_web(struct call *call);
 
 static const struct option_row web_options[] = {
@@ -43,6 +44,7 @@ const struct command command_web = {
                "values nor control the cluster.",
     .options = web_options,
     .flags = COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
+    .check = check_web,
     .run = run_web,
 };
 
@@ -81,22 +83,26 @@ static void make_key(char key[WEB_KEY_BYTES])
     key[WEB_KEY_BYTES - 1] = '\0';
 }
 
+static struct in_addr read_address(const struct call *call, const char *option,
+                                   const char *fallback)
+{
+    struct in_addr address;
+    const char *text = options_text(&call->options, option, fallback);
+    if (inet_pton(AF_INET, text, &address) != 1) {
+        fatal(call, EXIT_USAGE, "--%s: \"%s\" is not a valid IPv4 address", option, text);
+    }
+    return address;
+}
+
 /* Listens on the address with the key and, for --share, on one for viewers. Prints both. */
 static void open_web(struct web *web)
 {
     const struct options *options = &web->call->options;
     const char *share_on = options_text(options, "share-on", NULL);
     const char *own_text = options_text(options, "listen", "127.0.0.1");
-    struct in_addr shared = {.s_addr = htonl(INADDR_ANY)};
-    struct in_addr own;
+    struct in_addr shared = read_address(web->call, "share-on", "0.0.0.0");
+    struct in_addr own = read_address(web->call, "listen", own_text);
     uint16_t own_port = (uint16_t)options_number(options, "port", 0);
-
-    if (share_on != NULL && inet_pton(AF_INET, share_on, &shared) != 1) {
-        fatal(web->call, EXIT_USAGE, "--share-on: \"%s\" is not a valid IPv4 address", share_on);
-    }
-    if (inet_pton(AF_INET, own_text, &own) != 1) {
-        fatal(web->call, EXIT_USAGE, "--listen: \"%s\" is not a valid IPv4 address", own_text);
-    }
 
     web->listener = listen_on(ntohl(own.s_addr), &own_port);
     if (web->listener < 0) {
@@ -163,6 +169,12 @@ static void close_clients(struct web *web, bool only_streaming)
             web_close(web, &web->connections[i]);
         }
     }
+}
+
+static void check_web(struct call *call)
+{
+    (void)read_address(call, "share-on", "0.0.0.0");
+    (void)read_address(call, "listen", "0.0.0.0");
 }
 
 static int run_web(struct call *call)

@@ -20,6 +20,7 @@
 
 enum { POLL_MS = 50 };
 
+static void check_report(struct call *call);
 static int run_report(struct call *call);
 
 static const struct option_row report_options[] = {
@@ -55,6 +56,7 @@ const struct command command_report = {
     .flags = COMMAND_NO_JSON,
     .args_min = 1,
     .args_max = 1,
+    .check = check_report,
     .run = run_report,
 };
 
@@ -169,6 +171,11 @@ static void require_writable(const struct call *call, const char *path)
     }
 }
 
+static void check_report(struct call *call)
+{
+    report_check_name(call, call->argv[0], "");
+}
+
 static int run_report(struct call *call)
 {
     struct report report;
@@ -179,7 +186,6 @@ static int run_report(struct call *call)
     if (options_given(&call->options, "previous")) {
         call_warn_ignored(call, "--previous", "for");
     }
-    report_check_name(call, call->argv[0], "");
     const struct raft_archive_source source = run_open(call);
     if (strcmp(call->argv[0], "-") != 0) { /* "-" is stdout. */
         require_writable(call, call->argv[0]);

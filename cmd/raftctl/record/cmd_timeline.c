@@ -11,6 +11,7 @@
 #include "record/incident_table.h"
 #include "record/timeline_text.h"
 
+static void check_timeline(struct call *call);
 static int run_timeline(struct call *call);
 
 static const struct option_row timeline_options[] = {
@@ -39,6 +40,7 @@ const struct command command_timeline = {
                "Examples:\n"
                "  raftctl timeline --last 10s  # zoom in on the last ten seconds",
     .options = timeline_options,
+    .check = check_timeline,
     .run = run_timeline,
 };
 
@@ -101,14 +103,18 @@ static void read_run(struct call *call, struct raft_timeline *timeline,
     raft_archive_close(&archive);
 }
 
+static void check_timeline(struct call *call)
+{
+    if (options_number(&call->options, "last", 1) == 0) {
+        fatal(call, EXIT_USAGE, "--last must be greater than 0, such as 10s or 5m");
+    }
+}
+
 static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
     struct timeline_freezes freezes = {.count = 0};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
-    if (options_given(&call->options, "last") && last_ns == 0) {
-        fatal(call, EXIT_USAGE, "--last must be greater than 0, such as 10s or 5m");
-    }
 
     read_run(call, &timeline, &freezes, last_ns);
 

@@ -22,6 +22,7 @@
 
 enum { POLL_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };
 
+static void check_trace(struct call *call);
 static int run_trace(struct call *call);
 
 static const struct option_row trace_options[] = {
@@ -58,6 +59,7 @@ const struct command command_trace = {
                "`raftctl connect`, or for a server whose traffic raftctl cannot decode. In that\n"
                "case, `--election` exits with 1.",
     .options = trace_options,
+    .check = check_trace,
     .run = run_trace,
 };
 
@@ -487,6 +489,22 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     warn_of_overwritten(trace->call, flows->reader.cursor.lost);
 }
 
+static void check_trace(struct call *call)
+{
+    if (options_given(&call->options, "election") && options_given(&call->options, "for")) {
+        fatal(call, EXIT_USAGE,
+              "--for cannot be used with --election, which shows a past election");
+    }
+
+    if (call->is_rehearsal) {
+        (void)read_types(call);
+    }
+    if (call->is_rehearsal && options_given(&call->options, "link")) {
+        fault_add_links(call, options_text(&call->options, "link", ""),
+                        &(struct raft_fault){.kind = "link"});
+    }
+}
+
 static int run_trace(struct call *call)
 {
     const char *svg = options_text(&call->options, "svg", NULL);
@@ -500,11 +518,6 @@ static int run_trace(struct call *call)
     bool is_past = options_given(&call->options, "election");
     trace.messages_left = options_number(&call->options, "count",
                                          svg != NULL && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
-
-    if (is_past && options_given(&call->options, "for")) {
-        fatal(call, EXIT_USAGE,
-              "--for cannot be used with --election, which shows a past election");
-    }
 
     trace.types = read_types(call);
     must(call_open(call, false));

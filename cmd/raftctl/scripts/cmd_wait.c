@@ -13,6 +13,7 @@
 #include "scripts/open_outage.h"
 #include "view/condition_term.h"
 
+static void check_condition(struct call *call);
 static int run_wait(struct call *call);
 static int run_assert(struct call *call);
 
@@ -65,6 +66,7 @@ const struct command command_wait = {
     .completes_rest = "conditions",
     .args_min = 1,
     .args_max = -1,
+    .check = check_condition,
     .run = run_wait,
 };
 
@@ -99,6 +101,7 @@ const struct command command_assert = {
     .completes_rest = "conditions",
     .args_min = 1,
     .args_max = -1,
+    .check = check_condition,
     .run = run_assert,
 };
 
@@ -127,13 +130,23 @@ static void parse_condition(const struct call *call, int argc, const char *const
     (*condition)->figures_after = options_number(&call->options, "after", 0);
 }
 
-/* Checks the syntax of the condition before the cluster is opened. Names of nodes are checked
- * later. */
-static void open_cluster(struct call *call)
+/* Checks the syntax of the condition. A real call checks its nodes once the cluster is open. */
+static void check_condition(struct call *call)
 {
     struct raft_condition *condition = NULL;
     parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
+
+    const char *or_fail =
+        call->command == &command_wait ? options_text(&call->options, "or-fail", NULL) : NULL;
+    if (or_fail != NULL) {
+        parse_condition(call, 1, &or_fail, 0, &condition);
+        raft_condition_free(&condition);
+    }
+}
+
+static void open_cluster(struct call *call)
+{
     warn_of_unit(call);
 
     must(call_open(call, true));

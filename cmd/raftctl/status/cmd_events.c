@@ -11,6 +11,7 @@
 #include "status/since.h"
 #include "status/status_json.h"
 
+static void check_events(struct call *call);
 static int run_events(struct call *call);
 
 static const struct option_row events_options[] = {
@@ -40,6 +41,7 @@ const struct command command_events = {
                "  raftctl events --since 10  # start at seq 10\n"
                "  raftctl events --since 5m  # the last five minutes",
     .options = events_options,
+    .check = check_events,
     .run = run_events,
 };
 
@@ -187,6 +189,12 @@ static void follow_events(struct call *call, struct selection *selection,
                exit_watcher_wait(exit_watcher, call->shm, bell, UINT64_MAX);
     }
     exit_watcher_stop(&exit_watcher);
+}
+
+static void check_events(struct call *call)
+{
+    struct selection selection = {.types = read_types(call)};
+    read_start(call, &selection);
 }
 
 static int run_events(struct call *call)

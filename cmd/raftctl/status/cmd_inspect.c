@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/print.h"
 #include "control/control.h"
@@ -25,6 +26,7 @@ const struct command command_inspect = {
     .completes = "nodes",
     .args_min = 1,
     .args_max = 1,
+    .check = check_nodes,
     .run = run_inspect,
 };
 

@@ -8,12 +8,14 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/print.h"
 #include "notes/checked.h"
 #include "status/log_fetch.h"
 #include "view/checks.h"
 
+static void check_log(struct call *call);
 static int run_log(struct call *call);
 
 static const struct option_row log_options[] = {
@@ -38,6 +40,7 @@ const struct command command_log = {
     .options = log_options,
     .completes = "nodes",
     .args_max = 2,
+    .check = check_log,
     .run = run_log,
 };
 
@@ -463,23 +466,32 @@ static int diff(struct call *call, raft_id id, const char *other)
     return code;
 }
 
+static void check_log(struct call *call)
+{
+    const char *other = options_text(&call->options, "diff", NULL);
+    if (call->argc == 2 && other != NULL) {
+        fatal(call, EXIT_USAGE, "--diff compares whole logs; remove the range \"%s\"",
+              call->argv[1]);
+    }
+    if (call->argc == 0 && other != NULL) {
+        fatal(call, EXIT_USAGE, "--diff needs two nodes: raftctl log NODE --diff %s", other);
+    }
+    if (call->argc == 1 && strstr(call->argv[0], "..") != NULL) {
+        fatal(call, EXIT_USAGE, "a range needs a node, for example: raftctl log leader %s",
+              call->argv[0]);
+    }
+    if (call->argc == 2) {
+        read_range(call, &(struct log_range){0});
+    }
+
+    check_node(call, call->argc > 0 ? call->argv[0] : NULL);
+    check_node(call, other);
+}
+
 static int run_log(struct call *call)
 {
     struct log_range range = {-LAST_ENTRIES, -1};
     const char *other = options_text(&call->options, "diff", NULL);
-
-    if (call->argc == 2 && other != NULL) {
-        return complain(call, EXIT_USAGE, "--diff compares whole logs; remove the range \"%s\"",
-                        call->argv[1]);
-    }
-    if (call->argc == 0 && other != NULL) {
-        return complain(call, EXIT_USAGE, "--diff needs two nodes: raftctl log NODE --diff %s",
-                        other);
-    }
-    if (call->argc == 1 && strstr(call->argv[0], "..") != NULL) {
-        return complain(call, EXIT_USAGE,
-                        "a range needs a node, for example: raftctl log leader %s", call->argv[0]);
-    }
 
     if (call->argc == 2) {
         read_range(call, &range);

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/exit_watcher.h"
 #include "common/print.h"
@@ -22,6 +23,7 @@
 #include "status/since.h"
 #include "supervisor/process_log.h"
 
+static void check_logs(struct call *call);
 static int run_logs(struct call *call);
 
 static const struct option_row logs_options[] = {
@@ -62,6 +64,7 @@ const struct command command_logs = {
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS,
     .args_max = -1,
+    .check = check_logs,
     .run = run_logs,
 };
 
@@ -439,19 +442,33 @@ static int follow(const struct call *call, struct sources *sources)
     return EXIT_DONE;
 }
 
-static int run_logs(struct call *call)
+/* Returns --since in microseconds; 0 = not given. */
+static int64_t read_since(const struct call *call)
 {
     int64_t since_us = 0;
     const char *since = options_text(&call->options, "since", NULL);
     if (since != NULL && !since_read(since, since_now_us(), &since_us)) {
         fatal(call, EXIT_USAGE, "--since: expected " SINCE_WANTED ", got \"%s\"", since);
     }
+    return since_us;
+}
+
+static void check_logs(struct call *call)
+{
+    (void)read_since(call);
+    if (!is_about_supervisor(call)) {
+        check_targets(call);
+    }
+}
+
+static int run_logs(struct call *call)
+{
 
     struct sources sources = {0};
     must(call_open(call, true));
     choose_sources(call, &sources);
 
-    int code = print_all(call, &sources, since_us);
+    int code = print_all(call, &sources, read_since(call));
     if (options_given(&call->options, "follow")) {
         code = follow(call, &sources);
     }

@@ -3,6 +3,7 @@
  * with -w again after each change. */
 #include <string.h>
 
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/exit_watcher.h"
 #include "common/explain.h"
@@ -10,6 +11,7 @@
 #include "status/status_json.h"
 #include "view/clients.h"
 
+static void check_status(struct call *call);
 static int run_status(struct call *call);
 
 static const struct option_row status_options[] = {
@@ -61,6 +63,7 @@ const struct command command_status = {
     .completes_rest = "targets",
     .flags = COMMAND_ANY_VERSION | COMMAND_TARGETS,
     .args_max = -1,
+    .check = check_status,
     .run = run_status,
 };
 
@@ -292,6 +295,12 @@ static void explain_unreadable_table(const struct call *call)
         "exits are unknown (to switch to this version and keep the data, run raftctl -c %s down, "
         "then up)",
         name, name);
+}
+
+static void check_status(struct call *call)
+{
+    choose_format(call, &(struct status_request){.fields = NULL});
+    check_targets(call);
 }
 
 static int run_status(struct call *call)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/explain.h"
 #include "common/print.h"
@@ -14,6 +15,7 @@
 #include "status/status_json.h"
 #include "view/traffic.h"
 
+static void check_break(struct call *call);
 static int run_break(struct call *call);
 
 static const struct option_row break_options[] = {
@@ -56,6 +58,7 @@ const struct command command_break = {
     .completes_rest = "breakpoints",
     .args_min = 1,
     .args_max = -1,
+    .check = check_break,
     .run = run_break,
 };
 
@@ -279,12 +282,6 @@ static int remove_breaks(struct call *call)
     uint64_t ids[RAFT_BREAKS_MAX] = {0}; /* by place in the list, so each is removed once */
     bool is_all = false;
 
-    if (call->argc < 2) {
-        fatal(call, EXIT_USAGE,
-              "rm needs a breakpoint id such as b1, or all; list them with: raftctl break ls");
-    }
-
-    /* Each id is parsed before the cluster is opened, so that a usage error is reported first. */
     for (int i = 1; i < call->argc; i++) {
         is_all |= read_id(call, call->argv[i]) == 0;
     }
@@ -339,9 +336,6 @@ static void print_breaks(const struct call *call)
 
 static int list_breaks(struct call *call)
 {
-    if (call->argc > 1) {
-        fatal(call, EXIT_USAGE, "ls takes no argument");
-    }
     call_warn_ignored(call, "ls", add_options);
     must(call_open(call, false));
 
@@ -355,26 +349,53 @@ static int list_breaks(struct call *call)
     return EXIT_DONE;
 }
 
-static int run_break(struct call *call)
-{
-    static const struct {
-        const char *name;
-        const char *alias;
-        int (*run)(struct call *call);
-    } verbs[] = {
-        {"ls", "list", list_breaks}, {"add", "set", add_break}, {"rm", "remove", remove_breaks}};
-    const char *verb = call->argv[0];
-    struct raft_break breakpoint;
-    char message[512];
+static const struct break_verb {
+    const char *name;
+    const char *alias;
+    int (*run)(struct call *call);
+} verbs[] = {
+    {"ls", "list", list_breaks}, {"add", "set", add_break}, {"rm", "remove", remove_breaks}};
 
+static const struct break_verb *find_verb(const struct call *call)
+{
+    const char *verb = call->argv[0];
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
         if (strcmp(verb, verbs[i].name) == 0 || strcmp(verb, verbs[i].alias) == 0) {
-            return verbs[i].run(call);
+            return &verbs[i];
         }
     }
 
+    struct raft_break breakpoint;
+    char message[512];
     bool is_point = raft_break_read_point(&breakpoint, verb, message, sizeof message) == RAFT_OK;
-    return complain(call, EXIT_USAGE, "unknown subcommand \"%s\"%s%s", verb,
-                    is_point ? "; did you mean break add " : ": expected ls, add or rm",
-                    is_point ? verb : "");
+    fatal(call, EXIT_USAGE, "unknown subcommand \"%s\"%s%s", verb,
+          is_point ? "; did you mean break add " : ": expected ls, add or rm",
+          is_point ? verb : "");
+}
+
+static void check_break(struct call *call)
+{
+    const struct break_verb *verb = find_verb(call);
+    if (verb->run == add_break) {
+        (void)check_add_arguments(call);
+        check_target(call, options_text(&call->options, "node", NULL));
+        check_target(call, options_text(&call->options, "peer", NULL));
+        return;
+    }
+
+    if (verb->run == list_breaks && call->argc > 1) {
+        fatal(call, EXIT_USAGE, "ls takes no argument");
+    }
+    if (verb->run == remove_breaks && call->argc < 2) {
+        fatal(call, EXIT_USAGE,
+              "rm needs a breakpoint id such as b1, or all; list them with: raftctl break ls");
+    }
+    for (int i = 1; i < call->argc; i++) {
+        (void)read_id(call, call->argv[i]);
+    }
+}
+
+static int run_break(struct call *call)
+{
+    return find_verb(call)->run(call);
 }

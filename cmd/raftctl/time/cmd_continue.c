@@ -3,6 +3,7 @@
  * continue: thaws the cluster. With --wait it then waits until a breakpoint freezes it again.
  */
 
+#include "common/arguments.h"
 #include "common/waiting.h"
 #include "shm/event_text.h"
 
@@ -22,6 +23,7 @@ const struct command command_continue = {
     .details = "Restarts the clock, like `thaw`. With `--wait`, it returns when a breakpoint\n"
                "stops the cluster again, and prints the breakpoint, the node and the message.",
     .options = continue_options,
+    .check = check_nothing_more,
     .run = run_continue,
 };
 

@@ -3,6 +3,7 @@
  * freeze, thaw: stop the time of the cluster, or of some nodes, and let it go on. The supervisor
  * answers when the nodes have stopped or run again.
  */
+#include "common/arguments.h"
 #include "common/command.h"
 
 static int run_freeze_or_thaw(struct call *call);
@@ -27,6 +28,7 @@ const struct command command_freeze = {
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS,
     .args_max = -1,
+    .check = check_targets,
     .run = run_freeze_or_thaw,
 };
 
@@ -42,6 +44,7 @@ const struct command command_thaw = {
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS,
     .args_max = -1,
+    .check = check_targets,
     .run = run_freeze_or_thaw,
 };
 

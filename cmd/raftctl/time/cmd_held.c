@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/print.h"
 #include "time/parked.h"
 
+static void check_held(struct call *call);
 static int run_held(struct call *call);
 
 const struct command command_held = {
@@ -30,6 +32,7 @@ const struct command command_held = {
     .completes = "held",
     .completes_rest = "held",
     .args_max = -1,
+    .check = check_held,
     .run = run_held,
 };
 
@@ -45,13 +48,19 @@ struct message_name {
 static void list_held(struct call *call);
 static void pass_messages(struct call *call);
 
+static bool has_fate(const struct call *call)
+{
+    for (size_t i = 0; call->argc > 0 && i < sizeof fates / sizeof fates[0]; i++) {
+        if (strcmp(call->argv[0], fates[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int run_held(struct call *call)
 {
-    bool passes = false;
-    for (size_t i = 0; i < sizeof fates / sizeof fates[0]; i++) {
-        passes |= call->argc > 0 && strcmp(call->argv[0], fates[i]) == 0;
-    }
-    if (passes) {
+    if (has_fate(call)) {
         pass_messages(call);
     } else {
         list_held(call);
@@ -136,16 +145,6 @@ static void pass_all(struct call *call, const char *target)
 /* An argument with a dot names a message, any other one a target. */
 static void pass_messages(struct call *call)
 {
-    if (call->argc == 1) {
-        fatal(call, EXIT_USAGE, "%s needs a message id such as n2.7; list them with: raftctl held",
-              call->argv[0]);
-    }
-
-    for (int i = 1; i < call->argc; i++) {
-        if (strchr(call->argv[i], '.') != NULL) {
-            (void)parse_name(call, call->argv[i]); /* Nothing is passed if a name is wrong. */
-        }
-    }
 
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
@@ -302,4 +301,25 @@ static void list_held(struct call *call)
 
     raft_json_free(&json);
     table_free(&table);
+}
+
+static void check_held(struct call *call)
+{
+    if (!has_fate(call)) {
+        check_targets(call);
+        return;
+    }
+
+    if (call->argc == 1) {
+        fatal(call, EXIT_USAGE, "%s needs a message id such as n2.7; list them with: raftctl held",
+              call->argv[0]);
+    }
+
+    for (int i = 1; i < call->argc; i++) {
+        if (strchr(call->argv[i], '.') != NULL) {
+            (void)parse_name(call, call->argv[i]);
+        } else {
+            check_target(call, call->argv[i]);
+        }
+    }
 }

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "status/log_fetch.h"
 #include "time/parked.h"
 
+static void check_poke(struct call *call);
 static int run_poke(struct call *call);
 
 const struct command command_poke = {
@@ -31,6 +33,7 @@ const struct command command_poke = {
     .flags = COMMAND_OWN_NODES,
     .args_min = 2,
     .args_max = -1,
+    .check = check_poke,
     .run = run_poke,
 };
 
@@ -48,6 +51,15 @@ struct edit {
 static void read_field(const struct call *call, const char *text, struct edit *edit);
 static void read_log(const struct call *call, const char *text, struct edit *edit);
 static struct raft_json *make_log_request(struct call *call, raft_id id, struct edit *edit);
+
+static void check_poke(struct call *call)
+{
+    struct edit edit = {.term = -1, .vote = -1, .first = -1};
+    for (int i = 1; i < call->argc; i++) {
+        read_field(call, call->argv[i], &edit);
+    }
+    check_node(call, call->argv[0]);
+}
 
 static int run_poke(struct call *call)
 {

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 
 #include "common/command.h"
+#include "spec/timing.h"
 
+static void check_rate(struct call *call);
 static int run_rate(struct call *call);
 
 const struct command command_rate = {
@@ -20,7 +22,8 @@ const struct command command_rate = {
                "\n"
                "The minimum is 0.001. To avoid spurious elections, the maximum is the election\n"
                "timeout in milliseconds divided by 30, which is 16.6 with the default timing.",
-    .args_max = 1,
+    .args_max = 2, /* for a better error */
+    .check = check_rate,
     .run = run_rate,
 };
 
@@ -63,6 +66,23 @@ static int print_rate(const struct call *call)
         printf("%g%s\n", rate, call->view->frozen && !call->quiet ? ", frozen" : "");
     }
     return EXIT_DONE;
+}
+
+static void check_rate(struct call *call)
+{
+    if (call->argc > 1) {
+        fatal(call, EXIT_USAGE,
+              "unexpected argument \"%s\": rate applies to the whole cluster; for single nodes, "
+              "use raftctl clock TARGET rate=FACTOR",
+              call->argv[1]);
+    }
+
+    /* In a real call, the supervisor compares the rate with these limits. */
+    int64_t ppm = call->argc > 0 ? read_ppm(call) : REAL_RATE_PPM;
+    if (call->is_rehearsal && (ppm < RAFT_TIMING_RATE_MIN ||
+                               ppm > raft_timing_rate_max(call->view->cluster.election_timeout))) {
+        fatal(call, EXIT_USAGE, "the rate is out of range");
+    }
 }
 
 static int run_rate(struct call *call)

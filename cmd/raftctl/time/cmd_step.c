@@ -9,10 +9,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/arguments.h"
 #include "common/waiting.h"
 #include "gate/gate.h"
 #include "time/parked.h"
 
+static void check_step(struct call *call);
 static int run_step(struct call *call);
 
 static const struct option_row step_options[] = {
@@ -51,6 +53,7 @@ const struct command command_step = {
     .completes_rest = "targets",
     .flags = COMMAND_TARGETS,
     .args_max = -1,
+    .check = check_step,
     .run = run_step,
 };
 
@@ -338,6 +341,28 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
     return EXIT_DONE;
 }
 
+static void check_step(struct call *call)
+{
+    const char *until = options_text(&call->options, "until", NULL);
+    bool is_all = options_given(&call->options, "all");
+    if (until != NULL && is_all) {
+        fatal(call, EXIT_USAGE, "--all and --until cannot be used together");
+    }
+    if (options_given(&call->options, "message") && (until != NULL || is_all)) {
+        fatal(call, EXIT_USAGE, "--message cannot be used with --all or --until");
+    }
+    if (options_given(&call->options, "change") && (until != NULL || is_all)) {
+        fatal(call, EXIT_USAGE, "--change cannot be used with --all or --until");
+    }
+
+    check_targets(call);
+    if (until != NULL) {
+        struct raft_condition *condition = NULL;
+        waiting_parse(call, 1, &until, 0, "--until: ", &condition);
+        raft_condition_free(&condition);
+    }
+}
+
 static int run_step(struct call *call)
 {
     const char *until = options_text(&call->options, "until", NULL);
@@ -345,16 +370,6 @@ static int run_step(struct call *call)
     bool is_all = options_given(&call->options, "all");
     bool to_message = options_given(&call->options, "message");
     bool to_change = options_given(&call->options, "change");
-
-    if (until != NULL && is_all) {
-        return complain(call, EXIT_USAGE, "--all and --until cannot be used together");
-    }
-    if (to_message && (until != NULL || is_all)) {
-        return complain(call, EXIT_USAGE, "--message cannot be used with --all or --until");
-    }
-    if (to_change && (until != NULL || is_all)) {
-        return complain(call, EXIT_USAGE, "--change cannot be used with --all or --until");
-    }
 
     must(call_open(call, false));
     parked_find(call, call->argc > 0 ? call->argv[0] : NULL, false, &nodes);

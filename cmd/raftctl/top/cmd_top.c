@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* top: opens the dashboard (top.h) for a running cluster. */
+#include "common/arguments.h"
 #include "common/command.h"
 #include "top/top.h"
 
@@ -28,6 +29,7 @@ const struct command command_top = {
                "  raftctl top --readonly  # watch without changing anything",
     .options = top_options,
     .flags = COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
+    .check = check_nothing_more,
     .run = run_top,
 };
 

@@ -99,6 +99,15 @@ raft_time raft_timing_default_heartbeat(raft_time election_timeout)
     return tenth > 0 ? tenth : US_PER_MS;
 }
 
+int64_t raft_timing_rate_max(raft_time election_timeout)
+{
+    /* A faster clock would leave a real machine too little time for an election timeout. */
+    const raft_time shortest_us = 30000;
+    const raft_time real_rate = 1000000;
+    raft_time timeout = election_timeout > shortest_us ? election_timeout : shortest_us;
+    return (int64_t)(timeout * real_rate / shortest_us);
+}
+
 raft_time raft_timing_longest(const struct raft_spec *spec)
 {
     raft_time spread = spec->pre_vote ? spec->election_timeout / 2 : spec->election_timeout;

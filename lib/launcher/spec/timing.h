@@ -27,6 +27,10 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
 
 raft_time raft_timing_default_heartbeat(raft_time election_timeout);
 
+/* The slowest and the fastest rate of the cluster's clock, in parts per million of real time. */
+enum { RAFT_TIMING_RATE_MIN = 1000 };
+int64_t raft_timing_rate_max(raft_time election_timeout);
+
 /* Returns the end of the range from which raftctl's own nodes draw their timeouts. */
 raft_time raft_timing_longest(const struct raft_spec *spec);
 

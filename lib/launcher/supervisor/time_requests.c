@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "control/control.h"
+#include "spec/timing.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
 #include "supervisor/requests.h"
@@ -16,8 +17,6 @@ enum {
     WAIT_MS = 5000,     /* until all nodes must have parked or resumed */
     BRIEF_NS = 3000000, /* how long begin_wait() blocks; most nodes park within this time */
     PPM = 1000000,      /* the rate of real time, in parts per million */
-    PPM_MIN = 1000,
-    TIMEOUT_MIN_US = 30000 /* real duration of an election timeout at the highest rate */
 };
 
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
@@ -316,13 +315,12 @@ struct raft_json *raft_request_rate(struct raft_supervisor *supervisor,
 {
     (void)request;
 
-    /* A faster clock would leave a real machine too little time for an election timeout. */
     uint64_t timeout = supervisor->spec.election_timeout;
-    int64_t ppm_max = timeout > TIMEOUT_MIN_US ? (int64_t)(timeout * PPM / TIMEOUT_MIN_US) : PPM;
+    int64_t ppm_max = raft_timing_rate_max(timeout);
     int64_t permille_max = ppm_max / 1000;
 
     int64_t ppm = raft_json_integer(json, "ppm", -1);
-    if (ppm < PPM_MIN || ppm > ppm_max) {
+    if (ppm < RAFT_TIMING_RATE_MIN || ppm > ppm_max) {
         return raft_control_fail("rate", EXIT_USAGE,
                                  "%g is out of range: expected 0.001 to %g with an election "
                                  "timeout of %g ms; raftctl freeze stops time",

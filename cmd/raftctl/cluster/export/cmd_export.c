@@ -13,10 +13,12 @@
 
 #include "cluster/cluster_file.h"
 #include "cluster/export/export.h"
+#include "common/arguments.h"
 #include "common/explain.h"
 #include "comms/key.h"
 #include "spec/founders.h"
 
+static void check_export(struct call *call);
 static int run_export(struct call *call);
 
 static const struct option_row export_options[] = {
@@ -51,6 +53,7 @@ const struct command command_export = {
     .completes = "systemd|compose|kubernetes",
     .args_min = 1,
     .args_max = 1,
+    .check = check_export,
     .run = run_export,
 };
 
@@ -287,17 +290,29 @@ static void warn_of_unlisted(struct call *call)
     }
 }
 
+static struct export_plan read_plan(struct call *call)
+{
+    return (struct export_plan){.call = call,
+                                .folder = options_text(&call->options, "output", NULL),
+                                .source = options_text(&call->options, "file", NULL),
+                                .is_update = options_given(&call->options, "update"),
+                                .image = options_text(&call->options, "image", "raftctl")};
+}
+
+static void check_export(struct call *call)
+{
+    const struct export_plan plan = read_plan(call);
+    check_options(&plan, find_format(call->argv[0]));
+    check_file(call, plan.source);
+}
+
 static int run_export(struct call *call)
 {
     const struct export_format *format = find_format(call->argv[0]);
-    struct export_plan plan = {.call = call,
-                               .folder = options_text(&call->options, "output", NULL),
-                               .source = options_text(&call->options, "file", NULL),
-                               .is_update = options_given(&call->options, "update"),
-                               .image = options_text(&call->options, "image", "raftctl")};
 
+    struct export_plan plan = read_plan(call);
     bool is_from_file = plan.source != NULL;
-    check_options(&plan, format);
+
     make_plan(&plan, format, is_from_file);
     if (!is_from_file) {
         warn_of_unlisted(call);
