@@ -101,6 +101,8 @@ int main(void)
                                   CHECKOUT "/tests/compat/data/0.9/datagrams"),
         cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
                                   CHECKOUT "/tests/compat/data/0.10/datagrams"),
+        cmocka_unit_test_prestate(datagrams_of_the_released_version_mean_the_same,
+                                  CHECKOUT "/tests/compat/data/0.11/datagrams"),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
