@@ -30,6 +30,10 @@ enum { MESSAGE_BYTES = 8192 }; /* a longer message is cut */
 
 int complain(const struct call *call, int code, const char *format, ...)
 {
+    if (call->is_rehearsal) {
+        _exit(EXIT_USAGE);
+    }
+
     char text[MESSAGE_BYTES];
     va_list arguments;
     va_start(arguments, format);

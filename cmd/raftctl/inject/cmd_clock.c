@@ -32,6 +32,7 @@ const struct command command_clock = {
     .completes_rest = "rate=4|rate=0.5|offset=+1h|offset=-1h",
     .args_min = 2,
     .args_max = -1,
+    .check = fault_check,
     .run = run_clock,
 };
 

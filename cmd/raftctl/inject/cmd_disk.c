@@ -31,6 +31,7 @@ const struct command command_disk = {
     .completes_rest = RAFT_DISK_FAULTS(EXAMPLE, "|"),
     .args_min = 2,
     .args_max = -1,
+    .check = fault_check,
     .run = run_disk,
 };
 

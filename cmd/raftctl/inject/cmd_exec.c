@@ -7,6 +7,7 @@
 #include "inject/client_command.h"
 #include "inject/named_client.h"
 
+static void check_exec(struct call *call);
 static int run_exec(struct call *call);
 
 static const struct option_row exec_options[] = {
@@ -41,15 +42,17 @@ const struct command command_exec = {
     .completes_rest = "program",
     .flags = COMMAND_NO_JSON,
     .args_max = -1,
+    .check = check_exec,
     .run = run_exec,
 };
 
-static void check_arguments(const struct call *call)
+static void check_exec(struct call *call)
 {
     if (call->options.plain != 1 || call->argc < 2) {
         fatal(call, EXIT_USAGE,
               "expected a client name, then -- and a command, as in: raftctl exec app -- ./app");
     }
+    named_client_check_name(call, call->argv[0]);
 }
 
 /* The relay does not know the ports that an embedding program opens, so no fault would apply. */
@@ -65,7 +68,6 @@ static void refuse_embedded(const struct call *call)
 
 static int run_exec(struct call *call)
 {
-    check_arguments(call);
     const struct client_command client = {.mode = CLIENT_PLAIN,
                                           .name = call->argv[0],
                                           .slot = named_client_register(call, call->argv[0]),

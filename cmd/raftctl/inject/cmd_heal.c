@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/inactive_nodes.h"
 #include "common/test_warnings.h"
@@ -15,6 +16,7 @@
 #include "inject/fault_make.h"
 #include "view/fields.h"
 
+static void check_heal(struct call *call);
 static int run_heal(struct call *call);
 
 static const struct option_row heal_options[] = {
@@ -45,6 +47,7 @@ const struct command command_heal = {
     .completes_rest = "faults-and-targets",
     .flags = COMMAND_CLIENTS,
     .args_max = -1,
+    .check = check_heal,
     .run = run_heal,
 };
 
@@ -94,13 +97,6 @@ static int run_heal(struct call *call)
     struct heal_targets wanted = {.faults_count = 0};
     char arguments_text[ARGUMENTS_TEXT];
     uint32_t healed = 0;
-    bool wants_all = options_given(&call->options, "all");
-    bool wants_newest = options_given(&call->options, "newest");
-    int choices = (call->argc > 0) + wants_all + wants_newest;
-    if (choices > 1) {
-        fatal(call, EXIT_USAGE, "%s cannot be combined with \"%s\"",
-              wants_newest ? "--newest" : "--all", call->argc > 0 ? call->argv[0] : "--all");
-    }
 
     if (!raft_target_join(call->argc, call->argv, arguments_text, sizeof arguments_text)) {
         fatal(call, EXIT_USAGE, "too many arguments: %d", call->argc);
@@ -108,7 +104,7 @@ static int run_heal(struct call *call)
 
     must(call_open(call, false));
     read_arguments(call, &wanted);
-    if (wants_newest && find_newest(&call->view->faults) != 0) {
+    if (options_given(&call->options, "newest") && find_newest(&call->view->faults) != 0) {
         wanted.faults[wanted.faults_count++] = find_newest(&call->view->faults);
         (void)snprintf(arguments_text, sizeof arguments_text, "f%" PRIu64, wanted.faults[0]);
     }
@@ -256,4 +252,21 @@ static uint32_t send_request(struct call *call, const struct heal_targets *wante
 
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     return (uint32_t)raft_json_integer(answer, "healed", 0);
+}
+
+static void check_heal(struct call *call)
+{
+    bool wants_all = options_given(&call->options, "all");
+    bool wants_newest = options_given(&call->options, "newest");
+    int choices = (call->argc > 0) + wants_all + wants_newest;
+    if (choices > 1) {
+        fatal(call, EXIT_USAGE, "%s cannot be combined with \"%s\"",
+              wants_newest ? "--newest" : "--all", call->argc > 0 ? call->argv[0] : "--all");
+    }
+
+    for (int i = 0; i < call->argc; i++) {
+        if (parse_fault(call->argv[i]) == 0) {
+            check_target(call, call->argv[i]);
+        }
+    }
 }

@@ -42,6 +42,7 @@ const struct command command_link = {
     .flags = COMMAND_CLIENTS,
     .args_min = 2,
     .args_max = -1,
+    .check = fault_check,
     .run = run_link,
 };
 

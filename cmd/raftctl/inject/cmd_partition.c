@@ -12,6 +12,7 @@
 #include "inject/fault_make.h"
 #include "inject/named_client.h"
 
+static void check_partition(struct call *call);
 static int run_partition(struct call *call);
 
 static const struct option_row partition_options[] = {
@@ -62,6 +63,7 @@ const struct command command_partition = {
     .flags = COMMAND_CLIENTS,
     .args_min = 1,
     .args_max = -1,
+    .check = check_partition,
     .run = run_partition,
 };
 
@@ -100,8 +102,12 @@ static bool are_groups(const struct call *call)
 
 /* Refuses "leader isolate", in which the kind follows its target. A node or a client may have the
  * name of a kind, however. */
-static void check_order(const struct call *call)
+static void check_groups(const struct call *call)
 {
+    if (!are_groups(call)) {
+        refuse_kind(call);
+    }
+
     const char *last = call->argv[call->argc - 1];
     enum raft_partition shape;
     if (raft_partition_parse(last, &shape) && !raft_target_is_well_formed(last, call->view)) {
@@ -110,24 +116,32 @@ static void check_order(const struct call *call)
     }
 }
 
-static int run_partition(struct call *call)
+static void check_partition(struct call *call)
 {
-    struct raft_fault_line line;
     enum raft_partition shape;
     bool has_shape = raft_partition_parse(call->argv[0], &shape);
     if (!has_shape && !raft_target_is_well_formed(call->argv[0], NULL)) {
         refuse_kind(call);
     }
 
+    fault_check(call);
+    if (call->is_rehearsal && !has_shape) {
+        check_groups(call);
+    }
+}
+
+static int run_partition(struct call *call)
+{
+    struct raft_fault_line line;
+    enum raft_partition shape;
+    bool has_shape = raft_partition_parse(call->argv[0], &shape);
+
     fault_read(call, &line);
     must(call_open(call, false));
     named_client_refuse_unreached(call);
-    if (!has_shape && !are_groups(call)) {
-        refuse_kind(call);
-    }
 
     if (!has_shape) {
-        check_order(call);
+        check_groups(call);
     }
 
     if (!has_shape || shape != RAFT_PARTITION_RANDOM) {

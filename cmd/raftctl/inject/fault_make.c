@@ -10,6 +10,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/disk_faults.h"
 #include "common/successor.h"
 #include "common/test_warnings.h"
@@ -77,6 +78,29 @@ static struct raft_fault_site make_site(struct call *call)
         site.ids[view->nodes[i].slot] = view->nodes[i].id;
     }
     return site;
+}
+
+void fault_check(struct call *call)
+{
+    struct raft_fault_line line;
+    fault_read(call, &line);
+    if (!call->is_rehearsal) {
+        return;
+    }
+
+    /* Whether disks and clocks can have a fault depends on the cluster, not on the line. */
+    if (line.kind != RAFT_FAULT_PARTITION && line.kind != RAFT_FAULT_LINK) {
+        for (uint32_t i = 0; i < line.count; i++) {
+            check_target(call, line.words[i]);
+        }
+        return;
+    }
+
+    struct raft_fault_site site = make_site(call);
+    struct raft_fault fault;
+    if (!raft_fault_line_make(&site, &line, &fault)) {
+        fatal(call, EXIT_USAGE, "%s", site.why);
+    }
 }
 
 static void print_client_links(const struct raft_view *view, const struct raft_fault *fault,

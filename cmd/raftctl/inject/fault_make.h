@@ -13,6 +13,9 @@
 /* Reads the arguments and --for. It needs no cluster. */
 void fault_read(struct call *call, struct raft_fault_line *line);
 
+/* The `check` of these commands. */
+void fault_check(struct call *call);
+
 /* Adds the links of a text like "n1:n2" to the fault, and to its target and rule. */
 void fault_add_links(struct call *call, const char *text, struct raft_fault *fault);
 

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/input.h"
 #include "base/text.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/print.h"
 #include "common/script_child.h"
@@ -53,6 +54,7 @@ const struct command command_run = {
     .flags = COMMAND_NO_SCRIPT,
     .args_min = 1,
     .args_max = 1,
+    .check = check_files,
     .run = run_script,
 };
 
