@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/quote.h"
+#include "command_find.h"
 #include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
@@ -27,7 +28,7 @@ const struct command command_help = {
     .name = "help",
     .group = GROUP_NONE, /* mentioned in the usage line instead */
     .summary = "show help for a command, topic or manual page",
-    .usage = "[COMMAND|TOPIC|PAGE]",
+    .usage = "[COMMAND | TOPIC | PAGE [SECTION] | WORD...]",
     .details = "Explains a command, or shows one of these topics:\n"
                "  all             Every command and manual page.\n"
                "  COMMAND all     The complete help of `up` or `sim`.\n"
@@ -42,24 +43,25 @@ const struct command command_help = {
                "  bats-library    The path of the library that the test loads.\n"
                "  pytest-library  The path of the file that provides the pytest fixture.\n"
                "\n"
-               "`help` also shows the pages of the manual, without requiring man. You can omit\n"
-               "the prefix `raftctl-` unless a command or topic has the same name. On a\n"
-               "terminal, the page is formatted and shown in `$PAGER` (default: less). In a\n"
-               "pipe, it is printed as Markdown. For any other word, `help` lists the sections\n"
-               "that mention it.\n"
+               "`help` also shows a page of the manual, or one of its sections. You can omit the\n"
+               "prefix `raftctl-` unless a command or topic has the same name. On a terminal,\n"
+               "the text is formatted and shown in `$PAGER` (default: less). In a pipe, it is\n"
+               "printed as Markdown. For any other words, `help` searches the manual, shows the\n"
+               "best section, and lists the next best.\n"
                "\n"
                "Examples:\n"
                "  raftctl help kill\n"
                "  raftctl help guide\n"
-               "  raftctl help raftctl-faults",
+               "  raftctl help faults bad-links\n"
+               "  raftctl help change the election timeout",
     .completes = "commands",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
-    .args_max = 3,
+    .args_max = 32,
     .run = run_help,
 };
 
 enum { OPTION_COLUMNS = 26 }; /* the width of "  -x, --name VALUE", before the option's help */
-enum { SEARCH_LENGTH_MIN = 4, RELATED_COMMANDS_MAX = 3 };
+enum { SEARCH_LENGTH_MIN = 4 };
 
 /* To fit two screens, the help of a command with many options is brief: it has only the first
  * paragraphs. It explains the first options of the table, and those that its paragraphs mention. */
@@ -228,7 +230,7 @@ static void print_overview(void)
     }
     fputs(overview, stdout);
     print_wrapped(names, 2); /* A small indent keeps the overview on one screen. */
-    printf("More: help COMMAND, help guide, or help all for every command and manual page\n");
+    printf("More: help COMMAND, help guide, help all, or help WORDS to search the manual\n");
 }
 
 static void print_all(void)
@@ -365,34 +367,16 @@ static void print_library_path(const struct call *call, const char *name)
     printf("%s/%s\n", folder, name);
 }
 
-/* Writes a line for each of the first few commands whose summary mentions the topic, and for the
- * best sections of the manual. */
-static void find_related_help(const char *topic, enum manual_scope scope, char *text, size_t bytes)
-{
-    /* A very short word would match inside unrelated words. */
-    bool is_long = strlen(topic) >= SEARCH_LENGTH_MIN;
-    text[0] = '\0';
-    if (!is_long && scope == MANUAL_TITLES) {
-        return;
-    }
-
-    int found = 0;
-    for (uint32_t i = 0; is_long && i < commands_count && found < RELATED_COMMANDS_MAX; i++) {
-        const struct command *command = commands[i];
-        bool is_shown = (command->flags & COMMAND_HIDDEN) == 0;
-        if (is_shown && strcasestr(command->summary, topic) != NULL) {
-            append(text, bytes, "  see: raftctl help %s\n", command->name);
-            found++;
-        }
-    }
-
-    manual_search(topic, scope, text, bytes);
-}
-
 void help_print_orientation(const char *word)
 {
-    char sections[1024];
-    find_related_help(word, MANUAL_TITLES, sections, sizeof sections);
+    /* A very short word would match by chance. */
+    char sections[1024] = "";
+    if (strlen(word) >= SEARCH_LENGTH_MIN) {
+        struct manual_hits hits;
+        manual_find(word, MANUAL_TITLES, &hits);
+        manual_list_hits(&hits, 0, sections, sizeof sections);
+    }
+
     fprintf(stderr,
             "%s  common commands: up, down, status, top, logs, kill, start, partition, heal, put, "
             "get\n",
@@ -417,31 +401,69 @@ static void print_system(const char *topic)
     const char *name = strcasecmp(topic, "mac") == 0 ? "macos" : topic;
     char sections[1024] = "";
     manual_print_rows("raftctl-install", name);
-    manual_search(name, MANUAL_TEXT, sections, sizeof sections);
+    struct manual_hits hits;
+    manual_find(name, MANUAL_TEXT, &hits);
+    manual_list_hits(&hits, 0, sections, sizeof sections);
     printf("%s  to learn how to install raftctl, run: raftctl help install\n", sections);
 }
 
-static int refuse_topic(const struct call *call, const char *topic)
+/* Returns the command that a topic probably stands for, or NULL if the manual answers better. */
+static const char *guess_command(const char *topic, const struct manual_hits *hits)
 {
-    char titles[1024];
-    char sections[1024];
-    find_related_help(topic, MANUAL_TITLES, titles, sizeof titles);
-    find_related_help(topic, MANUAL_TEXT, sections, sizeof sections);
-
-    /* A section on the topic is a better guess than a command with a similar name. */
-    char advice[96] = "";
-    const char *nearest = command_nearest(topic);
-    if (titles[0] == '\0' && topic[0] != '\0') {
-        /* A short word of the manual, such as "tls", is spelled like some command by chance. */
-        bool is_short_word = sections[0] != '\0' && strlen(topic) < SEARCH_LENGTH_MIN;
-        if (nearest != NULL && !(is_short_word && raft_text_mistakes(topic, nearest) == 1)) {
-            append(advice, sizeof advice, "; did you mean %s?", nearest);
-        }
+    if (hits->is_exact || topic[0] == '\0') {
+        return NULL;
     }
+
+    /* A word that the manual uses is no misspelling, but may be another tool's command. */
+    if (hits->count > 0 && command_synonym(topic) == NULL) {
+        return NULL;
+    }
+    return command_nearest(topic);
+}
+
+static int refuse_topic(const struct call *call, const char *topic, const char *guess,
+                        const struct manual_hits *hits)
+{
+    char advice[96] = "";
+    if (guess != NULL) {
+        append(advice, sizeof advice, "; did you mean %s?", guess);
+    }
+
+    char sections[1024] = "";
+    manual_list_hits(hits, 0, sections, sizeof sections);
 
     int code = complain(call, EXIT_USAGE, "unknown topic \"%s\"%s", topic, advice);
     fprintf(stderr, "%s  to list all commands and manual pages, run: raftctl help all\n", sections);
     return code;
+}
+
+static int search_manual(const struct call *call, const char *words)
+{
+    struct manual_hits hits;
+    manual_find(words, MANUAL_TEXT, &hits);
+
+    const char *guess = guess_command(words, &hits);
+    if (guess != NULL || hits.count == 0) {
+        return refuse_topic(call, words, guess, &hits);
+    }
+
+    char topic[MANUAL_TOPIC_BYTES];
+    char footer[1024];
+    manual_write_section_topic(&hits.sections[0], topic);
+    raft_text_format(footer, sizeof footer, "This was the best match: raftctl help %s\n", topic);
+    manual_list_hits(&hits, 1, footer, sizeof footer);
+
+    const struct command *command = manual_section_command(&hits.sections[0]);
+    if (command != NULL) {
+        print_command(command, true);
+        printf("\n%s", footer);
+        return EXIT_DONE;
+    }
+
+    if (!manual_show_section(&hits.sections[0], footer)) {
+        return refuse_topic(call, words, NULL, &hits);
+    }
+    return EXIT_DONE;
 }
 
 static int run_help(struct call *call)
@@ -449,7 +471,7 @@ static int run_help(struct call *call)
     bool wants_all = call->argc > 1 && strcmp(call->argv[call->argc - 1], "all") == 0;
     int words = wants_all ? call->argc - 1 : call->argc;
 
-    char topic[128] = "";
+    char topic[256] = "";
     for (int i = 0; i < words; i++) {
         append(topic, sizeof topic, "%s%s", i > 0 ? " " : "", call->argv[i]);
     }
@@ -487,7 +509,7 @@ static int run_help(struct call *call)
     } else if (is_system_name(topic)) {
         print_system(topic);
     } else if (!manual_show(topic)) {
-        return refuse_topic(call, topic);
+        return search_manual(call, topic);
     }
     return EXIT_DONE;
 }

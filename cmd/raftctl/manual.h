@@ -10,11 +10,17 @@
 
 #include <stdbool.h>
 
+#include "manual_pages.h"
+
 /* Prints the name and summary of each page, below the heading of its part. */
 void manual_print_index(void);
 
 /* Shows the page called "guide", "raftctl-guide", "raftctl-guide.7", "raftctl-guide.7.md" or
- * "raftctl-guide(7)". Returns false if there is no such page. */
-bool manual_show(const char *name);
+ * "raftctl-guide(7)". A heading or its anchor may follow after a space or a #, to show only that
+ * section. Returns false if there is no such page or section. */
+bool manual_show(const char *topic);
+
+/* Shows a section with its subsections, and then `footer`. */
+bool manual_show_section(const struct manual_section *section, const char *footer);
 
 #endif

@@ -1,33 +1,35 @@
 /* SPDX-License-Identifier: MIT */
 #include "manual_pages.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
 
 /* Add each new page to one of these parts. The last part collects those that were forgotten. */
 static const struct manual_part parts[] = {
     {"The manual",
-     3,
+     1.15,
      {"raftctl-guide.7", "raftctl-install.7", "raftctl-dashboard.7", "raftctl-experiments.7",
       "raftctl-faults.7", "raftctl-testing.7"}},
     {"Further topics",
-     2,
+     1,
      {"raftctl-own-nodes.7", "raftctl-servers.7", "raftctl-chaos.7", "raftctl-time.7",
       "raftctl-lab.7", "raftctl-design.7", "raftctl-guarantees.7", "raftctl-features.7"}},
     {"Reference",
-     1,
+     0.95,
      {"raftctl.1", "raftctl-json.7", "raftctl-story.7", "raftctl-cluster.5", "raftctl-recipes.7",
       "raftctl-reference.7"}},
     {"Running a service",
-     2,
+     1,
      {"raftctl-hosts.7", "raftctl-rest.7", "raftnode.8", "raftctl-security.7",
       "raftctl-troubleshooting.7"}},
-    {"Libraries", 1, {"raftctl-embed.7", "raftctl-node.3", "raftctl.3", "raftctl-test.3"}},
+    {"Libraries", 0.8, {"raftctl-embed.7", "raftctl-node.3", "raftctl.3", "raftctl-test.3"}},
     {"Other pages", 1, {NULL}},
 };
 
@@ -113,10 +115,76 @@ void manual_write_topic(const struct manual *manual, const struct manual_page *p
     raft_text_format(topic, MANUAL_NAME_BYTES, "%s", page->name);
 
     /* raftctl(3) needs its section, because the name alone opens raftctl(1). */
-    for (const struct manual_page *earlier = manual->pages; earlier < page; earlier++) {
-        if (strcmp(earlier->name, page->name) == 0) {
+    for (size_t i = 0; i < manual->count; i++) {
+        const struct manual_page *other = &manual->pages[i];
+        if (strcmp(other->name, page->name) == 0 && other->section < page->section) {
             append(topic, MANUAL_NAME_BYTES, ".%c", page->section);
             return;
         }
     }
+}
+
+bool manual_read_heading(const char *line, struct manual_section *section)
+{
+    size_t level = strspn(line, "#");
+    if (level < MANUAL_CHAPTER_LEVEL || line[level] != ' ') {
+        return false;
+    }
+
+    raft_text_format(section->heading, sizeof section->heading, "%s", line + level + 1);
+    section->level = level;
+    section->number++;
+    return true;
+}
+
+void manual_write_anchor(const char *heading, char anchor[MANUAL_HEADING_BYTES])
+{
+    size_t length = 0;
+    for (; *heading != '\0' && length < MANUAL_HEADING_BYTES - 1; heading++) {
+        if (*heading == ' ' || *heading == '-') {
+            anchor[length++] = '-';
+        } else if (isalnum((unsigned char)*heading) || *heading == '_') {
+            anchor[length++] = (char)tolower((unsigned char)*heading);
+        }
+    }
+    anchor[length] = '\0';
+}
+
+const struct command *manual_section_command(const struct manual_section *section)
+{
+    if (section->page.section != '1') {
+        return NULL;
+    }
+
+    const struct command *command = command_find(section->heading);
+    if (command == NULL || strcmp(command->name, section->heading) != 0) {
+        return NULL;
+    }
+    return command;
+}
+
+void manual_write_section_topic(const struct manual_section *section,
+                                char topic[MANUAL_TOPIC_BYTES])
+{
+    static const char prefix[] = "raftctl-";
+
+    if (manual_section_command(section) != NULL) {
+        raft_text_format(topic, MANUAL_TOPIC_BYTES, "%s", section->heading);
+        return;
+    }
+
+    struct manual manual;
+    char page[MANUAL_NAME_BYTES];
+    manual_list_pages(&manual);
+    manual_write_topic(&manual, &section->page, page);
+    if (section->number == 0) {
+        raft_text_format(topic, MANUAL_TOPIC_BYTES, "%s", page);
+        return;
+    }
+
+    /* With a section after it, the short name of a page cannot be mistaken for a command. */
+    char anchor[MANUAL_HEADING_BYTES];
+    size_t skipped = raft_text_starts_with(page, prefix) ? strlen(prefix) : 0;
+    manual_write_anchor(section->heading, anchor);
+    raft_text_format(topic, MANUAL_TOPIC_BYTES, "%s %s", page + skipped, anchor);
 }

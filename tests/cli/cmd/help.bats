@@ -70,13 +70,52 @@ load ../cli.bash
   page faults '## Clocks' 'No write is lost.' '## Disks' 'It loses unsynced writes. Writes are' 'lost.'
   page chaos '## Contents' '- [Lost writes](#lost-writes)' '## Lost writes'
 
-  run -2 bin/raftctl help lost write
-  assert_equal "$(sed -n 's/^  see "\(.*\)" in.*/\1/p' <<< "$output" | paste -sd ,)" "Lost writes,Disks,Syntax"
+  run -0 bin/raftctl help lost write
+  assert_line --index 0 "## Lost writes"
+  assert_equal "$(sed -n 's/.*: raftctl help //p' <<< "$output" | head -n 2 | paste -sd ,)" "chaos lost-writes,faults disks"
+  assert_line "  see: raftctl help story syntax"
 }
 
 @test "a match in a title does not hide the matches in the text" {
-  run -2 raftctl help docker
-  assert_line --regexp '^  see ".*ontainer.*" in: raftctl help raftctl-install$'
+  run -0 raftctl help docker
+  assert_line "  see: raftctl help install container"
+}
+
+# expect_best TOPIC WORD...: a search for the words shows what `help TOPIC` shows.
+expect_best() {
+  run -0 raftctl help "${@:2}"
+  assert_line "This was the best match: raftctl help $1"
+  # shellcheck disable=SC2086 # A page and its section are two arguments.
+  assert_line --index 0 "$(raftctl help $1 | sed -n 1p)"
+}
+
+@test "a search opens the section that answers the question" {
+  expect_best "install upgrade" upgrade
+  expect_best "raftctl exit-status" "exit code 11"
+  expect_best "cluster timing" election timeout
+  expect_best "faults partitions" asymmetric
+  expect_best down how do I stop the cluster
+  expect_best "install supported-systems" musl
+}
+
+@test "a section is shown with its subsections, and without the next section" {
+  run -0 raftctl help faults disks
+  assert_line --index 0 "## Disks"
+  assert_line "### Limits of a power cut"
+  refute_output --regexp '## Clocks|<!--'
+  assert_equal "$(raftctl help 'raftctl-faults.7.md#disks')" "$output"
+  assert_equal "$(raftctl help faults Bad links)" "$(raftctl help faults bad-links)"
+}
+
+@test "each link to a section in the formatted manual is a command that opens that section" {
+  type -P lowdown > /dev/null || skip "lowdown is not installed"
+  links=$(cat "${RAFTCTL_BIN%/*}"/../share/raftctl/manual-text/*.txt | tr -s ' \n' ' ' |
+    grep -oE '\(.raftctl help [a-z.3-]+ [a-z0-9-]+.\)' | tr -d '(`)' | cut -d ' ' -f 3,4 | sort -u)
+  assert [ "$(wc -l <<< "$links")" -ge 50 ]
+  while read -r page anchor; do
+    heading=$(raftctl help "$page" "$anchor" | sed -n '1{s/^##* //; s/[^A-Za-z0-9 _-]//g; s/ /-/g; s/.*/\L&/p}')
+    assert_equal "$page $heading" "$page $anchor"
+  done <<< "$links"
 }
 
 @test "help prints the keys, the conditions and the pages of the manual" {
@@ -98,29 +137,14 @@ load ../cli.bash
   assert_equal "$(raftctl help raftctl.3.md)" "$(raftctl help raftctl.3)"
 }
 
-@test "an unknown topic points to matching sections and to help all" {
-  run -2 raftctl help recovery
-  assert_line --regexp '^  see ".*recovery.*" in: raftctl help raftctl-hosts$'
-  assert_line --partial "raftctl help all"
-  refute_output --partial restart
-  run -2 raftctl help latency
-  assert_line "  see: raftctl help raftctl-faults"
-  assert_line "  see: raftctl help link"
-  run -2 raftctl help deploy
-  assert_line "  see: raftctl help raftctl-hosts"
-}
-
-@test "a word that no heading contains is found in the text of the manual" {
-  run -2 raftctl help musl
-  assert_line --partial "raftctl help raftctl-install"
-  run -2 raftctl help tls
-  assert_line --partial "raftctl help raftctl-rest"
-  refute_output --partial "did you mean"
+@test "a command of another tool points to ours, to matching sections and to help all" {
   run -2 raftctl help crash
   assert_output --partial "did you mean kill"
+  assert_line --partial "  see: raftctl help "
+  assert_line --partial "raftctl help all"
 }
 
-help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev/null < /dev/null | tr -d '\r'; }
+help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$@")" /dev/null < /dev/null | tr -d '\r'; }
 
 @test "on a terminal, a page is formatted and sent to the pager" {
   type -P lowdown > /dev/null || skip "lowdown is not installed"
@@ -128,6 +152,13 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$1")" /dev
   assert_line --regexp '^paged:.*raftctl\(1\)$'
   assert_line --regexp '^paged: +raftctl up 5 -d$'
   refute_output --regexp '\.md[#)]|```|paged:\|'
+}
+
+@test "on a terminal, a long section is sent to the pager, and the related sections follow it" {
+  PAGER="sed 's/^/paged:/'" run -0 help_in_terminal asymmetric
+  assert_line --index 0 "paged:## Partitions"
+  refute_line --partial "## Bad links"
+  assert_line "This was the best match: raftctl help faults partitions"
 }
 
 @test "on a terminal, help all is sent to the pager" {
