@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "manual_search.h"
 
+#include <ctype.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +77,11 @@ static void read_title(const struct manual_query *query, const char *title,
     double worst = 1;
     for (size_t i = 0; i < query->count; i++) {
         sum += matches[i];
-        worst = fmin(worst, matches[i]);
+
+        /* A title need not have the number in a query such as "exit code 11". */
+        if (!isdigit((unsigned char)query->terms[i].stem[0])) {
+            worst = fmin(worst, matches[i]);
+        }
     }
     if (sum == 0) {
         return;
