@@ -174,7 +174,10 @@ static void make_command_line(const struct raft_supervisor *supervisor,
     }
 }
 
-/* Starts the node's process. If that fails, returns false, and child->failure has the reason. */
+static bool start_process(struct raft_supervisor *supervisor, struct raft_child *child);
+
+/* Starts the node's process, or lets it wait for the helper. If that fails, returns false, and
+ * child->failure has the reason. */
 static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     child->incarnation = raft_random_system() | 1; /* never 0 */
@@ -200,15 +203,15 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
         return false;
     }
 
-    if (!raft_helper_ensure(supervisor)) {
-        memcpy(child->failure, supervisor->helper.failure, sizeof child->failure);
-        child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
-        return false;
-    }
-
     child->ours = true; /* not adopted from a former supervisor */
     child->ready_since = 0;
     child->started = raft_shm_wall(supervisor->shm);
+    child->awaits_helper = !raft_helper_ensure(supervisor);
+    return child->awaits_helper || start_process(supervisor, child);
+}
+
+static bool start_process(struct raft_supervisor *supervisor, struct raft_child *child)
+{
     child->deadline = raft_clock_ms() + RAFT_CHILD_START_MS;
     child->used_ms = 0;
 
@@ -238,6 +241,34 @@ static bool spawn(struct raft_supervisor *supervisor, struct raft_child *child)
     raft_child_publish(supervisor, child);
     raft_child_report(supervisor, child, "starting");
     return true;
+}
+
+static void end_wait_for_helper(struct raft_supervisor *supervisor, struct raft_child *child)
+{
+    child->awaits_helper = false;
+    if (supervisor->helper.state != RAFT_HELPER_READY) {
+        memcpy(child->failure, supervisor->helper.failure, sizeof child->failure);
+        child->exit_code = RAFT_SHM_EXIT_TEMPORARY;
+        raft_child_deliver(supervisor, child, RAFT_SERVICE_SPAWN_FAILED);
+        return;
+    }
+
+    if (!start_process(supervisor, child)) {
+        raft_child_deliver(supervisor, child, RAFT_SERVICE_SPAWN_FAILED);
+    }
+}
+
+void raft_children_follow_helper(struct raft_supervisor *supervisor)
+{
+    if (raft_helper_is_starting(supervisor)) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
+        if (supervisor->children[i].awaits_helper) {
+            end_wait_for_helper(supervisor, &supervisor->children[i]);
+        }
+    }
 }
 
 enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, raft_id id,
@@ -433,9 +464,25 @@ static void terminate(struct raft_supervisor *supervisor, struct raft_child *chi
     raft_child_report(supervisor, child, "stopping");
 }
 
+/* A node that waits for the helper has no process whose exit would end its start. */
+static void cancel_start(struct raft_child *child)
+{
+    child->awaits_helper = false;
+    child->end_asked = true;
+    snprintf(child->failure, sizeof child->failure,
+             "it was stopped while it waited for the helper");
+    child->next_event = RAFT_SERVICE_EXITED;
+}
+
 static void act(struct raft_supervisor *supervisor, struct raft_child *child,
                 enum raft_service_action action)
 {
+    bool is_end = action == RAFT_SERVICE_DO_TERMINATE || action == RAFT_SERVICE_DO_KILL;
+    if (is_end && child->awaits_helper) {
+        cancel_start(child);
+        return;
+    }
+
     switch (action) {
     case RAFT_SERVICE_DO_NOTHING:
         break;

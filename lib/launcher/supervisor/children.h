@@ -30,6 +30,9 @@ struct raft_child *raft_child_make(struct raft_supervisor *supervisor,
 /* Makes "up" the desired state. A node that is just ending starts after its end. */
 void raft_child_start(struct raft_supervisor *supervisor, struct raft_child *child);
 
+/* Call it after the helper's poll. Starts the nodes that wait for it, or fails their starts. */
+void raft_children_follow_helper(struct raft_supervisor *supervisor);
+
 /* Makes "down" the desired state of these nodes (a mask of slots), and tells them to end. They are
  * killed after timeout_ms; 0 = the default. */
 void raft_children_stop(struct raft_supervisor *supervisor, uint64_t slots, uint64_t timeout_ms);

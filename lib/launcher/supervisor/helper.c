@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Starts the helper of a recipe, waits for its port, and explains its end. */
+/* Starts the helper of a recipe, and explains its end. A start goes from ABSENT through AWAITS_PORT
+ * and STARTING to READY. It returns to ABSENT with a failure if the port stays taken, if the helper
+ * cannot be run or exits, or if it does not open its port in time. No descriptor announces that a
+ * port is free or open, so both are checked at intervals. */
 #include "supervisor/helper.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -22,8 +24,7 @@ enum {
     CHECK_MS = 20,
     FREE_MS = 2000,  /* for the helper of a killed supervisor to give up its port */
     OPEN_MS = 10000, /* for a helper to open its port */
-    SETTLE_MS = 200, /* A helper without a port has started if it runs for so long. */
-    RETRY_MS = 500   /* The nodes that start together share one failed attempt. */
+    SETTLE_MS = 200  /* A helper without a port has started if it runs for so long. */
 };
 
 static void find_log(const struct raft_supervisor *supervisor, char path[PATH_MAX])
@@ -56,16 +57,28 @@ static bool reap(struct raft_supervisor *supervisor, char *text, size_t bytes)
     return true;
 }
 
-static bool await_free_port(uint16_t port)
+static void notice_end(struct raft_supervisor *supervisor)
 {
-    uint64_t end_ms = raft_clock_ms() + FREE_MS;
-    while (!raft_reserve_is_free("127.0.0.1", port)) {
-        if (raft_clock_ms() >= end_ms) {
-            return false;
-        }
-        (void)poll(NULL, 0, CHECK_MS); /* A signal may shorten the pause. */
+    char how[64];
+    if (!reap(supervisor, how, sizeof how)) {
+        return;
     }
-    return true;
+
+    char text[RAFT_SHM_DETAIL];
+    raft_text_format(text, sizeof text,
+                     "the recipe's helper %s; it starts again with the next node (its output is "
+                     "in " RAFT_RECIPE_HELPER_LOG " under raftctl path)",
+                     how);
+    report(supervisor, text);
+}
+
+/* Ends a start. The caller has written helper->failure. */
+static void fail_start(struct raft_supervisor *supervisor)
+{
+    struct raft_helper *helper = &supervisor->helper;
+    raft_helper_end(supervisor);
+    raft_text_mark_cut(helper->failure, sizeof helper->failure);
+    report(supervisor, helper->failure);
 }
 
 /* It connects, because a test by bind() could take the port just when the helper wants it. */
@@ -77,38 +90,6 @@ static bool accepts_connections(uint16_t port)
     bool is_open = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof address) == 0;
     raft_file_close(&fd);
     return is_open;
-}
-
-/* port 0 = the helper has none. */
-static bool await_start(struct raft_supervisor *supervisor, uint16_t port)
-{
-    struct raft_helper *helper = &supervisor->helper;
-    struct pollfd end = {.fd = raft_helper_fd(supervisor), .events = POLLIN};
-    uint64_t end_ms = raft_clock_ms() + (port != 0 ? OPEN_MS : SETTLE_MS);
-    char path[PATH_MAX];
-    find_log(supervisor, path);
-
-    while (raft_clock_ms() < end_ms) {
-        char how[64];
-        (void)poll(&end, 1, CHECK_MS); /* reap() finds out whether it has ended. */
-        if (reap(supervisor, how, sizeof how)) {
-            raft_text_format(helper->failure, sizeof helper->failure,
-                             "the recipe's helper %s, but must keep running (see %s)", how, path);
-            return false;
-        }
-
-        if (port != 0 && accepts_connections(port)) {
-            return true;
-        }
-    }
-
-    if (port != 0) {
-        raft_helper_end(supervisor);
-        raft_text_format(helper->failure, sizeof helper->failure,
-                         "the recipe's helper did not open TCP port %u in %d s (see %s)", port,
-                         OPEN_MS / 1000, path);
-    }
-    return port == 0;
 }
 
 /* Returns our environment without the variables that the recipe ignores. Free only the list. */
@@ -162,19 +143,30 @@ static bool launch(struct raft_supervisor *supervisor, const struct raft_recipe_
     return helper->program != NULL;
 }
 
-static bool start(struct raft_supervisor *supervisor, const struct raft_recipe *recipe)
+/* Returns the recipe if it has a helper, or NULL. The caller frees it. */
+static struct raft_recipe *read_recipe(const struct raft_spec *spec)
+{
+    if (!raft_spec_has_recipe(spec)) {
+        return NULL;
+    }
+
+    /* The node itself reports a recipe that is malformed. */
+    char unused[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    if (raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) != RAFT_OK ||
+        recipe->helper[0] == 0) {
+        free(recipe);
+        return NULL;
+    }
+    return recipe;
+}
+
+static bool start_program(struct raft_supervisor *supervisor)
 {
     struct raft_helper *helper = &supervisor->helper;
     const struct raft_spec *spec = &supervisor->spec;
-
-    /* The nodes would otherwise use a program that is not theirs. */
-    uint16_t port = strstr(recipe->helper, "{helper_port}") != NULL ? spec->helper_port : 0;
-    if (!await_free_port(port)) {
-        raft_text_format(helper->failure, sizeof helper->failure,
-                         "another program has port %u of the recipe's helper: stop that program",
-                         port);
-        return false;
-    }
+    struct raft_recipe *recipe = read_recipe(spec);
+    ASSERT(recipe != NULL); /* A supervisor keeps its recipe. */
 
     char folder[PATH_MAX];
     raft_paths_node_data(&supervisor->paths, spec->nodes[0].id, folder, sizeof folder);
@@ -183,48 +175,44 @@ static bool start(struct raft_supervisor *supervisor, const struct raft_recipe *
     struct raft_words command;
     bool has_started =
         raft_recipe_helper_command(&words, &command, helper->failure, sizeof helper->failure) &&
-        launch(supervisor, &words, &command) && await_start(supervisor, port);
+        launch(supervisor, &words, &command);
     raft_words_finish(&command);
-
-    if (has_started) {
-        report(supervisor, "the recipe's helper started");
-    }
+    free(recipe);
     return has_started;
 }
 
 bool raft_helper_ensure(struct raft_supervisor *supervisor)
 {
     struct raft_helper *helper = &supervisor->helper;
-    raft_helper_poll(supervisor);
-    if (helper->program != NULL || !raft_spec_has_recipe(&supervisor->spec)) {
+    if (helper->state == RAFT_HELPER_READY) {
+        notice_end(supervisor);
+    }
+    if (helper->state != RAFT_HELPER_ABSENT) {
+        return helper->state == RAFT_HELPER_READY;
+    }
+
+    struct raft_recipe *recipe = read_recipe(&supervisor->spec);
+    if (recipe == NULL) {
         return true;
     }
-    if (raft_clock_ms() < helper->retry_ms) {
-        return false;
-    }
 
-    /* The node itself reports a recipe that is malformed. */
-    char unused[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_needed =
-        raft_recipe_read(&supervisor->spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK &&
-        recipe->helper[0] != 0;
-
-    bool is_ready = !is_needed || start(supervisor, recipe);
-    if (!is_ready) {
-        raft_text_mark_cut(helper->failure, sizeof helper->failure);
-        helper->retry_ms = raft_clock_ms() + RETRY_MS;
-    }
-
+    bool has_port = strstr(recipe->helper, "{helper_port}") != NULL;
+    *helper = (struct raft_helper){.state = RAFT_HELPER_AWAITS_PORT,
+                                   .port = has_port ? supervisor->spec.helper_port : 0,
+                                   .deadline = raft_clock_ms() + FREE_MS};
     free(recipe);
-    return is_ready;
+    return false;
 }
 
-void raft_helper_resume(struct raft_supervisor *supervisor)
+bool raft_helper_is_starting(const struct raft_supervisor *supervisor)
 {
-    if (!raft_helper_ensure(supervisor)) {
-        report(supervisor, supervisor->helper.failure);
-    }
+    enum raft_helper_state state = supervisor->helper.state;
+    return state == RAFT_HELPER_AWAITS_PORT || state == RAFT_HELPER_STARTING;
+}
+
+uint64_t raft_helper_next(const struct raft_supervisor *supervisor, uint64_t now)
+{
+    return raft_helper_is_starting(supervisor) ? now + CHECK_MS : 0;
 }
 
 int raft_helper_fd(const struct raft_supervisor *supervisor)
@@ -233,19 +221,74 @@ int raft_helper_fd(const struct raft_supervisor *supervisor)
     return program != NULL ? supervisor->options->runner->fd(program) : -1;
 }
 
-void raft_helper_poll(struct raft_supervisor *supervisor)
+/* The nodes must not use another program that has the helper's port. */
+static void start_if_port_is_free(struct raft_supervisor *supervisor, uint64_t now)
 {
-    char how[64];
-    if (supervisor->helper.program == NULL || !reap(supervisor, how, sizeof how)) {
+    struct raft_helper *helper = &supervisor->helper;
+    if (!raft_reserve_is_free("127.0.0.1", helper->port)) {
+        if (now >= helper->deadline) {
+            raft_text_format(
+                helper->failure, sizeof helper->failure,
+                "another program has port %u of the recipe's helper: stop that program",
+                helper->port);
+            fail_start(supervisor);
+        }
         return;
     }
 
-    char text[RAFT_SHM_DETAIL];
-    raft_text_format(text, sizeof text,
-                     "the recipe's helper %s; it starts again with the next node (its output is "
-                     "in " RAFT_RECIPE_HELPER_LOG " under raftctl path)",
-                     how);
-    report(supervisor, text);
+    if (!start_program(supervisor)) {
+        fail_start(supervisor);
+        return;
+    }
+
+    helper->state = RAFT_HELPER_STARTING;
+    helper->deadline = raft_clock_ms() + (helper->port != 0 ? OPEN_MS : SETTLE_MS);
+}
+
+static void check_start(struct raft_supervisor *supervisor, uint64_t now)
+{
+    struct raft_helper *helper = &supervisor->helper;
+    char how[64];
+    char path[PATH_MAX];
+    find_log(supervisor, path);
+
+    if (reap(supervisor, how, sizeof how)) {
+        raft_text_format(helper->failure, sizeof helper->failure,
+                         "the recipe's helper %s, but must keep running (see %s)", how, path);
+        fail_start(supervisor);
+        return;
+    }
+
+    bool is_overdue = now >= helper->deadline;
+    if (helper->port != 0 ? accepts_connections(helper->port) : is_overdue) {
+        helper->state = RAFT_HELPER_READY;
+        report(supervisor, "the recipe's helper started");
+        return;
+    }
+
+    if (is_overdue) {
+        raft_text_format(helper->failure, sizeof helper->failure,
+                         "the recipe's helper did not open TCP port %u in %d s (see %s)",
+                         helper->port, OPEN_MS / 1000, path);
+        fail_start(supervisor);
+    }
+}
+
+void raft_helper_poll(struct raft_supervisor *supervisor, uint64_t now)
+{
+    switch (supervisor->helper.state) {
+    case RAFT_HELPER_ABSENT:
+        break;
+    case RAFT_HELPER_AWAITS_PORT:
+        start_if_port_is_free(supervisor, now);
+        break;
+    case RAFT_HELPER_STARTING:
+        check_start(supervisor, now);
+        break;
+    case RAFT_HELPER_READY:
+        notice_end(supervisor);
+        break;
+    }
 }
 
 void raft_helper_end(struct raft_supervisor *supervisor)
@@ -253,4 +296,5 @@ void raft_helper_end(struct raft_supervisor *supervisor)
     if (supervisor->helper.program != NULL) {
         supervisor->options->runner->end(&supervisor->helper.program);
     }
+    supervisor->helper.state = RAFT_HELPER_ABSENT;
 }

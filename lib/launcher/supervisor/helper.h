@@ -12,18 +12,21 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* Starts the helper unless it runs or the recipe has none, and waits a few seconds at most until it
- * is ready. False: supervisor->helper.failure says why it did not start. */
+/* Returns whether a node may start, because the helper is ready or the recipe has none. Otherwise
+ * begins a start unless one is under way. It never waits. */
 bool raft_helper_ensure(struct raft_supervisor *supervisor);
 
-/* The same for nodes that run already. A failure becomes an event. */
-void raft_helper_resume(struct raft_supervisor *supervisor);
+/* A start ends in raft_helper_poll(). If it has failed, supervisor->helper.failure says why. */
+bool raft_helper_is_starting(const struct raft_supervisor *supervisor);
+
+/* Returns when raft_helper_poll() is due; 0 = only when the descriptor is readable. */
+uint64_t raft_helper_next(const struct raft_supervisor *supervisor, uint64_t now);
 
 /* Returns a descriptor that is readable when the helper has ended; -1 = none runs. */
 int raft_helper_fd(const struct raft_supervisor *supervisor);
 
-/* Reports the end of the helper. */
-void raft_helper_poll(struct raft_supervisor *supervisor);
+/* Advances a start, and reports the end of the helper. */
+void raft_helper_poll(struct raft_supervisor *supervisor, uint64_t now);
 
 /* Kills the helper with its descendants. None need be running. */
 void raft_helper_end(struct raft_supervisor *supervisor);

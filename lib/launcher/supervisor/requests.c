@@ -113,9 +113,9 @@ static void signal_if_up(struct raft_supervisor *supervisor, struct raft_client_
 static void signal_node(struct raft_supervisor *supervisor, struct raft_client_request *request,
                         struct raft_child *child)
 {
-    bool awaits_restart = child->state == RAFT_SHM_PROCESS_BACKOFF;
+    bool awaits_start = child->state == RAFT_SHM_PROCESS_BACKOFF || child->awaits_helper;
     if (raft_request_is_about_pause(request) ||
-        (awaits_restart && !raft_child_is_deadly(request->signal))) {
+        (awaits_start && !raft_child_is_deadly(request->signal))) {
         signal_if_up(supervisor, request, child);
         return;
     }
@@ -144,8 +144,8 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
         child->end_asked = true;
     }
 
-    /* A node in its backoff has no process. There the kill only cancels the restart. */
-    if (request->signal == SIGKILL || awaits_restart) {
+    /* A node that waits for its start has no process, so the kill only cancels that start. */
+    if (request->signal == SIGKILL || awaits_start) {
         raft_child_deliver(supervisor, child, RAFT_SERVICE_ASK_KILL);
         return;
     }

@@ -18,7 +18,8 @@
  *
  * exited leads from every state with a process to DOWN; spawn_failed from STARTING. Killing is not
  * a state: after SIGKILL the state stays until the exit. A pause while the node starts changes
- * nothing: the node is up only after it has reported that it is ready.
+ * nothing: the node is up only after it has reported that it is ready. A node that waits for
+ * the helper of its recipe is STARTING without a process, and "exits" at once if it is told to end.
  */
 #ifndef RAFT_SUPERVISOR_SERVICE_H
 #define RAFT_SUPERVISOR_SERVICE_H

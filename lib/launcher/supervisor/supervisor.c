@@ -96,7 +96,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
 
     if (has_processes(&supervisor)) {
-        raft_helper_resume(&supervisor);
+        (void)raft_helper_ensure(&supervisor); /* A failure becomes an event. */
     }
 
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
@@ -297,10 +297,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
         handle_data_change(supervisor);
     } else if (fd == supervisor->owner) {
         handle_owner_end(supervisor);
-    } else if (fd == supervisor->run_record.fd) {
+    } else if (fd == supervisor->run_record.fd || fd == raft_helper_fd(supervisor)) {
         return; /* The end of the turn reads it. */
-    } else if (fd == raft_helper_fd(supervisor)) {
-        raft_helper_poll(supervisor);
     } else if (child == NULL) {
         serve_clients(supervisor);
     } else if (fd == child->process.ready) {
@@ -332,6 +330,7 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
         lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now, has_frozen));
     }
     lower_to_deadline(&earliest, supervisor->run_record.deadline);
+    lower_to_deadline(&earliest, raft_helper_next(supervisor, now));
     lower_to_deadline(&earliest, raft_members_next(supervisor, now));
     lower_to_deadline(&earliest, has_frozen && !supervisor->spec.edited ? now + EDITS_MS : 0);
 
@@ -377,6 +376,9 @@ static void run_loop(struct raft_supervisor *supervisor)
         for (uint32_t i = 0; i < supervisor->children_count; i++) {
             raft_child_deadline(supervisor, &supervisor->children[i], raft_clock_ms());
         }
+
+        raft_helper_poll(supervisor, raft_clock_ms());
+        raft_children_follow_helper(supervisor);
 
         /* Answers come after all changes of this turn, so that they see them. */
         raft_members_poll(supervisor, raft_clock_ms());

@@ -33,6 +33,7 @@ struct raft_child {
     bool end_asked;              /* the coming exit was requested */
     int survived_signal;         /* of a `kill` that timed out; 0 = none */
     bool ours;                   /* our child process: its exit status is known */
+    bool awaits_helper;          /* it is STARTING, but has no process until the helper is ready */
     struct raft_process process; /* descriptors of -1 = none */
     /* Sockets of its ports. -1: an adopted node or another program has the port, or it has none. */
     int reserved[RAFT_RESERVES];
@@ -90,10 +91,19 @@ struct raft_client_request {
     char refused[1024]; /* why nodes failed; the last RAFT_ADVICE_TEXT bytes are for advice */
 };
 
+enum raft_helper_state {
+    RAFT_HELPER_ABSENT,
+    RAFT_HELPER_AWAITS_PORT, /* An earlier helper may still have it. */
+    RAFT_HELPER_STARTING,    /* It runs, but has not opened its port yet. */
+    RAFT_HELPER_READY
+};
+
 /* The helper of a recipe (helper.h). */
 struct raft_helper {
+    enum raft_helper_state state;
     struct raft_program *program;  /* NULL = none runs */
-    uint64_t retry_ms;             /* after a failed start, no other is tried before this time */
+    uint16_t port;                 /* 0 = it has none */
+    uint64_t deadline;             /* of the states AWAITS_PORT and STARTING */
     char failure[RAFT_CHILD_TEXT]; /* why the last start failed */
 };
 

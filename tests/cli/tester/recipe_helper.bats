@@ -8,7 +8,9 @@ load ../cli.bash
 setup() {
   cluster_home && cd "$BATS_TEST_TMPDIR" || return
   cat > helper.py << END
-import os, socket, subprocess, sys
+import os, socket, subprocess, sys, time
+while os.path.exists("$PWD/hold"):
+    time.sleep(0.02)
 child = subprocess.Popen(["sleep", "600"])
 print(os.getpid(), child.pid, os.getppid(), sys.argv[1], file=open("$PWD/pids", "w"), flush=True)
 door = socket.create_server(("127.0.0.1", int(sys.argv[1])))
@@ -66,6 +68,26 @@ await_helper_end() { await_exit "$helper" && await_exit "$child" && await_exit "
     kill -0 "$helper"
   done
   assert_equal "$(raftctl events | grep -c "the recipe's helper was killed")" 2
+}
+
+@test "while the helper starts, the supervisor serves requests, and a node that waits for it can be ended" {
+  start
+  for end in 'kill n1' 'kill -s TERM n1' 'stop n1' 'kill n2'; do
+    raftctl stop n1
+    kill -9 "$helper"
+    await_helper_end
+    touch hold
+
+    raftctl start n1 3>&- &
+    until [[ $(raftctl status n1 -o process) == starting ]]; do kill -0 $! && poll_pause; done
+    # shellcheck disable=SC2086 # It has several words.
+    raftctl $end
+    rm hold
+    if [[ $end == *n1 ]]; then wait $! && return 1; else wait $!; fi
+
+    raftctl start n1
+    read_pids
+  done
 }
 
 @test "the helper gets another port if its own was taken while the cluster was down" {
