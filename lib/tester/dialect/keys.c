@@ -238,6 +238,12 @@ bool raft_program_keys_has(const struct raft_program_keys *keys, enum raft_progr
     return find_best(keys, field) >= 0;
 }
 
+bool raft_program_keys_is_guess(const struct raft_program_keys *keys,
+                                const struct raft_program_key *key, enum raft_program_field field)
+{
+    return !is_given(keys, key, field) && !raft_program_matches(rows[field].usual, key->simple);
+}
+
 bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys)
 {
     bool is_pre = false;

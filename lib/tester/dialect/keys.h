@@ -39,6 +39,10 @@ const struct raft_program_key *raft_program_keys_find(struct raft_program_keys *
 
 bool raft_program_keys_has(const struct raft_program_keys *keys, enum raft_program_field field);
 
+/* Returns whether the key has neither a usual name of this field nor one from program_fields. */
+bool raft_program_keys_is_guess(const struct raft_program_keys *keys,
+                                const struct raft_program_key *key, enum raft_program_field field);
+
 /* May an unread key of a request for a vote mark a pre-vote, which promises nothing? */
 bool raft_program_keys_may_be_pre_vote(const struct raft_program_keys *keys);
 /* Sets message->unread_hash and unread_keys from the unread keys, without names of nodes, ids of

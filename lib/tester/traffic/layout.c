@@ -56,6 +56,22 @@ static uint64_t find_keys(const struct raft_program_keys *keys, const char *patt
     return found;
 }
 
+/* An unknown flag of a request may mark a pre-vote too. A pre-vote promises nothing, so this guess
+ * can hide a mistake in the votes, but a request with such a flag is never accused. */
+static void find_pre_vote_keys(struct raft_traffic_layout *layout,
+                               const struct raft_program_keys *keys)
+{
+    uint64_t named = find_keys(keys, "*pre *prevot*");
+    uint64_t others = find_keys(keys, "!*transfer* !*force* !*request !*raft *") & ~named;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        if (keys->list[i].kind == RAFT_JSON_BOOL) {
+            layout->unknown_flags |= others & UINT64_C(1) << i;
+        }
+    }
+
+    layout->pre_vote_keys = named | layout->unknown_flags;
+}
+
 static void find_places(struct raft_traffic_layout *layout, struct raft_program_keys *keys)
 {
     memset(layout->places, -1, sizeof layout->places);
@@ -80,19 +96,17 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
          * named the entries. */
         bool is_other_list = field == RAFT_PROGRAM_ENTRIES && keys->names->list[field][0] == 0 &&
                              !raft_program_matches("*entr* *log* suffix", key->simple);
-        if (!is_other_list) {
-            layout->places[field] = (int8_t)(key - keys->list);
+        if (is_other_list) {
+            continue;
+        }
+
+        layout->places[field] = (int8_t)(key - keys->list);
+        if (raft_program_keys_is_guess(keys, key, field)) {
+            layout->guessed |= 1U << field;
         }
     }
 
-    layout->pre_vote_keys = find_keys(keys, "*pre *prevot*");
-    uint64_t others = find_keys(keys, "!*transfer* !*force* !*request !*raft *");
-    for (uint32_t i = 0; i < keys->count; i++) {
-        if (keys->list[i].kind == RAFT_JSON_BOOL) {
-            layout->pre_vote_keys |= others & UINT64_C(1) << i;
-        }
-    }
-
+    find_pre_vote_keys(layout, keys);
     layout->group_keys = find_keys(keys, "*group *groupid *groupname *shard *shardid gid regionid "
                                          "partitionid tabletid rangeid");
     layout->type_keys = find_keys(keys, "*type *class *kind *method action rpc rpcname cmd command "
@@ -252,7 +266,8 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
         layout->type = guess_by_label(layout, value, labels.list[i], has_vote_keys);
     }
 
-    if (layout->type == RAFT_TRAFFIC_NO_TYPE && !is_snapshot) {
+    layout->is_named = layout->type != RAFT_TRAFFIC_NO_TYPE;
+    if (!layout->is_named && !is_snapshot) {
         layout->type = guess_by_keys(layout, has_vote_keys);
         layout->may_answer_any = HAS(TERM) && HAS(SUCCESS) && !HAS(ENTRIES) && !has_vote_keys;
     }

@@ -18,11 +18,14 @@ struct raft_traffic_layout {
     uint32_t keys_count;
     enum raft_program_field type;            /* such as RAFT_PROGRAM_REQUEST_VOTE */
     bool may_answer_any;                     /* it has a result, but nothing says for what */
+    bool is_named;                           /* a label gives its type, and not only its keys */
     bool is_pre_vote;                        /* by its name */
     char name[RAFT_PROGRAM_TYPE_BYTES];      /* what program_fields would call its type */
     int8_t places[RAFT_PROGRAM_FIELD_COUNT]; /* of the key of each field; -1 = none */
+    uint32_t guessed;                        /* mask of the fields whose key has an unusual name */
     uint64_t type_keys;                      /* their values may name the type */
     uint64_t pre_vote_keys;                  /* flags that may mark a pre-vote */
+    uint64_t unknown_flags;                  /* those of them whose name does not say so */
     uint64_t group_keys;                     /* they name a Raft group */
 };
 

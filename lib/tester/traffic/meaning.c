@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/text.h"
 
 #define BIT RAFT_PROGRAM_BIT
@@ -205,6 +206,61 @@ bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
     }
 
     return false;
+}
+
+/* One structure may serve both directions, with a flag that says which one it is. */
+static uint64_t hash_unknown_key(const struct raft_program_key *key)
+{
+    uint64_t hash = raft_hash_bytes(RAFT_HASH_SEED, key->path, strlen(key->path));
+    if (raft_program_matches("*reply* *resp* *req *request *answer*", key->simple)) {
+        return raft_hash_word(hash, raft_json_bool(key->object, key->name, false));
+    }
+
+    return hash;
+}
+
+struct raft_traffic_form raft_traffic_find_form(const struct raft_traffic_reading *reading)
+{
+    const char *name = reading->layout->name;
+    struct raft_traffic_form form = {.name = raft_hash_bytes(RAFT_HASH_SEED, name, strlen(name))};
+
+    for (uint32_t i = 0; i < reading->keys.count; i++) {
+        const struct raft_program_key *key = &reading->keys.list[i];
+        if (key->kind == RAFT_JSON_NULL || key == find_key(reading, RAFT_PROGRAM_TERM)) {
+            continue;
+        }
+
+        if (is_field_of_append(reading, key)) {
+            form.describes_log = true;
+        } else if (!is_known_key(reading, i)) {
+            form.unknown += hash_unknown_key(key); /* A sum does not depend on their order. */
+        }
+    }
+
+    return form;
+}
+
+bool raft_traffic_explain_unread_vote(const struct raft_traffic_reading *reading,
+                                      const struct raft_traffic_message *message, char *text,
+                                      size_t bytes)
+{
+    if (message->meaning.type != RAFT_MESSAGE_VOTE_REPLY ||
+        (message->missing & BIT(VOTE_GRANTED)) == 0) {
+        return false;
+    }
+
+    /* A refusal may leave out its result, and give a reason instead. That is seldom a flag. */
+    if (reading->layout->unknown_flags == 0) {
+        return false;
+    }
+
+    char quoted[RAFT_TRAFFIC_TEXT_BYTES];
+    raft_traffic_quote(reading, quoted);
+    raft_text_format(text, bytes,
+                     "votes are not counted, because no result is recognized in the reply %.140s; "
+                     "name its key with --fields vote_granted=KEY",
+                     quoted);
+    return true;
 }
 
 bool raft_traffic_may_be_pre_vote(const struct raft_traffic_reading *reading)

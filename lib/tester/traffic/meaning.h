@@ -55,6 +55,20 @@ void raft_traffic_find_group(const struct raft_traffic_reading *reading,
 void raft_traffic_add_unread(const struct raft_traffic_reading *reading,
                              struct raft_traffic_marks *to);
 
+/* What tells a request from a reply that has the same name. */
+struct raft_traffic_form {
+    uint64_t name;      /* a hash of its label */
+    uint64_t unknown;   /* a hash of the keys that a request does not need; 0 = it has none */
+    bool describes_log; /* it has entries, a commit index or a position in a log */
+};
+struct raft_traffic_form raft_traffic_find_form(const struct raft_traffic_reading *reading);
+
+/* Returns whether a reply to a request for votes may hold its result in an unknown key. If so,
+ * writes a sentence that quotes the reply and says how to name the key. */
+bool raft_traffic_explain_unread_vote(const struct raft_traffic_reading *reading,
+                                      const struct raft_traffic_message *message, char *text,
+                                      size_t bytes);
+
 /* Whether a request for votes or its reply has an unknown key, which may mark a pre-vote. */
 bool raft_traffic_may_be_pre_vote(const struct raft_traffic_reading *reading);
 

@@ -19,6 +19,7 @@ struct raft_traffic_request *raft_traffic_add_request(struct raft_traffic_reques
     struct raft_traffic_request *request =
         &requests->ring[requests->count++ % RAFT_TRAFFIC_REQUESTS_MAX];
     *request = (struct raft_traffic_request){.message = *message,
+                                             .form = raft_traffic_find_form(reading),
                                              .connection = route.connection,
                                              .number = number,
                                              .serial = (int64_t)requests->count};
@@ -77,13 +78,14 @@ static bool is_only_request(struct raft_traffic_requests *requests,
 {
     const struct raft_message *asked = &request->message.meaning;
     bool is_only = !request->is_unsure;
+    bool names_type =
+        reading->layout->is_named || reading->layout->type == raft_traffic_reply_type(request);
 
     for (int pass = 0; pass < 2; pass++) { /* The first one looks, the second one marks. */
         for (uint64_t i = 0;
              i < MIN(requests->count, RAFT_TRAFFIC_REQUESTS_MAX) && (pass == 0 || !is_only); i++) {
             struct raft_traffic_request *other = &requests->ring[i];
-            bool may_fit = reading->layout->type == RAFT_TRAFFIC_NO_TYPE ||
-                           other->message.meaning.type == asked->type;
+            bool may_fit = !names_type || other->message.meaning.type == asked->type;
             if (is_open(other, route) && may_fit) {
                 is_only &= are_alike(&other->message.meaning, asked);
                 other->is_unsure |= pass == 1;
@@ -128,6 +130,110 @@ struct raft_traffic_request *raft_traffic_find_request(struct raft_traffic_reque
 
     return found;
 }
+
+/* -- replies that look like requests ----------------------------------------------------------- */
+
+static bool has_type_of(const struct raft_traffic_layout *layout,
+                        const struct raft_traffic_request *request)
+{
+    bool is_vote = request->message.meaning.type == RAFT_MESSAGE_VOTE;
+    return layout->type == (is_vote ? RAFT_PROGRAM_REQUEST_VOTE : RAFT_PROGRAM_APPEND_ENTRIES);
+}
+
+/* In most servers only the side that opens a connection sends requests on it. */
+static bool answers_by_direction(const struct raft_traffic_requests *requests,
+                                 const struct raft_traffic_request *request,
+                                 const struct raft_traffic_reading *reading,
+                                 struct raft_traffic_route route)
+{
+    const struct raft_traffic_layout *layout = reading->layout;
+    if (requests->is_duplex || reading->value->side != RAFT_TRAFFIC_ACCEPTOR ||
+        request->connection != route.connection) {
+        return false;
+    }
+
+    /* A heartbeat may stay unanswered, so a message with another name need not be its reply. */
+    if (layout->is_named) {
+        return has_type_of(layout, request);
+    }
+
+    /* Neither need a message with an unknown name, which may be a receipt before the reply. */
+    bool has_unknown_name = layout->type == RAFT_TRAFFIC_NO_TYPE && layout->name[0] != 0;
+    return !has_unknown_name && layout->places[RAFT_PROGRAM_TERM] >= 0;
+}
+
+/* If requests travel in both directions, the server itself must tell them from replies by their
+ * content. All nodes run one program, so a request resembles the one that is open. */
+static bool answers_by_form(const struct raft_traffic_request *request,
+                            const struct raft_traffic_layout *layout,
+                            const struct raft_traffic_form *form)
+{
+    if (!has_type_of(layout, request)) {
+        return false;
+    }
+
+    /* It has a key that may be its result. */
+    if (form->unknown != 0 && form->unknown != request->form.unknown) {
+        return true;
+    }
+
+    /* The reply to an append may have only a term. */
+    return layout->type == RAFT_PROGRAM_APPEND_ENTRIES && form->name == request->form.name &&
+           request->form.describes_log && !form->describes_log;
+}
+
+/* Only the node's own requests are certain: a received one may be the reply to a former process. */
+static bool has_sent_form(const struct raft_traffic_requests *requests,
+                          const struct raft_traffic_form *form, raft_id self)
+{
+    for (uint64_t i = 0; i < MIN(requests->count, RAFT_TRAFFIC_REQUESTS_MAX); i++) {
+        const struct raft_traffic_request *request = &requests->ring[i];
+        if (request->message.meaning.from == self && request->form.name == form->name &&
+            request->form.unknown == form->unknown &&
+            request->form.describes_log == form->describes_log) {
+            return true;
+        }
+    }
+
+    return false;
+}
+
+struct raft_traffic_request *raft_traffic_find_disguised(struct raft_traffic_requests *requests,
+                                                         const struct raft_traffic_reading *reading,
+                                                         struct raft_traffic_route route,
+                                                         raft_id self)
+{
+    const struct raft_traffic_form form = raft_traffic_find_form(reading);
+    struct raft_traffic_request *found = NULL;
+
+    for (uint64_t i = 1; i <= MIN(requests->count, RAFT_TRAFFIC_REQUESTS_MAX); i++) {
+        struct raft_traffic_request *request =
+            &requests->ring[(requests->count - i) % RAFT_TRAFFIC_REQUESTS_MAX];
+        if (!is_open(request, route)) {
+            continue;
+        }
+
+        if (answers_by_direction(requests, request, reading, route)) {
+            return request;
+        }
+        if (found == NULL && answers_by_form(request, reading->layout, &form)) {
+            found = request;
+        }
+    }
+
+    return found != NULL && !has_sent_form(requests, &form, self) ? found : NULL;
+}
+
+bool raft_traffic_may_cross(const struct raft_traffic_reading *reading,
+                            const struct raft_traffic_request *request)
+{
+    const struct raft_traffic_form form = raft_traffic_find_form(reading);
+    return reading->layout->type == RAFT_PROGRAM_REQUEST_VOTE &&
+           has_type_of(reading->layout, request) && form.unknown == 0 &&
+           form.describes_log == request->form.describes_log;
+}
+
+/* -- pairs ------------------------------------------------------------------------------------- */
 
 /* Fills in what a reply does not say itself. */
 static void complete_reply(struct raft_traffic_message *reply,

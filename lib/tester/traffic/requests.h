@@ -3,6 +3,10 @@
  * Pairs the replies in the traffic of a server with their requests. A "call" and its "return" are a
  * request and a reply that the format itself pairs, as HTTP does. For any other reply the request
  * is a guess, and message.is_paired says whether it is certain.
+ *
+ * A reply need not look like one: it may repeat the type of its request, and give its result an
+ * unknown name. If it were read as a request, a voter would seem to campaign, and a follower to
+ * lead. So raft_traffic_find_disguised() also uses the direction and the order of the messages.
  */
 #ifndef RAFT_TRAFFIC_REQUESTS_H
 #define RAFT_TRAFFIC_REQUESTS_H
@@ -13,6 +17,7 @@ enum { RAFT_TRAFFIC_REQUESTS_MAX = 1024 };
 
 struct raft_traffic_request {
     struct raft_traffic_message message;
+    struct raft_traffic_form form;
     uint64_t connection;
     uint64_t number;       /* of its call */
     int64_t serial;        /* its id for the facts, which prefer rising ones */
@@ -26,6 +31,7 @@ struct raft_traffic_request {
 struct raft_traffic_requests {
     struct raft_traffic_request ring[RAFT_TRAFFIC_REQUESTS_MAX];
     uint64_t count; /* of all that were added */
+    bool is_duplex; /* a request has certainly come from the side that accepted its connection */
 };
 
 /* Gives the message its id, and keeps a copy. The caller sets term_before. */
@@ -39,6 +45,18 @@ struct raft_traffic_request *raft_traffic_add_request(struct raft_traffic_reques
 struct raft_traffic_request *raft_traffic_find_request(struct raft_traffic_requests *requests,
                                                        const struct raft_traffic_reading *reading,
                                                        struct raft_traffic_route route);
+
+/* For a value whose keys and type do not show a reply: returns the open request that it probably
+ * answers all the same. NULL: it is no reply. `self` is the node that keeps these requests. */
+struct raft_traffic_request *raft_traffic_find_disguised(struct raft_traffic_requests *requests,
+                                                         const struct raft_traffic_reading *reading,
+                                                         struct raft_traffic_route route,
+                                                         raft_id self);
+
+/* Returns whether a value has the form of this request for votes, and no key for a result. Then two
+ * candidates have probably asked each other at once. */
+bool raft_traffic_may_cross(const struct raft_traffic_reading *reading,
+                            const struct raft_traffic_request *request);
 
 /* Returns the type that a reply to this request has. */
 enum raft_program_field raft_traffic_reply_type(const struct raft_traffic_request *request);

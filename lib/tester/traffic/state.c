@@ -520,30 +520,24 @@ static void doubt_own_pre_vote(const struct raft_traffic_state *state,
     }
 }
 
-struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
-                                                    const struct raft_traffic_reading *reading,
-                                                    struct raft_traffic_route route, raft_time now)
+static struct raft_traffic_message read_message(const struct raft_traffic_reading *reading,
+                                                enum raft_program_field type,
+                                                struct raft_traffic_route route)
 {
-    const struct raft_traffic_value *value = reading->value;
-    enum raft_program_field type = reading->layout->type;
-    bool is_reply = value->part == RAFT_TRAFFIC_RETURN || reading->layout->may_answer_any ||
-                    type == RAFT_PROGRAM_REQUEST_VOTE_REPLY ||
-                    type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
-    struct raft_traffic_request *request =
-        is_reply ? raft_traffic_find_request(&state->requests, reading, route) : NULL;
-
-    if (is_reply && request == NULL) {
-        const struct raft_traffic_message unpaired = {.meaning = {.from = route.from}};
-        note_uncounted(state, &unpaired);
-        return unpaired;
-    }
-
-    struct raft_traffic_message message =
-        raft_traffic_read(reading, is_reply ? raft_traffic_reply_type(request) : type);
+    struct raft_traffic_message message = raft_traffic_read(reading, type);
     message.meaning.from = route.from;
     message.meaning.to = route.to;
+    return message;
+}
 
-    if (message.meaning.type == 0 && !is_reply && state->leader == 0 &&
+/* is_certain is false for a request for votes that may be a reply instead. */
+static struct raft_traffic_message take_request(struct raft_traffic_state *state,
+                                                const struct raft_traffic_reading *reading,
+                                                struct raft_traffic_route route, bool is_certain,
+                                                raft_time now)
+{
+    struct raft_traffic_message message = read_message(reading, reading->layout->type, route);
+    if (message.meaning.type == 0 && state->leader == 0 &&
         state->facts->role == RAFT_ROLE_CANDIDATE) {
         /* No append has been understood yet. This may be one, which ends the election. */
         raft_traffic_expect_message(state, now);
@@ -558,17 +552,84 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
         return message;
     }
 
-    if (is_reply) {
-        raft_traffic_pair_reply(&state->requests, reading, route, &message, request);
-        doubt_own_pre_vote(state, reading, &message);
-        note_uncounted(state, &message);
-    } else {
-        request = raft_traffic_add_request(&state->requests, reading, route, &message);
-        request->term_before = state->facts->term;
-    }
-
+    struct raft_traffic_request *request =
+        raft_traffic_add_request(&state->requests, reading, route, &message);
+    request->term_before = state->facts->term;
+    request->may_be_pre |= !is_certain;
+    state->requests.is_duplex |= is_certain && reading->value->side == RAFT_TRAFFIC_ACCEPTOR;
     apply(state, &message, request, now);
     return message;
+}
+
+/* request: the one that it answers; NULL = none is open. */
+static struct raft_traffic_message take_reply(struct raft_traffic_state *state,
+                                              const struct raft_traffic_reading *reading,
+                                              struct raft_traffic_route route,
+                                              struct raft_traffic_request *request, raft_time now)
+{
+    struct raft_traffic_message message = {.meaning = {.from = route.from}};
+    if (request != NULL) {
+        message = read_message(reading, raft_traffic_reply_type(request), route);
+    }
+
+    if (request == NULL || message.meaning.type == 0) {
+        note_uncounted(state, &message);
+        return message;
+    }
+
+    raft_traffic_pair_reply(&state->requests, reading, route, &message, request);
+    doubt_own_pre_vote(state, reading, &message);
+    note_uncounted(state, &message);
+    apply(state, &message, request, now);
+    return message;
+}
+
+/* Takes a value that only its direction or its form suggests to be the reply to this request. */
+static struct raft_traffic_message
+take_disguised(struct raft_traffic_state *state, const struct raft_traffic_reading *reading,
+               struct raft_traffic_route route, struct raft_traffic_request *request, raft_time now)
+{
+    /* The rules must allow for both a vote and a request for one, unless it has a known result or
+     * the type of an append. */
+    const struct raft_traffic_message unread = read_message(reading, RAFT_TRAFFIC_NO_TYPE, route);
+    const struct raft_traffic_layout *layout = reading->layout;
+    bool has_vote = layout->places[RAFT_PROGRAM_VOTE_GRANTED] >= 0;
+    if (!has_vote && layout->type != RAFT_PROGRAM_APPEND_ENTRIES) {
+        note_uncounted(state, &unread);
+    }
+
+    if (raft_traffic_may_cross(reading, request)) {
+        return take_request(state, reading, route, false, now);
+    }
+
+    return take_reply(state, reading, route, request, now);
+}
+
+static bool shows_reply(const struct raft_traffic_reading *reading)
+{
+    const struct raft_traffic_layout *layout = reading->layout;
+    return reading->value->part == RAFT_TRAFFIC_RETURN || layout->may_answer_any ||
+           layout->type == RAFT_PROGRAM_REQUEST_VOTE_REPLY ||
+           layout->type == RAFT_PROGRAM_APPEND_ENTRIES_REPLY;
+}
+
+struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *state,
+                                                    const struct raft_traffic_reading *reading,
+                                                    struct raft_traffic_route route, raft_time now)
+{
+    struct raft_traffic_requests *requests = &state->requests;
+    if (shows_reply(reading)) {
+        return take_reply(state, reading, route,
+                          raft_traffic_find_request(requests, reading, route), now);
+    }
+
+    struct raft_traffic_request *request =
+        raft_traffic_find_disguised(requests, reading, route, state->options.self);
+    if (request != NULL) {
+        return take_disguised(state, reading, route, request, now);
+    }
+
+    return take_request(state, reading, route, true, now);
 }
 
 /* The facts get it only for the rules: the node may come back with a lower term, and show that. */

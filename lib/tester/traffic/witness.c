@@ -19,6 +19,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "rules/causes.h"
+#include "traffic/guesses.h"
 
 #define BIT        RAFT_PROGRAM_BIT
 #define RULE(name) RAFT_PROGRAM_RULE_##name
@@ -61,6 +62,7 @@ struct raft_traffic_witness {
     struct own_campaign campaign;
     struct own_entries entries;
     struct raft_traffic_ports ports;
+    struct raft_traffic_guesses guesses;
     bool has_unknown_voters;
     bool has_led;       /* in this process */
     raft_term led;      /* the newest such term */
@@ -126,13 +128,21 @@ static void share(struct raft_traffic_witness *witness)
     witness->options.share(witness->options.context);
 }
 
+static void publish(const struct raft_traffic_witness *witness,
+                    struct raft_traffic_finding *finding)
+{
+    raft_traffic_explain_guesses(&witness->guesses, finding->rule, finding->guess,
+                                 sizeof finding->guess);
+    witness->options.find(witness->options.context, finding);
+}
+
 static void report(const struct raft_traffic_witness *witness, struct raft_traffic_finding *finding)
 {
     if (finding->doubt == NULL && witness->record->group_doubt[0] != 0) {
         finding->doubt = witness->record->group_doubt;
     }
 
-    witness->options.find(witness->options.context, finding);
+    publish(witness, finding);
 }
 
 /* -- groups ------------------------------------------------------------------------------------ */
@@ -475,7 +485,7 @@ static void compare_claims(struct raft_traffic_witness *witness,
         finding.clues = own->has_campaigned ? rival->clues : own->clues;
     }
 
-    witness->options.find(witness->options.context, &finding);
+    publish(witness, &finding);
 }
 
 /* `source` is the record of any node, also of this one. */
@@ -734,6 +744,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
     witness->message = message;
     witness->way = way;
     witness->line[0] = 0;
+    raft_traffic_note_guesses(&witness->guesses, reading, message);
 
     if ((type == 0 && !is_sent) || raft_traffic_has_missed(witness->options.state)) {
         witness->entries.last = 0; /* That may have been a snapshot. */

@@ -26,6 +26,7 @@ struct raft_traffic_finding {
     const char *lines[RAFT_TRAFFIC_LINES_MAX]; /* NULL follows the last one, if there is room */
     uint32_t clues;                            /* about its cause (rules/causes.h) */
     const char *doubt; /* why the messages prove nothing after all; NULL = they do */
+    char guess[256];   /* a further cause, if it rests on a key with an unusual name; "" = none */
 };
 
 /* How a request has reached its receiver. */

@@ -16,7 +16,8 @@
 
 enum { NODES = 3 };
 
-/* A step is "1>2 MESSAGE;". "1-2" is lost on its way, "1 restarts;" and "1 misses;" have none. */
+/* A step is "1>2 MESSAGE;". "1-2" is lost on its way, "1 restarts;" and "1 misses;" have none.
+ * "1=2" travels on the one connection between the two, which the lower node has opened. */
 #define ASK(term, last, more)                                                                      \
     " {'type':'request_vote','term':" #term ",'last_log_index':" #last ",'last_log_term':0" more   \
     "};"
@@ -51,7 +52,8 @@ static void note_finding(void *context, const struct raft_traffic_finding *findi
 
     char causes[512] = "";
     raft_rules_causes(finding->rule, finding->clues, causes, sizeof causes);
-    raft_text_append(found, sizeof found, ") %s\n", causes);
+    raft_text_append(found, sizeof found, ") %s\n",
+                     finding->guess[0] != 0 ? finding->guess : causes);
 }
 
 static void share(void *context)
@@ -88,7 +90,8 @@ static void start(struct node *node)
         &node->record, node->state, note_finding, share, read_other, node});
 }
 
-static void pass(struct raft_traffic_route route, bool arrives, const char *text)
+/* way: the second character of a step. */
+static void pass(struct raft_traffic_route route, char way, const char *text)
 {
     static const struct raft_program_names names;
     static struct raft_traffic_layouts layouts;
@@ -96,10 +99,15 @@ static void pass(struct raft_traffic_route route, bool arrives, const char *text
     struct raft_traffic_reading reading;
     const raft_id ends[] = {route.from, route.to};
     char why[128];
+    if (way == '=') {
+        value.side = route.from < route.to ? RAFT_TRAFFIC_OPENER : RAFT_TRAFFIC_ACCEPTOR;
+        route.connection = route.from + route.to;
+    }
+
     assert_int_equal(raft_json_parse(text, strlen(text), &value.body, why, sizeof why), RAFT_OK);
     raft_traffic_list_keys(&reading, &value, &names, &layouts);
     now += 200000;
-    for (size_t i = 0; i < (arrives ? 2 : 1); i++) {
+    for (size_t i = 0; i < (way != '-' ? 2 : 1); i++) {
         const struct node *node = &nodes[ends[i] - 1];
         const struct raft_traffic_message message =
             raft_traffic_state_take(node->state, &reading, route, now);
@@ -129,7 +137,7 @@ static void play(const char *steps)
         } else {
             pass((struct raft_traffic_route){(raft_id)(step[0] - '0'), (raft_id)(step[2] - '0'),
                                              now},
-                 step[1] == '>', step + 4);
+                 step[1], step + 4);
         }
     }
     for (struct node *node = nodes; node < nodes + NODES; node++) {
@@ -257,6 +265,71 @@ static void an_append_without_a_known_previous_index_is_doubted(void **state)
     CHECK(rows);
 }
 
+static void a_reply_is_never_read_as_a_request(void **state)
+{
+#define BACKS(term, yes) " {'type':'request_vote','term':" #term ",'backs_you':" #yes "};"
+#define PING(term, more) " {'type':'heartbeat','term':" #term more "};"
+#define SHARED(term, is_reply, yes) ASK(term, 0, ",'is_reply':" #is_reply ",'backs_you':" #yes)
+    static const struct row rows[] = {
+        /* The vote has an unknown name, on a connection and in a datagram. */
+        {"1=2" ASK(5, 0, "") "2=1" BACKS(5, true) "1=2" BEAT(5), ""},
+        {"1>2" ASK(5, 0, "") "2>1" BACKS(5, true) "1>2" BEAT(5), ""},
+        {"1>2" SHARED(5, false, false) "2>1" SHARED(5, true, true) "1>2" BEAT(5), ""},
+        /* A voter sends the request back. */
+        {"1=2" ASK(5, 0, "") "2=1" ASK(5, 0, "") "1=2" BEAT(5) "2=1" BEAT(5), ""},
+        /* A refusal is no campaign. */
+        {"3>2" ASK(5, 0, "") "2>3" VOTE(5, true) "1=2" ASK(5, 0, "") "2=1" BACKS(5, false), ""},
+        /* A candidate that has lost answers the winner. */
+        {"2=3" ASK(5, 0, "") "1=3" ASK(5, 0, "") "3=1" VOTE(5, true)
+         "1=2" PING(5, "") "2=1" PING(5, ""), ""},
+        {"2>3" ASK(5, 0, "") "1>3" ASK(5, 0, "") "3>1" VOTE(5, true)
+         "1>2" BEAT(5) "2>1 {'type':'append_entries','term':5};", ""},
+        /* A follower echoes the append, or describes its log without a type. */
+        {WINS(1, 3, 5, 0) "1=2" BEAT(5) "2=1" BEAT(5), ""},
+        {WINS(1, 3, 5, 0) "1>2" BEAT(5) "2>1" LOG(5, 0, 0, "", 0, ",'fits':1"), ""},
+        {"1=2" ASK(5, 0, "") "2=1" VOTE(5, true) "1=2" BEAT(5)
+         "2=1 {'term':5,'last_log_index':0,'last_log_term':0};", ""},
+        /* One structure serves both directions, and its result counts. */
+        {"1=2" ASK(5, 0, ",'vote_granted':false") "2=1" ASK(5, 0, ",'vote_granted':true")
+         "1=2" BEAT(5), ""},
+        {"1=2" ASK(5, 0, ",'vote_granted':false") "2=1" ASK(5, 0, ",'vote_granted':false")
+         "1=2" BEAT(5), "n1 leads term 5 with 1 vote"}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void requests_over_an_accepted_connection_are_understood(void **state)
+{
+    static const struct row rows[] = {
+        {"3=1" ASK(5, 0, "") "1=3" VOTE(5, true) "3=1" BEAT(5) "1=3" ACK(5, true), ""},
+        {"3=1" ASK(5, 0, "") "1=3" VOTE(5, false) "3=1" BEAT(5), "n3 leads term 5 with 1 vote"},
+        /* The heartbeats of the former leader are never answered. */
+        {"1=3" ASK(4, 0, "") "3=1" VOTE(4, true) "1=3" BEAT(4) "1=3" BEAT(4)
+         "3=1" ASK(5, 0, "") "1=3" VOTE(5, false) "3=1" BEAT(5), "n3 leads term 5 with 1 vote"},
+        /* Two candidates ask each other at once. The first time, that may be a reply. */
+        {"1=2" ASK(5, 0, "") "2=1" ASK(5, 0, "") "1=2" VOTE(5, false) "2=1" VOTE(5, false)
+         "2=3" ASK(5, 0, "") "3=2" VOTE(5, true) "2=1" BEAT(5), ""},
+        {"2=1" ASK(4, 0, "") "1=2" VOTE(4, false) "1=2" ASK(5, 0, "") "2=1" ASK(5, 0, "")
+         "1=2" VOTE(5, false) "2=1" BEAT(5), "n2 leads term 5 with 1 vote"}};
+    (void)state;
+    CHECK(rows);
+}
+
+static void a_finding_names_the_keys_that_were_guessed(void **state)
+{
+    static const struct row rows[] = {
+        {"1>2" ASK(5, 0, "") "2>1 {'type':'request_vote_reply','term':5,'agreed':false};"
+         "1>2" BEAT(5),
+         "n1 leads term 5 with 1 vote, its own included (n1 to n2,n2 to n1,n1 to n2,) raftctl has "
+         "misread a field (it guessed vote_granted=agreed; correct that with --fields)"},
+        {"1>2" ASK(5, 0, ",'binding':false") "2>1" VOTE(5, true)
+         "3>2" ASK(5, 0, ",'binding':false") "2>3" VOTE(5, true),
+         "n2 voted twice in term 5: for n1, and for n3 (n2 to n1,n2 to n3,) raftctl has misread a "
+         "field (it guessed that binding marks a pre-vote;"}};
+    (void)state;
+    CHECK(rows);
+}
+
 static void a_leader_lacks_committed_entries(void **state)
 {
 #define COMMITS WINS(1, 2, 5, 0) "1>2" LOG(5, 4, 5, "", 4, "") "2>1" ACK(5, true)
@@ -333,6 +406,9 @@ int main(void)
         cmocka_unit_test(a_node_votes_twice),
         cmocka_unit_test(a_leader_lacks_its_votes),
         cmocka_unit_test(an_append_without_a_known_previous_index_is_doubted),
+        cmocka_unit_test(a_reply_is_never_read_as_a_request),
+        cmocka_unit_test(requests_over_an_accepted_connection_are_understood),
+        cmocka_unit_test(a_finding_names_the_keys_that_were_guessed),
         cmocka_unit_test(a_leader_lacks_committed_entries),
         cmocka_unit_test(a_former_leader_accepts_what_does_not_fit),
         cmocka_unit_test(an_http_response_is_quoted_with_its_status),
