@@ -72,7 +72,8 @@ static bool note_once(char place[TEXT_BYTES], const char *text)
     return true;
 }
 
-static void note_doubt(enum raft_live_check check, const char *text)
+/* Says why the traffic cannot show that a check holds. Probes may still show it. */
+static void note_unchecked(enum raft_live_check check, const char *text)
 {
     if (probes.recipe.reads_traffic && !note.is_doubted[check]) {
         note.is_doubted[check] = true;
@@ -80,6 +81,17 @@ static void note_doubt(enum raft_live_check check, const char *text)
         write_note();
         adapter_tell(&adapter.common, 0, text);
     }
+}
+
+/* Keeps the first violation of a check that is not proved. */
+static void note_doubt(enum raft_live_check check, const char *text)
+{
+    if (note.checked.doubts[check][0] == 0) {
+        raft_text_format(note.checked.doubts[check], sizeof note.checked.doubts[check], "%s", text);
+        write_note();
+    }
+
+    note_unchecked(check, text);
 }
 
 void traffic_note_open(void)
@@ -173,6 +185,12 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
         fields = BIT(TERM);
     }
 
+    char why[TEXT_BYTES];
+    if (!note.is_doubted[RAFT_LIVE_VOTES] &&
+        raft_traffic_explain_unread_vote(reading, message, why, sizeof why)) {
+        note_unchecked(RAFT_LIVE_VOTES, why);
+    }
+
     for (uint32_t left = fields & message->missing & ~hints->found & ~hints->hinted; left != 0;
          left &= left - 1) {
         enum raft_program_field field = (enum raft_program_field)__builtin_ctz(left);
@@ -190,7 +208,7 @@ void traffic_note_unread(raft_id peer, const char *why, bool had_messages)
 
     (void)note_once(note.unread, text);
     if (had_messages) {
-        note_doubt(RAFT_LIVE_ELECTION, text);
+        note_unchecked(RAFT_LIVE_ELECTION, text);
     }
 }
 
@@ -246,7 +264,7 @@ static bool has_any_restarted(void)
 
 static void publish_finding(void *context, const struct raft_traffic_finding *finding)
 {
-    char text[512] = "";
+    char text[768] = "";
     (void)context;
     if (finding->doubt != NULL) {
         raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
@@ -257,6 +275,10 @@ static void publish_finding(void *context, const struct raft_traffic_finding *fi
     bool may_have_forgotten = has_any_restarted();
     uint32_t clues = finding->clues | (may_have_forgotten ? RAFT_CLUE_RESTART : 0);
     bool has_one_cause = raft_rules_causes(finding->rule, clues, text, sizeof text);
+    if (finding->guess[0] != 0) {
+        raft_text_join(text, sizeof text, "; ", "%s", finding->guess);
+        has_one_cause = false;
+    }
 
     const struct adapter_proof proof = {.rule = finding->rule,
                                         .term = finding->term,

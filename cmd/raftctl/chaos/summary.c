@@ -219,6 +219,7 @@ static void print_how_to_test_log(const struct raft_recipe *recipe, const char *
 /* Continues the line of the verdict. */
 static void print_limits(const struct chaos *chaos)
 {
+    check_name_doubts(&chaos->checks);
     if (chaos->clients != NULL && !judges_reads(chaos)) {
         printf("; reads were not judged");
     }
@@ -335,6 +336,7 @@ static void print_count_of_rows(const struct chaos *chaos, const char *word,
                                 enum chaos_result result)
 {
     printf("%s: %u of %d situations", word, chaos_rows_count(chaos, result), CHAOS_SITUATIONS);
+    check_name_doubts(&chaos->checks);
 
     uint32_t left = chaos_rows_count(chaos, CHAOS_NOT_TRIED);
     if (left > 0) {
@@ -407,6 +409,7 @@ void chaos_print_verdict(const struct chaos *chaos, const struct raft_json *repo
     if (call->verbose) {
         check_print_unchecked(&chaos->checks);
     }
+    check_print_doubts(&chaos->checks);
 
     if (chaos_has_found_nothing(chaos)) {
         print_passed(chaos);
@@ -438,6 +441,8 @@ static void print_inconclusive_situations(const struct chaos *chaos)
 void chaos_print_verdict_of_situations(const struct chaos *chaos)
 {
     int code = chaos->verdict.code;
+    check_print_doubts(&chaos->checks);
+
     if (chaos_rows_count(chaos, CHAOS_FAILED) > 0) {
         print_count_of_rows(chaos, "FAILED", CHAOS_FAILED);
     } else if (code == EXIT_NODE_DIED) {

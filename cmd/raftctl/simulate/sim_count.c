@@ -97,6 +97,7 @@ void sim_count(struct sim_search *search, const struct sim_run *run)
 
     count_situations(search, run);
     count_unchecked(search, run);
+    sim_note_doubt(search, run, true);
     add_skipped(search, run);
 
     /* The last text in the alphabet stays, so that the order of the runs does not matter. */

@@ -277,6 +277,7 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         return false;
     }
 
+    sim_note_doubt(search, &run, false);
     if (report->heartbeat >= US_PER_MS) {
         plan->heartbeat = report->heartbeat / US_PER_MS * US_PER_MS;
     }

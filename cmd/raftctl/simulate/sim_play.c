@@ -105,6 +105,7 @@ static void read_world(struct raft_story *story, struct sim_run *run)
 static void read_guest(const struct raft_guest *guest, struct sim_run *run)
 {
     const struct raft_guest_report *report = raft_guest_report(guest);
+    run->doubt = report->doubt;
     run->counts.cuts = report->cuts;
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
         run->counts.situations[i] = report->situations[i];

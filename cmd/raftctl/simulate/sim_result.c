@@ -298,6 +298,7 @@ static void print_object_of(const struct sim_search *search, struct raft_json *f
     add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->cut_off);
     add_unfinished(raft_json_add_array(json, "cut_short"), search, &search->cut_short);
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
+    raft_json_add(json, "doubts", sim_list_doubts(search));
     const struct coverage coverage = sim_coverage(search);
     coverage_add(&coverage, json);
     sim_add_situations(search, json);
@@ -349,6 +350,8 @@ static void print_no_verdict(const struct sim_search *search, const struct sim_f
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding)
 {
     enum sim_verdict verdict = search->worst.verdict;
+    sim_print_doubts(search);
+
     if (search->call->json) {
         print_json(search, finding);
     } else if (sim_is_finding(verdict)) {
@@ -394,6 +397,7 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
                         search->groups[worst].found_after);
     } else {
         raft_json_free(&findings);
+        sim_print_doubts(search);
         sim_print_summary(search);
     }
     return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[search->worst.verdict].code;
@@ -402,6 +406,10 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
 int sim_print_story_result(const struct sim_search *search, const char *name)
 {
     const struct sim_run *run = &search->worst;
+    char doubts[200] = "";
+    sim_name_doubts(search, doubts, sizeof doubts);
+    sim_print_doubts(search);
+
     if (search->call->json) {
         print_json(search, &no_finding);
     } else if (sim_is_finding(run->verdict)) {
@@ -410,7 +418,7 @@ int sim_print_story_result(const struct sim_search *search, const char *name)
     } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s before wipe", name);
     } else if (run->verdict == SIM_HELD) {
-        say(search->call, "no finding in %s", name);
+        say(search->call, "no finding in %s%s", name, doubts);
         say(search->call,
             "it passed with %" PRIu64
             " seed%s, but different timing can hide a bug; search again: raftctl sim%s",

@@ -91,6 +91,7 @@ struct sim_run {
     char checker[32];
     char text[960];
     char unread[RAFT_LIVE_COUNT][RAFT_LIVE_WHY_BYTES]; /* as from raft_guest_unread(); "" = no */
+    struct raft_guest_doubt doubt;
 };
 
 /* The runs that show the same finding. */
@@ -142,6 +143,11 @@ struct sim_search {
         uint64_t seeds[SIM_SEEDS_NAMED]; /* of the first of them */
         char why[RAFT_LIVE_WHY_BYTES];
     } unread[RAFT_LIVE_COUNT];
+    struct sim_doubt {
+        uint64_t runs; /* that have seen a violation of this check, but have not proved it */
+        uint64_t seed; /* the lowest of them */
+        char text[RAFT_LIVE_WHY_BYTES]; /* of that run, or else of the run without faults */
+    } doubts[RAFT_LIVE_COUNT];
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* of all runs, the last in the alphabet */
     char skipped[SIM_SKIPPED_BYTES];             /* the lines of all runs, each once */
     struct sim_run worst;       /* of the runs with the worst verdict, that with the lowest seed */
@@ -257,6 +263,17 @@ char *sim_write_seed(struct sim_search *search, uint64_t seed);
 struct raft_story;
 /* Makes this story print no line of its trace very often. It works for one story at a time. */
 void sim_limit_repeats(struct raft_story *story);
+
+/* -- sim_doubts.c -- */
+
+/* Keeps the doubt of a run. is_counted is false for the run without faults. */
+void sim_note_doubt(struct sim_search *search, const struct sim_run *run, bool is_counted);
+/* Appends the checks that are in doubt to the line of a verdict. */
+void sim_name_doubts(const struct sim_search *search, char *text, size_t bytes);
+/* Prints a line for each of them, unless the output is JSON. */
+void sim_print_doubts(const struct sim_search *search);
+/* Returns the same lines as an array. */
+struct raft_json *sim_list_doubts(const struct sim_search *search);
 
 /* -- sim_count.c -- */
 

@@ -393,7 +393,10 @@ static void print_totals(const struct sim_search *search)
     if (counts->cuts > 0) {
         printf(", %" PRIu64 " with a power cut", counts->cuts);
     }
-    puts(lacks_requests(search) ? "; the log was not tested." : ".");
+
+    char doubts[200] = "";
+    sim_name_doubts(search, doubts, sizeof doubts);
+    printf("%s%s.\n", doubts, lacks_requests(search) ? "; the log was not tested" : "");
 }
 
 /* Says why the pass of a program proves less than it seems to. */

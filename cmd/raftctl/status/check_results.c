@@ -125,6 +125,27 @@ void check_print_unchecked(const struct raft_view_checks *checks)
     }
 }
 
+void check_print_doubts(const struct raft_view_checks *checks)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (checks->doubts[check][0] != 0) {
+            printf("DOUBT: %s: ", raft_live_name(check));
+            print_labelled("", checks->doubts[check]);
+        }
+    }
+}
+
+void check_name_doubts(const struct raft_view_checks *checks)
+{
+    const char *before = "; in doubt: ";
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (checks->doubts[check][0] != 0) {
+            printf("%s%s", before, raft_live_name(check));
+            before = ", ";
+        }
+    }
+}
+
 static void print_and_free(FILE *file, const char *before, struct raft_json *json)
 {
     char *text = raft_json_text(json);

@@ -25,6 +25,12 @@ void check_print_broken(const struct raft_view_checks *checks);
 /* Prints a line for each check that could not be made. */
 void check_print_unchecked(const struct raft_view_checks *checks);
 
+/* A "doubt" is a violation that was seen, but is not proved. It changes no exit code. Prints a line
+ * for each one, which says how to settle it. */
+void check_print_doubts(const struct raft_view_checks *checks);
+/* Continues the line of a verdict with the checks that have one. */
+void check_name_doubts(const struct raft_view_checks *checks);
+
 /* Writes the results, the status and the events that the table still has as JSON. Returns an exit
  * code. */
 int check_save(struct call *call, const struct raft_view_checks *checks, const char *path);

@@ -110,6 +110,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         print_object(json);
     } else {
         check_print(call, checks);
+        check_print_doubts(checks);
         if (worst == RAFT_LIVE_BROKEN) {
             printf("UNSAFE: ");
             check_print_broken(checks);

@@ -399,7 +399,12 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         struct raft_live_result result;
         raft_live_result(checks->live, i, &result);
-        raft_json_add(list, NULL, status_json_check(i, &result, &checks->verdicts[i]));
+
+        struct raft_json *check = status_json_check(i, &result, &checks->verdicts[i]);
+        if (checks->doubts[i][0] != 0) {
+            raft_json_add_string(check, "doubt", checks->doubts[i]);
+        }
+        raft_json_add(list, NULL, check);
     }
     return list;
 }

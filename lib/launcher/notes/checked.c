@@ -10,7 +10,12 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_checked, unchecked[RAFT_LIVE_##check], key), .is_optional = true},
     RAFT_LIVE_CHECKS(X)
 #undef X
-        {RAFT_NOTE_KEY(raft_note_checked, went_back, "went_back"), .is_optional = true},
+#define X(check, key, what)                                                                        \
+    {RAFT_NOTE_KEY(raft_note_checked, doubts[RAFT_LIVE_##check], key "_doubt"),                    \
+     .is_optional = true},
+        RAFT_LIVE_CHECKS(X)
+#undef X
+            {RAFT_NOTE_KEY(raft_note_checked, went_back, "went_back"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_checked, has_compared, "applied")},
     {RAFT_NOTE_KEY(raft_note_checked, leader, "leader")},
     {RAFT_NOTE_KEY(raft_note_checked, term, "term")},

@@ -17,6 +17,7 @@
 /* An empty text means that there is none. */
 struct raft_note_checked {
     char unchecked[RAFT_LIVE_COUNT][512]; /* why a check cannot be made */
+    char doubts[RAFT_LIVE_COUNT][512];    /* a violation that was seen, but is not proved */
     bool has_claims;                      /* only read: the traffic has shown that it led */
     /* The rest is for stdio nodes. */
     char went_back[512]; /* how its term has gone back; it outlasts a restart */

@@ -175,6 +175,10 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
             if (note.unchecked[check][0] != 0) {
                 raft_live_set_unchecked(checks->live, check, note.unchecked[check]);
             }
+            if (note.doubts[check][0] != 0) {
+                raft_text_format(checks->doubts[check], sizeof checks->doubts[check], "%s",
+                                 note.doubts[check]);
+            }
         }
     }
 
@@ -191,6 +195,11 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
             rule.causes = causes;
         }
         raft_view_checks_accuse(checks, shm, check, failure, &rule);
+
+        /* A proof settles the doubt. */
+        if (checks->verdicts[check].text != NULL) {
+            checks->doubts[check][0] = 0;
+        }
     }
 }
 

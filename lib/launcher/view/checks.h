@@ -20,6 +20,8 @@ struct raft_view_checks {
     struct raft_shm_cursor cursor;                      /* of the next event */
     bool is_reading;                                    /* there was a first read */
     struct raft_note_verdict verdicts[RAFT_LIVE_COUNT]; /* of the checks that have failed */
+    /* A violation that a node has seen, why it is not proved, and how to settle it; "" = none. */
+    char doubts[RAFT_LIVE_COUNT][512];
 };
 
 /* Begins with the oldest events that the table still has. */

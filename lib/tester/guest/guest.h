@@ -58,10 +58,17 @@ enum raft_guest_stop {
 };
 
 /* What the newest world has shown. */
+/* A violation that the traffic of a server shows, but does not prove. */
+struct raft_guest_doubt {
+    enum raft_live_check check;
+    char text[RAFT_LIVE_WHY_BYTES]; /* what was seen, and how to settle it; "" = there is none */
+};
+
 struct raft_guest_report {
     enum raft_guest_stop stop;
     struct raft_note_verdict verdict; /* of BROKEN; otherwise all zeros */
     uint32_t rule;                    /* 1 + its enum raft_program_rule; 0 = there is no verdict */
+    struct raft_guest_doubt doubt;    /* the first one */
     char errors[RAFT_GUEST_TEXT];     /* ENDED: stderr of the program's last turn */
     char stacks[RAFT_GUEST_TEXT];     /* of a program that spins or hangs, one in each line */
     char notices[RAFT_GUEST_TEXT];    /* lines about output that was not understood */

@@ -45,6 +45,22 @@ await_text() {
   assert_equal "$(grep -c 'n. to n.: {type: "append_entries", .* term: 1,' <<< "$output")" 2
 }
 
+@test "traffic: check and chaos print a violation that is in doubt, and the option that settles it" {
+  up_variant routed --frozen
+  raftctl partition isolate all
+  raftctl continue
+  await_text DOUBT check
+  run raftctl check
+  assert_line --regexp '^DOUBT: election_safety: .* --fields ignore=route$'
+  [[ $status != 10 ]]
+  { raftctl check --json || true; } | jq -e '.checks[0].doubt | contains("ignore=route")'
+
+  raftctl heal
+  run raftctl chaos --for 1 --faults pause --seed 1
+  assert_line --regexp '^DOUBT: election_safety: .* --fields ignore=route$'
+  [[ $status != 10 ]]
+}
+
 @test "traffic: a leader whose votes were refused is quoted, with the cause" {
   up_variant refusals
   await_text 'with 1 vote, its own included' check

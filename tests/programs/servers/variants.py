@@ -5,6 +5,7 @@
   groups=KEY   correct: two Raft groups share the socket, and KEY tells them apart
   round        correct: its term is called "round"
   two-leaders  wrong: each candidate leads, without asking for votes
+  routed       wrong: the same, but each message has its sender's port in an unknown key
   refusals     wrong: all votes are refused, and each refusal counts as a vote
   needs-all    wrong: a candidate needs the votes of all nodes
   alone        wrong: a candidate that gets no answer leads
@@ -129,11 +130,16 @@ class TwoLeaders(Node):
         return True
 
 
+class Routed(TwoLeaders):
+    def send(self, peer, kind, **fields):
+        super().send(peer, kind, route=self.name[-5:], **fields)
+
+
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 udp.bind(parse_address(sys.argv[2]))
 kind = {"pre-vote": PreVote, "groups": Grouped, "round": Round, "two-leaders": TwoLeaders, "refusals": Refusals,
         "forgets-log": ForgetsLog, "needs-all": NeedsAll, "alone": Alone, "mute": Mute,
-        "forgets-term": ForgetsTerm}[VARIANT]
+        "forgets-term": ForgetsTerm, "routed": Routed}[VARIANT]
 nodes = [kind(udp, sys.argv[3].split(","), f"state{i}.json") for i in range(2 if KEY else 1)]
 while True:
     due = min(nodes, key=lambda node: node.deadline)

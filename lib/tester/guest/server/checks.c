@@ -23,12 +23,16 @@ void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_f
                        bool is_from_probes)
 {
     uint32_t clues = finding->clues | (has_any_restarted(node->guest) ? RAFT_CLUE_RESTART : 0);
-    char causes[512] = "";
+    char causes[768] = "";
     if (is_from_probes) {
         raft_text_append(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; ");
     }
 
     (void)raft_rules_causes(finding->rule, clues, causes, sizeof causes); /* One or several. */
+    if (finding->guess[0] != '\0') {
+        raft_text_join(causes, sizeof causes, "; ", "%s", finding->guess);
+    }
+
     raft_guest_report_finding(node, finding, causes);
 }
 

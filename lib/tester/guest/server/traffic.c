@@ -3,8 +3,8 @@
  * Connects the frames of servers with the taps of their nodes (traffic/tap.h).
  *
  * If probes supply the roles, the traffic only adds what its witness proves. The checks do not
- * observe its messages then, so that none of them mixes the two sources. Its notices and doubts are
- * left out too.
+ * observe its messages then, so that none of them mixes the two sources. Its notices are left out
+ * too.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -106,9 +106,16 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
 
     node->guest->servers->has_messages = true;
     note_sent(node, message);
-    if (is_source(node)) {
-        raft_guest_host_of(node)->sent = raft_program_shown(&(struct raft_program_message){
-            .meaning = message->meaning, .missing = message->missing});
+    if (!is_source(node)) {
+        return;
+    }
+
+    raft_guest_host_of(node)->sent = raft_program_shown(
+        &(struct raft_program_message){.meaning = message->meaning, .missing = message->missing});
+
+    char why[RAFT_LIVE_WHY_BYTES];
+    if (raft_traffic_explain_unread_vote(reading, message, why, sizeof why)) {
+        raft_guest_doubt(node->guest->servers, RAFT_LIVE_VOTES, why);
     }
 }
 
@@ -232,13 +239,21 @@ void raft_guest_traffic_tap(struct raft_carrier_host *host)
 static void take_finding(void *context, const struct raft_traffic_finding *finding)
 {
     struct raft_guest *guest = ((struct raft_guest_node *)context)->guest;
-    char text[512] = "";
-
+    enum raft_live_check check = raft_adapter_rule(finding->rule)->check;
     if (finding->doubt == NULL) {
         raft_guest_accuse(context, finding, false);
-    } else if (is_source(context)) {
-        raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
-        raft_guest_doubt(guest->servers, raft_adapter_rule(finding->rule)->check, text);
+        return;
+    }
+
+    /* A wipe excuses a broken rule. */
+    struct raft_guest_doubt doubt = {.check = check};
+    raft_text_format(doubt.text, sizeof doubt.text, "%s, but %s", finding->text, finding->doubt);
+    if (guest->report.doubt.text[0] == '\0' && !guest->sim->has_forgotten) {
+        guest->report.doubt = doubt;
+    }
+
+    if (is_source(context)) {
+        raft_guest_doubt(guest->servers, check, doubt.text);
     }
 }
 
