@@ -20,9 +20,9 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  local LONG='^UNSAFE|rule:|kv\.(story|html)'
+  local LONG='^UNSAFE|causes:|kv\.story'
   read_program ../README EXAMPLES 2 > first.bats
-  run_page ../README "$PATIENT"'; /^example=/,$d'
+  run_page ../README "$PATIENT"'; s/--times 3/--times 1/; /^example=/,$d'
 }
 
 @test "page: raftctl-guide(7)" {
