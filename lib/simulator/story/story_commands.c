@@ -95,7 +95,7 @@ static const struct story_command commands[] = {
     {"get", "get KEY [at=n1] [--stale]", 2, 2, "at= via= stale=1", raft_story_kv_command},
     {"del", "del KEY [at=n1]", 2, 2, "at= via=", raft_story_kv_command},
     {"cas", "cas KEY EXPECTED VALUE [at=n1]", 4, 4, "at= via=", raft_story_kv_command},
-    {"snapshot", "snapshot n1 [keep=K]", 2, 2, "keep=", raft_story_snapshot},
+    {"snapshot", "snapshot SET .. [keep=K]", 2, 0, "keep=", raft_story_snapshot},
     {"campaign", "campaign n1 ..", 2, 0, "", raft_story_campaign},
     {"hint", "hint n2 n1", 3, 3, "", raft_story_hint},
     {"transfer", "transfer [n1 [n2]] [node=n1] [to=n2]", 1, 0, "node= to=", raft_story_transfer},

@@ -132,19 +132,9 @@ static bool request_snapshot(struct raft_story *story, raft_id id)
     return node == NULL || raft_node_snapshot(node, 0, &index) == RAFT_OK;
 }
 
-bool raft_story_snapshot(struct raft_story *story)
+static bool take_snapshot(struct raft_story *story, raft_id id, uint64_t keep)
 {
-    raft_id id;
     raft_index index;
-    uint64_t keep = SNAPSHOT_KEEP;
-    if (!raft_story_node(story, story->words[1], &id) ||
-        !raft_story_number_option(story, "keep", &keep)) {
-        return false;
-    }
-    if (story->guest != NULL) {
-        return request_snapshot(story, id);
-    }
-
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
     if (node == NULL) {
         return raft_story_fail(story, "n%u is down or paused", id);
@@ -154,4 +144,21 @@ bool raft_story_snapshot(struct raft_story *story)
         raft_node_snapshot(node, keep < UINT32_MAX ? (uint32_t)keep : UINT32_MAX, &index);
     return error == RAFT_OK ||
            raft_story_fail(story, "n%u cannot take a snapshot: %s", id, raft_error_text(error));
+}
+
+bool raft_story_snapshot(struct raft_story *story)
+{
+    raft_story_set set;
+    uint64_t keep = SNAPSHOT_KEEP;
+    if (!raft_story_sets(story, 1, &set) || !raft_story_number_option(story, "keep", &keep)) {
+        return false;
+    }
+
+    for (; set != 0; set &= set - 1) {
+        raft_id id = 1 + (raft_id)__builtin_ctzll(set);
+        if (story->guest != NULL ? !request_snapshot(story, id) : !take_snapshot(story, id, keep)) {
+            return false;
+        }
+    }
+    return true;
 }
