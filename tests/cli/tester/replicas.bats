@@ -130,7 +130,8 @@ play() {
   assert_line --regexp 'n2 .*(killed|crash)'
 
   sed -i '1s/$/ tries=1/' s.story
-  run raftctl sim --story s.story -f r.yaml
+  play 0 "$ROLES"
+  assert_line --regexp 'n1 .*(killed|crash)'
   refute_line --regexp 'n2 .*(killed|crash)'
 }
 
