@@ -7,7 +7,6 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/text.h"
 
@@ -90,7 +89,9 @@ void raft_story_warn(struct raft_story *story, const char *format, ...)
 
     /* Silent without a copy or a player, and in `raftctl run`, which would read it as output. */
     if ((story->out != NULL || story->command != NULL) && getenv("RAFTCTL_IN_RUN") == NULL) {
-        (void)fprintf(stderr, "warning: line %u: %s\n", story->line, story->warning);
+        (void)fprintf(stderr, "warning: line %u: ", story->line);
+        raft_text_print(stderr, story->warning);
+        (void)fputc('\n', stderr);
     }
 }
 
@@ -230,14 +231,13 @@ static bool play_next_line(struct raft_story *story, const char **text)
     return raft_story_play_line(story, line, bytes);
 }
 
-/* Writes a line to story->out, the copy of the story. On a terminal it is escaped. */
+/* Writes a line to story->out, the copy of the story. Control characters are escaped, because a
+ * pipe or a log often ends on a terminal too. */
 void raft_story_copy(const struct raft_story *story, const char *line, size_t bytes)
 {
-    if (story->out == stdout && isatty(STDOUT_FILENO)) {
-        raft_text_print_bytes(stdout, (struct raft_span){line, bytes});
-        (void)putchar('\n');
-    } else if (story->out != NULL) {
-        (void)fprintf(story->out, "%.*s\n", (int)bytes, line);
+    if (story->out != NULL) {
+        raft_text_print_bytes(story->out, (struct raft_span){line, bytes});
+        (void)fputc('\n', story->out);
     }
 }
 
@@ -274,8 +274,9 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
         return false;
     }
 
-    /* The command may have opened a link, over which a connection then goes on at once. */
-    if (story->guest != NULL && story->guest->has_sockets && story->sim != NULL) {
+    /* The command may have opened a link, over which a connection then goes on at once, or may have
+     * ended a slow disk. */
+    if (story->guest != NULL && story->sim != NULL) {
         for (uint32_t i = 0; i < story->options.nodes; i++) {
             story->sim->processes[i].is_due_valid = false;
         }
