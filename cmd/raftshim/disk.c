@@ -3,6 +3,9 @@
  * Shows the system calls of a life to the model of its disk (disk/model.h), and stops before those
  * that change a file, so that the driver can crash it there. A "life" is one process of a node
  * (driver.c). Syncs are answered here without the kernel, except msync() and synchronous writes.
+ *
+ * On a slow disk, each sync and each synchronous write begins an "access" (virtual/virtual.h). Its
+ * thread waits until the driver ends that access, and only then does the call take effect.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -168,37 +171,108 @@ static long allocate_sparsely(const union shim_word *a)
     return REAL(ftruncate, a[0].fd, end) == 0 ? 0 : NOT_OURS;
 }
 
-long disk_call(long number, const union shim_word *a)
-{
-    const struct raft_disk_call call = {
-        0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
+/* -- slow disks -------------------------------------------------------------------------------- */
 
-    /* The driver may crash the program here, before the call has any effect. */
+static uint64_t accesses_ended; /* as last seen in the channel */
+
+static uint64_t begin_named_access(const struct raft_disk_change *change)
+{
+    channel->moment.waiting = *change;
+    return ++channel->accesses_begun;
+}
+
+uint64_t begin_access(int fd)
+{
     struct raft_disk_change change;
-    bool is_change = is_life && find_change(number, a, &change);
-    if (is_change) {
-        before_file_change(&change);
+    if (!channel->is_disk_slow || !find_change(SYS_write, &(union shim_word){fd}, &change)) {
+        return 0;
+    }
+    return begin_named_access(&change);
+}
+
+bool has_access_ended(uint64_t access)
+{
+    return access <= accesses_ended;
+}
+
+void end_accesses(void)
+{
+    if (channel->accesses_ended == accesses_ended) {
+        return;
     }
 
+    accesses_ended = channel->accesses_ended;
+    if (accesses_ended == channel->accesses_begun) {
+        channel->moment.waiting.call = RAFT_FILE_NO_CALL;
+    }
+
+    complete_requests();
+    wake_disk_waiters();
+}
+
+static struct raft_disk_call describe_call(long number, const union shim_word *a)
+{
+    return (struct raft_disk_call){0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
+}
+
+/* Returns whether a call that changes a file returns only when the disk has done its work. */
+static bool waits_for_disk(long number, const union shim_word *a, enum raft_file_call kind)
+{
+    const struct raft_disk_call call = describe_call(number, a);
+    switch (number) {
+    case SYS_msync: return (a[2].i & MS_SYNC) != 0;
+    case SYS_sync_file_range: return (a[3].i & ~SYNC_FILE_RANGE_WRITE) != 0;
+    default: return kind == RAFT_FILE_SYNC || raft_disk_is_sync(&disk, &call);
+    }
+}
+
+static void await_disk(const struct raft_disk_change *change)
+{
+    uint64_t access = begin_named_access(change);
+    while (!has_access_ended(access) && !owes_stacks) {
+        block(ON_DISK, NEVER);
+    }
+}
+
+/* -- calls ------------------------------------------------------------------------------------- */
+
+long make_disk_call(long number, const union shim_word *a)
+{
+    const struct raft_disk_call call = describe_call(number, a);
     long result = answer_sync(number, a);
 
     /* A sync that has failed makes nothing durable, so the model must not see it. */
     if (is_life && !channel->is_blind && (result == NOT_OURS || result == 0)) {
-        /* A call that guarantees nothing counts too: the program relies on it. */
-        channel->has_synced = channel->has_synced || (is_change && change.call == RAFT_FILE_SYNC) ||
-                              raft_disk_is_sync(&disk, &call);
+        channel->has_synced = channel->has_synced || raft_disk_is_sync(&disk, &call);
         channel->is_blind = !raft_disk_enter(&disk, &call);
     }
 
     if (number == SYS_fallocate) {
         result = allocate_sparsely(a);
     }
-    if (result == NOT_OURS) {
-        result = call_kernel(number, a);
+    return result != NOT_OURS ? result : call_kernel(number, a);
+}
+
+long disk_call(long number, const union shim_word *a)
+{
+    struct raft_disk_change change;
+    if (!is_life || !find_change(number, a, &change)) {
+        return make_disk_call(number, a);
     }
 
-    if (is_change && result >= 0) {
+    if (channel->is_disk_slow && waits_for_disk(number, a, change.call)) {
+        await_disk(&change);
+    }
+
+    /* The driver may crash the program here, before the call has any effect. */
+    before_file_change(&change);
+
+    long result = make_disk_call(number, a);
+    if (result >= 0) {
         channel->moment.last = change;
+
+        /* A sync that guarantees nothing counts too: the program relies on it. */
+        channel->has_synced = channel->has_synced || change.call == RAFT_FILE_SYNC;
     }
     return result;
 }

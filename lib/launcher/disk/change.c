@@ -38,6 +38,10 @@ void raft_disk_moment_text(const struct raft_disk_moment *moment, char *text, si
     const struct raft_disk_change *last = &moment->last;
     const struct raft_disk_change *next = &moment->next;
     text[0] = 0;
+    if (!has_call(next) && has_call(&moment->waiting)) {
+        raft_text_append(text, bytes, "while ");
+        add_change(&moment->waiting, text, bytes);
+    }
     if (!has_call(next)) {
         return;
     }

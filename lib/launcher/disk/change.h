@@ -20,12 +20,13 @@ struct raft_disk_change {
 };
 
 struct raft_disk_moment {
-    struct raft_disk_change last; /* the newest one that has succeeded */
-    struct raft_disk_change next; /* no call = the program has stopped elsewhere */
+    struct raft_disk_change last;    /* the newest one that has succeeded */
+    struct raft_disk_change next;    /* no call = the program has stopped elsewhere */
+    struct raft_disk_change waiting; /* the newest one that waits for a slow disk; no call = none */
 };
 
-/* Writes "after opening state.json with O_TRUNC, before its write"; "" without a next call. The
- * moment may contain any bytes. */
+/* Writes "after opening state.json with O_TRUNC, before its write"; without a next call, "while
+ * syncing log" or "". The moment may contain any bytes. */
 void raft_disk_moment_text(const struct raft_disk_moment *moment, char *text, size_t bytes);
 
 #endif

@@ -9,8 +9,8 @@
 #define DISK .command = "disk", .scope = RAFT_FAULT_OF_DISKS, .needs_disk_faults = true
 #define NO_SIM_PROGRAMS                                                                            \
     .refused = RAFT_FAULT_IN_SIM_PROGRAMS,                                                         \
-    .why = "disk works only with built-in nodes, not with a program: the simulator can only "      \
-           "cut its power (kill --power)"
+    .why = "this works only with built-in nodes, not with a program: the simulator can only "      \
+           "slow its disk down (delay=, hold) or cut its power (kill --power)"
 #define NO_FAILING_SIM                                                                             \
     .refused = RAFT_FAULT_IN_SIM,                                                                  \
     .why = "the simulator cannot keep a disk failing: a node exits on a failed sync, so kill "     \

@@ -44,10 +44,9 @@ enum raft_fault_scope {
 /* The kinds of the command `disk`: kind, word, its value in the usage and in an example, help, and
  * more fields of its row. OR is put between two of them. */
 #define RAFT_DISK_FAULTS(X, OR)                                                                    \
-    X(HOLD, "hold", "", "", "        syncs block", .names[1] = "hang", .stored = "disk-hold",      \
-      NO_SIM_PROGRAMS)                                                                             \
+    X(HOLD, "hold", "", "", "        syncs block", .names[1] = "hang", .stored = "disk-hold")      \
     OR X(DELAY, "delay", "=TIME", "=20ms", "  each sync takes this much longer",                   \
-         .names[1] = "slow", .stored = "disk-delay", NO_SIM_PROGRAMS)                              \
+         .names[1] = "slow", .stored = "disk-delay")                                               \
     OR X(FAIL, "fail", "", "", "        syncs return EIO", .names[1] = "io",                       \
          .stored = "disk-fail", NO_FAILING_SIM)                                                    \
     OR X(FULL, "full", "", "",                                                                     \

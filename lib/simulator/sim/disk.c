@@ -110,7 +110,30 @@ void raft_sim_disk_crash(struct raft_sim_disk *disk, uint32_t finished)
     }
 
     disk->busy_until = 0;
+    disk->finishes = 0;
     disk->full_told = false;
+}
+
+raft_time raft_sim_disk_end(const struct raft_sim_disk *disk, raft_time began)
+{
+    const struct raft_sim *sim = disk->sim;
+    struct raft_disk_fault sum;
+    if (disk->held) {
+        return UINT64_MAX;
+    }
+
+    if (!raft_faults_disk(&sim->faults, sim->now, disk->id - 1, &sum)) {
+        return began + disk->latency_max;
+    }
+
+    raft_time end = began + disk->latency_max + sum.delay_us;
+    for (uint64_t left = sim->faults.used; left != 0; left &= left - 1) {
+        raft_time until = sim->faults.list[__builtin_ctzll(left)].until;
+        if (until > sim->now && until < end) {
+            end = until;
+        }
+    }
+    return end;
 }
 
 void raft_sim_disk_latency(struct raft_sim *sim, raft_id id, raft_time min, raft_time max)
@@ -129,6 +152,7 @@ void raft_sim_disk_hold(struct raft_sim *sim, raft_id id, bool hold)
 
     if (released) {
         raft_sim_disk_wake(disk, 0);
+        raft_sim_process(sim, id)->is_due_valid = false; /* A program may wait for its disk. */
     }
 }
 
@@ -147,6 +171,11 @@ void raft_sim_disk_one(struct raft_sim *sim, raft_id id)
     struct raft_sim_disk *disk = &raft_sim_process(sim, id)->disk;
     bool held = disk->held;
     if (raft_sim_node(sim, id) == NULL) {
+        return;
+    }
+
+    if (sim->guest != NULL) {
+        disk->finishes++;
         return;
     }
 

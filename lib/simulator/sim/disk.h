@@ -22,9 +22,10 @@ struct raft_sim_disk {
     raft_time held_until; /* if it is held; UINT64_MAX = until it is released */
     bool held;            /* no operation finishes */
     bool full;
-    bool broken;              /* the next write fails */
-    bool rotten;              /* a bit has flipped: the next read finds it */
-    bool full_told;           /* the node knows that it is full */
+    uint32_t finishes; /* a program's next turn ends so many accesses, even if the disk is held */
+    bool broken;       /* the next write fails */
+    bool rotten;       /* a bit has flipped: the next read finds it */
+    bool full_told;    /* the node knows that it is full */
     uint64_t image_bytes_max; /* a larger snapshot finds no room; 0 = no limit */
     uint64_t entry_bytes_max; /* a write with a larger entry waits for space; 0 = no limit */
     raft_index snapshot;      /* index of the stored snapshot, 0 = none */
@@ -34,6 +35,9 @@ void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_i
 void raft_sim_disk_finish(struct raft_sim_disk *disk);
 /* Finishes the oldest operation, if disk and process can, and gives the node its outcome. */
 void raft_sim_disk_due(struct raft_sim_disk *disk);
+/* For the disk of a program, whose accesses the guest keeps. Returns when an access that began at
+ * this time ends, or an earlier time at which a fault expires; UINT64_MAX = the disk is held. */
+raft_time raft_sim_disk_end(const struct raft_sim_disk *disk, raft_time began);
 /* Holds the disk at least until this time. */
 void raft_sim_disk_hold_until(struct raft_sim_disk *disk, raft_time until);
 /* Schedules the end of every pending operation after a delay. */

@@ -89,6 +89,7 @@ void raft_sim_host(struct raft_sim *sim, const struct raft_sim_guest *guest)
     sim->audit->without = RAFT_SIM_UNCHECKED; /* The guest has its own checks. */
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         sim->processes[i].maker = guest->maker;
+        raft_sim_disk_latency(sim, i + 1, 0, 0); /* Only a story's `disk` slows a program down. */
     }
 
     guest->begin(guest->maker.context, sim);

@@ -221,11 +221,11 @@ bool raft_story_cut(struct raft_story *story)
 static bool control_disks(struct raft_story *story, const char *action)
 {
     struct raft_sim *sim = raft_story_world(story);
-    const char *refusal = raft_fault_refusal(RAFT_FAULT_HOLD, raft_story_place(story));
+    const char *refusal = raft_fault_refusal(RAFT_FAULT_FULL, raft_story_place(story));
     raft_story_set set;
     raft_time latency;
 
-    if (refusal != NULL) {
+    if (refusal != NULL && strcmp(action, "space") == 0) {
         return raft_story_fail(story, "%s", refusal);
     }
     if (raft_story_first_option(story) < story->words_count) {

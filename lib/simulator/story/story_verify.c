@@ -68,14 +68,30 @@ static bool has_majority(struct raft_sim *sim)
     return false;
 }
 
+/* `heal` leaves a hold and a latency. Stories for built-in nodes rely on verify leaving them too.
+ */
+static bool end_slow_disks(struct raft_story *story)
+{
+    for (raft_id id = 1; story->guest != NULL && id <= story->options.nodes; id++) {
+        const struct raft_sim_disk *disk = &raft_sim_process(story->sim, id)->disk;
+        if (disk->held && !raft_story_do(story, "disk n%u release", id)) {
+            return false;
+        }
+        if (disk->latency_max != 0 && !raft_story_do(story, "disk n%u 0ms", id)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Ends the faults. Thaws nodes and starts those that are down only if no majority runs. */
 static bool end_faults(struct raft_story *story)
 {
     struct raft_sim *sim = story->sim;
     uint32_t up = 0;
     bool has_frozen = false;
-    bool good =
-        raft_story_do(story, "heal") && (!sim->has_breaks || raft_story_do(story, "break rm all"));
+    bool good = end_slow_disks(story) && raft_story_do(story, "heal") &&
+                (!sim->has_breaks || raft_story_do(story, "break rm all"));
 
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if (raft_sim_process(sim, id)->node != NULL) {

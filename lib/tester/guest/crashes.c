@@ -56,6 +56,10 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
         raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", loss.text);
     }
 
+    /* What waits for a slow disk may not have reached a file at all. */
+    struct raft_guest_node *node = &guest->list[id - 1];
+    node->crashes.has_lost_unsynced |= loss.files > 0 || node->accesses.count > 0;
+
     if (loss.files > 0) {
         guest->report.situations[RAFT_SITUATION_DATA_LOST]++;
         add_line(guest->report.losses, id, loss.text);

@@ -23,6 +23,9 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
     if (node->process->lives > 1) {
         clues |= RAFT_ANSWER_RESTART;
     }
+    if (node->crashes.has_lost_unsynced) {
+        clues |= RAFT_ANSWER_POWER_CUT;
+    }
     return clues;
 }
 
@@ -54,7 +57,13 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
         clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
     }
 
-    if (sim->has_lost_write && has_election) {
+    /* A single node has no follower and no rival, however often it is elected. */
+    if (raft_sim_nodes(sim) == 1) {
+        clues &= ~(uint32_t)(RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER |
+                             RAFT_ANSWER_ELECTION | RAFT_ANSWER_FORWARDED);
+    }
+
+    if (sim->has_lost_write && (clues & RAFT_ANSWER_ELECTION) != 0) {
         clues |= RAFT_ANSWER_LOST_ENTRY;
     } else if ((clues & RAFT_ANSWER_BY_OLD_LEADER) != 0 && guest->server != NULL) {
         clues |= RAFT_ANSWER_LATE_REPLIES;

@@ -19,7 +19,8 @@
 #include "guest/internal.h"
 
 enum { REFUSALS_US = 8 * US_PER_S }; /* Heartbeats alone cause far too few refusals in this time. */
-enum { FLOOD_PER_PEER = 5000 };      /* the default; heartbeats each millisecond make 2000 */
+enum { BACKLOG_US = US_PER_S };
+enum { FLOOD_PER_PEER = 5000 }; /* the default; heartbeats each millisecond make 2000 */
 
 void raft_guest_note_progress(struct raft_guest *guest)
 {
@@ -27,6 +28,11 @@ void raft_guest_note_progress(struct raft_guest *guest)
     guest->flood.since = guest->sim->now;
     guest->flood.count = 0;
     memset(guest->flood.requests, 0, sizeof guest->flood.requests);
+}
+
+void raft_guest_excuse_backlog(struct raft_guest *guest)
+{
+    guest->flood.excused_until = guest->sim->now + BACKLOG_US;
 }
 
 /* Returns whether the message has anything new, and remembers that. */

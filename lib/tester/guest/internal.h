@@ -11,7 +11,7 @@
 #include "sim/internal.h"
 
 enum { RAFT_GUEST_APPLIED = 1024, RAFT_GUEST_TERMS = 64, RAFT_GUEST_ERRORS_BYTES = 1 << 15 };
-enum { RAFT_GUEST_ENTRIES = 2048 };
+enum { RAFT_GUEST_ENTRIES = 2048, RAFT_GUEST_ACCESS_TURNS = 64 };
 
 /* The crashes of a node that wait for a call. They outlast its restarts. */
 struct raft_guest_crashes {
@@ -20,6 +20,17 @@ struct raft_guest_crashes {
     struct raft_sim_file_crash due; /* the newest one that was reached .. */
     uint64_t due_life;              /* .. in this life; 0 = none */
     bool has_cut_first_start;       /* one came before its first message, or before any election */
+    bool has_lost_unsynced;             /* a power cut has taken a write that was not durable */
+};
+
+/* The accesses of one life to a slow disk (slow_disk.c). */
+struct raft_guest_accesses {
+    uint64_t ended; /* so many are over */
+    uint32_t count; /* of `waiting`; 0 = no access waits */
+    struct {
+        uint64_t last;   /* the number of the newest access that this turn has begun */
+        raft_time began; /* on the clock of the world */
+    } waiting[RAFT_GUEST_ACCESS_TURNS]; /* the oldest turn first */
 };
 
 struct raft_guest_node {
@@ -28,6 +39,7 @@ struct raft_guest_node {
     struct raft_sim_process *process;
     struct raft_node_observer observer;
     struct raft_guest_crashes crashes;
+    struct raft_guest_accesses accesses;
     uint32_t wipes;     /* how often its disk had been wiped at its last start */
     raft_time begin;    /* when it gets `init`; UINT64_MAX = it has got it */
     raft_time init_end; /* the deadline for its answer to `init`; 0 = it has answered */
@@ -150,6 +162,12 @@ uint32_t raft_guest_read_stacks(struct raft_guest_node *node);
 /* Shows a line of the program in the trace. */
 void raft_guest_print(struct raft_adapter *adapter, struct raft_span line);
 
+/* slow_disk.c. Call the first function before each turn, and the second one after it. */
+void raft_guest_end_accesses(struct raft_guest_node *node, struct raft_virtual_turn *turn);
+void raft_guest_note_accesses(struct raft_guest_node *node);
+/* Returns when an access may end, on the node's clock; UINT64_MAX = never. */
+raft_time raft_guest_find_disk_due(const struct raft_guest_node *node);
+
 /* server/node.c. The two functions are called for each world. */
 extern const struct raft_node_kind raft_guest_server_kind;
 void raft_guest_servers_begin(struct raft_guest *guest);
@@ -176,6 +194,8 @@ void raft_guest_progress(void *context, struct raft_sim_progress *progress);
 
 /* flood.c */
 void raft_guest_note_progress(struct raft_guest *guest);
+/* Call it when messages that a fault has held up arrive at once. That is no flood. */
+void raft_guest_excuse_backlog(struct raft_guest *guest);
 /* Counts a message that a node has got. Stops the world at a flood. */
 void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message);
 

@@ -140,12 +140,14 @@ uint32_t raft_guest_read_stacks(struct raft_guest_node *node)
 void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, raft_guest_take *take)
 {
     raft_time now = node->adapter.now;
-    const struct raft_virtual_turn turn = {.now = now * NS_PER_US,
-                                           .horizon = (now + HORIZON_US) * NS_PER_US,
-                                           .line = line,
-                                           .stops_at_line = true,
-                                           .stops_before = node->crashes.calls};
+    struct raft_virtual_turn turn = {.now = now * NS_PER_US,
+                                     .horizon = (now + HORIZON_US) * NS_PER_US,
+                                     .line = line,
+                                     .stops_at_line = true,
+                                     .stops_before = node->crashes.calls};
+    raft_guest_end_accesses(node, &turn);
     bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
+    raft_guest_note_accesses(node);
 
     const struct raft_virtual_end *end =
         raft_virtual_end(node->guest->cluster, node->adapter.id - 1);
@@ -175,7 +177,10 @@ raft_time raft_guest_find_due(const struct raft_guest_node *node)
     uint64_t ns = raft_virtual_due(node->guest->cluster, node->adapter.id - 1);
 
     /* Rounds up, so that the program's timer has expired when it gets its turn. */
-    return ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
+    raft_time timer =
+        ns == RAFT_VIRTUAL_NEVER ? UINT64_MAX : ns / NS_PER_US + (ns % NS_PER_US != 0);
+    raft_time disk = raft_guest_find_disk_due(node);
+    return MIN(timer, disk);
 }
 
 /* -- lives ------------------------------------------------------------------------------------- */
@@ -230,6 +235,7 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
 
     node->begin = now + choose_delay(node, life.seed);
     node->heard = node->begin;
+    node->accesses.ended = node->accesses.count = 0;
     node->told = (struct raft_guest_told){.applied = 0};
     node->guest->errors[0] = node->main_error[0] = 0;
     return life;

@@ -63,6 +63,11 @@ static void take_output(struct raft_guest_node *node, const struct raft_virtual_
 
 static void run_turn(struct raft_guest_node *node, struct raft_span line)
 {
+    /* The time that it waits for a slow disk does not count towards its answer to `init`. */
+    if (node->init_end != 0 && node->accesses.count > 0) {
+        node->init_end = node->adapter.now + INIT_US;
+    }
+
     raft_guest_run_turn(node, line, take_output);
 }
 
@@ -72,8 +77,15 @@ static bool awaits_init(const struct raft_guest_node *node)
     return node->begin != UINT64_MAX;
 }
 
+/* Whether a line waits that the program may get. */
 static bool has_input(const struct raft_guest_node *node)
 {
+    /* The thread that reads the lines may be the one that waits for the disk. */
+    if (node->accesses.count > 0 &&
+        raft_virtual_has_unread_input(node->guest->cluster, node->adapter.id - 1)) {
+        return false;
+    }
+
     bool has_answered_init = node->init_end == 0;
     return node->waiting_from < node->waiting_bytes && has_answered_init;
 }

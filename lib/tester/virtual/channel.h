@@ -57,7 +57,9 @@ struct raft_channel {
     uint8_t must_end;
     uint8_t wants_stacks; /* see raft_virtual_quit() */
     uint8_t stops_at_line;
+    uint8_t is_disk_slow;
     uint32_t stops_before;
+    uint64_t accesses_ended;
     int64_t now; /* also in the reply */
     int64_t horizon;
     int64_t input_bytes;
@@ -71,10 +73,13 @@ struct raft_channel {
     int64_t due;         /* when the life needs its next turn */
     int64_t output_bytes;
     struct raft_disk_moment moment;
-    uint8_t has_synced; /* in this life */
-    uint8_t is_blind;   /* the model of its disk may have missed a sync */
-    char detail[256];   /* completes the sentence of the cause */
-    char denied[128];   /* the newest file or call that the program may have missed; "" = none */
+    uint64_t accesses_begun;  /* in this life */
+    uint8_t has_unread_input; /* in stdin */
+    uint8_t has_async_io;     /* it has called io_submit() */
+    uint8_t has_synced;       /* in this life */
+    uint8_t is_blind;         /* the model of its disk may have missed a sync */
+    char detail[256];         /* completes the sentence of the cause */
+    char denied[128]; /* the newest file or call that the program may have missed; "" = none */
 
     char output[RAFT_CHANNEL_OUTPUT + RAFT_CHANNEL_RESERVE];
     char input[RAFT_CHANNEL_INPUT];

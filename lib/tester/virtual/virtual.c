@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/array.h"
@@ -54,6 +55,7 @@ struct raft_virtual_node {
     bool has_folder;
     bool has_started;      /* since its folder was last emptied */
     bool is_blind;         /* the model of its disk, since the last cut */
+    bool has_async_io;     /* since the last cut */
     struct raft_disk disk; /* open if it has a folder */
     uint32_t lives;        /* in this run */
     uint32_t host;         /* of its last life */
@@ -75,6 +77,7 @@ struct raft_virtual {
     int64_t opened;     /* the real date of raft_virtual_open(), in s */
     int64_t calls_left; /* system calls that all nodes together may still make in this run */
     char denied[sizeof((struct raft_channel *)NULL)->denied];
+    bool has_slow_disk; /* at any time of this run */
     bool has_synced;
     struct raft_virtual_ports ports;
     struct raft_virtual_node nodes[RAFT_VIRTUAL_NODES];
@@ -137,6 +140,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
     cluster->calls_left = cluster->program->calls_max;
     cluster->denied[0] = 0;
     cluster->has_synced = false;
+    cluster->has_slow_disk = false;
     cluster->ports.count = 0;
 }
 
@@ -279,6 +283,8 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->replies = 0;
     channel->moment = (struct raft_disk_moment){0};
     channel->has_synced = channel->is_blind = false;
+    channel->has_async_io = channel->has_unread_input = false;
+    channel->accesses_begun = channel->accesses_ended = 0;
 
     raft_template_wake(&channel->forks); /* The template forks the life. */
     return true;
@@ -311,6 +317,7 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     cluster->calls_left = channel->calls_left;
     cluster->has_synced |= channel->has_synced != 0;
     node->is_blind |= channel->is_blind != 0;
+    node->has_async_io |= channel->has_async_io != 0;
     if (channel->denied[0] != 0 && !channel->must_end) {
         memcpy(cluster->denied, channel->denied, sizeof cluster->denied - 1);
     }
@@ -409,6 +416,9 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     channel->must_end = false;
     channel->stops_at_line = turn->stops_at_line;
     channel->stops_before = turn->stops_before;
+    channel->is_disk_slow = turn->is_disk_slow;
+    channel->accesses_ended = MAX(channel->accesses_ended, turn->accesses_ended);
+    cluster->has_slow_disk |= turn->is_disk_slow;
     channel->now = to_shim_time(node, turn->now);
     channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
 
@@ -486,6 +496,23 @@ bool raft_virtual_is_stopped(const struct raft_virtual *cluster, uint32_t index)
     return cluster->nodes[index].is_up && cluster->nodes[index].is_stopped;
 }
 
+uint64_t raft_virtual_accesses(const struct raft_virtual *cluster, uint32_t index)
+{
+    const struct raft_virtual_node *node = &cluster->nodes[index];
+    if (!node->is_up) {
+        return 0;
+    }
+
+    /* The program can overwrite the channel, but each access needs a system call. */
+    return MIN(node->template->channel->accesses_begun, (uint64_t)cluster->program->calls_max);
+}
+
+bool raft_virtual_has_unread_input(const struct raft_virtual *cluster, uint32_t index)
+{
+    const struct raft_virtual_node *node = &cluster->nodes[index];
+    return node->is_up && node->template->channel->has_unread_input != 0;
+}
+
 struct raft_disk_moment raft_virtual_moment(const struct raft_virtual *cluster, uint32_t index)
 {
     const struct raft_virtual_node *node = &cluster->nodes[index];
@@ -543,9 +570,10 @@ void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_
     ASSERT(!node->is_up);
     *loss = (struct raft_disk_loss){.files = 0};
 
-    if (node->is_blind) {
+    if (node->is_blind || (node->has_async_io && !cluster->has_slow_disk)) {
         raft_disk_note_blind(&node->disk);
     }
+    node->has_async_io = false;
 
     /* After an error the records are out of date, so the next cut must not use them. */
     node->is_blind = node->has_folder && !raft_disk_cut(&node->disk, torn, loss);
@@ -576,6 +604,7 @@ void raft_virtual_wipe(struct raft_virtual *cluster, uint32_t index)
         raft_text_append(path, sizeof path, RAFT_DISK_UNDO);
         raft_virtual_empty_folder(path);
         cluster->nodes[index].is_blind = false;
+        cluster->nodes[index].has_async_io = false;
         cluster->nodes[index].has_started = false;
     }
 }

@@ -15,7 +15,6 @@
 
 enum { LABEL_BYTES = 24 };
 /* The time for the messages that a fault has held up, and for their replies. */
-enum { BACKLOG_US = US_PER_S };
 
 struct packet_head {
     char label[LABEL_BYTES];
@@ -217,7 +216,7 @@ void raft_guest_take_packet(struct raft_guest_node *node, const struct raft_pack
     /* A stream loses nothing, so all that was sent during a fault arrives at once. That is no
      * flood. */
     if (head.segments.is_held_up) {
-        guest->flood.excused_until = guest->sim->now + BACKLOG_US;
+        raft_guest_excuse_backlog(guest);
     }
     raft_carrier_receive(guest->servers->carrier, &head.segments);
 

@@ -173,7 +173,7 @@ static void each_end_of_a_program_stops_the_world(void **state)
                                       "transfer",
                                       "member add",
                                       "change n1 voters=n1",
-                                      "disk n1 hold",
+                                      "disk n1 full",
                                       "inject n1>n2 read",
                                       "seed 1",
                                       "replay a",
