@@ -105,9 +105,11 @@ static size_t copy_section(const struct manual_section *wanted, FILE *from, FILE
     return lines;
 }
 
+/* Writes the text for the pager to `copy`, and returns whether it exceeds the terminal. */
 static bool needs_pager(const struct manual_section *section, FILE *page, FILE *copy)
 {
     struct winsize size = {.ws_row = 0};
+    fprintf(copy, "From %s(%c):\n\n", section->page.name, section->page.section);
     size_t lines = copy_section(section, page, copy);
     rewind(page);
     return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && lines + FOOTER_LINES > size.ws_row;

@@ -94,7 +94,7 @@ expect_best() {
   expect_best "raftctl exit-status" "exit code 11"
   expect_best "cluster timing" election timeout
   expect_best "faults partitions" asymmetric
-  expect_best down how do I stop the cluster
+  expect_best down how do I delete my cluster
   expect_best "install supported-systems" musl
 }
 
@@ -156,7 +156,8 @@ help_in_terminal() { script -qec "$(printf '%q ' "$RAFTCTL_BIN" help "$@")" /dev
 
 @test "on a terminal, a long section is sent to the pager, and the related sections follow it" {
   PAGER="sed 's/^/paged:/'" run -0 help_in_terminal asymmetric
-  assert_line --index 0 "paged:## Partitions"
+  assert_line --index 0 "paged:From raftctl-faults(7):"
+  assert_line "paged:## Partitions"
   refute_line --partial "## Bad links"
   assert_line "This was the best match: raftctl help faults partitions"
 }
