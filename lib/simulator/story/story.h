@@ -32,6 +32,7 @@ struct raft_story {
     uint32_t tries;       /* with how many seeds a caller should play it; 0 = not given */
     uint32_t seed_offset; /* the caller adds it to the seed of the story */
     bool moves_voters;    /* `elect` may also move the clocks of the voters: elect=voters */
+    bool knows_pre_vote;  /* .. and keeps them from winning with pre-vote: elect=prevote */
     uint32_t misses;      /* how often `until` or `elect` has not reached its goal */
     bool described;       /* the command `nodes` ran */
     FILE *out;            /* gets the copy of the story; NULL = nothing */

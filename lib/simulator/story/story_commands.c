@@ -39,7 +39,7 @@ static const struct story_command commands[] = {
      "[disk=1ms] [batch=K] [inflight=K] [tail=BYTES] [sessions=K] [snapshot=K] "
      "[trailing=K] [voters=K] [fresh] [forgetful] [seed=S loss=P twice=P late=P] [tries=K] "
      "[without=LIST] [fastfailover=on] [stagger=K] [service=slow] [flood=K] "
-     "[elect=voters|candidate]",
+     "[elect=prevote|voters|candidate]",
      2, 2,
      "T= beat= prevote= checkquorum= net= disk= batch= inflight= tail= sessions= snapshot= "
      "trailing= tries= voters= fresh forgetful seed= loss= twice= dup= late= without= "

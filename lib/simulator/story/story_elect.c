@@ -7,6 +7,11 @@
  * is then ahead by a term, and refuses a voter that times out. Until the election is over, the
  * voters cannot reach each other, because they would elect one of themselves.
  *
+ * With pre-vote the candidate's term does not rise, so it would grant the request of a voter that
+ * times out, and that voter would win. So the voters time out while they are cut off. A stream only
+ * delays their requests, so the links then open in one direction at a time, beginning with the
+ * candidate's. It thus raises its term and votes for itself before a voter can ask for a real vote.
+ *
  * A clock moves in "jumps". A node that reads the time needs one long jump. One that counts ticks,
  * such as etcd, gets a single tick from each jump, however long that is.
  */
@@ -21,6 +26,8 @@ enum {
     TIMEOUT_TICKS = 10, /* .. and keeps its leader for 10 */
     QUICK_ROUNDS = 2,
     VOTER_ROUNDS = 3, /* before which the clocks of the voters move */
+    EXCHANGES = 3,    /* for a pre-vote, which may have to open a connection first */
+    SILENT_JUMPS = 3, /* after so many without an append, a leader has stepped down */
     SLOW_ROUNDS = 3   /* with longer waits, for slow nodes and links */
 };
 
@@ -30,7 +37,9 @@ struct election {
     raft_story_set voters; /* without the candidate */
     raft_term first_term;  /* of the candidate, before the election */
     struct raft_story_watchers watchers;
-    bool parts_voters; /* they cannot reach each other */
+    bool parts_voters;    /* they cannot reach each other */
+    raft_story_set muted; /* the voters that cannot reach the candidate */
+    raft_story_set deaf;  /* the voters that the candidate cannot reach */
     bool is_won;
 };
 
@@ -60,6 +69,15 @@ static void append_names(raft_story_set set, char *text, size_t bytes)
     }
 }
 
+static bool cut_between(struct raft_story *story, raft_story_set from, raft_story_set to)
+{
+    char senders[RAFT_STORY_LINE_MAX] = "";
+    char receivers[RAFT_STORY_LINE_MAX] = "";
+    append_names(from, senders, sizeof senders);
+    append_names(to, receivers, sizeof receivers);
+    return from == 0 || to == 0 || raft_story_do(story, "cut %s>%s", senders + 1, receivers + 1);
+}
+
 /* Cut off with its voters, the candidate hears no other leader. This replaces all earlier cuts. */
 static bool set_links(const struct election *election)
 {
@@ -69,8 +87,25 @@ static bool set_links(const struct election *election)
         return false;
     }
 
-    return !election->parts_voters ||
-           raft_story_do(election->story, "cut %s>%s", voters + 1, voters + 1);
+    raft_story_set parted = election->parts_voters ? election->voters : 0;
+    return cut_between(election->story, parted, parted) &&
+           cut_between(election->story, election->muted, candidate_as_set(election)) &&
+           cut_between(election->story, candidate_as_set(election), election->deaf);
+}
+
+static void change_links(struct election *election, raft_story_set muted, raft_story_set deaf)
+{
+    election->muted = muted;
+    election->deaf = deaf;
+    (void)set_links(election); /* After a failure, no clock moves. */
+}
+
+static void await_win(struct election *election, raft_time wait)
+{
+    if (is_open(election)) {
+        election->is_won =
+            raft_story_wait_for(election->story, RAFT_STORY_LEAD, election->candidate, wait) != 0;
+    }
 }
 
 /* Moves the clocks of these nodes, and then waits for the candidate to win. */
@@ -85,8 +120,7 @@ static void jump(struct election *election, raft_story_set set, raft_time length
     append_names(set, names, sizeof names);
     raft_story_watch(story, &election->watchers);
     if (raft_story_do(story, "clock %s +%" PRIu64 "us", names + 1, length)) {
-        election->is_won =
-            raft_story_wait_for(story, RAFT_STORY_LEAD, election->candidate, wait) != 0;
+        await_win(election, wait);
     }
 }
 
@@ -191,6 +225,127 @@ static bool release_voters(struct election *election)
     return true;
 }
 
+/* -- pre-vote ---------------------------------------------------------------------------------- */
+
+/* Call it after a campaign. A probe shows a pre-vote only by a term that has not risen. */
+static bool needs_pre_votes(const struct election *election)
+{
+    if (!election->story->knows_pre_vote || !is_open(election)) {
+        return false;
+    }
+
+    raft_term term = find_candidate(election)->facts->term;
+    return raft_story_has_seen(&election->watchers, election->candidate, RAFT_STORY_PRE_VOTE) ||
+           (term != 0 && term == election->first_term);
+}
+
+static raft_story_set find_running_voters(const struct election *election)
+{
+    raft_story_set running = 0;
+    for (raft_id id = 1; id <= election->story->options.nodes; id++) {
+        if (raft_sim_process(election->story->sim, id)->node != NULL) {
+            running |= UINT64_C(1) << (id - 1);
+        }
+    }
+    return running & election->voters;
+}
+
+/* A leader grants no pre-vote, but steps down when it gets no replies. Its link to the candidate
+ * stays open, because heartbeats that came late would end the campaign. */
+static void depose(struct election *election, raft_id id)
+{
+    struct raft_story *story = election->story;
+    const struct raft_sim_process *leader = raft_sim_process(story->sim, id);
+    raft_story_set set = UINT64_C(1) << (id - 1);
+    raft_time timeout = story->options.election_timeout;
+    raft_time wait = raft_story_round_trip(story);
+
+    change_links(election, 0, set);
+    for (unsigned i = 0; i < TICKS_MAX && leader->facts->role == RAFT_ROLE_LEADER; i++) {
+        if (i >= SILENT_JUMPS && story->sim->now - leader->appended > SILENT_JUMPS * wait) {
+            break;
+        }
+        jump(election, set, i == 0 ? 2 * timeout : timeout / TIMEOUT_TICKS, wait);
+    }
+}
+
+/* Makes these voters give up their leader, while nobody hears their requests. */
+static void time_out_voters(struct election *election, raft_story_set voters)
+{
+    struct raft_story *story = election->story;
+    raft_time timeout = story->options.election_timeout;
+    change_links(election, election->voters, election->voters & ~voters);
+
+    for (raft_story_set left = voters; left != 0; left &= left - 1) {
+        election->watchers.list[__builtin_ctzll(left)].seen = 0;
+    }
+
+    for (unsigned i = 0; i < TIMEOUT_TICKS && voters != 0; i++) {
+        jump(election, voters, i == 0 ? 2 * timeout : timeout / TIMEOUT_TICKS,
+             raft_story_round_trip(story));
+
+        for (raft_id id = 1; id <= story->options.nodes; id++) {
+            if (has_asked(election, id)) {
+                voters &= ~(UINT64_C(1) << (id - 1));
+            }
+        }
+    }
+}
+
+static bool has_raised_term(const struct election *election, raft_term former_term)
+{
+    return raft_story_has_seen(&election->watchers, election->candidate, RAFT_STORY_CAMPAIGN) ||
+           find_candidate(election)->facts->term != former_term;
+}
+
+/* Makes the candidate collect its pre-votes before any of these voters can. */
+static void campaign_first(struct election *election, raft_story_set voters)
+{
+    raft_story_set others = election->voters & ~voters;
+    raft_time wait = raft_story_round_trip(election->story);
+    raft_term term = find_candidate(election)->facts->term;
+
+    campaign(election, wait, true);
+    for (unsigned i = 0; i < EXCHANGES && is_open(election); i++) {
+        change_links(election, others, election->voters);
+        await_win(election, wait);
+        if (has_raised_term(election, term)) {
+            break;
+        }
+
+        change_links(election, election->voters, others);
+        await_win(election, wait);
+    }
+
+    change_links(election, others, others);
+    await_win(election, wait);
+}
+
+/* spares_leader: a leader among the voters is only cut off, if the others are enough. */
+static void run_pre_vote_round(struct election *election, bool spares_leader)
+{
+    struct raft_story *story = election->story;
+    raft_id leader = raft_sim_leader(story->sim);
+    raft_story_set voters = find_running_voters(election);
+    raft_story_set followers = leader != 0 ? voters & ~(UINT64_C(1) << (leader - 1)) : voters;
+    bool are_enough = (uint32_t)__builtin_popcountll(followers) >= story->options.nodes / 2;
+
+    election->parts_voters = __builtin_popcountll(election->voters) > 1;
+    if (spares_leader && are_enough) {
+        voters = followers;
+    } else if (voters != followers) {
+        depose(election, leader);
+    }
+
+    time_out_voters(election, voters);
+    campaign_first(election, voters);
+
+    /* The vote may have been split, or datagrams may have been lost on the links that were cut. */
+    campaign(election, raft_story_round_trip(story), true);
+}
+
+/* -- the command ------------------------------------------------------------------------------- */
+
 static void run_election(struct election *election)
 {
     const struct raft_story *story = election->story;
@@ -200,11 +355,19 @@ static void run_election(struct election *election)
         campaign(election, wait, story->moves_voters);
     }
 
+    bool has_pre_vote = needs_pre_votes(election);
     for (unsigned round = 0; round < VOTER_ROUNDS && story->moves_voters; round++) {
-        if (!is_open(election) || !release_voters(election)) {
+        if (!is_open(election)) {
             break;
         }
-        campaign(election, wait, true);
+
+        if (has_pre_vote) {
+            run_pre_vote_round(election, round == 0);
+        } else if (release_voters(election)) {
+            campaign(election, wait, true);
+        } else {
+            break;
+        }
     }
 
     for (unsigned round = 0; round < SLOW_ROUNDS; round++) {
@@ -247,9 +410,9 @@ bool raft_story_elect(struct raft_story *story)
 
     run_election(&election);
     raft_story_unwatch(story, &election.watchers);
-    if (election.parts_voters) {
+    if (election.parts_voters || election.muted != 0 || election.deaf != 0) {
         election.parts_voters = false;
-        (void)set_links(&election); /* story->why has the error. */
+        change_links(&election, 0, 0);
     }
 
     if (!election.is_won) {

@@ -59,19 +59,24 @@ bool raft_story_nodes_command(struct raft_story *story)
 
 static bool read_elect(struct raft_story *story)
 {
+    /* A search writes tries= into the stories that it saves. Such a story may need the very kind of
+     * election that it was found with, so it gets no more than it names. */
+    bool is_saved = raft_story_value(story, "tries") != NULL;
+    bool has_sockets = story->guest != NULL && story->guest->has_sockets;
     const char *word = raft_story_value(story, "elect");
-    if (word != NULL && strcmp(word, "voters") != 0 && strcmp(word, "candidate") != 0) {
-        return raft_story_fail(story, "invalid value for elect=: expected voters or candidate");
-    }
-    if (word != NULL) {
-        story->moves_voters = strcmp(word, "voters") == 0;
-        return true;
+    if (word == NULL) {
+        word = has_sockets && !is_saved ? "voters" : "candidate";
     }
 
-    /* A search writes tries= into each story for a server. Those without elect= were found while
-     * only the candidate's clock moved, and may need that to show their finding. */
-    bool is_saved = raft_story_value(story, "tries") != NULL;
-    story->moves_voters = story->guest != NULL && story->guest->has_sockets && !is_saved;
+    bool is_pre_vote = strcmp(word, "prevote") == 0;
+    bool is_voters = strcmp(word, "voters") == 0;
+    if (!is_pre_vote && !is_voters && strcmp(word, "candidate") != 0) {
+        return raft_story_fail(story,
+                               "invalid value for elect=: expected prevote, voters or candidate");
+    }
+
+    story->moves_voters = is_pre_vote || is_voters;
+    story->knows_pre_vote = is_pre_vote || (is_voters && !is_saved && story->guest != NULL);
     return true;
 }
 
