@@ -26,6 +26,7 @@
 #include "test/findings.h"
 #include "tree/tree.h"
 
+static void check_test(struct call *call);
 static int run_test(struct call *call);
 
 static const struct option_row test_options[] = {
@@ -68,6 +69,7 @@ const struct command command_test = {
     .completes_rest = "program",
     .flags = COMMAND_OPTIONLESS | COMMAND_NO_CLUSTER | COMMAND_NO_JSON | COMMAND_NO_SCRIPT,
     .args_max = -1,
+    .check = check_test,
     .run = run_test,
 };
 
@@ -331,6 +333,19 @@ static int run_command(struct call *call, struct test_home *home, struct client_
         return code;
     }
     return review_code != EXIT_DONE ? review_code : remove_code;
+}
+
+static void check_test(struct call *call)
+{
+    /* A real call reads its options itself, and leaves those of the cluster to `up`. */
+    if (!call->is_rehearsal) {
+        return;
+    }
+
+    read_options(call);
+    check_arguments(call, options_text(&call->options, "client", "app"));
+    call->argc = call->options.argc = call->options.plain; /* The rest is not for `up`. */
+    command_up.check(call);
 }
 
 static int run_test(struct call *call)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cluster/backup/backup.h"
+#include "common/arguments.h"
 
 static int run_backup(struct call *call);
 
@@ -32,6 +33,7 @@ const struct command command_backup = {
     .flags = COMMAND_ANY_VERSION,
     .args_min = 1,
     .args_max = 1,
+    .check = check_nothing_more,
     .run = run_backup,
 };
 

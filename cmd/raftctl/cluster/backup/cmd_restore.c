@@ -14,6 +14,7 @@
 #include "cluster/project.h"
 #include "cluster/remove.h"
 #include "cluster/up.h"
+#include "common/arguments.h"
 #include "common/waiting.h"
 #include "spec/data_copy.h"
 
@@ -50,6 +51,7 @@ const struct command command_restore = {
     .flags = COMMAND_ANY_VERSION,
     .args_min = 1,
     .args_max = 1,
+    .check = check_files,
     .run = run_restore,
 };
 
