@@ -10,6 +10,7 @@
 
 #include "base/quote.h"
 #include "command_find.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "common/node_program.h"
 #include "common/print.h"
@@ -57,6 +58,7 @@ const struct command command_help = {
     .completes = "commands",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
     .args_max = 32,
+    .check = check_by_running,
     .run = run_help,
 };
 

@@ -3,6 +3,7 @@
  * check: judges the safety of a running cluster by what its nodes publish (view/checks.h).
  */
 #include "base/clock.h"
+#include "common/arguments.h"
 #include "common/exit_watcher.h"
 #include "common/run.h"
 #include "data/history.h"
@@ -12,6 +13,7 @@
 /* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
 enum { POLL_MS = 50, FREEZE_TIMEOUT_MS = 10000 };
 
+static void check_history(struct call *call);
 static int run_check(struct call *call);
 
 static const struct option_row check_options[] = {
@@ -60,6 +62,7 @@ const struct command command_check = {
                "  RAFTCTL_HISTORY=history raftctl put colour blue\n"
                "  raftctl check --history history",
     .options = check_options,
+    .check = check_history,
     .run = run_check,
 };
 
@@ -143,6 +146,11 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         (void)check_save(call, checks, path); /* It prints its error. */
     }
     return EXIT_VIOLATED;
+}
+
+static void check_history(struct call *call)
+{
+    check_file(call, options_text(&call->options, "history", NULL));
 }
 
 static int run_check(struct call *call)
