@@ -21,6 +21,7 @@
 #include "probe/marker.h"
 #include "raft/known.h"
 #include "shm/cause.h"
+#include "traffic.h"
 #include "traffic_note.h"
 #include "wire.h"
 
@@ -226,6 +227,39 @@ static void add_probe(struct raft_note_probed *note, uint32_t index)
     }
 }
 
+/* Tells the node that runs `setup` whether this one leads. */
+static void add_hidden_role(struct raft_note_probed *note)
+{
+    struct raft_node_status status = {.unknown = RAFT_KNOWN_ALL};
+    if (probes.recipe.reads_traffic) {
+        traffic_status(&status);
+    } else {
+        raft_probe_conclude(reading, &status);
+    }
+
+    note->leads = status.core.role == RAFT_ROLE_LEADER && (status.unknown & RAFT_KNOWN_ROLE) == 0;
+    note->term = status.core.term;
+}
+
+/* A deposed leader may not know it yet, so the highest term counts. */
+static raft_id find_hidden_leader(const struct raft_probe_caller *caller)
+{
+    const struct raft_spec *spec = caller->words.spec;
+    raft_id leader = 0;
+    raft_term term = 0;
+
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        struct raft_note_probed note;
+        (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note); /* Else all zeros. */
+        if (note.leads && (leader == 0 || note.term > term)) {
+            leader = spec->nodes[i].id;
+            term = note.term;
+        }
+    }
+
+    return leader;
+}
+
 void probes_write_note(void)
 {
     struct raft_note_probed note = {.probes_count = probes.recipe.probes_count,
@@ -251,6 +285,7 @@ void probes_write_note(void)
     if (!probes.is_set_up) {
         raft_probe_describe_setup(&probes.caller, are_all_up(reading->spec), note.cause,
                                   sizeof note.cause);
+        add_hidden_role(&note);
     }
 
     const char *other_leader = raft_probe_other_leader(reading);
@@ -532,6 +567,7 @@ enum raft_error probes_open(struct parts *parts)
         .host = &raft_probe_real_time,
         .is_set_up = &probes.is_set_up,
         .leads = clients_is_leader,
+        .find_leader = find_hidden_leader,
         .warn = warn};
 
     enum raft_error error = raft_recipe_read(&parts->spec, "the recipe", &probes.recipe,

@@ -11,6 +11,8 @@
 static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, read_ms, "read_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, is_set_up, "set_up")},
+    {RAFT_NOTE_KEY(raft_note_probed, leads, "leads")},
+    {RAFT_NOTE_KEY(raft_note_probed, term, "term")},
     {RAFT_NOTE_KEY(raft_note_probed, cause, "cause")},
     {RAFT_NOTE_KEY(raft_note_probed, other_leader, "other_leader")},
     {RAFT_NOTE_KEY(raft_note_probed, trouble, "trouble")},

@@ -36,6 +36,8 @@ struct raft_note_probed {
     struct raft_note_probe probes[RAFT_NOTE_PROBES_MAX];
     int64_t read_ms; /* raft_clock_ms() of the oldest result; INT64_MAX = there is no probe */
     bool is_set_up;  /* `setup` has succeeded at some node */
+    bool leads;      /* only until then, because `setup` hides the role in the status table */
+    raft_term term;  /* in which it leads; 0 = unknown */
     bool has_self;
     char self[RAFT_NOTE_VALUE_BYTES];         /* the server's own name for the node */
     char other_leader[RAFT_NOTE_VALUE_BYTES]; /* a leader's name that fits no node */

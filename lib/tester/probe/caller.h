@@ -53,8 +53,11 @@ struct raft_probe_sequence {
     bool is_asking;
     bool has_complained;                 /* of the present step */
     uint64_t complain_ms;                /* when a failure of it is reported; 0 = not tried yet */
-    uint32_t turn;                       /* for `setup`: the index of the node to ask */
     char failure[RAFT_PROBE_TEXT_BYTES]; /* of the present step; "" = none */
+    /* For the present step of `setup`: */
+    uint32_t turn;     /* the index of the node to ask */
+    bool tries_all;    /* it was redirected, and no other node was known to lead */
+    bool may_have_run; /* an attempt has got no response, or one that reports a timeout */
 };
 
 /* The owner sets the members up to `trace`; all others begin as zeros. */
@@ -65,6 +68,9 @@ struct raft_probe_caller {
     void *context;   /* of the host */
     bool *is_set_up; /* `setup` has succeeded; the owner shares this with the other nodes */
     bool (*leads)(const struct raft_probe_caller *caller); /* for certain */
+    /* Returns the node that says it leads, although `setup` still hides its role; 0 = none. May be
+     * NULL. */
+    raft_id (*find_leader)(const struct raft_probe_caller *caller);
     /* These report trouble, and each finished step of a sequence. `trace` may be NULL. */
     void (*warn)(const struct raft_probe_caller *caller, const char *text);
     void (*trace)(const struct raft_probe_caller *caller, const char *text);

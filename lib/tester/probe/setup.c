@@ -5,7 +5,10 @@
  * from the first step of `setup`, and the next step needs it unsealed.
  *
  * After a restart an unfinished `setup` begins again, without the steps whose values are kept.
- * Another node may lead by then, so a step that the first node redirects is tried at each in turn.
+ *
+ * Each step of `setup` goes to the first node, but often only the leader accepts it. So a step that
+ * is refused moves to the node that is known to lead. It stays where it is once an attempt may have
+ * run, because a step such as Vault's `init` must not run at two nodes.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -75,6 +78,8 @@ static void finish_step(struct raft_probe_sequence *run)
     run->has_complained = false;
     run->complain_ms = 0;
     run->turn = 0;
+    run->tries_all = false;
+    run->may_have_run = false;
     run->failure[0] = 0;
     *run->caller->is_set_up |= is_setup(run) && run->done == run->steps->count;
 
@@ -103,6 +108,47 @@ static bool is_redirected(const struct raft_recipe_step *step, long status)
     return !raft_text_number(step->rules[RAFT_RECIPE_OK], &expected) || (long)expected != status;
 }
 
+/* Returns whether the request may have run although no response confirms it. */
+static bool is_outcome_unknown(const struct raft_probe_answer *answer)
+{
+    if (answer->failure != NULL || answer->text.has_hit_limit) {
+        return answer->is_sent;
+    }
+
+    /* A server or its proxy may report a timeout itself. */
+    return answer->text.status == 504 ||
+           answer->text.grpc_status == raft_grpc_status_named("DEADLINE_EXCEEDED");
+}
+
+/* Chooses the node for the next attempt at a step of `setup`, after this one has failed. */
+static void choose_node(struct raft_probe_sequence *run, const struct raft_probe_answer *answer,
+                        bool was_redirected)
+{
+    const struct raft_probe_caller *caller = run->caller;
+    const struct raft_spec *spec = caller->words.spec;
+    run->may_have_run |= is_outcome_unknown(answer);
+
+    /* With a redirect, the server itself asks for another node. */
+    if (run->may_have_run && !was_redirected) {
+        return;
+    }
+
+    /* The first node has refused nothing if it cannot be reached, as while it starts. */
+    if (answer->failure != NULL && run->turn == 0) {
+        return;
+    }
+
+    raft_id id = caller->find_leader != NULL ? caller->find_leader(caller) : 0;
+    const struct raft_spec_node *leader = id != 0 ? raft_spec_find(spec, id) : NULL;
+    run->tries_all |= was_redirected && (leader == NULL || id == find_asked_node(run));
+
+    if (run->tries_all) {
+        run->turn = (run->turn + 1) % spec->nodes_count;
+    } else if (leader != NULL) {
+        run->turn = (uint32_t)(leader - spec->nodes);
+    }
+}
+
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct raft_probe_sequence *run = context;
@@ -116,8 +162,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
     run->is_asking = false;
     raft_probe_describe(caller, find_asked_node(run), run->name, answer, false, run->failure);
-    if (was_redirected || run->turn != 0) {
-        run->turn = (run->turn + 1) % caller->words.spec->nodes_count;
+    if (!is_ok && is_setup(run)) {
+        choose_node(run, answer, was_redirected);
     }
 
     if (!is_ok) {
@@ -127,6 +173,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
     for (uint32_t i = 0; i < caller->words.recipe->kept_count; i++) {
         if (is_kept_by_step(run, i) && !keep_value(run, i, &answer->text)) {
+            run->may_have_run = true;
             report_failure(run, true); /* The server may not give the value again. */
             return;
         }
@@ -203,5 +250,8 @@ void raft_probe_describe_setup(const struct raft_probe_caller *caller, bool are_
     } else {
         raft_text_format(text, bytes, "setup step %u is unfinished: %s", setup->done + 1,
                          setup->failure[0] != 0 ? setup->failure : "no response yet");
+        if (setup->may_have_run) {
+            raft_text_append(text, bytes, "; it may have run, so no other node is asked");
+        }
     }
 }

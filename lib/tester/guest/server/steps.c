@@ -33,6 +33,42 @@ static bool leads(const struct raft_probe_caller *caller)
            node->process->facts->role == RAFT_ROLE_LEADER;
 }
 
+/* Returns the status of a node with the role that `setup` hides. */
+static struct raft_node_status read_hidden_status(const struct raft_guest_node *node)
+{
+    struct raft_node_status status = {.unknown = RAFT_KNOWN_ALL};
+    if (node->guest->servers->source == RAFT_GUEST_PROBES) {
+        raft_probe_conclude(&raft_guest_host_of(node)->reading, &status);
+    } else {
+        raft_node_status(&node->adapter.base, &status);
+    }
+    return status;
+}
+
+/* A deposed leader may not know it yet, so the highest term counts. */
+static raft_id find_hidden_leader(const struct raft_probe_caller *caller)
+{
+    const struct raft_guest *guest = ((const struct raft_guest_node *)caller->context)->guest;
+    raft_id leader = 0;
+    raft_term term = 0;
+
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (!guest->servers->hosts[i].is_up) {
+            continue;
+        }
+
+        const struct raft_node_status status = read_hidden_status(&guest->list[i]);
+        bool is_leader =
+            status.core.role == RAFT_ROLE_LEADER && (status.unknown & RAFT_KNOWN_ROLE) == 0;
+        if (is_leader && (leader == 0 || status.core.term > term)) {
+            leader = i + 1;
+            term = status.core.term;
+        }
+    }
+
+    return leader;
+}
+
 static void trace(const struct raft_probe_caller *caller, const char *text)
 {
     const struct raft_guest_node *node = caller->context;
@@ -105,6 +141,7 @@ void raft_guest_steps_start(struct raft_guest_node *node)
         .context = node,
         .is_set_up = &servers->is_set_up,
         .leads = leads,
+        .find_leader = find_hidden_leader,
         .warn = trace,
         .trace = trace};
     host->caller.words.request_number = servers->count;
