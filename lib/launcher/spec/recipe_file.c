@@ -116,6 +116,13 @@ static bool sends_word(const struct raft_tree *step, const char *word, const cha
     return is_sent;
 }
 
+/* A get may ask for all keys, and select one with the rule for its value. */
+static bool selects_key(const struct raft_tree *step)
+{
+    return strcmp(step->key, "get") == 0 &&
+           (has_word(step, "value", "{key}") || has_word(step, "value", "{key64}"));
+}
+
 /* A request that does not send its key and values would make a correct server look unsafe. */
 static void check_sends(struct raft_fields *fields, const struct raft_tree *step)
 {
@@ -129,7 +136,7 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
         raft_fields_complain(
             fields, step,
             "the request does not send the expected value; add {old} or {old64} to it");
-    } else if (needs_key && !sends_word(step, "{key}", "{key64}")) {
+    } else if (needs_key && !sends_word(step, "{key}", "{key64}") && !selects_key(step)) {
         raft_fields_notice(fields, step,
                            "the request does not send {key}, so all keys would share one value");
     }

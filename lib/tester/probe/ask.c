@@ -447,7 +447,9 @@ static bool send_body(struct ask *ask, int fd)
         return false;
     }
 
-    ssize_t written = send(fd, ask->body + ask->sent, bytes - ask->sent, MSG_NOSIGNAL);
+    const void *rest = ask->body + ask->sent;
+    ssize_t written = ask->request.is_session ? write(fd, rest, bytes - ask->sent)
+                                              : send(fd, rest, bytes - ask->sent, MSG_NOSIGNAL);
     if (written < 0) {
         return errno == EAGAIN || errno == EINTR;
     }

@@ -16,6 +16,8 @@ enum {
     REST_BYTES = 4096      /* A longer answer to a REST step is dropped. */
 };
 
+#define ERROR_MATCHES "the recipe's error rule matches: "
+
 struct step_request {
     struct raft_probe_caller *caller;
     int op; /* 0 = the command is invalid */
@@ -62,6 +64,22 @@ static void finish_with_answer(const struct step_request *request, enum raft_rep
     request->done(request->context, status, 0, (struct raft_span){text, strlen(text)});
 }
 
+/* Ends a request that the rule `refused` has matched. A wrong rule makes the client repeat a
+ * request that has succeeded, so the text names the rule. */
+static void finish_refused(const struct step_request *request,
+                           const struct raft_probe_answer *answer)
+{
+    const struct raft_probe_caller *caller = request->caller;
+    char text[RAFT_PROBE_TEXT_BYTES];
+    raft_probe_describe(caller, caller->words.node->id, verbs[request->op], answer, false, text);
+    if (request->op != RAFT_PROBE_REST) {
+        raft_text_append(text, sizeof text, " (the recipe's refused rule matches)");
+    }
+
+    request->done(request->context, RAFT_REPLY_NO_LEADER, 0,
+                  (struct raft_span){text, strlen(text)});
+}
+
 /* Ends a request that would fail again. The answer is quoted after `why`, unless it is NULL. */
 static void reject(const struct step_request *request, const char *why,
                    const struct raft_probe_answer *answer)
@@ -103,10 +121,12 @@ static void reject_with_message(const struct step_request *request,
 
     /* A rule such as an HTTP status matches without finding a text. */
     if (found == NULL || found[0] == 0) {
-        reject(request, "", answer);
+        reject(request, ERROR_MATCHES, answer);
     } else {
-        char text[2 * RAFT_PROBE_TEXT_BYTES];
-        (void)raft_probe_quote(caller, (struct raft_span){found, strlen(found)}, text, sizeof text);
+        char text[2 * RAFT_PROBE_TEXT_BYTES] = ERROR_MATCHES;
+        size_t used = strlen(text);
+        (void)raft_probe_quote(caller, (struct raft_span){found, strlen(found)}, text + used,
+                               sizeof text - used);
         reject(request, text, NULL);
     }
     free(found);
@@ -323,8 +343,10 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
 
     if (is_ambiguous(request, answer)) {
         finish_ambiguous(request, answer);
-    } else if (!answer->is_sent || lacks_leader || matches(request, RAFT_RECIPE_REFUSED, answer)) {
+    } else if (!answer->is_sent || lacks_leader) {
         finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+    } else if (matches(request, RAFT_RECIPE_REFUSED, answer)) {
+        finish_refused(request, answer);
     } else if (is_rest && answer->failure == NULL) {
         finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
                            answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes : no_value);

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -16,16 +15,15 @@
 
 enum { CHUNK_BYTES = 65536 }; /* the capacity of a pipe */
 
-/* Its stdin is a socket, because a write to a pipe without a reader would raise SIGPIPE. */
+/* Its stdin is a pipe, because a socket cannot be opened as /dev/stdin. */
 static bool start_program(struct raft_probe_session *session, char *const *argv, const char *folder,
                           char *why, size_t why_bytes)
 {
     int input[2] = {-1, -1};
     int output[2] = {-1, -1};
     int errors[2] = {-1, -1};
-    bool is_open = socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, input) == 0 &&
-                   pipe2(output, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC) == 0 &&
-                   fcntl(input[0], F_SETFL, O_NONBLOCK) == 0 &&
+    bool is_open = pipe2(input, O_CLOEXEC) == 0 && pipe2(output, O_CLOEXEC) == 0 &&
+                   pipe2(errors, O_CLOEXEC) == 0 && fcntl(input[1], F_SETFL, O_NONBLOCK) == 0 &&
                    fcntl(output[0], F_SETFL, O_NONBLOCK) == 0 &&
                    fcntl(errors[0], F_SETFL, O_NONBLOCK) == 0;
     if (!is_open) {
@@ -35,16 +33,16 @@ static bool start_program(struct raft_probe_session *session, char *const *argv,
     const struct raft_program_options options = {.argv = argv,
                                                  .environment = environ,
                                                  .folder = folder,
-                                                 .input = input[1],
+                                                 .input = input[0],
                                                  .output = output[1],
                                                  .errors = errors[1]};
     bool has_started =
         is_open && raft_program_start(&options, &session->program, why, why_bytes) == RAFT_OK;
 
-    session->input = input[0];
+    session->input = input[1];
+    session->input_reader = input[0];
     session->output = output[0];
     session->errors = errors[0];
-    raft_file_close(&input[1]);
     raft_file_close(&output[1]);
     raft_file_close(&errors[1]);
     return has_started;
@@ -128,6 +126,7 @@ void raft_probe_session_end(struct raft_probe_session **session)
 
     raft_program_end(&old->program);
     raft_file_close(&old->input);
+    raft_file_close(&old->input_reader);
     raft_file_close(&old->output);
     raft_file_close(&old->errors);
     free(old->command.data);

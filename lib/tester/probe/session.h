@@ -19,9 +19,10 @@ struct raft_probe_session {
     struct raft_probe_session *next; /* in the list of idle ones */
     struct raft_buffer command;      /* its arguments, each with its NUL */
     struct raft_program *program;
-    int input; /* our ends of its stdin (a socket), stdout and stderr; none of them blocks */
+    int input; /* our ends of its stdin, stdout and stderr; none of them blocks */
     int output;
     int errors;
+    int input_reader;      /* its end of stdin; while we hold it, no write can raise SIGPIPE */
     bool has_answered;     /* it has been idle before */
     char error_line[160];  /* the beginning of the last line on its stderr that is not empty */
     bool is_in_error_line; /* that line has not ended yet */

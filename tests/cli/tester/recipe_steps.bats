@@ -28,7 +28,7 @@ END
   until raftctl config -v | grep -F 'in: \x00\xferole\x00leader'; do poll_pause; done
 }
 
-# The client stores each key as a file, and lists its process ids in the file clients.
+# The client stores each key as a file, and lists its process ids in the file clients. It opens its stdin by name.
 write_session_recipe() {
   cat > client.sh << END
 cd '$PWD' && echo \$\$ >> clients
@@ -41,7 +41,7 @@ while read -r verb key value; do
   put.*) echo "\$value" > "\$key" && echo "stored \$key" ;;
   get.*) echo "value \$(cat "\$key")" ;;
   esac
-done
+done < /dev/stdin
 exec sleep 600
 END
   cat > steps.yaml << END
@@ -63,11 +63,19 @@ END
   while read -r pid; do await_exit "$pid"; done < clients
 }
 
+@test "a refusal is quoted with its rule" {
+  write_session_recipe
+  sed -i "/^put:/s/}\$/, refused: stored}/" recipe.yaml
+  cluster_up 1 -f recipe.yaml
+  run ! raftctl put a 1 --timeout 2
+  assert_output --regexp "'stored a'.*refused rule"
+}
+
 @test "the rule error ends a request with its message, and the next request gets a new client" {
   write_session_recipe
   cluster_up 1 -f recipe.yaml
   run -1 raftctl put driven 1
-  assert_output --regexp ': install the driver$'
+  assert_output --regexp 'error rule.*: install the driver$'
   run -5 raftctl get driven
   assert_output --regexp ': install the driver$'
   touch driver

@@ -435,6 +435,9 @@ static void a_request_without_the_key_gets_a_notice(void **state)
         "get: {http: 'GET 80/{key}', value: x}\n"
         "cas: {tcp: 80, send: '{key} {old64} {value}', ok: x}");
     assert_string_equal(file.notices, "");
+
+    use("get: {http: 'GET 80/dump', value: '.data.{key}'}");
+    assert_string_equal(file.notices, "");
 }
 
 static void each_key_reaches_its_member(void **state)
