@@ -48,23 +48,34 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
     }
 }
 
+/* Libraries keep thousands of entries behind a snapshot, so no follower of a search needs one. */
+static void advise_on_installs(const struct sim_search *search, struct raft_json *list)
+{
+    bool lacks_install = search->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] == 0;
+    if (search->server != NULL && lacks_install && search->plan.nodes > 1) {
+        add_sentence(list, "Make sure that the server keeps only a few log entries after a "
+                           "snapshot, because no follower was seen to install one.");
+    }
+}
+
 static void advise_on_snapshots(const struct sim_search *search, struct raft_json *list)
 {
     const struct raft_guest_abilities *abilities = sim_abilities(search);
-    if (search->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0 ||
-        search->plan.lacks_requests) {
+    if (search->plan.lacks_requests) {
         return;
     }
 
-    if (abilities == NULL && is_lab(search)) {
+    if (search->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0) {
+        advise_on_installs(search, list);
+    } else if (abilities == NULL && is_lab(search)) {
         add_sentence(list, "Use --snapshot-every 3 once Snapshot() is implemented, because no "
                            "snapshot was seen.");
     } else if (abilities == NULL) {
         add_sentence(list, "If the program takes snapshots, make it use snapshot_every from init, "
                            "because no snapshot was seen.");
     } else if (!abilities->has_snapshot) {
-        add_sentence(list, "Add a snapshot step to the recipe, or make the server take a snapshot "
-                           "every 10 entries, because no snapshot was seen.");
+        add_sentence(list, "Add a snapshot step to the recipe, unless the server already takes a "
+                           "snapshot about every 10 entries, because no snapshot was seen.");
     } else if (search->planned[RAFT_HUNT_RESTORED_SNAPSHOT] > 0) {
         add_sentence(list, "Try the recipe's snapshot step with raftctl snapshot, because it never "
                            "succeeded in the search.");
@@ -102,7 +113,7 @@ static void advise_on_faults(const struct sim_search *search, struct raft_json *
         add_sentence(list, text);
     }
 
-    if ((RAFT_HUNT_FAULTS & ~search->plan.faults) != 0) {
+    if (sim_omitted_faults(search) != 0) {
         add_sentence(list, "Search again without --faults if the nodes should survive the faults "
                            "that were left out.");
     }

@@ -105,7 +105,8 @@ static bool shrink(struct shrinking *shrinking, const char *story, struct sim_fi
     finding->steps = how.steps;
 
     sim_show_progress(search, "");
-    if (shrinking->is_late || raft_guest_is_interrupted) {
+    finding->is_shrunk_partly = shrinking->is_late || raft_guest_is_interrupted || how.is_exhausted;
+    if (finding->is_shrunk_partly) {
         say(call, "the story may contain unnecessary steps: shrinking ended early");
     }
 
@@ -191,6 +192,9 @@ static void write_story(const struct sim_search *search, bool has_names,
         (void)complain(search->call, EXIT_FALSE, "cannot write %s: %s", finding->path,
                        strerror(has_names ? errno : EEXIST));
         finding->path[0] = '\0';
+    } else if (finding->is_shrunk_partly) {
+        append(finding->shrink, sizeof finding->shrink, "raftctl sim --story %s --shrink 10m%s",
+               finding->path, search->words);
     }
 }
 

@@ -144,6 +144,7 @@ static void note_files(struct sim_search *search)
 {
     search->has_file = raft_guest_has_file(search->guest);
     search->plan.has_files = search->has_file && !options_given(&search->call->options, "lab");
+    search->plan.has_syncs = search->plan.has_files && raft_guest_has_synced(search->guest);
 
     /* By default the power is cut only for a program that was seen to sync its files. */
     search->plan.cuts_power |= search->may_cut_power && raft_guest_has_synced(search->guest);
@@ -360,6 +361,19 @@ static bool knows_cas(struct sim_search *search)
     return answers_cas(search, "") || answers_cas(search, "ask leader? write\n");
 }
 
+/* Returns whether a story can wait for the messages that replicate a write. */
+static bool shows_messages(struct sim_search *search)
+{
+    struct sim_run run;
+    char story[160] = "";
+    append(story, sizeof story,
+           "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write\nuntil confirm\nuntil "
+           "commit\n",
+           search->plan.nodes);
+    sim_play(search, story, NULL, &run);
+    return run.misses == 0;
+}
+
 /* Shows whether a start script does anything different on a restart, so that the search cannot skip
  * it. If the server fails here, the search reports that. */
 static void try_restart(struct sim_search *search)
@@ -387,6 +401,9 @@ bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
         call_warn(search->call,
                   "searching without cas requests, because a run that includes them fails: %s",
                   search->cas_crash);
+    }
+    if (!search->plan.lacks_requests) {
+        search->plan.hides_messages = search->plan.nodes == 1 || !shows_messages(search);
     }
     if (search->plan.draws_five) {
         try_more_nodes(search);

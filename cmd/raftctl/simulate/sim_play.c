@@ -208,8 +208,10 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
 /* Writes the counts and the verdict of the story to `run`, and frees the story. */
 static void end_story(struct sim_search *search, struct raft_story *story, struct sim_run *run)
 {
-    *run =
-        (struct sim_run){.seed = story->options.seed, .line = story->line, .tries = story->tries};
+    *run = (struct sim_run){.seed = story->options.seed,
+                            .line = story->line,
+                            .tries = story->tries,
+                            .misses = story->misses};
     append(run->unchecked, sizeof run->unchecked, "%s", story->unchecked);
 
     /* A story has no world until one of its commands needs one. */

@@ -43,7 +43,8 @@ bool sim_is_search(const struct call *call)
     return has_program(call) || options_given(&call->options, "for") ||
            (list.named.kinds & SEARCH_KINDS) != 0 || options_given(&call->options, "fields") ||
            options_given(&call->options, "folder") || options_given(&call->options, "keep-going") ||
-           options_given(&call->options, "snapshot-every");
+           options_given(&call->options, "snapshot-every") ||
+           options_given(&call->options, "shrink");
 }
 
 /* -- options ----------------------------------------------------------------------------------- */
@@ -119,6 +120,12 @@ static const char *find_runs_conflict(const struct options *options,
         if (describes_runs) {
             return "a story has its own nodes and faults; omit --seeds, --for, --nodes, --time and "
                    "--faults";
+        }
+        if (options_given(options, "shrink") &&
+            (options_given(options, "top") || options_given(options, "svg") ||
+             options_given(options, "report"))) {
+            return "--shrink saves a story with its own HTML report; omit --top, --svg and "
+                   "--report";
         }
         return NULL;
     }
@@ -200,6 +207,12 @@ static int read_plan(struct sim_search *search)
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
     search->time = options_number(&call->options, "time", 0) * US_PER_MS;
+
+    /* 0 seconds would mean the default, so --shrink 0 becomes one microsecond. */
+    if (options_given(&call->options, "shrink")) {
+        search->shrink_seconds =
+            ((double)options_number(&call->options, "shrink", 0) + 1e-3) / MS_PER_S;
+    }
 
     search->named_faults = list.named.simulated;
     const struct raft_fault_set possible = {SEARCH_KINDS, RAFT_HUNT_FAULTS};
@@ -350,6 +363,31 @@ static void demand_election(struct sim_search *search)
     }
 }
 
+/* Shrinks and saves a story that has just failed, as a search does with its finding. */
+static int shrink_story(struct sim_search *search, const char *story, const char *name)
+{
+    struct sim_finding finding;
+    char *steps = raft_hunt_strip(story, search->worst.seed);
+    if (steps == NULL) {
+        return complain(search->call, EXIT_USAGE,
+                        "%s: --shrink needs a story that begins with a nodes line", name);
+    }
+
+    /* The story now names the seed that has failed, and its lines have other numbers. */
+    double begin = sim_report_clock();
+    search->seed_offset = 0;
+    search->is_examined = false;
+    sim_play(search, steps, NULL, &search->worst);
+    search->worst.seconds = sim_report_clock() - begin;
+
+    sim_settle(search, steps, &finding);
+    finding.found_after = 0; /* There was no search. */
+    int code = sim_print_story_result(search, name, &finding);
+    free(finding.story);
+    free(steps);
+    return code;
+}
+
 static int run_story(struct sim_search *search, const char *name)
 {
     struct sim_run run;
@@ -360,7 +398,8 @@ static int run_story(struct sim_search *search, const char *name)
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
         code = sim_open_story(search->call, story, name, search->guest);
     } else if (code == EXIT_DONE) {
-        FILE *out = search->call->json || search->call->quiet ? NULL : stdout;
+        bool shrinks = options_given(&search->call->options, "shrink");
+        FILE *out = search->call->json || search->call->quiet || shrinks ? NULL : stdout;
         sim_play(search, story, out, &run);
         (void)fflush(stdout); /* The messages follow the trace that they are about. */
         sim_print_notices(search);
@@ -374,7 +413,11 @@ static int run_story(struct sim_search *search, const char *name)
         }
 
         sim_warn_unchecked(search);
-        code = sim_print_story_result(search, name);
+        if (shrinks && sim_is_finding(search->worst.verdict)) {
+            code = shrink_story(search, story, name);
+        } else {
+            code = sim_print_story_result(search, name, NULL);
+        }
         sim_warn_always(search->call, search->worst.unchecked);
     }
 

@@ -198,6 +198,7 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     sim_print_lines(stdout, "    ", finding->story, UINT32_MAX);
     sim_print_lines(stdout, "Watch: ", finding->page, 1);
     sim_print_lines(stdout, "Again: ", finding->path[0] != '\0' ? finding->again : "", 1);
+    sim_print_lines(stdout, "Shrink further: ", finding->shrink, 1);
 }
 
 static void add_text(struct raft_json *json, const char *key, const char *text)
@@ -244,6 +245,7 @@ static struct raft_json *describe_finding(const struct sim_search *search,
     add_text(json, "story", finding->path);
     add_text(json, "page", finding->page);
     add_text(json, "replay", finding->path[0] != '\0' ? finding->again : NULL);
+    add_text(json, "shrink", finding->shrink);
     raft_json_add_number(json, "search_seconds", finding->found_after);
     raft_json_add_known(json, "runs", finding->runs > 0, (int64_t)finding->runs);
     return json;
@@ -403,17 +405,22 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
     return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[search->worst.verdict].code;
 }
 
-int sim_print_story_result(const struct sim_search *search, const char *name)
+int sim_print_story_result(const struct sim_search *search, const char *name,
+                           const struct sim_finding *finding)
 {
     const struct sim_run *run = &search->worst;
+    if (finding == NULL) {
+        finding = &no_finding;
+    }
+
     char doubts[200] = "";
     sim_name_doubts(search, doubts, sizeof doubts);
     sim_print_doubts(search);
 
     if (search->call->json) {
-        print_json(search, &no_finding);
+        print_json(search, finding);
     } else if (sim_is_finding(run->verdict)) {
-        print_finding(search, &no_finding);
+        print_finding(search, finding);
         sim_print_subject(search);
     } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s before wipe", name);

@@ -74,6 +74,7 @@ struct sim_run {
     uint32_t rule;                   /* 1 + enum raft_program_rule; 0 = another one */
     uint32_t line;                   /* at which the story has ended */
     uint32_t tries;                  /* as in struct raft_story */
+    uint32_t misses;                 /* the same */
     uint64_t signature;              /* of a finding without a rule; see sim_sign() */
     struct raft_hunt_outcome situations;
     struct sim_counts counts;
@@ -185,6 +186,8 @@ struct sim_finding {
     char path[SIM_STORY_PATH_BYTES]; /* of its file; "" = it was not written */
     char page[PATH_MAX];             /* the same */
     char again[2 * PATH_MAX];        /* the command that plays the story again */
+    char shrink[2 * PATH_MAX]; /* the command that shrinks it further; "" = there is no need */
+    bool is_shrunk_partly;     /* the shrinking has ended early */
 };
 
 static inline bool sim_is_finding(enum sim_verdict verdict)
@@ -203,6 +206,22 @@ static inline const char *sim_find_help(const struct sim_search *search)
 static inline const struct raft_guest_abilities *sim_abilities(const struct sim_search *search)
 {
     return search->server != NULL ? raft_guest_server_abilities(search->server) : NULL;
+}
+
+/* Returns whether a snapshot would show in the messages between the nodes. etcd sends its snapshots
+ * over connections that are not decoded. */
+static inline bool sim_sees_snapshots(const struct sim_search *search)
+{
+    if (search->server == NULL) {
+        return true;
+    }
+    return !search->plan.hides_messages && sim_abilities(search)->source != RAFT_GUEST_ETCD;
+}
+
+/* Returns the faults that could affect the nodes, but that --faults has left out. */
+static inline uint64_t sim_omitted_faults(const struct sim_search *search)
+{
+    return raft_hunt_possible_faults(&search->plan) & ~search->plan.faults;
 }
 
 /* -- sim_program.c -- */
@@ -306,8 +325,10 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
 
 /* Prints the result of a search that sim_settle() has ended. Returns the exit code. */
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding);
-/* Prints the result of a user's story, which must be the last one played. Returns the exit code. */
-int sim_print_story_result(const struct sim_search *search, const char *name);
+/* Prints the result of a user's story, which must be the last one played. `finding` is NULL unless
+ * the story was shrunk. Returns the exit code. */
+int sim_print_story_result(const struct sim_search *search, const char *name,
+                           const struct sim_finding *finding);
 /* Complains that the program cannot run here. Later lines of the text are its stderr. */
 int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const char *text);
 /* With --json, prints the result of a search that could not begin. */

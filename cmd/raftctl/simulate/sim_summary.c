@@ -174,10 +174,31 @@ static void add_cas(const struct unchecked_list *list, const struct sim_search *
     }
 }
 
+/* Returns whether it is unknown if the nodes have taken, or installed, a snapshot. */
+static bool is_unknown(const struct sim_search *search, enum raft_situation situation)
+{
+    if (sim_sees_snapshots(search) || search->counts.situations[situation] > 0) {
+        return false;
+    }
+    return situation == RAFT_SITUATION_SNAPSHOT_INSTALLED || !sim_abilities(search)->has_snapshot;
+}
+
+static void add_snapshots(const struct unchecked_list *list, const struct sim_search *search)
+{
+    if (is_unknown(search, RAFT_SITUATION_SNAPSHOT_INSTALLED)) {
+        add_item(list,
+                 is_unknown(search, RAFT_SITUATION_SNAPSHOT_TAKEN)
+                     ? "whether a snapshot was taken or installed"
+                     : "whether a snapshot was installed",
+                 "raftctl cannot see snapshots in this server's traffic");
+    }
+}
+
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons)
 {
     const struct unchecked_list list = {raft_json_array(), has_reasons};
-    uint64_t left_out = (RAFT_HUNT_FAULTS | search->named_faults) & ~search->plan.faults;
+    uint64_t impossible = search->named_faults & ~raft_hunt_possible_faults(&search->plan);
+    uint64_t left_out = sim_omitted_faults(search) | impossible;
     char text[400] = "the faults ";
     if (search->counts.runs == 0) {
         add_item(&list, "all rules and answers (no run of the search has ended)", NULL);
@@ -223,6 +244,11 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, "torn writes", "--faults all,torn tries them");
     }
 
+    if (search->is_search) {
+        add_snapshots(&list, search);
+        add_item(&list, "membership changes", "a search does not try them");
+    }
+
     if (search->guest != NULL) {
         add_cas(&list, search);
         add_item(&list,
@@ -262,6 +288,9 @@ static const char *explain_no_install(const struct sim_search *search)
     if (search->guest == NULL) {
         return "a follower must fall behind a snapshot: search longer, with all faults";
     }
+    if (search->server != NULL) {
+        return "none was seen: the server must discard most of its log at a snapshot";
+    }
     return "none was seen: search longer with all faults, or pass your program's names for "
            "last_included_index and success to --fields";
 }
@@ -273,15 +302,17 @@ struct coverage sim_coverage(const struct sim_search *search)
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
 
-    /* A socket server is not seen to install a snapshot, and its votes are not probed. */
-    advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
-    if (search->server == NULL) {
+    if (!is_unknown(search, RAFT_SITUATION_SNAPSHOT_TAKEN)) {
+        advice[RAFT_SITUATION_SNAPSHOT_TAKEN] = explain_no_snapshot(search);
+    }
+    if (!is_unknown(search, RAFT_SITUATION_SNAPSHOT_INSTALLED)) {
         advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     }
     if (search->guest == NULL) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
 
+    /* The votes of a socket server are not probed. */
     if (search->server == NULL) {
         advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
             search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);

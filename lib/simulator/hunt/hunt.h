@@ -14,7 +14,8 @@
 
 #include "sim/workload.h"
 
-/* The generators. Later ones need more kinds of faults. The rounds of situations.c follow each. */
+/* The generators. Up to LATE, later ones need more kinds of faults, and the rounds of situations.c
+ * follow each. */
 enum raft_hunt_kind {
     RAFT_HUNT_MIXED,   /* the seed chooses one of the others */
     RAFT_HUNT_BLIND,   /* faults at random times, with requests */
@@ -23,6 +24,7 @@ enum raft_hunt_kind {
     RAFT_HUNT_REIGNS,  /* short terms with chosen leaders and voters; rival candidates */
     RAFT_HUNT_SEESAW,  /* two nodes lead in turn, as in figure 8 of the Raft paper */
     RAFT_HUNT_LATE,    /* messages arrive terms late; a node leads twice */
+    RAFT_HUNT_WALK,    /* a short story without a plan (walk.h) */
     RAFT_HUNT_KIND_COUNT
 };
 
@@ -31,7 +33,7 @@ enum raft_hunt_kind {
 #define RAFT_HUNT_FAULTS                                                                           \
     (1 << RAFT_SIM_FAULT_LOSS | 1 << RAFT_SIM_FAULT_DUPLICATE | 1 << RAFT_SIM_FAULT_REORDER |      \
      1 << RAFT_SIM_FAULT_PARTITION | 1 << RAFT_SIM_FAULT_CRASH | 1 << RAFT_SIM_FAULT_PAUSE |       \
-     1 << RAFT_SIM_FAULT_CLOCK)
+     1 << RAFT_SIM_FAULT_CLOCK | 1 << RAFT_SIM_FAULT_SLOW | 1 << RAFT_SIM_FAULT_TRANSFER)
 
 struct raft_hunt_plan {
     uint64_t seed;
@@ -47,12 +49,14 @@ struct raft_hunt_plan {
     bool cuts_power;            /* restarts also lose what was not synced */
     bool tears_writes;          /* .. but most of them keep some sectors of it */
     bool has_files;             /* of a program: some stories crash it inside a save */
+    bool has_syncs;             /* .. and it syncs them, so a slow disk delays it */
     bool has_cas;               /* the nodes know cas */
     bool has_sockets;           /* the program is a socket server */
     bool has_setup;             /* .. which must be set up before the first fault */
     bool has_snapshot;          /* .. whose recipe has a snapshot step */
     bool has_transfer;          /* .. or a transfer step */
     bool lacks_requests;        /* no client can write or read, so the story has no `ask` */
+    bool hides_messages;        /* `until` sees no confirmation or no commit of these nodes */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */
@@ -62,6 +66,9 @@ struct raft_hunt_plan {
     bool draws_snapshots;       /* the seed chooses snapshot_every and snapshot_stagger */
     bool draws_faults;          /* some seeds leave out faults */
 };
+
+/* Returns those of RAFT_HUNT_FAULTS that can affect the nodes of the plan. */
+uint64_t raft_hunt_possible_faults(const struct raft_hunt_plan *plan);
 
 /* Returns the plan of one seed of a search, with the settings that it draws. */
 struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t seed);
@@ -78,8 +85,13 @@ struct raft_hunt_shrink {
     /* Results. */
     uint32_t runs;
     uint32_t steps_before;
-    uint32_t steps; /* of the returned story */
+    uint32_t steps;    /* of the returned story */
+    bool is_exhausted; /* runs_max has ended the shrinking */
 };
+
+/* Returns a story without its comments, trace and blank lines, and with this seed in its head. The
+ * caller frees it. NULL: it does not begin with `nodes` and a further command. */
+char *raft_hunt_strip(const char *story, uint64_t seed);
 
 /* Returns a story with fewer and plainer steps that still fails; the caller frees it. */
 char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story);

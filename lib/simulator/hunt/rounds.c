@@ -36,6 +36,22 @@ void raft_hunt_run_beats(struct story_writer *writer, uint32_t beats)
 void raft_hunt_await(struct story_writer *writer, const char *event)
 {
     raft_hunt_step(writer, "until %s within=%" PRIu64 "ms", event, 2 * writer->beat_ms + 10);
+    raft_hunt_require(writer);
+}
+
+void raft_hunt_await_answer(struct story_writer *writer)
+{
+    raft_hunt_step(writer, "until answer");
+    raft_hunt_require(writer);
+}
+
+void raft_hunt_await_write(struct story_writer *writer, const char *event)
+{
+    if (writer->plan->hides_messages) {
+        raft_hunt_await_answer(writer);
+    } else {
+        raft_hunt_await(writer, event);
+    }
 }
 
 void raft_hunt_write_entries(struct story_writer *writer, raft_id leader, uint32_t count)

@@ -4,13 +4,12 @@
  */
 #include "base/text.h"
 #include "hunt/steps.h"
-#include "sim/guest.h"
 
 enum { ROUNDS = 4, NEEDED_ROUNDS = 3, INTERVAL_MAX = 20 };
 
 /* The early calls are the likeliest. A database makes many writes for one save. */
-static void plan_crash(struct story_writer *writer, const char *command, const char *who,
-                       enum raft_file_call call)
+void raft_hunt_plan_crash(struct story_writer *writer, const char *command, const char *who,
+                          enum raft_file_call call)
 {
     static const uint32_t bounds[] = {1, 2, 4, 16};
     char words[64] = "";
@@ -31,7 +30,7 @@ static void plan_rare_crashes(struct story_writer *writer)
 {
     for (enum raft_file_call call = RAFT_FILE_OPEN; call < RAFT_FILE_CALL_END; call++) {
         if (call != RAFT_FILE_WRITE && call != RAFT_FILE_SYNC && raft_hunt_chance(writer, 70)) {
-            plan_crash(writer, "restart", raft_hunt_any_node(writer).text, call);
+            raft_hunt_plan_crash(writer, "restart", raft_hunt_any_node(writer).text, call);
         }
     }
 }
@@ -55,8 +54,8 @@ static void write_round(struct story_writer *writer)
 
     bool hits_sync = raft_hunt_chance(writer, writer->plan->cuts_power ? 70 : 30);
     bool hits_all = raft_hunt_chance(writer, 30);
-    plan_crash(writer, "restart", hits_all ? "all" : who.text,
-               hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
+    raft_hunt_plan_crash(writer, "restart", hits_all ? "all" : who.text,
+                         hits_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE);
 
     if (raft_hunt_chance(writer, 25)) {
         raft_hunt_restart(writer, who.text);
@@ -70,9 +69,9 @@ static void write_round(struct story_writer *writer)
     raft_hunt_step(writer, "until lead");
 }
 
-/* Either all these crashes cut the power, or none does. A mix would demand that a program syncs
- * what it reads at its start, and even SQLite with synchronous=FULL does not sync its WAL then. */
-static struct raft_hunt_plan choose_kind_of_crashes(struct story_writer *writer)
+/* If a crash can fall into a save, a mix of both kinds would demand that a program syncs what it
+ * reads at its start. Even SQLite with synchronous=FULL does not sync its WAL then. */
+struct raft_hunt_plan raft_hunt_choose_kind_of_crashes(struct story_writer *writer)
 {
     struct raft_hunt_plan plan = *writer->plan;
     if (raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH) && raft_hunt_chance(writer, 33)) {
@@ -87,7 +86,7 @@ static struct raft_hunt_plan choose_kind_of_crashes(struct story_writer *writer)
 void raft_hunt_crashes_in_saves(struct story_writer *writer)
 {
     const struct raft_hunt_plan *given = writer->plan;
-    struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
+    struct raft_hunt_plan plan = raft_hunt_choose_kind_of_crashes(writer);
     writer->plan = &plan;
 
     if (raft_hunt_chance(writer, 75)) { /* Otherwise the first save is hit. */
@@ -126,7 +125,7 @@ static void write_needed_round(struct story_writer *writer)
 
     for (enum raft_file_call call = RAFT_FILE_OPEN; call < RAFT_FILE_CALL_END; call++) {
         if (raft_hunt_chance(writer, call == RAFT_FILE_SYNC ? 30 : 70)) {
-            plan_crash(writer, "kill", crashed.text, call);
+            raft_hunt_plan_crash(writer, "kill", crashed.text, call);
         }
     }
     write_entries(writer, interval <= INTERVAL_MAX ? 3 + interval : 3);
@@ -144,7 +143,7 @@ static void write_needed_round(struct story_writer *writer)
 void raft_hunt_crashed_nodes_needed(struct story_writer *writer)
 {
     const struct raft_hunt_plan *given = writer->plan;
-    struct raft_hunt_plan plan = choose_kind_of_crashes(writer);
+    struct raft_hunt_plan plan = raft_hunt_choose_kind_of_crashes(writer);
     writer->plan = &plan;
 
     for (unsigned round = 0; round < NEEDED_ROUNDS; round++) {

@@ -48,7 +48,6 @@ static void write_request_at_resignation(struct story_writer *writer)
     raft_hunt_step(writer, "link %s>n%u delay=%" PRIu64 "ms",
                    raft_hunt_names(writer, 2, writer->plan->nodes).text, old, 2 * writer->beat_ms);
     raft_hunt_await(writer, "resign");
-    raft_hunt_require(writer);
 
     raft_hunt_step(writer, "run for 1ms\nask n%u write key=%d", old, HANDOVER_KEY);
     raft_hunt_run_beats(writer, 3);
@@ -168,10 +167,10 @@ void raft_hunt_server_rounds(struct story_writer *writer)
         {RAFT_HUNT_WRITE_AT_RESIGNATION, write_request_at_resignation, RAFT_SIM_FAULT_REORDER},
         {RAFT_HUNT_RESTORED_SNAPSHOT, write_restored_snapshot, RAFT_SIM_FAULT_CRASH},
         {RAFT_HUNT_UNCOMPARED_TAIL, write_uncompared_tail, RAFT_SIM_FAULT_REORDER},
-        {RAFT_HUNT_TRANSFER, write_transfer, RAFT_SIM_FAULT_PARTITION},
+        {RAFT_HUNT_TRANSFER, write_transfer, RAFT_SIM_FAULT_TRANSFER},
         {RAFT_HUNT_WRITE_AT_RESIGNATION, write_request_at_resignation, RAFT_SIM_FAULT_REORDER},
         {RAFT_HUNT_LONG_TAIL, write_long_tail, RAFT_SIM_FAULT_PARTITION},
-        {RAFT_HUNT_FAILED_TRANSFERS, write_failed_transfers, RAFT_SIM_FAULT_PARTITION}};
+        {RAFT_HUNT_FAILED_TRANSFERS, write_failed_transfers, RAFT_SIM_FAULT_TRANSFER}};
     uint64_t seed = writer->plan->seed;
 
     if (seed % 6 == 0) {

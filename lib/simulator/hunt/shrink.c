@@ -92,6 +92,7 @@ static bool still_fails(struct shrinker *shrinker, const char *story)
     struct raft_hunt_shrink *shrink = shrinker->shrink;
     uint32_t runs_max = shrink->runs_max != 0 ? shrink->runs_max : RUNS_DEFAULT;
     if (shrink->runs >= runs_max) {
+        shrink->is_exhausted = true;
         return false;
     }
 
@@ -140,12 +141,12 @@ static bool try_without(struct shrinker *shrinker, uint32_t first, uint32_t end)
 
 /* -- fewer steps ------------------------------------------------------------------------------- */
 
-/* After `verify all` the nodes are equal, so the steps after it often fail alone. */
+/* After `verify` the cluster works, so the steps after it often fail alone. */
 static void keep_last_round(struct shrinker *shrinker)
 {
     /* The last line is skipped: it is the check that has failed. */
     for (uint32_t line = shrinker->lines - 2; line > HEAD_LINES; line--) {
-        if (raft_text_starts_with(find_line(shrinker->story, line), "verify all\n")) {
+        if (raft_text_starts_with(find_line(shrinker->story, line), "verify")) {
             (void)try_without(shrinker, HEAD_LINES, line);
             return;
         }
@@ -300,6 +301,7 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     shrinker.lines = count_lines(shrinker.story);
     ASSERT(shrinker.lines >= HEAD_LINES);
     shrink->runs = 0;
+    shrink->is_exhausted = false;
     shrink->steps_before = shrinker.lines - HEAD_LINES;
 
     try_large_cuts(&shrinker);
@@ -315,4 +317,63 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
     shrink->steps = shrinker.lines - HEAD_LINES;
     free(shrinker.passed);
     return shrinker.story;
+}
+
+/* -- a story from a file ----------------------------------------------------------------------- */
+
+/* Writes the line with another seed, or with an added one. */
+static void write_head(FILE *out, const char *line, uint64_t seed)
+{
+    const char *option = strstr(line, " seed=");
+    if (option == NULL) {
+        option = line + strlen(line);
+    }
+
+    const char *rest = *option != '\0' ? strchrnul(option + 1, ' ') : option;
+    (void)fprintf(out, "%.*s seed=%" PRIu64 "%s\n", (int)(option - line), line, seed, rest);
+}
+
+/* Returns the command in a line, which it changes; "" = there is none. */
+static char *find_command(char *line)
+{
+    char *command = line + strspn(line, " \t");
+    size_t bytes = *command == '[' || *command == '#' ? 0 : strlen(command);
+    while (bytes > 0 && strchr(" \t\r", command[bytes - 1]) != NULL) {
+        bytes--;
+    }
+
+    command[bytes] = '\0';
+    return command;
+}
+
+char *raft_hunt_strip(const char *story, uint64_t seed)
+{
+    char *stripped = NULL;
+    size_t bytes = 0;
+    FILE *out = open_memstream(&stripped, &bytes);
+    ASSERT(out != NULL);
+
+    char *copy = raft_strdup(story);
+    uint32_t lines = 0;
+    for (char *rest = copy; rest != NULL;) {
+        const char *command = find_command(strsep(&rest, "\n"));
+        if (*command == '\0') {
+            continue;
+        }
+
+        if (lines++ == 0) {
+            write_head(out, command, seed);
+        } else {
+            (void)fprintf(out, "%s\n", command); /* fclose() reports an error. */
+        }
+    }
+    free(copy);
+
+    int closed = fclose(out);
+    ASSERT(closed == 0);
+    if (lines < HEAD_LINES || !raft_text_starts_with(stripped, "nodes ")) {
+        free(stripped);
+        return NULL;
+    }
+    return stripped;
 }

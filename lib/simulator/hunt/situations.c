@@ -7,13 +7,6 @@
 
 #include "hunt/rounds.h"
 
-/* Waits until the newest write is confirmed, which the situation needs. */
-static void await_answer(struct story_writer *writer)
-{
-    raft_hunt_step(writer, "until answer");
-    raft_hunt_require(writer);
-}
-
 /* Demands progress while the largest minority is down, from this place of the order on. */
 static void verify_without_minority(struct story_writer *writer, uint32_t first)
 {
@@ -52,8 +45,13 @@ static void write_read_at_handover(struct story_writer *writer)
     raft_id old = writer->order[0];
     raft_id next = writer->order[1];
 
+    /* The commit index may leave before the answer does. On a slow link, the cut still loses it. */
+    if (writer->plan->hides_messages && raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER)) {
+        raft_hunt_step(writer, "link n%u>* delay=%" PRIu64 "ms", old, writer->beat_ms / 4 + 2);
+    }
+
     raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
-    raft_hunt_await(writer, "confirm");
+    raft_hunt_await_write(writer, "confirm");
     raft_hunt_step(writer, "run for 1ms\ncut n%u>*", old);
     raft_hunt_run_beats(writer, raft_hunt_below(writer, 2));
 
@@ -62,12 +60,12 @@ static void write_read_at_handover(struct story_writer *writer)
     raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
-    raft_hunt_await(writer, "commit");
+    raft_hunt_await_write(writer, "commit");
     raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
     raft_hunt_run(writer, 10);
 
     /* A slow leader answers the write only now, so the reads above were concurrent with it. */
-    await_answer(writer);
+    raft_hunt_await_answer(writer);
     raft_hunt_step(writer, "ask n%u read key=%d", old, HANDOVER_KEY);
     raft_hunt_run(writer, 10);
 }
@@ -80,14 +78,14 @@ static void write_overtaken_append(struct story_writer *writer)
     raft_id leader = writer->order[0];
     raft_id follower = writer->order[1];
 
-    if (raft_hunt_chance(writer, 66)) { /* Without a commit, no snapshot covers the entries. */
+    /* Without a commit, no snapshot covers the entries. But no answer comes either. */
+    if (raft_hunt_chance(writer, 66) && !writer->plan->hides_messages) {
         raft_hunt_step(writer, "hold *>n%u", leader);
     }
     raft_hunt_step(writer, "link n%u>n%u delay=%" PRIu64 "ms", leader, follower,
                    BEATS * writer->beat_ms + 20);
     raft_hunt_write_entries(writer, leader, 1);
-    raft_hunt_await(writer, "confirm");
-    raft_hunt_require(writer);
+    raft_hunt_await_write(writer, "confirm");
 
     raft_hunt_step(writer, "heal");
     raft_hunt_write_entries(writer, leader,
@@ -135,9 +133,7 @@ static void write_unequal_rivals(struct story_writer *writer)
     raft_hunt_step(writer, "heal\nhold *>n%u,n%u", better, worse);
     bool is_worse_first = raft_hunt_chance(writer, 75);
     start_campaign(writer, is_worse_first ? worse : better);
-    raft_hunt_require(writer);
     start_campaign(writer, is_worse_first ? better : worse);
-    raft_hunt_require(writer);
 
     raft_hunt_step(writer, "release n%u-n%u\nrelease *>*", better, worse);
     raft_hunt_run_beats(writer, 1);
@@ -215,7 +211,7 @@ static void write_old_replies(struct story_writer *writer)
     raft_hunt_run_beats(writer, 1);
     raft_hunt_elect_without(writer, next, old);
     raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
-    await_answer(writer);
+    raft_hunt_await_answer(writer);
 
     raft_hunt_step(writer, "ask n%u read key=%d\nrun for 1ms", old, HANDOVER_KEY);
     raft_hunt_step(writer, "partition one-way n%u:all\nrelease *>*", old);
@@ -234,7 +230,7 @@ static void write_rival_cas(struct story_writer *writer)
     raft_hunt_run_beats(writer, 1);
 
     raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
-    raft_hunt_await(writer, "confirm");
+    raft_hunt_await_write(writer, "confirm");
     raft_hunt_elect_without(writer, writer->order[1], old);
     raft_hunt_step(writer, "ask all cas key=%d", CAS_KEY);
     raft_hunt_run_beats(writer, 1);
@@ -253,7 +249,14 @@ static void write_equal_halves(struct story_writer *writer)
     raft_hunt_write_entries(writer, writer->order[0], 1);
     raft_hunt_run_beats(writer, 1);
 
-    start_campaign(writer, writer->order[nodes - 1]);
+    /* A server may count ticks, or never get past its pre-vote, so no campaign need be seen. This
+     * `elect` makes it time out in any case, and must fail. */
+    if (writer->plan->has_sockets) {
+        raft_hunt_step(writer, "elect n%u voters=%s", writer->order[nodes - 1],
+                       raft_hunt_names(writer, nodes / 2, nodes).text);
+    } else {
+        start_campaign(writer, writer->order[nodes - 1]);
+    }
     raft_hunt_run_beats(writer, 1);
 }
 

@@ -59,9 +59,22 @@ bool raft_hunt_chance(struct story_writer *writer, uint32_t percent)
     return raft_hunt_below(writer, 100) < percent;
 }
 
+uint64_t raft_hunt_possible_faults(const struct raft_hunt_plan *plan)
+{
+    uint64_t faults = RAFT_HUNT_FAULTS;
+    if (!plan->has_syncs) {
+        faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_SLOW);
+    }
+    if (!plan->is_builtin_raft && !plan->has_transfer) {
+        faults &= ~(UINT64_C(1) << RAFT_SIM_FAULT_TRANSFER);
+    }
+    return faults;
+}
+
 bool raft_hunt_allows(const struct story_writer *writer, enum raft_sim_fault fault)
 {
-    return (writer->plan->faults >> fault & 1) != 0;
+    uint64_t faults = writer->plan->faults & raft_hunt_possible_faults(writer->plan);
+    return (faults >> fault & 1) != 0;
 }
 
 void raft_hunt_shuffle(struct story_writer *writer)

@@ -10,6 +10,7 @@
 
 #include "base/random.h"
 #include "hunt/scenes.h"
+#include "sim/guest.h"
 
 enum { BURST_KEY = 3 }; /* Bursts have their own key: the history check gives up on them. */
 enum { CAS_KEY = 5 };   /* So has cas: it makes that check slower. */
@@ -44,6 +45,10 @@ void raft_hunt_step(struct story_writer *writer, const char *format, ...)
 void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_scene *scene);
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound);
 bool raft_hunt_chance(struct story_writer *writer, uint32_t percent);
+/* Returns a random element of an array. */
+#define RAFT_HUNT_PICK(writer, array)                                                              \
+    ((array)[raft_hunt_below(writer, sizeof(array) / sizeof((array)[0]))])
+/* Returns whether the plan allows the fault, and it can affect the nodes. */
 bool raft_hunt_allows(const struct story_writer *writer, enum raft_sim_fault fault);
 void raft_hunt_shuffle(struct story_writer *writer);
 /* The nodes in the places [first, end) of the order. */
@@ -68,7 +73,15 @@ void raft_hunt_put(struct story_writer *writer, const char *who);
 /* situations.c. All nodes must run and have caught up, and `elect` must be allowed. */
 void raft_hunt_situations(struct story_writer *writer);
 
+/* walk.c. It writes the whole story after the head, with its checks. */
+void raft_hunt_walk(struct story_writer *writer);
+
 /* saves.c */
+/* Plans a crash before one of the next calls of this kind. command: "kill" or "restart" */
+void raft_hunt_plan_crash(struct story_writer *writer, const char *command, const char *who,
+                          enum raft_file_call call);
+/* Returns a copy of the plan in which either all crashes cut the power, or none does. */
+struct raft_hunt_plan raft_hunt_choose_kind_of_crashes(struct story_writer *writer);
 void raft_hunt_crashes_in_saves(struct story_writer *writer);
 void raft_hunt_crashed_nodes_needed(struct story_writer *writer); /* `elect` must be allowed */
 

@@ -23,6 +23,10 @@ enum {
     BURST = 130            /* more entries than most nodes put into one message */
 };
 
+/* Of each so many seeds, the last ones are walks. The others are consecutive, so they still take
+ * all turns of the planned situations. The number is prime, so that each core gets both sorts. */
+enum { WALK_CYCLE = 17, SERVER_WALKS = 9, OTHER_WALKS = 5 };
+
 static void write_random_faults(struct story_writer *writer);
 static void write_aimed_faults(struct story_writer *writer);
 static void write_short_terms(struct story_writer *writer);
@@ -56,7 +60,7 @@ static void write_head(struct story_writer *writer)
         raft_text_append(more, sizeof more, " tries=%d", plan->has_sockets ? 40 : 200);
     }
     if (plan->has_sockets) {
-        raft_text_append(more, sizeof more, " elect=voters");
+        raft_text_append(more, sizeof more, " elect=prevote");
     }
 
     raft_hunt_step(
@@ -65,6 +69,18 @@ static void write_head(struct story_writer *writer)
         lacks_pre_vote ? " prevote=off checkquorum=off" : "",
         sends_singly ? " batch=1 inflight=1" : "", plan->without[0] != '\0' ? " without=" : "",
         plan->without);
+}
+
+/* The planned situations aim at the mistakes of a first implementation. A socket server may be
+ * built on a library that is past those, so it gets more walks. */
+static bool is_walk(const struct raft_hunt_plan *plan)
+{
+    if (plan->kind != RAFT_HUNT_MIXED) {
+        return plan->kind == RAFT_HUNT_WALK;
+    }
+
+    uint64_t walks = plan->has_sockets ? SERVER_WALKS : OTHER_WALKS;
+    return (plan->seed + WALK_CYCLE - 1) % WALK_CYCLE >= WALK_CYCLE - walks;
 }
 
 /* Leaves out some faults. One fault can hide what another has caused: a restart repairs a wrong
@@ -113,7 +129,7 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
 
     struct raft_hunt_plan drawn = *plan;
     drawn.seed = seed;
-    if (plan->draws_faults && has_fewer_faults) {
+    if (plan->draws_faults && has_fewer_faults && !is_walk(&drawn)) { /* It draws its own. */
         draw_fewer_faults(&writer, &drawn);
     }
 
@@ -121,6 +137,11 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
         drawn.nodes = 5;
     } else if (plan->draws_four && seed % 4 == 0) {
         drawn.nodes = 4;
+    }
+
+    /* The fewer nodes there are, the sooner random moves hit those that matter. */
+    if (is_walk(&drawn) && raft_hunt_chance(&writer, 70)) {
+        drawn.nodes = plan->nodes;
     }
 
     if (plan->draws_service) {
@@ -191,6 +212,15 @@ static void write_faults(struct story_writer *writer)
     generators[choose_kind(writer)](writer);
 }
 
+static void write_planned_story(struct story_writer *writer)
+{
+    write_faults(writer);
+    write_checks(writer);
+    if (writer->can_elect) {
+        raft_hunt_situations(writer);
+    }
+}
+
 char *raft_hunt_write(const struct raft_hunt_plan *plan)
 {
     struct raft_hunt_scenes unused;
@@ -221,10 +251,10 @@ char *raft_hunt_write_scenes(const struct raft_hunt_plan *plan, struct raft_hunt
         raft_hunt_step(&writer, "verify");
     }
 
-    write_faults(&writer);
-    write_checks(&writer);
-    if (writer.can_elect) {
-        raft_hunt_situations(&writer);
+    if (is_walk(plan)) {
+        raft_hunt_walk(&writer);
+    } else {
+        write_planned_story(&writer);
     }
 
     int closed = fclose(writer.out);

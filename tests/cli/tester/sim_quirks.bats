@@ -22,6 +22,9 @@ reads: linearizable
 END
 }
 
+# add_step NAME REQUEST RULES adds a step to kv.yaml.
+add_step() { printf '%s\n' "$1: {tcp: '{port2}', send: \"$2\\n\", until: '\\n', $3}" >> kv.yaml; }
+
 # story NODES_AND_OPTIONS [STEP..]
 story() { printf '%s\n' "nodes $1 T=300ms beat=50ms" 'start all' "${@:2}" > s.story; }
 
@@ -82,9 +85,47 @@ play() { run "-$1" raftctl sim --story s.story -f kv.yaml; }
   assert_line --regexp '^Next: Add a snapshot step'
 }
 
+@test "sim: a pass says that no snapshot was installed, and that no member was changed" {
+  recipe
+  add_step snapshot snapshot "ok: '^ok'"
+  run -0 raftctl sim --nodes 3 --seeds 1..1 -f kv.yaml
+  assert_line --regexp '^Tried: snapshots taken'
+  assert_line --regexp '^Not tried: snapshots installed'
+  assert_line --regexp '^Not checked: .*membership changes'
+}
+
+@test "sim: without decoded traffic, a situation is timed by the answers" {
+  recipe secret
+  add_step probe status 'role: .role, term: .term'
+  run -0 raftctl sim -v --nodes 3 --seed 6 --faults partition,clock,reorder -f kv.yaml
+  assert_line --regexp '^  reached: reads during a change of leader'
+  assert_line --regexp '^Not checked: whether a snapshot was taken or installed'
+  refute_line --regexp '^Not tried: snapshots'
+}
+
+@test "sim: a walk finds a leader that a failed transfer has blocked" {
+  recipe blocked
+  add_step transfer 'transfer {to.host}:{to.port}' "ok: '^ok'"
+  run -12 raftctl sim --nodes 3 --seeds 9..60 --for 600 --shrink 0 --faults partition,crash,transfer -f kv.yaml
+  assert_line --regexp '^NOT LIVE.* though n. leads'
+}
+
+@test "sim: a story whose shrinking ended early is shrunk further by the printed command" {
+  recipe fragile
+  run -13 raftctl sim --nodes 3 --seeds 1..8 --for 600 --shrink 0 --faults crash -f kv.yaml
+  local command
+  command=$(sed -n 's/^Shrink further: //p' <<< "$output")
+  assert [ "$(grep -cv '^#' kv.story)" -gt 20 ]
+
+  run -13 eval "$command"
+  refute_line --partial 'Shrink further'
+  assert [ "$(grep -cv '^#' kv-2.story)" -le 6 ]
+  run -13 raftctl sim --story kv-2.story -f kv.yaml
+}
+
 @test "sim: --keep-going reports each distinct finding once, with its story" {
   recipe fragile slow local
-  run -10 --separate-stderr raftctl sim --nodes 3 --seeds 11..13 --keep-going --json -f kv.yaml
+  run -10 --separate-stderr raftctl sim --nodes 3 --seeds 19..20 --keep-going --json -f kv.yaml
   local result=$output
   assert_equal "$(json '["verdict"]' <<< "$result")" unsafe
   assert_equal "$(json '["findings"].__len__()' <<< "$result")" 2

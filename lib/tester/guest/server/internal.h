@@ -75,6 +75,7 @@ struct raft_guest_host {
     struct raft_message sent; /* in its last bytes, as it is shown; the type 0 = none */
     raft_index commit;
     struct raft_guest_acceptance accepted;
+    bool is_installing; /* it has got a snapshot, and has accepted no entry since then */
     struct raft_guest_error error;
     struct raft_node messages; /* only a list of observers; see `messages` in sim/guest.h */
     struct raft_node_observer first_observer;

@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/text.h"
@@ -86,12 +87,29 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     }
 }
 
-/* Such messages are not decoded, so they only prove that the run has at least one snapshot. */
-static void note_snapshot(struct raft_guest *guest, const struct raft_traffic_reading *reading)
+/* Such messages are not decoded, so they only prove that the run has at least one snapshot. A node
+ * has installed one if it has got one, and then accepts entries. */
+static void note_snapshot(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
+                          const struct raft_traffic_message *message)
 {
-    uint32_t *taken = &guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN];
-    if (*taken == 0 && strstr(reading->layout->name, "snap") != NULL) {
-        *taken = 1;
+    struct raft_guest_node *node = tap->node->context;
+    struct raft_guest_host *host = raft_guest_host_of(node);
+    uint32_t *counts = node->guest->report.situations;
+    bool is_sent = raft_traffic_is_sent(tap, reading);
+
+    if (strstr(reading->layout->name, "snap") != NULL) {
+        counts[RAFT_SITUATION_SNAPSHOT_TAKEN] = MAX(counts[RAFT_SITUATION_SNAPSHOT_TAKEN], 1);
+
+        /* What a leader gets is the reply to its own snapshot. */
+        host->is_installing |= !is_sent && node->process->facts->role != RAFT_ROLE_LEADER;
+        return;
+    }
+
+    const struct raft_traffic_message *request = message->request;
+    bool accepts = is_sent && message->is_yes && request != NULL && has_place(request);
+    if (host->is_installing && accepts && request->meaning.append.count > 0) {
+        host->is_installing = false;
+        counts[RAFT_SITUATION_SNAPSHOT_INSTALLED]++;
     }
 }
 
@@ -99,7 +117,7 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
                          const struct raft_traffic_message *message)
 {
     struct raft_guest_node *node = tap->node->context;
-    note_snapshot(node->guest, reading);
+    note_snapshot(tap, reading, message);
     if (message->meaning.type == 0 || !raft_traffic_is_sent(tap, reading)) {
         return;
     }

@@ -3,11 +3,13 @@
 
     quirky_raft.py HOST:PORT CLIENT_PORT PEERS [QUIRK..]
 
-A client sends "put KEY VALUE" or "get KEY" in one line. These quirks are correct Raft:
+A client sends "put KEY VALUE" or "get KEY" in one line. "snapshot" succeeds without an effect, as in a library
+that keeps its log. "transfer HOST:PORT" asks for a transfer of the leadership. These quirks are correct Raft:
 
     loyal       a follower gives no vote until its own timer has expired
     blank       the leader also sends heartbeats that name no previous entry
     slow        a write is acknowledged 200 ms after its commit
+    secret      the nodes scramble their messages, and "status" returns the role and the term
 
 These are bugs:
 
@@ -16,6 +18,7 @@ These are bugs:
     truncates   after a few commits, a follower deletes all entries after the previous one
     idle        a new leader appends no entry, but refuses reads until it has committed one
     sleepy      a deposed leader never times out again
+    blocked     after a transfer has timed out, the leader refuses all requests until it is deposed
     fragile     a node exits if it starts with a stored state
 """
 import json
@@ -41,11 +44,20 @@ def respond(client, text):
             pass
 
 
+class SecretSocket(socket.socket):
+    def sendto(self, data, address):
+        return super().sendto(bytes(byte ^ 0xA5 for byte in data), address)
+
+    def recv(self, size):
+        return bytes(byte ^ 0xA5 for byte in super().recv(size))
+
+
 class Node(socket_raft.Node):
     def __init__(self, udp, peers):
         self.has_leader, self.free_at, self.retry_at = False, None, 0
         self.sent, self.request, self.has_led, self.is_new = 0, None, False, False
         self.values, self.applied, self.waiting, self.responses = {}, 0, {}, []
+        self.successor, self.transfer_ends = None, 0
         super().__init__(udp, peers)
 
     def send(self, peer, kind, **fields):
@@ -109,13 +121,32 @@ class Node(socket_raft.Node):
             self.send(peer, "append_entries", prev_log_index=first - 1, prev_log_term=self.log[first - 1]["term"],
                       entries=self.log[first:first + 100], leader_commit=self.commit)
 
+    def on_timeout_now(self, peer, message):
+        if message["term"] == self.term and self.role == "follower":
+            self.campaign()
+
+    def continue_transfer(self):
+        is_late = time.monotonic() > self.transfer_ends
+        if self.role != "leader" or is_late and "blocked" not in QUIRKS:
+            self.successor = None
+        elif self.successor and not is_late and self.match[self.successor] == len(self.log) - 1:
+            self.send(self.successor, "timeout_now")
+
     def look_up(self, key):
         return "value " + self.values[key] if key in self.values else "missing"
 
     def serve(self, client):
         words = client.recv(200).decode().split()
-        if self.role != "leader" or not words:
+        if words == ["status"]:
+            respond(client, json.dumps({"role": self.role, "term": self.term}))
+        elif words == ["snapshot"]:
+            respond(client, "ok")
+        elif self.role != "leader" or self.successor or not words:
             respond(client, "refused")
+        elif words[0] == "transfer":
+            self.successor = words[1] if words[1] in self.peers else None
+            self.transfer_ends = time.monotonic() + socket_raft.TIMEOUT
+            respond(client, "ok")
         elif words[0] == "get" and "idle" in QUIRKS and self.log[self.commit]["term"] != self.term:
             respond(client, "refused")
         elif words[0] == "get" and "local" in QUIRKS:
@@ -144,7 +175,7 @@ def main():
     if "fragile" in QUIRKS and HAS_RESTARTED:
         sys.exit("cannot read the stored state")
 
-    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    udp = (SecretSocket if "secret" in QUIRKS else socket.socket)(socket.AF_INET, socket.SOCK_DGRAM)
     udp.bind(socket_raft.parse_address(sys.argv[1]))
     listener = socket.create_server(("127.0.0.1", int(sys.argv[2])), backlog=512)
     node = Node(udp, sys.argv[3].split(","))
@@ -159,6 +190,7 @@ def main():
         if time.monotonic() >= node.deadline:
             node.on_timer()
         node.apply()
+        node.continue_transfer()
 
 
 main()

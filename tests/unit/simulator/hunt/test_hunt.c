@@ -113,19 +113,22 @@ static void test_a_fault_that_is_not_allowed_is_in_no_story(void **state)
         enum raft_sim_fault fault;
         const char *word;
     } words[] = {
-        {RAFT_SIM_FAULT_CRASH, "\nrestart "},   {RAFT_SIM_FAULT_CRASH, "\nkill "},
-        {RAFT_SIM_FAULT_CLOCK, "\nclock "},     {RAFT_SIM_FAULT_CLOCK, "\nelect "},
-        {RAFT_SIM_FAULT_PARTITION, "\nelect "}, {RAFT_SIM_FAULT_PARTITION, "\npartition "},
-        {RAFT_SIM_FAULT_PAUSE, "\npause "},     {RAFT_SIM_FAULT_LOSS, " loss="},
-        {RAFT_SIM_FAULT_DUPLICATE, " dup="},    {RAFT_SIM_FAULT_DUPLICATE, "=duplicate"},
-        {RAFT_SIM_FAULT_REORDER, " jitter="},   {RAFT_SIM_FAULT_REORDER, "\nhold "},
-        {RAFT_SIM_FAULT_REORDER, " delay="},    {RAFT_SIM_FAULT_LOSS, "=drop"},
+        {RAFT_SIM_FAULT_CRASH, "\nrestart "},     {RAFT_SIM_FAULT_CRASH, "\nkill "},
+        {RAFT_SIM_FAULT_CLOCK, "\nclock "},       {RAFT_SIM_FAULT_CLOCK, "\nelect "},
+        {RAFT_SIM_FAULT_PARTITION, "\nelect "},   {RAFT_SIM_FAULT_PARTITION, "\npartition "},
+        {RAFT_SIM_FAULT_PAUSE, "\npause "},       {RAFT_SIM_FAULT_LOSS, " loss="},
+        {RAFT_SIM_FAULT_DUPLICATE, " dup="},      {RAFT_SIM_FAULT_DUPLICATE, "=duplicate"},
+        {RAFT_SIM_FAULT_REORDER, " jitter="},     {RAFT_SIM_FAULT_REORDER, "\nhold "},
+        {RAFT_SIM_FAULT_REORDER, " delay="},      {RAFT_SIM_FAULT_LOSS, "=drop"},
+        {RAFT_SIM_FAULT_PARTITION, "\ncut "},     {RAFT_SIM_FAULT_SLOW, "\ndisk "},
+        {RAFT_SIM_FAULT_TRANSFER, "\ntransfer "},
     };
     (void)state;
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         unsigned found[2] = {0, 0};
         for (uint64_t seed = 0; seed < 800; seed++) {
             struct raft_hunt_plan plan = make_plan(seed / 2, 3);
+            plan.has_syncs = words[i].fault == RAFT_SIM_FAULT_SLOW; /* A disk has delay= too. */
             plan.faults &= ~((seed % 2) << words[i].fault);
             char *story = raft_hunt_write(&plan);
             found[seed % 2] += strstr(story, words[i].word) != NULL;
@@ -160,6 +163,7 @@ static void test_a_seed_draws_only_the_settings_that_are_not_given(void **state)
 static bool is_in_a_short_search(const char *steps)
 {
     struct raft_hunt_plan search = make_plan(0, 3);
+    search.kind = RAFT_HUNT_BLIND; /* A walk has no situations. */
     search.election_timeout = 500 * 1000;
     search.heartbeat = 100 * 1000;
     search.draws_five = search.draws_snapshots = search.draws_faults = true;
@@ -270,6 +274,45 @@ static void test_a_situation_counts_only_if_its_elections_succeed(void **state)
     assert_int_equal(missed.reached, 0);
 }
 
+static void test_a_situation_is_missed_if_its_until_times_out(void **state)
+{
+    static const struct {
+        const char *step;
+        enum raft_hunt_situation situation;
+    } rows[] = {{"until confirm", RAFT_HUNT_READ_AT_HANDOVER},
+                {"until commit", RAFT_HUNT_READ_AT_HANDOVER},
+                {"until confirm", RAFT_HUNT_RIVAL_CAS},
+                {"until campaign", RAFT_HUNT_EQUAL_HALVES}};
+    struct raft_hunt_plan search = make_plan(1, 3);
+    (void)state;
+    search.draws_four = search.has_cas = true;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct raft_hunt_outcome outcome = {0};
+        for (uint64_t seed = 1; seed <= 8; seed++) {
+            const struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
+            play_scenes(&plan, rows[i].step, &outcome);
+        }
+        assert_int_equal(outcome.planned >> rows[i].situation & 1, 1);
+        assert_int_equal(outcome.reached >> rows[i].situation & 1, 0);
+    }
+}
+
+static void test_situations_of_writes_need_no_decoded_confirmation(void **state)
+{
+    const uint32_t expected = 1U << RAFT_HUNT_READ_AT_HANDOVER | 1U << RAFT_HUNT_RIVAL_CAS |
+                              1U << RAFT_HUNT_OVERTAKEN_APPEND;
+    struct raft_hunt_plan plan = make_plan(1, 3);
+    struct raft_hunt_outcome outcome = {0};
+    (void)state;
+    plan.hides_messages = plan.has_cas = true;
+
+    for (plan.seed = 1; plan.seed <= 8; plan.seed++) {
+        play_scenes(&plan, "until co", &outcome); /* confirm and commit */
+    }
+    assert_int_equal(outcome.reached & expected, expected);
+}
+
 static void test_a_server_gets_only_the_steps_of_its_recipe(void **state)
 {
     (void)state;
@@ -287,7 +330,7 @@ static void test_a_server_gets_only_the_steps_of_its_recipe(void **state)
             const struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
             char *story = raft_hunt_write_scenes(&plan, &scenes);
             raft_hunt_judge_scenes(&scenes, UINT32_MAX, true, &outcome);
-            assert_non_null(strstr(story, " elect=voters\n"));
+            assert_non_null(strstr(story, " elect=prevote\n"));
             has_snapshot |= strstr(story, "\nsnapshot ") != NULL;
             has_transfer |= strstr(story, "\ntransfer ") != NULL;
             free(story);
@@ -324,6 +367,7 @@ static void test_shrinking_keeps_only_the_steps_and_options_that_matter(void **s
     shrink.runs_max = 2;
     small = raft_hunt_shrink(&shrink, story);
     assert_int_equal(shrink.runs, 2);
+    assert_true(shrink.is_exhausted);
     assert_true(has_the_steps(NULL, small));
     free(small);
 }
@@ -355,7 +399,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0x938d438b0728f5f5));
+    assert_int_equal(hash, UINT64_C(0xdb0aa5558622a119));
 }
 
 /* The same for what the seeds of a search draw. The bits of `options` choose the kind of search. */
@@ -381,7 +425,7 @@ static void test_a_search_draws_the_same_stories_as_ever(void **state)
         free(story);
     }
 
-    assert_int_equal(hash, UINT64_C(0xbc800b5838709b10));
+    assert_int_equal(hash, UINT64_C(0xfe8c036baa87b885));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
@@ -413,6 +457,23 @@ static bool depends_on_the_seed(void *context, const char *story)
     return strstr(story, "seed=45\n") == NULL || strcmp(story, context) == 0;
 }
 
+static void test_a_file_is_stripped_to_its_commands_with_the_failing_seed(void **state)
+{
+    static const char *const rows[][2] = {
+        {"# why\n\nnodes 3 seed=45 tries=9\r\n[ 1.0] n1 starts\n  start all \n",
+         "nodes 3 seed=7 tries=9\nstart all\n"},
+        {"nodes 3\nstart all", "nodes 3 seed=7\nstart all\n"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char *story = raft_hunt_strip(rows[i][0], 7);
+        assert_string_equal(story, rows[i][1]);
+        free(story);
+    }
+
+    assert_null(raft_hunt_strip("nodes 3\n", 7));
+    assert_null(raft_hunt_strip("replay a\nstart all\n", 7));
+}
+
 static void test_a_story_that_stays_long_is_tried_with_other_seeds(void **state)
 {
     char story[] = "nodes 3 seed=45\nstart all\na\nb\nc\nd\ne\nf\ng\nh\ni\nj\nk\nl\n";
@@ -435,6 +496,9 @@ int main(void)
         cmocka_unit_test(test_a_short_search_has_the_steps_of_each_situation),
         cmocka_unit_test(test_each_place_has_a_turn_in_the_first_30_seeds),
         cmocka_unit_test(test_a_situation_counts_only_if_its_elections_succeed),
+        cmocka_unit_test(test_a_situation_is_missed_if_its_until_times_out),
+        cmocka_unit_test(test_situations_of_writes_need_no_decoded_confirmation),
+        cmocka_unit_test(test_a_file_is_stripped_to_its_commands_with_the_failing_seed),
         cmocka_unit_test(test_a_server_gets_only_the_steps_of_its_recipe),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_shrinking_first_tries_the_last_round_alone),

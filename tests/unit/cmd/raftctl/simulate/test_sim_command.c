@@ -100,7 +100,8 @@ static void each_verdict_has_its_exit_code(void **state)
         assert_int_equal(conclude(NULL), rows[i / 2].code);
         expect_output(i % 2 == 0 ? rows[i / 2].text : rows[i / 2].json);
     }
-    expect_output("'seed':2,'steps':null,'story':null,'page':null,'replay':null,'runs':3,'held':1,'"
+    expect_output("'seed':2,'steps':null,'story':null,'page':null,'replay':null,'shrink':null,'"
+                  "runs':3,'held':1,'"
                   "virtual_seconds':4.5,");
     expect_output("'requests':15,'writes_kept':0,'runs_caught_up':0,'packets':6,'elections':9,'"
                   "crashes':12,'power_cuts':0,'hash':'0000000000000012'");
@@ -273,6 +274,7 @@ static void options_that_do_not_fit_are_refused(void **state)
         {"--story a --nodes 1 -- x", "a story has its own nodes"},
         {"--story a --time 1 -- x", "a story has its own nodes"},
         {"--story a --faults none -- x", "a story has its own nodes"},
+        {"--story a --shrink 1 --report b -- x", "--shrink saves a story"},
         {"--seed 1 --for 1 --svg a", "require a single --seed or --story"},
         {"--for 1 --without luck", "unknown checker luck"},
     };
