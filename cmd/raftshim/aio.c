@@ -140,7 +140,7 @@ static void add_request(const struct shim_context *context, const struct iocb *i
     if (!has_parts(iocb)) {
         request->parts[0] = (struct iovec){buffer.p, iocb->aio_nbytes};
     } else if (iocb->aio_nbytes <= KEPT_PARTS) {
-        memcpy(request->parts, buffer.p, iocb->aio_nbytes * sizeof *request->parts);
+        copy_out(request->parts, buffer.p, iocb->aio_nbytes * sizeof *request->parts);
     } else { /* The list is too long to keep, so only the completion can wait. */
         make_request(request, buffer.p);
     }
