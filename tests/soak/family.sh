@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # family [--quiet RUNS] [--loaded RUNS] [--jobs CLUSTERS] [SUBJECT..]
-#     the planned situations of chaos accuse no correct Raft: ten small ones, built-in nodes,
+#     the planned situations of chaos accuse no correct Raft: small ones, built-in nodes,
 #     etcd, Consul and NATS; 3 quiet runs each, and 2 beside busy loops. --help lists the subjects
 
 exec python3 "$(dirname "$0")/../programs/servers/family/campaign.py" "$@"

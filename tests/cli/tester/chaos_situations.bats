@@ -23,7 +23,7 @@ play_until_failed() {
 
 # up_family VARIANT [SED_SCRIPT]: a correct Raft of servers/family. The script plants a mistake.
 up_family() {
-  cp "$CHECKOUT"/tests/programs/servers/family/{figure2,node}.py .
+  cp "$CHECKOUT"/tests/programs/servers/family/{figure2,links,node}.py .
   sed -i "${2-}" figure2.py
   python3 node.py recipe "$1" > recipe.yaml
   cluster_up 3 -f recipe.yaml

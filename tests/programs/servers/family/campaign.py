@@ -27,7 +27,10 @@ import node  # noqa: E402
 ROOT = pathlib.Path(__file__).resolve().parents[4]
 RAFTCTL = os.environ.get("RAFTCTL_BIN", str(ROOT / "bin/raftctl"))
 SERVERS = {"etcd": "etcd", "consul": "consul", "nats": "nats-server"}  # recipes and their programs
-GROUPS = {"family": list(node.VARIANTS), "servers": list(SERVERS)}
+# A reply that has the type of its request is hardest to tell if its result is not known either.
+REPLIES = ["same-type", "untyped", "odd-names", "same-type+odd-names", "tcp+same-type+odd-names",
+           "tcp+untyped+odd-names", "duplex+same-type+odd-names"]
+GROUPS = {"family": [*node.VARIANTS, *REPLIES], "replies": REPLIES, "servers": list(SERVERS)}
 INCONCLUSIVE = 11
 BUSY_LOOPS = 4
 RUN_SECONDS_MAX = 1800
@@ -169,7 +172,7 @@ def parse_options():
     parser = argparse.ArgumentParser(prog="bin/soak family", description=__doc__)
     parser.add_argument("subjects", nargs="*", default=["family", "builtin", "servers"],
                         help=f"builtin; servers or one of {' '.join(SERVERS)}; "
-                             f"family or one of {' '.join(node.VARIANTS)} (default: all)")
+                             f"family, replies or one of {' '.join(node.VARIANTS)} (default: all)")
     parser.add_argument("--quiet", type=int, default=3, help="runs without load (3)")
     parser.add_argument("--loaded", type=int, default=2, help="runs beside four busy loops (2)")
     parser.add_argument("--jobs", "-j", type=int, default=1, help="clusters at a time (1)")

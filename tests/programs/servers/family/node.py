@@ -19,7 +19,9 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
+import links  # noqa: E402
 from figure2 import Node  # noqa: E402
+from links import parse_address  # noqa: E402
 
 REQUEST_BYTES_MAX = 1000
 WORDS = {"get": 2, "put": 3, "cas": 4}
@@ -223,9 +225,34 @@ class Slow(Node):
     timeout = 1.5
 
 
+class SameType(Node):
+    """A reply has the type of its request."""
+    reply_type = "same"
+
+
+class Untyped(Node):
+    """A reply has no type."""
+    reply_type = "none"
+
+
+class OddNames(Node):
+    """The results of replies have names that raftctl does not know."""
+    names = {"vote_granted": "backs_you", "success": "fits"}
+
+
+class Tcp(Node):
+    link = links.Connections
+
+
+class Duplex(Node):
+    link = links.SharedConnections
+
+
 VARIANTS = {"figure2": Node, "empty-entry": EmptyEntry, "pre-vote": PreVote,
             "leader-reads": LeaderReads, "stale-reads": StaleReads, "snapshots": Snapshots,
-            "threads": Threads, "old-heartbeats": OldHeartbeats, "150ms": Fast, "1500ms": Slow}
+            "threads": Threads, "old-heartbeats": OldHeartbeats, "150ms": Fast, "1500ms": Slow,
+            "same-type": SameType, "untyped": Untyped, "odd-names": OddNames, "tcp": Tcp,
+            "duplex": Duplex}
 
 
 def combine(names):
@@ -239,7 +266,7 @@ def make_recipe(names):
     variant = combine(names)
     return rf"""run: {sys.executable} -S {os.path.abspath(__file__)} run {names}
   {{host}}:{{port}} {{peers}} {{port2}}
-udp: true
+udp: {str(not hasattr(variant, "link")).lower()}
 election_timeout_ms: {round(variant.timeout * 1000)}
 put: {{tcp: '{{port2}}', send: "put {{key}} {{value}}\n", ok: ^done, refused: ^follower}}
 get: {{tcp: '{{port2}}', send: "get {{key}}\n", value: '^value (\S+)\n', missing: ^missing,
@@ -250,9 +277,29 @@ reads: {getattr(variant, "reads", "linearizable")}
 """
 
 
-def parse_address(text):
-    host, port = text.split(":")
-    return host, int(port)
+def encode(variant, message):
+    """Names a message as this variant does."""
+    names = getattr(variant, "names", {})
+    named = {names.get(key, key): value for key, value in message.items()}
+
+    reply_type = getattr(variant, "reply_type", "own")
+    if reply_type == "same":
+        named["type"] = message["type"].removesuffix("_reply")
+    elif reply_type == "none" and message["type"].endswith("_reply"):
+        del named["type"]
+    return named
+
+
+def decode(variant, named):
+    """Each reply has a result, and its other keys show what it answers."""
+    keys = {name: key for key, name in getattr(variant, "names", {}).items()}
+    message = {keys.get(name, name): value for name, value in named.items()}
+
+    if "vote_granted" in message:
+        message["type"] = "request_vote_reply"
+    elif "success" in message:
+        message["type"] = "install_snapshot_reply" if "offset" in message else "append_entries_reply"
+    return message
 
 
 def answer_client(client, text):
@@ -264,42 +311,34 @@ class Host:
     """The sockets and the loop of one node."""
 
     def __init__(self, names, address, peers, client_port):
-        self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self.udp.bind(parse_address(address))
-        self.udp.setblocking(False)
+        self.variant = combine(names)
+        self.links = getattr(self.variant, "link", links.Datagrams)(address)
 
         self.listener = socket.create_server((parse_address(address)[0], int(client_port)))
         self.listener.setblocking(False)
         self.requests = {}  # by client, the start of its line
 
-        self.node = combine(names)(address, peers.split(",") if peers else [], self.post)
+        self.node = self.variant(address, peers.split(",") if peers else [], self.post)
 
     def post(self, peer, message):
-        with contextlib.suppress(OSError):  # Raft tolerates a lost message.
-            self.udp.sendto(json.dumps(message).encode(), parse_address(peer))
+        self.links.send(peer, encode(self.variant, message), message["type"].endswith("_reply"))
 
     def run(self):
         while True:
             wait = max(0, self.node.deadline - time.monotonic())
-            for ready in select.select([self.udp, self.listener, *self.requests], [], [], wait)[0]:
-                if ready is self.udp:
-                    self.read_message()
-                elif ready is self.listener:
+            sockets = [*self.links.sockets(), self.listener, *self.requests]
+            for ready in select.select(sockets, [], [], wait)[0]:
+                if ready is self.listener:
                     with contextlib.suppress(OSError):
                         self.requests[self.listener.accept()[0]] = b""
-                else:
+                elif ready in self.requests:
                     self.read_request(ready)
+                else:
+                    for message in self.links.read(ready):
+                        self.node.receive(decode(self.variant, message))
 
             if time.monotonic() >= self.node.deadline:
                 self.node.on_timer()
-
-    def read_message(self):
-        try:
-            data = self.udp.recv(65536)
-        except OSError:
-            return
-
-        self.node.receive(json.loads(data))
 
     def read_request(self, client):
         try:
