@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The recipe of `up`: makes it of options, and compares it with that of a stored cluster. */
 #include "cluster/up.h"
+#include "common/path_hint.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -103,7 +104,16 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
 void up_hint_at_recipes(const struct call *call)
 {
     static struct raft_spec spec;
-    if (call_spec(call, &spec) != EXIT_DONE || raft_spec_has_recipe(&spec)) {
+    if (call_spec(call, &spec) != EXIT_DONE) {
+        return;
+    }
+
+    /* `test` has other options, and its words after -- are no server. */
+    if (!call->starts_test && !call->quiet) {
+        (void)path_hint_print(call, &spec, call->view->nodes[0].service.failure, stderr);
+    }
+
+    if (raft_spec_has_recipe(&spec)) {
         return;
     }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "common/path_hint.h"
 #include "simulate/sim_hints.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
@@ -37,6 +38,26 @@ void sim_print_lines(FILE *out, const char *margin, const char *text, unsigned m
         raft_text_print_bytes(out, (struct raft_span){text, bytes});
         (void)fputc('\n', out);
         text += bytes + (text[bytes] != '\0');
+    }
+}
+
+/* For a program that has ended with these errors. */
+static void hint_at_files(const struct sim_search *search, const char *errors)
+{
+    char missing[128];
+    if (raft_spec_missing_file_hint(search->words, errors, missing, sizeof missing)) {
+        (void)fprintf(stderr, "  hint: %s\n", missing);
+        return;
+    }
+
+    if (path_hint_print(search->call, search->spec, errors, stderr)) {
+        return;
+    }
+
+    const char *for_file = options_given(&search->call->options, "folder") ? "" : SIM_FOLDER_HINT;
+    const char *hint = raft_spec_module_hint(errors, for_file);
+    if (hint[0] != '\0' && strchr(errors, '\n') != NULL) {
+        (void)fprintf(stderr, "  hint: %s\n", hint);
     }
 }
 
@@ -69,15 +90,8 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
-    } else if (text[bytes] != '\0') {
-        char missing[128];
-        bool lacks_file = raft_spec_missing_file_hint(search->words, text, missing, sizeof missing);
-        const char *for_file =
-            options_given(&search->call->options, "folder") ? "" : SIM_FOLDER_HINT;
-        const char *hint = lacks_file ? missing : raft_spec_module_hint(text, for_file);
-        if (hint[0] != '\0') {
-            (void)fprintf(stderr, "  hint: %s\n", hint);
-        }
+    } else if (verdict == SIM_FAILED || text[bytes] != '\0') {
+        hint_at_files(search, text);
     }
     return code;
 }
@@ -189,7 +203,11 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     }
 
     if (search->guest != NULL) {
-        const struct sim_clues clues = gather_clues(search);
+        struct sim_clues clues = gather_clues(search);
+        bool fails_at_once = search->failed_without_faults && search->worst.verdict == SIM_CRASHED;
+        if (fails_at_once && path_hint_print(search->call, search->spec, report->errors, stdout)) {
+            clues.lacks_input_file = false;
+        }
         sim_print_hints(&clues, finding->story);
     }
 
