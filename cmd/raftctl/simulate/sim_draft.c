@@ -25,7 +25,7 @@ static void write_field(FILE *out, const char *key, const char *value)
 }
 
 /* Writes the command line of the search as the fields of a recipe. */
-static void write_server(FILE *out, const struct options *options)
+static void write_server(FILE *out, const struct options *options, const struct sim_ports *ports)
 {
     static const char *const keys[][2] = {{"each", "each"},
                                           {"join", "join"},
@@ -45,7 +45,7 @@ static void write_server(FILE *out, const struct options *options)
             write_field(out, keys[i][1], options_text(options, keys[i][0], ""));
         }
     }
-    if (options_given(options, "nodes")) {
+    if (options_given(options, "nodes") && ports->nodes_count == 0) {
         (void)fprintf(out, "nodes: %u\n", (unsigned)options_number(options, "nodes", 0));
     }
 }
@@ -72,7 +72,7 @@ static char *make_recipe(const struct options *options, const struct sim_outline
     (void)fputs("# A recipe for raftctl. Its put and get steps let clients write and read keys, "
                 "which\n# tests the server's log.\n",
                 out);
-    write_server(out, options);
+    write_server(out, options, &outline->ports);
     sim_write_outline(out, outline);
 
     char command[COMMAND_BYTES];
@@ -165,7 +165,7 @@ static void print_steps(const struct sim_search *search, const struct sim_outlin
     bool has_outline = strstr(recipe, "\n# put: ") != NULL || strstr(recipe, "\n# get: ") != NULL;
     free(recipe);
 
-    if (has_outline && !sim_outline_is_complete(outline)) {
+    if (has_outline && !sim_outline_is_complete(outline) && outline->ports.nodes_count == 0) {
         printf("\nTo test the log, complete put and get in ");
         raft_text_print(stdout, path);
         printf(", remove the # before them, and search again.\n");
@@ -176,20 +176,41 @@ static void print_steps(const struct sim_search *search, const struct sim_outlin
     sim_write_outline(stdout, outline);
 }
 
+static bool has_file(const struct call *call)
+{
+    return options_given(&call->options, "file") || options_given(&call->options, "like");
+}
+
+/* Without the .proto file, no election is seen and no step can be drafted. So the only advice is
+ * the one that the notice about the traffic has given. */
+static void ask_for_proto(const struct sim_search *search)
+{
+    const struct call *call = search->call;
+    char nodes[32] = "";
+    if (options_given(&call->options, "nodes")) {
+        append(nodes, sizeof nodes, " --nodes %u", search->plan.nodes);
+    }
+
+    FILE *out = call->json ? stderr : stdout;
+    (void)fprintf(out, "\nThe nodes use gRPC. Replace FILE with their .proto file, and run:\n");
+    (void)fprintf(out, "raftctl sim --proto FILE%s", nodes);
+    raft_text_print(out, search->words);
+    (void)fputc('\n', out);
+}
+
 static void make_outline(const struct sim_search *search, struct sim_outline *outline)
 {
     const struct raft_spec *spec = search->spec;
     *outline = (struct sim_outline){.protocol = *raft_guest_server_protocol(search->server),
-                                    .has_port2 = raft_recipe_count_ports(spec->program) > 1 ||
-                                                 raft_recipe_count_ports(spec->recipe) > 1,
                                     .lacks_leader = search->counts.elections == 0 &&
                                                     !sim_is_finding(search->worst.verdict)};
+    sim_find_ports(search->server, has_file(search->call), &outline->ports);
 
     struct raft_proto *proto = NULL;
     char why[256];
     if (raft_grpc_load_proto(spec, &proto, why, sizeof why) && proto != NULL) {
         outline->has_proto = true;
-        raft_grpc_draft(proto, outline->has_port2, &outline->grpc);
+        raft_grpc_draft(proto, outline->ports.client_kind == 2, &outline->grpc);
     }
     raft_proto_free(&proto);
 }
@@ -217,9 +238,11 @@ void sim_offer_recipe(const struct sim_search *search)
     make_outline(search, outline);
 
     /* A recipe whose steps run commands has put and get already, but a draft can replace them. */
-    bool has_file = options_given(&call->options, "file") || options_given(&call->options, "like");
     bool needs_steps = !abilities->skips_requests || outline->grpc.methods[0] != 0;
-    if (!has_file) {
+    bool lacks_proto = outline->protocol.transport == RAFT_TRAFFIC_GRPC && !outline->has_proto;
+    if (lacks_proto && outline->lacks_leader) {
+        ask_for_proto(search);
+    } else if (!has_file(call)) {
         save_recipe(search, outline);
     } else if (needs_steps && !call->json) {
         print_steps(search, outline);

@@ -4,7 +4,9 @@
  * and then the outlines for the other protocols, because clients may use another one than the
  * nodes.
  *
- * No outline has a refused rule for a write: a wrong one would make sim accuse a correct server.
+ * No outline has a refused rule for a write: a wrong one would make sim accuse a correct server. A
+ * regular expression for JSON names a key with its value. A bare word would also match the name of
+ * a field, or a value that a client has stored.
  */
 #include "simulate/sim_outline.h"
 
@@ -29,7 +31,7 @@ static void write_http(const struct section *section)
         "# Or, with a JSON body or a query:\n"
         "# put: {http: 'POST %s/set', body: '{\"key\": \"{key}\", \"value\": \"{value}\"}', ok: "
         ".success}\n"
-        "# get: {http: 'GET %s/get?key={key}', value: .value, missing: '\"value\": ?\"\"'}\n"
+        "# get: {http: 'GET %s/get?key={key}', value: .value, missing: '\"found\": ?false'}\n"
         "#\n"
         "# A rule of three digits, in quotes, matches that HTTP status; other rules see the body.\n"
         "# ok and value also require a 2xx status, and ok: '^' accepts any such response.\n"
@@ -56,16 +58,28 @@ static void write_netrpc(const struct section *section)
 {
     const struct raft_traffic_protocol *protocol = &section->outline->protocol;
     char service[3 * RAFT_TRAFFIC_NAME_BYTES];
-    raft_text_format(service, sizeof service, "%s%s/%s", section->port, protocol->tunnel,
-                     protocol->service[0] != 0 ? protocol->service : "Store");
+    raft_text_format(service, sizeof service, "%s%s/SERVICE", section->port, protocol->tunnel);
 
     (void)fprintf(
         section->out,
         "# put: {netrpc: '%s.Put', body: '{\"Key\": \"{key}\", \"Value\": \"{value}\"}', ok: "
         "'\"Err\":\"OK\"'}\n"
-        "# get: {netrpc: '%s.Get', body: '{\"Key\": \"{key}\"}', value: .Value, missing: NoKey, "
-        "refused: WrongLeader}\n"
-        "#\n"
+        "# get: {netrpc: '%s.Get', body: '{\"Key\": \"{key}\"}', value: .Value, missing: "
+        "'\"Err\":\"(Err)?NoKey\"', refused: "
+        "'\"Err\":\"(Err)?WrongLeader\"|\"WrongLeader\":true'}\n"
+        "#\n",
+        service, service);
+
+    (void)fputs(
+        "# SERVICE is the type that has the methods for clients, as given to rpc.Register.\n",
+        section->out);
+    if (protocol->service[0] != '\0') {
+        (void)fprintf(section->out,
+                      "# The nodes call each other's %s, but clients often have another service.\n",
+                      protocol->service);
+    }
+
+    (void)fputs(
         "# Name the method as a Go client does. If the server uses rpc.HandleHTTP, /_goRPC_ must\n"
         "# follow the port. The body is the method's argument as JSON, with the Go names of its\n"
         "# fields. Check them, because Go ignores a misspelled one. Mark the types that JSON\n"
@@ -81,7 +95,7 @@ static void write_netrpc(const struct section *section)
         "in\n"
         "# base64, which get decodes if you add base64: true. If the method returns an error, the\n"
         "# rules see its text, and ok and value never match. ok: '^' accepts any other reply.\n",
-        service, service);
+        section->out);
 }
 
 static void write_grpc_step(const struct section *section, const char *key, const char *step,
@@ -161,16 +175,13 @@ static enum outline_kind choose_kind(const struct sim_outline *outline)
 /* A second port is assumed to be for clients, except that net/rpc usually serves all on one. */
 static void write_section(FILE *out, const struct sim_outline *outline, enum outline_kind kind)
 {
-    const struct raft_traffic_protocol *protocol = &outline->protocol;
+    bool is_shared = kind == NETRPC && outline->protocol.transport == RAFT_TRAFFIC_NETRPC;
+    uint32_t port = is_shared ? outline->ports.peer_kind : outline->ports.client_kind;
     struct section section = {out, outline, "{port}"};
-
-    if (kind == NETRPC && protocol->transport == RAFT_TRAFFIC_NETRPC) {
-        if (protocol->port_kind > 1) {
-            raft_text_format(section.port, sizeof section.port, "{port%u}", protocol->port_kind);
-        }
-    } else if (outline->has_port2 && protocol->port_kind != 2) {
-        raft_text_format(section.port, sizeof section.port, "{port2}");
+    if (port > 1) {
+        raft_text_format(section.port, sizeof section.port, "{port%u}", port);
     }
+
     kinds[kind].write(&section);
 }
 
@@ -180,16 +191,8 @@ static void write_rules(FILE *out)
         "\n"
         "# In a request, {key} and {value} are the client's; in sim, both are small numbers.\n"
         "# {request_number} is new for each request, so use it for a client or request id. Use\n"
-        "# the port on which the server takes clients: {port}, {port2} and so on, as in run.\n"
-        "#\n"
-        "# If the nodes read their addresses from a file, they do not listen on {port}, and\n"
-        "# connections are refused. Either remove any program_folder, and generate that file with\n"
-        "# one line for each node, in the format of each:\n"
-        "#   each: '{index} {host} {port}'\n"
-        "#   join: \"\\n\"\n"
-        "#   files: {config.conf: '{all}'}\n"
-        "# or keep the file, and list its ports:\n"
-        "#   nodes: [{port: 5000}, {port: 5001}, {port: 5002}]\n"
+        "# the port on which the server takes clients: {port}, {port2} and so on, as in run\n"
+        "# or in nodes.\n"
         "#\n"
         "# A rule is a JSON path, such as .data.value, or a regular expression. The first rule of\n"
         "# this list that matches the response decides:\n"
@@ -202,7 +205,8 @@ static void write_rules(FILE *out)
         "#   value    The result of a get: the value at the path, or the group in parentheses.\n"
         "# If none matches, a read is retried, and a write counts as possibly done, which is "
         "safe.\n"
-        "# If no request succeeds, sim quotes a response, so that you can correct the rules.\n"
+        "# If no request succeeds, sim quotes a response with the rule that matched it. In JSON,\n"
+        "# match a key with its value: a bare word also matches a field's name or a stored value.\n"
         "\n"
         "# Enable this line if get must never return an outdated value. sim then checks that.\n"
         "# reads: linearizable\n",
@@ -228,6 +232,7 @@ static void write_probe(FILE *out, const struct sim_outline *outline)
 void sim_write_outline(FILE *out, const struct sim_outline *outline)
 {
     enum outline_kind first = choose_kind(outline);
+    sim_write_ports(out, &outline->ports);
     write_probe(out, outline);
 
     if (sim_outline_is_complete(outline)) {

@@ -9,11 +9,12 @@
 #include <stdio.h>
 
 #include "grpc/steps.h"
+#include "simulate/sim_ports.h"
 #include "traffic/protocol.h"
 
 struct sim_outline {
     struct raft_traffic_protocol protocol;
-    bool has_port2;
+    struct sim_ports ports;
     bool has_proto;
     struct raft_grpc_draft grpc; /* empty without a .proto file */
     bool lacks_leader;           /* none was seen, so the recipe needs a probe too */

@@ -61,6 +61,22 @@ raft.proto|s/Written { bool/Written { google.protobuf.BoolValue/|4: .*imported
 END
 }
 
+@test "grpc: without the .proto file, sim ends by asking for it, and saves no recipe" {
+  story
+  cat > node.py << 'END'
+import socket, sys, time
+def frame(kind, flags, payload): return len(payload).to_bytes(3, "big") + bytes([kind, flags, 0, 0, 0, 1]) + payload
+server = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+while (peer := socket.socket()).connect_ex(("127.0.0.1", int(sys.argv[2]))):
+    time.sleep(0.1)
+peer.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(1, 4, b"\x04\x0a/Raft/Vote") + frame(0, 1, b"\0\0\0\0\2\x08\1"))
+time.sleep(600)
+END
+  rm ./*.proto
+  run -11 raftctl sim --nodes 2 --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 node.py {port} {peers}
+  [[ ${lines[-1]} == 'raftctl sim --proto FILE --nodes 2 '* && ! -e node-recipe.yaml ]]
+}
+
 @test "grpc: a path to an enum gets a warning" {
   sed -i 's/Written { bool/Written { enum Code { DONE = 0; BUSY = 1; } Code/' raft.proto
   run -0 raftctl config "${subject[@]}"

@@ -56,16 +56,85 @@ search() {
   assert_equal "$count" 11
 }
 
+@test "sim: no rule of an outline matches the name of a field or a stored value" {
+  search 0
+  local rule rules=0
+  local reply='{"WrongLeader":false,"NoKey":false,"found":true,"Err":"OK","Value":"NoKey \"Err\":\"WrongLeader\"","value":""}'
+  while read -r rule; do
+    run -1 grep -P -e "$rule" <<< "$reply"
+    rules=$((rules + 1))
+  done < <(grep '^# get: ' my-recipe.yaml | grep -oP "(missing|refused): '?\K[^',}]+")
+  ((rules >= 5))
+}
+
+@test "sim and up: a node that fails gets its command with the full path of a directory or a file" {
+  mkdir conf data
+  touch conf/node{1,2,3}.json
+  printf '%s\n' 'import os, sys, my' 'sys.argv.pop(1)' 'os.stat(sys.argv.pop(1).split("=")[-1])' 'my.main()' > node.py
+
+  local argument command
+  for argument in conf '--conf=conf/node{id}.json'; do
+    run -1 raftctl sim --seeds 1..1 --for 600 -- /usr/bin/python3 node.py data "$argument" {host}:{port} {peers}
+    refute_output --partial ' --folder'
+    command=$(grep '^    raftctl sim ' <<< "$output")
+    [[ $command == *" data "*"$PWD/conf"* ]]
+    eval "$command"
+  done
+
+  echo 'run: /usr/bin/python3 node.py data conf {host}:{port} {peers}' > recipe.yaml
+  run -1 raftctl up 1 -d -c default -f recipe.yaml
+  assert_line --regexp "^    run: .* data $PWD/conf "
+}
+
+@test "sim: a violation that is in doubt is printed, and named by the verdict" {
+  cat > routed.py << 'END'
+import my
+class Node(my.Node):
+    def on_append_entries(self, peer, message):
+        super().on_append_entries(peer, message)
+        if self.vote != self.name and message["term"] == self.term:
+            self.send(peer, "append_entries", term=self.term, prev_log_index=9999, prev_log_term=0,
+                      entries=[], leader_commit=0, route=self.name)
+class Deaf(Node):
+    def receive(self, message):
+        if "route" not in message:
+            super().receive(message)
+my.Node = Deaf
+my.main()
+END
+  printf '%s\n' 'nodes 3' 'start all' 'run for 3s' > s.story
+  run -0 raftctl sim --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  assert_line --regexp '^DOUBT: election_safety.* --fields ignore=route$'
+  assert_line --regexp 'no finding .*in doubt: election_safety'
+
+  run -0 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  jq -e '.doubts[0] | contains("ignore=route")' <<< "$output"
+  run -10 raftctl sim --story s.story --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
+}
+
 @test "sim: a placeholder in the command of a stdio node gets a hint" {
   run -1 raftctl sim --seeds 1..1 -- /bin/sh -c 'exit 3' {index}
   assert_output --partial '{index} was not replaced'
 }
 
-@test "sim: nodes with ports of their own are pointed to files and nodes" {
-  search 0 --each '127.0.0.1:{port}'
-  grep -q '^#   files: ' my-recipe.yaml
-  grep -q '^#   nodes: ' my-recipe.yaml
+@test "sim: the saved recipe has the ports that the nodes chose, and its outline uses them" {
+  cat > own.py << 'END'
+import socket, sys, my
+index = int(sys.argv[1])
+clients = socket.create_server(("127.0.0.1", 4001 + index))
+names = [f"127.0.0.1:{port}" for port in (5001, 5002, 5003)]
+sys.argv[1:] = [names.pop(index), *names]
+my.main()
+END
+  run -0 raftctl sim --nodes 3 --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 own.py {index}
+  assert_equal "$(grep -c '^  - {port: 400[123], port2: 500[123]}$' own-recipe.yaml)" 3
+  grep -q "^# put: {tcp: '{port}'" own-recipe.yaml
 
+  run -0 raftctl sim -f own-recipe.yaml --seeds 1..1 --for 600
+  refute_output --partial 'ports of their own'
+}
+
+@test "sim: a refused client is told which ports the node has opened" {
   cat > fixed.yaml << 'END'
 run: /usr/bin/python3 my.py 127.0.0.1:500{id} {peers}
 each: '127.0.0.1:500{id}'
@@ -73,7 +142,7 @@ put: {http: 'PUT {port}/{key}', body: '{value}', ok: '200'}
 get: {http: 'GET {port}/{key}', value: '(.*)', missing: '404'}
 END
   run raftctl sim --nodes 3 --seeds 1..1 --for 600 -f fixed.yaml
-  assert_output --regexp 'connection was refused.* files:.* nodes:'
+  assert_output --regexp 'connection was refused.* 500[123] .* files:.* nodes:'
 }
 
 @test "sim: a server whose leader was not seen gets the outline of a probe" {
@@ -91,6 +160,7 @@ END
   choose_subject tcp-go
   sed -i '/^put:/,$d' rpc_raft.yaml
   run -0 raftctl sim --nodes 3 --seeds 1..1 --for 600 -f rpc_raft.yaml
-  [[ $(grep -m 1 '^# put: ' <<< "$output") == *"netrpc: '{port}/Raft.Put'"* ]]
+  [[ $(grep -m 1 '^# put: ' <<< "$output") == *"netrpc: '{port}/SERVICE.Put'"* ]]
+  assert_line --regexp '^# The nodes call each other.s Raft'
   assert_line --partial "http: 'PUT {port2}/"
 }

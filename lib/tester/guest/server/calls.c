@@ -24,7 +24,7 @@ struct raft_guest_call {
     struct raft_guest_call *next;
     struct raft_probe_request request; /* a copy; the texts that it points to are freed */
     struct raft_guest_node *caller;    /* whose list has the call */
-    struct raft_guest_node *server;    /* the same, unless `setup` was redirected */
+    struct raft_guest_node *server;    /* the same, unless `setup` has moved to another node */
     bool is_http;
     struct raft_frame open;
     raft_time deadline;
@@ -340,19 +340,37 @@ static struct raft_guest_call *find_call(const struct raft_guest_host *host,
     return call;
 }
 
-/* Nodes that find each other on other ports than the assigned ones have their addresses from
- * elsewhere. That explains a refusal, unless a call has ever been accepted. */
-static const char *explain_refusal(const struct raft_guest *guest)
+/* Ends a call whose connection is refused. Unless any call has been accepted, the recipe may name
+ * the wrong port, so the text lists the right ones. */
+static void finish_refused(struct raft_guest_call *call)
 {
-    const struct raft_guest_servers *servers = guest->servers;
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && !servers->has_accepted; i++) {
-        const struct raft_traffic_record *record = &servers->hosts[i].record;
-        if (record->claims_count > 0 && record->claims[0].has_free_port) {
-            return "the connection was refused, and the nodes use ports of their own; generate "
-                   "their address file with files:, or list their ports in nodes:";
+    const struct raft_guest_servers *servers = call->server->guest->servers;
+    const struct raft_guest_ports *ports = &raft_guest_host_of(call->server)->ports;
+    raft_id id = call->server->adapter.id;
+    char list[64] = "";
+    bool has_own = false;
+    bool has_dialled = false;
+
+    for (uint32_t i = 0; i < ports->count; i++) {
+        const struct raft_guest_port *port = &ports->list[i];
+        uint32_t number = port->address.port;
+        raft_text_join(list, sizeof list, ", ", port->is_tcp ? "%u" : "%u (UDP)", number);
+        has_own |= raft_guest_port_kind(&servers->cluster->spec.nodes[id - 1].server, number) == 0;
+        has_dialled |= port->is_tcp && number == call->open.to.port;
+    }
+
+    char text[RAFT_PROBE_TEXT_BYTES] = "the connection was refused";
+    if (!servers->has_accepted && !has_dialled && ports->count > 0) {
+        raft_text_append(text, sizeof text, " at port %u, because n%u has opened only %s",
+                         call->open.to.port, id, list);
+        if (has_own) {
+            raft_text_append(text, sizeof text,
+                             "; generate the nodes' address file with files:, or list their ports "
+                             "in nodes:");
         }
     }
-    return "the connection was refused";
+
+    finish(call, text, false);
 }
 
 void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame *frame,
@@ -381,10 +399,10 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
         take_data(call, data);
     } else if (frame->kind == RAFT_FRAME_END) {
         close_and_finish(call, is_whole_at_end(call) ? NULL : "the server closed the connection");
+    } else if (frame->kind == RAFT_FRAME_RESET && call->is_accepted) {
+        finish(call, "the server reset the connection", true);
     } else if (frame->kind == RAFT_FRAME_RESET) {
-        finish(call,
-               call->is_accepted ? "the server reset the connection" : explain_refusal(node->guest),
-               call->is_accepted);
+        finish_refused(call);
     }
 }
 

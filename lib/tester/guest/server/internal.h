@@ -47,7 +47,8 @@ struct raft_guest_server {
     struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
-    struct raft_traffic_protocol protocol; /* as seen in any world of this process */
+    struct raft_traffic_protocol protocol;         /* as seen in any world of this process */
+    struct raft_guest_ports ports[RAFT_NODES_MAX]; /* the same; see raft_guest_server_ports() */
     struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
 };
 
@@ -66,6 +67,7 @@ struct raft_guest_error {
 /* What a node has as a server. Its `record` lasts, and the rest begins again with each life. */
 struct raft_guest_host {
     struct raft_traffic_record record;
+    struct raft_guest_ports ports; /* they last too */
     bool is_up;
     struct raft_guest_call *calls; /* a list of the open ones */
     struct raft_probe_caller caller;

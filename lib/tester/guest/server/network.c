@@ -121,12 +121,32 @@ struct raft_carrier *raft_guest_create_carrier(struct raft_guest *guest)
 
 /* -- frames and packets ------------------------------------------------------------------------ */
 
-/* Returns the node that has the port to which a frame goes; 0 = none. */
+static bool has_usual_size(const struct raft_guest *guest)
+{
+    return raft_sim_nodes(guest->sim) == guest->server->spec.nodes_count;
+}
+
+/* Returns the node that has the port to which a frame goes, and notes its use; 0 = none. */
 static raft_id find_receiver(const struct raft_guest_node *node, const struct raft_frame *frame)
 {
     uint32_t index;
     bool is_found = raft_virtual_route(node->guest->cluster, node->adapter.id - 1, frame, &index);
-    return is_found ? index + 1 : 0;
+    if (!is_found) {
+        return 0;
+    }
+
+    if (index + 1 != node->adapter.id && has_usual_size(node->guest)) {
+        raft_guest_ports_dial(&node->guest->server->ports[index], frame);
+    }
+    return index + 1;
+}
+
+static void note_port(const struct raft_guest_node *node, const struct raft_frame *frame)
+{
+    raft_guest_ports_open(&raft_guest_host_of(node)->ports, frame);
+    if (has_usual_size(node->guest)) {
+        raft_guest_ports_open(&node->guest->server->ports[node->adapter.id - 1], frame);
+    }
 }
 
 static void post_datagram(struct raft_guest_node *node, raft_id to, const struct raft_frame *frame,
@@ -176,6 +196,7 @@ void raft_guest_take_frame(struct raft_guest_node *node, const struct raft_frame
 {
     struct raft_carrier *carrier = node->guest->servers->carrier;
     if (frame->kind == RAFT_FRAME_TCP_PORT || frame->kind == RAFT_FRAME_UDP_PORT) {
+        note_port(node, frame);
         return;
     }
 

@@ -360,6 +360,18 @@ raft_guest_server_protocol(const struct raft_guest_server *server)
     return &server->protocol;
 }
 
+const struct raft_guest_ports *raft_guest_server_ports(const struct raft_guest_server *server,
+                                                       const struct raft_spec **assigned)
+{
+    const struct raft_guest_cluster *cluster = server->clusters[server->spec.nodes_count];
+    if (cluster == NULL) {
+        return NULL;
+    }
+
+    *assigned = &cluster->spec;
+    return server->ports;
+}
+
 struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server)
 {
     return server->program;

@@ -13,6 +13,7 @@
 #ifndef RAFT_GUEST_SERVER_H
 #define RAFT_GUEST_SERVER_H
 
+#include "guest/server/ports.h"
 #include "spec/recipe.h"
 #include "traffic/protocol.h"
 #include "virtual/virtual.h"
@@ -60,6 +61,10 @@ void raft_guest_server_release(struct raft_guest_server **server); /* NULL is fi
 /* These are borrowed. */
 const struct raft_traffic_protocol *
 raft_guest_server_protocol(const struct raft_guest_server *server);
+/* Returns the ports that the nodes have opened, by their index, in the worlds of this process that
+ * had the size of the spec. Sets *assigned to the nodes of those worlds. NULL: there was none. */
+const struct raft_guest_ports *raft_guest_server_ports(const struct raft_guest_server *server,
+                                                       const struct raft_spec **assigned);
 struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server);
 const struct raft_guest_abilities *
 raft_guest_server_abilities(const struct raft_guest_server *server);
