@@ -17,6 +17,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "check/audit.h"
+#include "common/arguments.h"
 #include "common/command.h"
 #include "record/report.h"
 #include "sim/minimise.h"
@@ -28,6 +29,7 @@
 #include "simulate/sim_stories.h"
 #include "story/play.h"
 
+static void check_sim(struct call *call);
 static int run_sim(struct call *call);
 
 /* `help sim` explains the first seven and those in its first paragraphs (cmd_help.c). */
@@ -187,6 +189,7 @@ const struct command command_sim = {
     .completes_rest = "files",
     .flags = COMMAND_NO_CLUSTER,
     .args_max = -1,
+    .check = check_sim,
     .run = run_sim,
 };
 
@@ -251,9 +254,8 @@ static void refuse_node_count(const struct call *call)
     }
 }
 
-static int run_sim(struct call *call)
+static struct sim_request read_request(struct call *call)
 {
-    refuse_node_count(call);
     sim_choose_cluster(call);
 
     const struct options *options = &call->options;
@@ -266,13 +268,55 @@ static int run_sim(struct call *call)
         .is_search = sim_is_search(call),
     };
     report_check_name(call, options_text(options, "report", ""), "");
+    return request;
+}
+
+static void check_sim(struct call *call)
+{
+    refuse_node_count(call);
+
+    /* The meaning of the options depends on the cluster file, which a real call reads in run. */
+    if (!call->is_rehearsal) {
+        return;
+    }
+
+    const struct sim_request request = read_request(call);
+    must(check_request(call, &request));
+    check_file(call, request.replay);
+
+    uint64_t first;
+    uint64_t last;
+    if (request.seeds != NULL && !sim_parse_range(request.seeds, &first, &last)) {
+        fatal(call, EXIT_USAGE, "--seeds expects a range");
+    }
+
+    if (request.is_search) {
+        sim_search_check(call);
+        return;
+    }
+    must(read_trial(call, &(struct raft_sim_trial){.nodes = 0}));
+
+    char *story = NULL;
+    for (int i = 0; i < call->argc; i++) {
+        must(sim_read_story(call, call->argv[i], &story));
+    }
+    if (request.story != NULL && request.story[0] != '\0') {
+        must(sim_read_story(call, request.story, &story));
+    }
+}
+
+static int run_sim(struct call *call)
+{
+    sim_choose_cluster(call);
+
+    struct sim_request request = read_request(call);
 
     /* Outside a search, the arguments are stories. One is played; otherwise they share a page. */
     if (call->argc > 0 && !request.is_search) {
         if (!is_one_story(call)) {
             call_warn_ignored(call, "a story",
                               WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
-            return sim_stories_report(call, options_text(options, "report", NULL));
+            return sim_stories_report(call, options_text(&call->options, "report", NULL));
         }
         request.story = call->argv[0];
     }

@@ -524,6 +524,17 @@ static int run_seeds(struct sim_search *search)
     return sim_conclude(search, NULL);
 }
 
+void sim_search_check(struct call *call)
+{
+    static struct sim_search search; /* too large for a stack */
+    search.call = call;
+    must(check_options(call));
+    must(read_plan(&search));
+    if (sim_has_spec(call)) {
+        sim_read_spec(&search);
+    }
+}
+
 int sim_search_run(struct call *call)
 {
     const char *story = options_text(&call->options, "story", NULL);

@@ -228,6 +228,8 @@ static inline uint64_t sim_omitted_faults(const struct sim_search *search)
 
 /* Do the arguments ask for a search, or for a story with a program? */
 bool sim_is_search(const struct call *call);
+/* Reads the options of a search as sim_search_run() does, without running it. */
+void sim_search_check(struct call *call);
 int sim_search_run(struct call *call);
 /* Calls sim_settle() and prints the result. Returns the exit code. */
 int sim_conclude(struct sim_search *search, const char *story);
