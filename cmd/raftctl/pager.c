@@ -4,12 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "common/child.h"
 #include "control/exits.h"
 #include "spec/program.h"
 
@@ -26,36 +25,31 @@ static const char *choose_pager(void)
     return raft_spec_program_is_installed("more") ? "more" : "";
 }
 
+static void ignore_signal(int signal)
+{
+    (void)signal;
+}
+
 /* Returns false if there is no pager, or it has failed before reading the text. */
 static bool run_pager(FILE *file)
 {
     const char *pager = choose_pager();
-    posix_spawn_file_actions_t actions;
-    if (pager[0] == '\0' || posix_spawn_file_actions_init(&actions) != 0) {
+    if (pager[0] == '\0') {
         return false;
     }
+
+    /* less survives Ctrl-C. If we exited, it would compete with the shell for the terminal. The
+     * pager would inherit SIG_IGN, but not a handler. */
+    signal(SIGINT, ignore_signal);
 
     /* The trap keeps the shell waiting for the pager after Ctrl-C. */
-    pid_t pid = 0;
     const char *argv[] = {"sh", "-c", "trap : INT; eval \"$1\"", "sh", pager, NULL};
-    int error = posix_spawn_file_actions_adddup2(&actions, fileno(file), STDIN_FILENO);
-    if (error == 0) {
-        error = posix_spawn(&pid, "/bin/sh", &actions, NULL, (char *const *)argv, environ);
-    }
-    posix_spawn_file_actions_destroy(&actions);
-    if (error != 0) {
-        return false;
-    }
-
-    /* less survives Ctrl-C. If we exited, it would compete with the shell for the terminal. */
-    signal(SIGINT, SIG_IGN);
-
-    int status = 0;
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
+    const int text = fileno(file);
+    const struct child_end end =
+        child_run(&(struct child){.program = "/bin/sh", .argv = argv, .input = &text});
 
     /* The pager shares the offset of the file, which shows whether it has read anything. */
-    bool has_failed = WIFEXITED(status) && WEXITSTATUS(status) != EXIT_DONE;
+    bool has_failed = end.signal == 0 && end.code != EXIT_DONE;
     return !has_failed || lseek(fileno(file), 0, SEEK_CUR) > 0;
 }
 

@@ -2,16 +2,14 @@
 /* Finds a program beside raftctl, such as raftnode. Runs a program and reads its output. */
 #include "common/node_program.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/buffer.h"
 #include "base/process.h"
-#include "supervisor/spawn.h"
+#include "base/text.h"
+#include "common/child.h"
 
 bool find_installed(const char *name, char *path, size_t bytes)
 {
@@ -28,81 +26,55 @@ bool find_installed(const char *name, char *path, size_t bytes)
     return true;
 }
 
-/* Starts the program with its output in a pipe. Returns its pid, or 0. */
-static pid_t start_with_pipe(const char *program, char *const *argv, int *output)
+static void collect_output(void *buffer, struct raft_span piece)
 {
-    int ends[2];
-    posix_spawn_file_actions_t actions;
-    pid_t pid = 0;
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return 0;
-    }
+    raft_buffer_add(buffer, piece.data, piece.bytes);
+}
 
-    if (posix_spawn_file_actions_init(&actions) == 0) {
-        if (posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) != 0 ||
-            posix_spawn(&pid, program, &actions, NULL, argv, environ) != 0) {
-            pid = 0;
-        }
-        posix_spawn_file_actions_destroy(&actions);
-    }
-
-    /* The reader sees the end of the output only if this process closes the writing end too. */
-    close(ends[1]);
-    *output = ends[0];
-    if (pid == 0) {
-        close(ends[0]);
-    }
-    return pid;
+/* The caller frees output->data, which is a string in any case. */
+static struct child_end run_for_output(const char *program, char *const *argv,
+                                       struct raft_buffer *output)
+{
+    raft_buffer_add(output, "", 0);
+    return child_run(&(struct child){.program = program,
+                                     .argv = (const char *const *)argv,
+                                     .take_output = collect_output,
+                                     .context = output});
 }
 
 int run_for_line(char *const *argv, char *line, size_t bytes)
 {
-    int output = -1;
-    int status = 0;
-    line[0] = 0;
+    struct raft_buffer output = {0};
+    const struct child_end end = run_for_output(argv[0], argv, &output);
 
-    pid_t pid = start_with_pipe(argv[0], argv, &output);
-    if (pid == 0) {
-        return -1;
-    }
-
-    raft_spawn_read_ready(output, -1, line, bytes); /* one line, without a timeout */
-    close(output);
-    return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    raft_text_format(line, bytes, "%.*s", (int)strcspn(output.data, "\n"), output.data);
+    free(output.data);
+    return end.signal == 0 ? end.code : -1;
 }
 
-/* Adds the JSON value of each line to the array `lines`, and closes `output`. False: an error. */
-static bool read_json_lines(int output, struct raft_json *lines)
+/* Returns an array with the JSON value of each line; NULL = a line is invalid. */
+static struct raft_json *parse_json_lines(const char *text)
 {
-    FILE *file = fdopen(output, "r");
-    if (file == NULL) {
-        close(output);
-        return false;
-    }
-
-    char *line = NULL;
-    size_t room = 0;
-    bool ok = true;
-    for (ssize_t n = getline(&line, &room, file); n > 0 && ok; n = getline(&line, &room, file)) {
+    struct raft_json *lines = raft_json_array();
+    while (*text != 0) {
+        size_t bytes = strcspn(text, "\n");
         struct raft_json *json = NULL;
         char message[160];
-        ok = raft_json_parse(line, (size_t)n, &json, message, sizeof message) == RAFT_OK;
-        if (ok) {
-            raft_json_add(lines, NULL, json);
+        if (raft_json_parse(text, bytes, &json, message, sizeof message) != RAFT_OK) {
+            raft_json_free(&lines);
+            return NULL;
         }
-    }
 
-    free(line);
-    fclose(file);
-    return ok;
+        raft_json_add(lines, NULL, json);
+        text += bytes + strspn(text + bytes, "\n");
+    }
+    return lines;
 }
 
 int run_raftnode(const struct call *call, char *const *argv, const char *what,
                  struct raft_json **lines)
 {
     char raftnode[PATH_MAX];
-    int output = -1;
-    int status = 0;
     *lines = NULL;
 
     if (!find_installed("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
@@ -111,16 +83,17 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
             "cannot %s: raftnode is not in the same directory as raftctl; reinstall raftctl", what);
     }
 
-    pid_t pid = start_with_pipe(raftnode, argv, &output);
-    if (pid == 0) {
-        return complain(call, EXIT_FALSE, "cannot run %s: %s", raftnode, strerror(errno));
+    struct raft_buffer output = {0};
+    const struct child_end end = run_for_output(raftnode, argv, &output);
+    if (end.code == 0) {
+        *lines = parse_json_lines(output.data);
     }
+    free(output.data);
 
-    *lines = raft_json_array();
-    bool ok = read_json_lines(output, *lines);
-    pid_t ended = waitpid(pid, &status, 0);
-    if (!ok || ended != pid || !WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-        raft_json_free(lines);
+    if (end.error != 0) {
+        return complain(call, EXIT_FALSE, "cannot run %s: %s", raftnode, strerror(end.error));
+    }
+    if (*lines == NULL) {
         return complain(call, EXIT_FALSE, "cannot %s", what);
     }
 

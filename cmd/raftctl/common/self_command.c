@@ -4,46 +4,16 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <poll.h>
+#include <signal.h>
 #include <string.h>
-#include <sys/signalfd.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "base/file.h"
-#include "base/process.h"
-#include "supervisor/spawn.h"
+#include "common/child.h"
 
-/* Waits for the end of the child, or for a signal, which it returns; 0 = none has arrived. */
-static int await_signal(pid_t child, int signals)
+static int end_child(void *received, int signal)
 {
-    enum { CHILD, SIGNALS, COUNT };
-    int pidfd = raft_process_open(child);
-    struct pollfd ready[COUNT] = {
-        [CHILD] = {.fd = pidfd, .events = POLLIN}, [SIGNALS] = {.fd = signals, .events = POLLIN}};
-    while (pidfd >= 0 && poll(ready, COUNT, -1) < 0 && errno == EINTR) {
-    }
-    raft_file_close(&pidfd);
-
-    struct signalfd_siginfo info;
-    return read(signals, &info, sizeof info) > 0 ? (int)info.ssi_signo : 0;
-}
-
-static int await_child(const struct self_command *command, pid_t child)
-{
-    int received = command->signals != NULL ? await_signal(child, *command->signals) : 0;
-    if (received != 0) {
-        kill(child, SIGTERM);
-    }
-
-    int status = 0;
-    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-
-    if (received != 0) {
-        return EXIT_SIGNAL + received;
-    }
-    return WIFSIGNALED(status) ? EXIT_SIGNAL + WTERMSIG(status) : WEXITSTATUS(status);
+    *(int *)received = signal;
+    return SIGTERM;
 }
 
 int self_command_run(const struct call *call, const struct self_command *command)
@@ -54,17 +24,20 @@ int self_command_run(const struct call *call, const struct self_command *command
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 
-    signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
-    const struct raft_spawn_self self = {.argv = (char *const *)(uintptr_t)command->argv,
-                                         .input = command->input,
-                                         .kept =
-                                             command->inherited != NULL ? *command->inherited : -1};
-    pid_t child =
-        raft_spawn_self_into(&self, output, command->joins_errors ? output : STDERR_FILENO);
-
+    int received = 0;
+    const struct child_end end = child_run(&(struct child){.kind = CHILD_SELF,
+                                                           .argv = command->argv,
+                                                           .input = command->input,
+                                                           .output = &output,
+                                                           .joins_errors = command->joins_errors,
+                                                           .inherited = command->inherited,
+                                                           .signals = command->signals,
+                                                           .take_signal = end_child,
+                                                           .context = &received});
     raft_file_close(&output);
-    if (child < 0) {
-        return complain(call, EXIT_FALSE, "cannot start a process: %s", strerror(errno));
+
+    if (end.error != 0) {
+        return complain(call, EXIT_FALSE, "cannot start a process: %s", strerror(end.error));
     }
-    return await_child(command, child);
+    return received != 0 ? EXIT_SIGNAL + received : end.code;
 }

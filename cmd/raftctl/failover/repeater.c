@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -18,6 +17,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "common/child.h"
 #include "supervisor/spawn.h"
 
 enum { PERIOD_MS = 10, TAIL_BYTES = 1024 };
@@ -65,20 +65,15 @@ static void add_last_line(struct failover_attempt *run)
 static struct failover_attempt run_once(const char *const *argv, const struct raft_shm *shm)
 {
     struct failover_attempt run = {.begun = raft_shm_wall(shm)};
-    pid_t pid = 0;
-    int status = 0;
-    int error = posix_spawnp(&pid, argv[0], NULL, NULL, (char *const *)argv, environ);
-    if (error == 0 && waitpid(pid, &status, 0) < 0) {
-        error = errno;
-    }
+    const struct child_end end = child_run(&(struct child){.argv = argv});
     run.ended = raft_shm_wall(shm);
 
-    if (error != 0) {
-        append(run.why, sizeof run.why, "%s", strerror(error));
-    } else if (WIFSIGNALED(status)) {
-        append(run.why, sizeof run.why, "signal %d", WTERMSIG(status));
-    } else if (WEXITSTATUS(status) != 0) {
-        append(run.why, sizeof run.why, "exit code %d", WEXITSTATUS(status));
+    if (end.error != 0) {
+        append(run.why, sizeof run.why, "%s", strerror(end.error));
+    } else if (end.signal != 0) {
+        append(run.why, sizeof run.why, "signal %d", end.signal);
+    } else if (end.code != 0) {
+        append(run.why, sizeof run.why, "exit code %d", end.code);
         add_last_line(&run);
     } else {
         run.has_succeeded = true;

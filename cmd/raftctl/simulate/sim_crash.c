@@ -6,26 +6,23 @@
  */
 
 #include <limits.h>
-#include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/child.h"
 #include "control/exits.h"
 #include "simulate/sim_report.h"
-#include "supervisor/spawn.h"
 
 enum { RUNS_MAX = 150 };
 
 static bool crashes(void *path, const struct raft_sim_recording *recording);
-static bool run_child(const char *path, bool trace, FILE *out, int *code);
-static void copy_output(int descriptor, FILE *out);
+static bool replay_crashes(const char *path, FILE *trace);
 
 bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_recording *recording,
                       const char *target)
 {
     char candidate[PATH_MAX];
     char trace_path[PATH_MAX];
-    int code;
     (void)snprintf(candidate, sizeof candidate, "%s.candidate", target);
     (void)snprintf(trace_path, sizeof trace_path, "%s.txt", target);
 
@@ -39,56 +36,33 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
         return false;
     }
 
-    bool good = run_child(target, true, out, &code) && code == EXIT_CRASHED;
+    bool good = replay_crashes(target, out);
     return fclose(out) == 0 && good;
 }
 
 static bool crashes(void *path, const struct raft_sim_recording *recording)
 {
-    int code;
-    return sim_crash_write(recording, path) && run_child(path, false, NULL, &code) &&
-           code == EXIT_CRASHED;
+    return sim_crash_write(recording, path) && replay_crashes(path, NULL);
 }
 
-/* Runs `raftctl sim --replay PATH` and copies its output to out. Returns true if *code is set. */
-static bool run_child(const char *path, bool trace, FILE *out, int *code)
+static void copy_output(void *trace, struct raft_span piece)
 {
-    char message[200];
-    int signal;
-    struct raft_process process;
-    const char *argv[] = {"raftctl", "sim", "--replay", path, trace ? "--trace" : NULL, NULL};
-    const struct raft_spawn_self self = {.argv = (char *const *)(uintptr_t)argv, .kept = -1};
-    if (raft_spawn_self(&self, &process, message, sizeof message) != RAFT_OK) {
-        return false;
+    if (trace != NULL) {
+        (void)fwrite(piece.data, 1, piece.bytes, trace); /* fclose() reports an error. */
     }
-
-    copy_output(process.ready, out); /* `ready` is the pipe with its output. */
-    (void)close(process.ready);      /* It was only read. */
-
-    struct pollfd end = {.fd = process.pidfd, .events = POLLIN};
-    while (poll(&end, 1, -1) < 0) { /* Waits for its end, and retries after EINTR. */
-    }
-    bool ended = raft_spawn_reap(process.pidfd, code, &signal);
-    (void)close(process.pidfd); /* The child is gone. */
-    return ended;
 }
 
-/* Copies until the child closes its end; out may be NULL. */
-static void copy_output(int descriptor, FILE *out)
+/* Runs `raftctl sim --replay PATH`, and writes its trace unless `trace` is NULL. */
+static bool replay_crashes(const char *path, FILE *trace)
 {
-    char bytes[4096];
-    for (;;) {
-        struct pollfd more = {.fd = descriptor, .events = POLLIN};
-        (void)poll(&more, 1, -1); /* The loop retries after EINTR. */
-        ssize_t count = read(descriptor, bytes, sizeof bytes);
-        if (count == 0) {
-            return;
-        }
-
-        if (count > 0 && out != NULL) {
-            (void)fwrite(bytes, 1, (size_t)count, out); /* fclose() reports an error. */
-        }
-    }
+    const char *argv[] = {"raftctl", "sim", "--replay", path, trace != NULL ? "--trace" : NULL,
+                          NULL};
+    const struct child replay = {.kind = CHILD_SELF,
+                                 .argv = argv,
+                                 .joins_errors = true,
+                                 .take_output = copy_output,
+                                 .context = trace};
+    return child_run(&replay).code == EXIT_CRASHED;
 }
 
 bool sim_crash_write(const struct raft_sim_recording *recording, const char *path)
