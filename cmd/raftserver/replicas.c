@@ -15,25 +15,25 @@ static bool has_compared; /* a digest was equal to that of another node */
 /* Returns zeros if no note has a state of this index. */
 static struct raft_probe_state read_first(raft_index applied)
 {
-    struct raft_note_applied note;
-    if (!raft_note_applied_read(adapter.shm, (int64_t)applied, &note)) {
+    struct raft_note_state note;
+    if (!raft_note_state_read(adapter.shm, (int64_t)applied, &note)) {
         return (struct raft_probe_state){.node = 0};
     }
 
     struct raft_probe_state state = {
-        .node = note.node, .life = note.life, .applied = applied, .hash = (uint64_t)note.digest};
-    raft_text_format(state.digest, sizeof state.digest, "%s", note.line);
+        .node = note.node, .life = note.life, .applied = applied, .hash = (uint64_t)note.hash};
+    raft_text_format(state.digest, sizeof state.digest, "%s", note.digest);
     return state;
 }
 
 static void write_first(const struct raft_probe_state *state)
 {
-    struct raft_note_applied note = {.index = (int64_t)state->applied,
-                                     .digest = (int64_t)state->hash,
-                                     .node = state->node,
-                                     .life = state->life};
-    raft_text_format(note.line, sizeof note.line, "%s", state->digest);
-    raft_note_applied_write(adapter.shm, &note);
+    struct raft_note_state note = {.index = (int64_t)state->applied,
+                                   .hash = (int64_t)state->hash,
+                                   .node = state->node,
+                                   .life = state->life};
+    raft_text_format(note.digest, sizeof note.digest, "%s", state->digest);
+    raft_note_state_write(adapter.shm, &note);
 }
 
 static void report_difference(const struct raft_probe_state *first,

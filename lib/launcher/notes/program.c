@@ -21,7 +21,15 @@ static const struct raft_note_key applied_keys[] = {
     {RAFT_NOTE_KEY(raft_note_applied, node, "node")},
     {RAFT_NOTE_KEY(raft_note_applied, is_uncompared, "uncompared")},
     {RAFT_NOTE_KEY(raft_note_applied, line, "line")},
-    {RAFT_NOTE_KEY(raft_note_applied, life, "life"), .is_optional = true},
+    {.name = NULL}};
+
+/* A cluster has only one kind of node, so a state takes the place and the keys of a command. */
+static const struct raft_note_key state_keys[] = {
+    {RAFT_NOTE_KEY(raft_note_state, index, "index")},
+    {RAFT_NOTE_KEY(raft_note_state, hash, "digest")},
+    {RAFT_NOTE_KEY(raft_note_state, node, "node")},
+    {RAFT_NOTE_KEY(raft_note_state, digest, "line")},
+    {RAFT_NOTE_KEY(raft_note_state, life, "life"), .is_optional = true},
     {.name = NULL}};
 
 static const struct raft_note_key coverage_keys[] = {
@@ -84,6 +92,18 @@ bool raft_note_applied_read(const struct raft_shm *shm, int64_t index,
 {
     *note = (struct raft_note_applied){.index = -1};
     (void)raft_note_load_keys(shm, RAFT_SHM_NOTE_APPLIED, (uint64_t)index, applied_keys, note);
+    return note->index == index;
+}
+
+void raft_note_state_write(const struct raft_shm *shm, const struct raft_note_state *note)
+{
+    write_note(shm, RAFT_SHM_NOTE_APPLIED, (uint64_t)note->index, state_keys, note);
+}
+
+bool raft_note_state_read(const struct raft_shm *shm, int64_t index, struct raft_note_state *note)
+{
+    *note = (struct raft_note_state){.index = -1};
+    (void)raft_note_load_keys(shm, RAFT_SHM_NOTE_APPLIED, (uint64_t)index, state_keys, note);
     return note->index == index;
 }
 

@@ -26,21 +26,31 @@ raft_term raft_note_campaign_read(const struct raft_shm *shm, uint32_t slot);
 void raft_note_progress_write(const struct raft_shm *shm, uint32_t slot, int64_t index);
 int64_t raft_note_progress_read(const struct raft_shm *shm, uint32_t slot);
 
-/* The first command that any stdio node has applied at an index, or the first state that a
- * socket server has shown there. */
+/* The first command that any stdio node has applied at an index. */
 struct raft_note_applied {
     int64_t index;
     int64_t digest;
     raft_id node;
-    uint64_t life; /* tells the processes of a server apart */
     bool is_uncompared;
-    char line[320]; /* the message that reports it, or the server's digest */
+    char line[320]; /* the message that reports it */
 };
 void raft_note_applied_write(const struct raft_shm *shm, const struct raft_note_applied *note);
 /* Returns false if there is none. Indexes share their places, so a later one may have replaced it.
  */
 bool raft_note_applied_read(const struct raft_shm *shm, int64_t index,
                             struct raft_note_applied *note);
+
+/* The first state that any socket server has shown at an applied index. */
+struct raft_note_state {
+    int64_t index;
+    int64_t hash; /* of the whole digest */
+    raft_id node;
+    uint64_t life;    /* tells the processes of a server apart */
+    char digest[320]; /* as the server shows it */
+};
+void raft_note_state_write(const struct raft_shm *shm, const struct raft_note_state *note);
+/* As raft_note_applied_read(). */
+bool raft_note_state_read(const struct raft_shm *shm, int64_t index, struct raft_note_state *note);
 
 /* How often a stdio node was in each rare situation, at least. */
 struct raft_note_coverage {
