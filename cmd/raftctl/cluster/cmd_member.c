@@ -9,10 +9,10 @@
  * (wait for a state) and "expel" (remove a node that is in no configuration): see control.h.
  */
 #include <errno.h>
-#include <ftw.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/remove.h"
 #include "cluster/connected.h"
 #include "cluster/member_change.h"
 #include "raft/config.h"
@@ -114,14 +114,6 @@ static int remove_unconfigured(struct member_run *run, raft_id id)
     return code == EXIT_DONE ? await_state(run, id, "gone") : code;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
-{
-    (void)status;
-    (void)type;
-    (void)walk;
-    return remove(path);
-}
-
 /* Deletes the store, the logs and the other files of a removed node. */
 static int delete_files(struct call *call, raft_id id)
 {
@@ -131,11 +123,11 @@ static int delete_files(struct call *call, raft_id id)
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         raft_paths_node_data(&call->paths, id, path, sizeof path);
         append(path, sizeof path, "%s", endings[i]);
-        (void)nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS); /* There may be none. */
+        (void)raft_remove_tree(path); /* Only the store must not remain. */
     }
 
     raft_paths_node_data(&call->paths, id, path, sizeof path);
-    if (nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) != 0 && errno != ENOENT) {
+    if (!raft_remove_tree(path)) {
         return complain(call, exit_of_errno(errno), "cannot remove %s: %s", path, strerror(errno));
     }
     return EXIT_DONE;

@@ -11,10 +11,12 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/descriptors.h"
 #include "base/file.h"
 #include "base/text.h"
 #include "supervisor/spawn.h"
 
+/* The first descriptor of a request is for the reply. The others are the sockets of the nodes. */
 enum { ENVIRONMENT_BYTES = 192 << 10, FDS_MAX = 1 + RAFT_SPAWN_SOCKETS_MAX };
 
 struct starter_request {
@@ -22,12 +24,6 @@ struct starter_request {
     bool frozen;
     struct raft_owner owner;
     char environment[ENVIRONMENT_BYTES]; /* each variable ends with 0; the rest is not sent */
-};
-
-/* The first descriptor is for the reply. The others are the sockets of the nodes. */
-union starter_room {
-    struct cmsghdr header;
-    char bytes[CMSG_SPACE(FDS_MAX * sizeof(int))];
 };
 
 /* Binds a new socket to the cluster's starter, or connects it. Returns -1 with errno set. */
@@ -85,8 +81,8 @@ static size_t fill_request(struct starter_request *request,
 static bool send_request(int starter, const struct raft_supervisor_start *start, int reply)
 {
     static struct starter_request request;
-    struct iovec data = {.iov_base = &request, .iov_len = fill_request(&request, start)};
-    if (data.iov_len == 0) {
+    const struct raft_span data = {&request, fill_request(&request, start)};
+    if (data.bytes == 0) {
         errno = E2BIG;
         return false;
     }
@@ -97,18 +93,7 @@ static bool send_request(int starter, const struct raft_supervisor_start *start,
         fds[1 + i] = start->sockets[i];
     }
 
-    size_t bytes = (1 + start->sockets_count) * sizeof fds[0];
-    union starter_room room = {.bytes = {0}};
-    room.header.cmsg_len = CMSG_LEN(bytes);
-    room.header.cmsg_level = SOL_SOCKET;
-    room.header.cmsg_type = SCM_RIGHTS;
-    memcpy(CMSG_DATA(&room.header), fds, bytes);
-
-    const struct msghdr message = {.msg_iov = &data,
-                                   .msg_iovlen = 1,
-                                   .msg_control = room.bytes,
-                                   .msg_controllen = CMSG_SPACE(bytes)};
-    return sendmsg(starter, &message, MSG_NOSIGNAL) >= 0;
+    return raft_descriptors_send(starter, data, fds, 1 + start->sockets_count) >= 0;
 }
 
 static void ask_starter(int starter, const struct raft_supervisor_start *start,
@@ -172,27 +157,17 @@ static char **list_variables(char *text)
 /* Returns the number of descriptors. The environment ends with an empty variable. */
 static uint32_t receive_request(int starter, struct starter_request *request, int fds[FDS_MAX])
 {
-    union starter_room room;
     struct iovec data = {.iov_base = request, .iov_len = sizeof *request};
-    struct msghdr message = {.msg_iov = &data,
-                             .msg_iovlen = 1,
-                             .msg_control = room.bytes,
-                             .msg_controllen = CMSG_LEN(FDS_MAX * sizeof fds[0])};
+    struct raft_descriptors_message message = {
+        .parts = &data, .parts_count = 1, .fds = fds, .fds_max = FDS_MAX};
 
     memset(request, 0, sizeof *request);
-    if (recvmsg(starter, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC) < 0) {
+    if (raft_descriptors_receive(starter, &message, MSG_DONTWAIT) < 0) {
         return 0;
     }
+
     memset(request->environment + ENVIRONMENT_BYTES - 2, 0, 2);
-
-    const struct cmsghdr *header = CMSG_FIRSTHDR(&message);
-    if (header == NULL || header->cmsg_type != SCM_RIGHTS) {
-        return 0;
-    }
-
-    size_t bytes = header->cmsg_len - CMSG_LEN(0);
-    memcpy(fds, CMSG_DATA(header), bytes);
-    return (uint32_t)(bytes / sizeof fds[0]);
+    return (uint32_t)message.fds_count;
 }
 
 int starter_serve(int starter, const struct raft_paths *paths, struct starter_reply *reply)

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -18,10 +17,11 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/random.h"
+#include "base/remove.h"
 #include "common/self_command.h"
 #include "supervisor/spawn.h"
 
-enum { OPEN_FOLDERS = 8, REMOVE_TRIES = 50, RETRY_MS = 100 };
+enum { REMOVE_TRIES = 50, RETRY_MS = 100 };
 
 struct test_path test_home_file(const struct test_home *home, const char *name)
 {
@@ -44,24 +44,16 @@ int test_home_stop(const struct call *call)
     return self_command_run(call, &(struct self_command){.argv = down});
 }
 
-static int remove_entry(const char *path, const struct stat *about, int type, struct FTW *walk)
-{
-    (void)about;
-    (void)type;
-    (void)walk;
-    return remove(path) == 0 || errno == ENOENT ? 0 : -1;
-}
-
 /* False: see errno. */
 static bool remove_files(const struct test_home *home)
 {
     /* A process that is just being killed may still create a file. */
     for (int i = 0; i < REMOVE_TRIES; i++) {
-        if (nftw(home->path, remove_entry, OPEN_FOLDERS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0) {
+        if (raft_remove_tree(home->path)) {
             return true;
         }
         if (errno != ENOTEMPTY) {
-            return errno == ENOENT;
+            return false;
         }
         (void)poll(NULL, 0, RETRY_MS);
     }

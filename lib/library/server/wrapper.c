@@ -11,18 +11,13 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "base/file.h"
 #include "base/forks.h"
 #include "base/text.h"
 #include "log/folder.h"
 #include "log/last_write.h"
 #include "server/internal.h"
-
-/* Room for one descriptor in a message. */
-union descriptor_room {
-    struct cmsghdr header; /* for the alignment */
-    char bytes[CMSG_SPACE(sizeof(int))];
-};
 
 socklen_t raft_wrapper_address(const char *name, struct sockaddr_un *address)
 {
@@ -41,33 +36,15 @@ bool raft_wrapper_is_own_user(int connection)
 
 bool raft_wrapper_send_settings(int connection, const struct raft_settings *settings, int socket)
 {
-    union descriptor_room room = {.bytes = {0}};
-    struct iovec data = {.iov_base = (void *)settings, .iov_len = sizeof *settings};
-    struct msghdr message = {.msg_iov = &data, .msg_iovlen = 1};
-
-    if (socket != 0) {
-        message.msg_control = room.bytes;
-        message.msg_controllen = sizeof room.bytes;
-        room.header.cmsg_len = CMSG_LEN(sizeof socket);
-        room.header.cmsg_level = SOL_SOCKET;
-        room.header.cmsg_type = SCM_RIGHTS;
-        memcpy(CMSG_DATA(&room.header), &socket, sizeof socket);
-    }
-
-    return sendmsg(connection, &message, MSG_NOSIGNAL) == (ssize_t)sizeof *settings;
+    const struct raft_span data = {settings, sizeof *settings};
+    return raft_descriptors_send(connection, data, &socket, socket != 0 ? 1 : 0) ==
+           (ssize_t)data.bytes;
 }
 
-/* Returns the descriptor in a message, or 0. It is moved above stderr, because the program may have
- * closed its standard descriptors. */
-static int take_descriptor(struct msghdr *message)
+/* Moves a descriptor above stderr, because the program may have closed its standard descriptors.
+ * Returns 0 if that fails. */
+static int take_descriptor(int received)
 {
-    const struct cmsghdr *header = CMSG_FIRSTHDR(message);
-    if (header == NULL || header->cmsg_type != SCM_RIGHTS) {
-        return 0;
-    }
-
-    int received = -1;
-    memcpy(&received, CMSG_DATA(header), sizeof received);
     int moved = fcntl(received, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
     raft_file_close(&received);
     return moved > 0 ? moved : 0;
@@ -77,22 +54,18 @@ static int take_descriptor(struct msghdr *message)
 static bool receive_settings(struct raft_wrapper *wrapper)
 {
     struct raft_settings *settings = &wrapper->plan.settings;
-    union descriptor_room room;
+    int socket = -1;
     struct iovec data = {.iov_base = settings, .iov_len = sizeof *settings};
-    struct msghdr message = {.msg_iov = &data,
-                             .msg_iovlen = 1,
-                             .msg_control = room.bytes,
-                             .msg_controllen = sizeof room.bytes};
+    struct raft_descriptors_message message = {
+        .parts = &data, .parts_count = 1, .fds = &socket, .fds_max = 1};
 
-    ssize_t bytes;
-    do { /* MSG_TRUNC returns the whole size of larger settings. */
-        bytes = recvmsg(wrapper->fd, &message, MSG_CMSG_CLOEXEC | MSG_TRUNC);
-    } while (bytes < 0 && errno == EINTR);
+    /* MSG_TRUNC returns the whole size of larger settings. */
+    ssize_t bytes = raft_descriptors_receive(wrapper->fd, &message, MSG_TRUNC);
     if (bytes <= 0) {
         return false;
     }
 
-    wrapper->socket = take_descriptor(&message);
+    wrapper->socket = message.fds_count > 0 ? take_descriptor(socket) : 0;
     wrapper->is_known = bytes == (ssize_t)sizeof *settings &&
                         settings->version == RAFT_SETTINGS_VERSION &&
                         settings->table_abi == RAFT_SHM_ABI;

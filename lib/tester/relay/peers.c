@@ -8,21 +8,17 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <stdalign.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
+#include "base/descriptors.h"
 #include "base/file.h"
 #include "relay/internal.h"
 
-enum { FD_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC, FDS_BYTES = 2 * sizeof(int) };
-
-/* Room for the two descriptors that a note may carry (SCM_RIGHTS). */
-struct control {
-    alignas(struct cmsghdr) char bytes[CMSG_SPACE(FDS_BYTES)];
-};
+enum { FD_FLAGS = SOCK_NONBLOCK | SOCK_CLOEXEC };
+enum { CONNECTION_FDS = 2 };
 
 static struct raft_relay_name make_relay_address(const struct raft_relay *relay, raft_id node)
 {
@@ -51,15 +47,12 @@ void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer)
 static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
 {
     struct raft_relay_note note;
-    struct control control;
-    int fds[2] = {-1, -1};
+    int fds[CONNECTION_FDS] = {-1, -1};
     struct iovec parts[] = {{&note, sizeof note}, {relay->copy, sizeof relay->copy}};
-    struct msghdr message = {.msg_iov = parts,
-                             .msg_iovlen = 2,
-                             .msg_control = &control,
-                             .msg_controllen = sizeof control};
+    struct raft_descriptors_message message = {
+        .parts = parts, .parts_count = 2, .fds = fds, .fds_max = CONNECTION_FDS};
 
-    ssize_t got = recvmsg(from->fd, &message, MSG_CMSG_CLOEXEC);
+    ssize_t got = raft_descriptors_receive(from->fd, &message, 0);
     if (got < (ssize_t)sizeof note || note.from.slot >= RAFT_NODES_MAX) {
         if (got >= 0 || errno != EAGAIN) {
             raft_relay_unwatch(relay, from);
@@ -67,11 +60,7 @@ static bool read_note(struct raft_relay *relay, struct raft_relay_watch *from)
         return false;
     }
 
-    const struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
-    if (rights != NULL) { /* Fewer than two arrive if this process has too many open files. */
-        memcpy(fds, CMSG_DATA(rights), rights->cmsg_len - CMSG_LEN(0));
-    }
-
+    /* Fewer than two descriptors arrive if this process has too many open files. */
     if (note.kind == RAFT_RELAY_CONNECTION && fds[1] >= 0) {
         raft_relay_take_stream(relay, &note, fds);
     } else if (note.kind == RAFT_RELAY_CONNECTION) {
@@ -165,9 +154,6 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
                           struct raft_relay_note note, const int *fds)
 {
     struct raft_relay_watch *peer = &relay->to[to->slot];
-    struct control control = {{0}};
-    struct msghdr message = {.msg_iov = &(struct iovec){&note, sizeof note}, .msg_iovlen = 1};
-
     if (peer->fd < 0) {
         *peer = (struct raft_relay_watch){close_peer, raft_relay_connect_peer(relay, to->node)};
         if (peer->fd < 0) {
@@ -177,14 +163,6 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
     }
 
     note.from = (struct raft_relay_target){to->port, relay->options.self, relay->options.slot};
-    if (fds != NULL) {
-        message.msg_control = &control;
-        message.msg_controllen = sizeof control;
-        struct cmsghdr *rights = CMSG_FIRSTHDR(&message);
-        *rights = (struct cmsghdr){
-            .cmsg_len = CMSG_LEN(FDS_BYTES), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
-        memcpy(CMSG_DATA(rights), fds, FDS_BYTES);
-    }
-
-    return sendmsg(peer->fd, &message, MSG_NOSIGNAL) > 0;
+    const struct raft_span data = {&note, sizeof note};
+    return raft_descriptors_send(peer->fd, data, fds, fds != NULL ? CONNECTION_FDS : 0) > 0;
 }

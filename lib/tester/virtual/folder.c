@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <inttypes.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/random.h"
+#include "base/remove.h"
 #include "virtual/parts.h"
 
 /* Starts a shell that removes the folder when all holders of the pipe `guard` have closed it. It
@@ -77,18 +77,9 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
                              parent, strerror(error));
 }
 
-static int remove_entry(const char *path, const struct stat *about, int kind, struct FTW *place)
-{
-    (void)about, (void)kind;
-    if (place->level > 0) { /* Level 0 is the folder itself. */
-        (void)remove(path); /* After an error the other entries are still removed. */
-    }
-    return 0;
-}
-
 void raft_virtual_empty_folder(const char *path)
 {
-    nftw(path, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+    (void)raft_remove_contents(path); /* It deletes as much as it can. */
 }
 
 void raft_virtual_remove_folder(struct raft_virtual_folder *folder)

@@ -7,12 +7,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/descriptors.h"
 #include "base/file.h"
+#include "base/remove.h"
 #include "unit/files_fixture.h"
 
 static void a_file_is_replaced_whole_or_not_at_all(void **state)
@@ -90,11 +93,61 @@ static void a_durable_file_is_synced_before_its_folder(void **state)
     assert_int_equal(rmdir(folder), 0);
 }
 
+static void a_tree_is_removed_without_following_links(void **state)
+{
+    char outside[TEMP_PATH_BYTES];
+    char folder[TEMP_PATH_BYTES];
+    char kept[64];
+    char path[64];
+    (void)state;
+    temp_folder(outside);
+    temp_folder(folder);
+    snprintf(kept, sizeof kept, "%s/kept", outside);
+    assert_int_equal(mkdir(kept, 0700), 0);
+
+    snprintf(path, sizeof path, "%s/a", folder);
+    assert_int_equal(mkdir(path, 0700), 0);
+    snprintf(path, sizeof path, "%s/a/link", folder);
+    assert_int_equal(symlink(outside, path), 0);
+
+    assert_true(raft_remove_contents(folder));
+    assert_int_equal(access(kept, F_OK), 0);
+    assert_int_equal(rmdir(folder), 0);
+    assert_true(raft_remove_tree(folder));
+
+    assert_true(raft_remove_tree(outside));
+    assert_int_equal(access(outside, F_OK), -1);
+}
+
+static void no_more_descriptors_arrive_than_there_is_room_for(void **state)
+{
+    int ends[2];
+    int fds[2] = {-1, -1};
+    char byte = 0;
+    struct iovec part = {&byte, 1};
+    struct raft_descriptors_message message = {&part, 1, fds, .fds_max = 1};
+    (void)state;
+    assert_int_equal(socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends), 0);
+
+    assert_int_equal(raft_descriptors_send(ends[0], (struct raft_span){"a", 1}, ends, 2), 1);
+    assert_int_equal(raft_descriptors_receive(ends[1], &message, 0), 1);
+    assert_int_equal(message.fds_count, 1);
+    assert_int_equal(fds[1], -1);
+
+    assert_int_equal(raft_descriptors_send(fds[0], (struct raft_span){"b", 1}, NULL, 0), 1);
+    assert_int_equal(raft_descriptors_receive(ends[1], &message, 0), 1);
+    assert_int_equal(message.fds_count, 0);
+    assert_int_equal(byte, 'b');
+    assert_int_equal(close(fds[0]) | close(ends[0]) | close(ends[1]), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_file_is_replaced_whole_or_not_at_all),
         cmocka_unit_test(a_durable_file_is_synced_before_its_folder),
+        cmocka_unit_test(a_tree_is_removed_without_following_links),
+        cmocka_unit_test(no_more_descriptors_arrive_than_there_is_room_for),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Deletes directory trees. No symbolic link is followed, and no mounted file system is entered.
+ * After an error the other entries are still deleted.
+ */
+#ifndef RAFT_BASE_REMOVE_H
+#define RAFT_BASE_REMOVE_H
+
+#include <stdbool.h>
+
+/* Deletes a file, or a directory with all its contents. A path that does not exist counts as
+ * deleted. False: errno has the first error. */
+bool raft_remove_tree(const char *path);
+
+/* The same, but keeps the directory itself. */
+bool raft_remove_contents(const char *path);
+
+#endif
