@@ -154,7 +154,7 @@ def sum_up(subject, runs):
         if run.code != 0 and (run.mode, run.code) != ("loaded", INCONCLUSIVE):
             problems.append(f"{run.directory.name}: exit {run.code}")
 
-    print(f"\n{subject:<22}{'quiet':<32}loaded")
+    print(f"\n{subject:<21} {'quiet':<32}loaded")
     quiet_runs = sum(run.mode == "quiet" for run in runs)
     for name in dict.fromkeys(row["name"] for run in runs for row in run.rows):
         quiet, loaded = count_results(runs, "quiet", name), count_results(runs, "loaded", name)
