@@ -75,9 +75,12 @@ bool raft_traffic_prove(const struct raft_traffic_claim *one,
         raft_traffic_doubt_groups(names, doubt, doubt_bytes);
     } else if (one->is_vague || other->is_vague) {
         raft_text_format(doubt, doubt_bytes,
-                         "a follower may send such a message, and no request for votes was read");
+                         "a follower may send such a message, and no request for votes was read; "
+                         "name the type of that request with --fields request_vote=TYPE");
     } else if (name_one_leader && !have_campaigned) {
-        raft_text_format(doubt, doubt_bytes, "both name the same leader");
+        raft_text_format(doubt, doubt_bytes,
+                         "both name the same leader, so one may only forward the other's append; "
+                         "to settle it, let each node put its own name into its appends");
     } else {
         return true;
     }
