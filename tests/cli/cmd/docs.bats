@@ -218,7 +218,16 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   pytest-3 test_app.py
 }
 
-@test "the tests in raftctl-testing(7) pass in bats and Go" {
+# Lays raftctl out as a submodule, as far as Go and the workflow can see it.
+add_submodule() {
+  mkdir -p raftctl/bin && ln -s "$RAFTCTL_BIN" raftctl/bin/raftctl
+  (cd "$CHECKOUT" && find . -path './build*' -prune -o \( -name '*.go' -o -name go.mod \) -print | tar -c -T -) | tar -x -C raftctl
+}
+
+@test "the workflow in raftctl-testing(7) passes the page's tests in bats and Go" {
+  require_pidfd_getfd
+  mkdir -p shop/test && cd shop && add_submodule
+  printf '%s\n' 'module example.com/shop' 'go 1.19' > go.mod
   local section="Go, Node.js and other languages"
   read_program raftctl-testing.7 "The bats library" > rolling.bats
   read_program raftctl-testing.7 "Assert on the whole run" >> rolling.bats
@@ -226,11 +235,18 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
   # On a busy machine, a stalled process causes real outages and failovers.
   is_whole || sed -i "s/'outage<2s' failovers=0/'outage<5m' 'failovers<9'/" rolling.bats
-  export RAFTCTL_TIMING=wan RAFTCTL_TEST_TIMING=wan
-  env -u RAFTCTL_HOME -u BATS_TEST_NAME "$BATS_ROOT/bin/bats" rolling.bats 3>&-
+  mv rolling.bats test
 
-  require_pidfd_getfd
-  raftctl test --like etcd -- go test retry_test.go
+  # The packages are installed already, except for the one that runs bats in parallel.
+  read_program raftctl-testing.7 "Tests in CI" | sed -n '/sudo/d; s/^ *- run: //p' > steps
+  type -P parallel > /dev/null || sed -i 's/ --jobs 2//' steps
+  export RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=2m GITHUB_PATH=$PWD/path GOPROXY=off
+  echo "$BATS_ROOT/bin" > path
+  while read -r -u 4 step; do
+    env -u RAFTCTL_HOME -u BATS_TEST_NAME PATH="$(tac path | paste -sd :):$PATH" bash -ec "$step" 3>&- >> said
+  done 4< steps
+  assert grep -q '^ok 2 a rolling restart' said
+  assert grep -qP '^ok\s+example.com/shop\s+\d' said
 }
 
 @test "page: raftctl-troubleshooting(7)" {

@@ -9,7 +9,8 @@ export XDG_CONFIG_HOME=$build/go # for the counters that newer versions write
 
 vet_file() (
   cd "${1%/*}"
-  [[ $(/usr/bin/go env GOMOD) != /dev/null ]] ||
+  # The module at the top only fences the tree off, and its files are separate programs.
+  grep -v '^module raftctl$' "$(/usr/bin/go env GOMOD)" | grep -q '^module ' ||
     GO111MODULE=off GOPATH=/usr/share/gocode exec /usr/bin/go vet "${1##*/}" # It may import Debian's packages.
   /usr/bin/go vet .
 )
