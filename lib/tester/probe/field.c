@@ -17,8 +17,9 @@
 #include "spec/recipe.h"
 #include "json/scalar.h"
 
-/* A search may use this processor time and memory. It reads the clock after so many steps. */
-enum { SEARCH_NS = 100000000, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
+/* A search may use this processor time and memory. It reads the clock after so many steps. Even a
+ * simple pattern takes time for each byte, so a long text gets more: 1 s for the largest answer. */
+enum { SEARCH_NS = 100000000, BYTE_NS = 450, HEAP_KIB = 16384, STEPS_PER_CHECK = 128 };
 
 struct raft_probe_field {
     uint64_t status;  /* the rule is this HTTP status; 0 = it is another kind */
@@ -30,6 +31,7 @@ struct raft_probe_field {
 
 struct field_search {
     uint64_t steps;
+    uint64_t limit_ns;
     uint64_t end_ns; /* processor time; 0 = not set yet */
 };
 
@@ -163,7 +165,7 @@ static void add_value(struct raft_buffer *values, const char *value, size_t byte
     raft_buffer_add(values, "", 1);
 }
 
-/* PCRE2 calls this at each step of a search. Ends the search after SEARCH_NS. PCRE2's own limit
+/* PCRE2 calls this at each step of a search. Ends the search at its limit. PCRE2's own limit
  * begins again at each place in the text, so it does not bound the time. */
 static int count_step(pcre2_callout_block *block, void *context)
 {
@@ -175,7 +177,7 @@ static int count_step(pcre2_callout_block *block, void *context)
 
     uint64_t now = raft_clock_read(CLOCK_THREAD_CPUTIME_ID);
     if (search->end_ns == 0) {
-        search->end_ns = now + SEARCH_NS;
+        search->end_ns = now + search->limit_ns;
     }
 
     return now < search->end_ns ? 0 : PCRE2_ERROR_CALLOUT;
@@ -192,7 +194,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
     pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, NULL);
     pcre2_match_context *limits = pcre2_match_context_create(NULL);
     const char *data = text.bytes > 0 ? text.data : "";
-    struct field_search search = {.steps = 0};
+    struct field_search search = {.limit_ns = SEARCH_NS + BYTE_NS * (uint64_t)text.bytes};
     struct raft_span found = {NULL, 0};
     bool has_failed = false;
 

@@ -9,7 +9,7 @@
  *   others   a regular expression; the value is the first group of its last match that took part,
  *            or the whole match. ^ and $ match at each line
  *
- * An answer may be any bytes. A search that needs over 0.1 s of processor time or 16 MiB finds
+ * An answer may be any bytes. A search that needs too much processor time or memory finds
  * nothing, and sets has_hit_limit.
  */
 #ifndef RAFT_PROBE_FIELD_H
@@ -20,7 +20,7 @@
 #include "json/json.h"
 
 #define RAFT_PROBE_LIMIT                                                                           \
-    "a regular expression of the recipe needs over 0.1 s or 16 MiB for the answer; simplify it"
+    "a regular expression of the recipe needs too much time or memory for the answer; simplify it"
 
 struct raft_probe_field;
 
