@@ -2,7 +2,7 @@
 # It has no cas, because Consul compares indexes, not values.
 # An empty client_addr keeps Consul 1.14 and later from opening port 8503 on every node. Consul 1.7 rejects ports.grpc_tls.
 run: consul agent -server -node n{id} -data-dir data -bootstrap-expect {count} -bind {host} -config-file c.json {peers}
-package: micromamba install -c conda-forge consul
+package: micromamba create -n consul -c conda-forge consul && micromamba activate consul
 each: -retry-join={host}:{port3}
 join: ' '
 files: {c.json: '{"disable_update_check": true, "retry_interval": "1s", "autopilot": {"cleanup_dead_servers": false},

@@ -1,19 +1,21 @@
-# MongoDB 8.3, as the replica set rs: raftctl up 3 --like mongodb
+# MongoDB 6.0 to 8.3, as the replica set rs: raftctl up 3 --like mongodb
 #   A driver connects to "mongodb://$(raftctl port)/?replicaSet=rs".
 #   MONGODB_WRITE_CONCERN=1 raftctl up 3 --like mongodb makes put use w=1 instead of majority.
 # The probe sends two messages of the wire protocol: replSetGetStatus for the term, and hello for whether writes are accepted.
 # A leader must be the primary in both responses. Otherwise, an election between them would pair its role with an older term.
 # It must also have committed an entry of its term. That can take another heartbeat, for which a majority write has to wait.
+# A secondary follows a primary once it has applied an entry of that term, because until then it may have to roll back.
+# A member in any other state, such as ROLLBACK or RECOVERING, has no role.
 # With the default timeouts of the oplog fetcher, a secondary keeps waiting for an isolated primary long after the election.
 # Only put and get need Python, with the driver pymongo.
-run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter enableDetailedConnectionHealthMetricLogLines=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
-package: micromamba install -c conda-forge mongodb pymongo
+run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
+package: micromamba create -n mongodb -c conda-forge mongodb pymongo && micromamba activate mongodb
 tuning: 'the recipe shortens the election timeout (10 s to 2 s), heartbeat (2 s to 0.5 s), replication and shutdown timeouts, shrinks the cache and oplog, and turns off diagnostic data'
 notice: 'the leader is the primary, once it can commit writes; connect to mongodb://$(raftctl port)/?replicaSet=rs'
 client: '{host}:{port}'
 election_timeout_ms: 2000
 probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',
-  role: '(?s)\A(?|(?=.*\x08(isWritablePrimary)\x00\x01).*?\x10myState\x00\x01.*?\x12term\x00(.{8}).*?\x03lastCommittedOpTime\x00.{16}\x12t\x00\2|.*\x08(secondary)\x00)',
+  role: '(?s)\A(?|(?=.*(isWritablePrimary)\0\x01).*?myState\0\x01.*?\x12term\0(.{8}).*?lastCommittedOpTime\0.{19}\2|(?=.*\x08(secondary)\0).*?myState\0(?:\x01|\x02(?:(?!.*\x02primary\0)|.*?\x12term\0(.{8}).*?appliedOpTime\0.{19}\2)))',
   send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
     {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
 roles: {isWritablePrimary: leader, secondary: follower}
@@ -25,6 +27,11 @@ setup:
   # A member cannot be elected until it has copied the data.
   - {tcp: '{port}', until: '\x01ok\x00', ok: '(?s)\A(?>.*?stateStr\x00.{4}(?:PRIMARY|SECONDARY)){{count}}',
     send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
+max_nodes: 7 # MongoDB allows no more voters.
+# replSetStepDown waits up to 3 s for a secondary to catch up. replSetFreeze then lets the old primary be elected again.
+transfer: {tcp: '{port}', until: '(?s)\x01ok\x00.*\x01ok\x00', ok: '(?s)\A(?>.*?\x01ok\x00)\x00{6}\xf0\x3f', error: '(?s)\A.*?\x02errmsg\x00.{4}([^\x00]+)',
+  send: "{hex:5e000000 01000000 00000000 dd070000 00000000 00 49000000 10}replSetStepDown{hex:00 04000000 10}secondaryCatchUpPeriodSecs{hex:00 03000000 02}$db{hex:00 06000000}admin\0\0\
+    {hex:3c000000 02000000 00000000 dd070000 00000000 00 27000000 10}replSetFreeze{hex:00 00000000 02}$db{hex:00 06000000}admin\0\0"}
 files:
   data/.keep: ''
   initiate.sh: |
@@ -43,10 +50,6 @@ files:
       members+=$(object $count "$(number _id $count)$(string host "$address")")
       count=$((count + 1))
     done
-    if ((count > 7)); then
-      echo 'MongoDB allows at most 7 voters; start fewer nodes'
-      exit 1
-    fi
 
     settings=$(number electionTimeoutMillis 2000)$(number heartbeatIntervalMillis 500)
     config=$(string _id rs)$(array members "$members")$(object settings "$settings")

@@ -3,7 +3,7 @@
 # Reads can be stale: the leader answers from its own state without asking the other servers.
 # Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
 run: nomad agent -config c.hcl
-package: micromamba install -c conda-forge nomad
+package: micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad
 ignore_env: NOMAD_ CONSUL_ VAULT_
 each: '"{host}:{port3}"'
 files:

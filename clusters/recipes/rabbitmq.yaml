@@ -1,12 +1,13 @@
-# RabbitMQ 4.2 with the quorum queue jobs: raftctl up 3 --like rabbitmq
+# RabbitMQ 3.13 to 4.2 with the quorum queue jobs: raftctl up 3 --like rabbitmq
 #   A driver connects to "amqp://guest:guest@$(raftctl port n1)".
 # put publishes its value, and list fetches all messages and requeues them. There is no get, because a queue has no keys.
 # RabbitMQ would drop a message after 20 such deliveries, so the queue has no delivery limit.
 # The probe reads the log, because the management API reports no term without asking the other nodes.
+# The node that declares the queue triggers its first election, also when a test deletes the queue and declares it again.
 # The helper writes a random cookie into the shared directory, which is the HOME of the servers, and then runs epmd.
 run: rabbitmq-server
 helper: sh -c 'umask 077 && { [ -s .erlang.cookie ] || od -An -N20 -tx1 -w20 /dev/urandom | tr -d " \n" > .erlang.cookie; } && exec epmd -address 127.0.0.1 -port {helper_port}'
-package: micromamba install -c conda-forge rabbitmq-server
+package: micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate rabbitmq
 each: cluster_formation.classic_config.nodes.{id} = n{id}@localhost
 join: "\n"
 ignore_env: RABBITMQ_ ERL_ HOME XDG_CONFIG_HOME
@@ -43,15 +44,16 @@ notice: 'the leader is that of the quorum queue jobs; other queues and the metad
 election_timeout_ms: 5000
 headers: {Authorization: Basic Z3Vlc3Q6Z3Vlc3Q=}
 setup:
-  - {http: 'GET {port3}/api/health/checks/ready-to-serve-clients', ok: '200'}
+  - {http: 'GET {port3}/api/health/checks/port-listener/{port2}', ok: '200'}
   - {http: 'GET {port3}/api/nodes?columns=running', ok: '(?:"running":true.*?){{count}}'}
   - {http: 'PUT {port3}/api/queues/%2F/jobs', ok: '\A\z',
     body: '{"durable": true, "arguments": {"x-queue-type": "quorum", "x-delivery-limit": -1, "x-quorum-initial-group-size": {count}}}'}
-after_start: {http: 'GET {port3}/api/health/checks/ready-to-serve-clients', ok: '200'}
+after_start: {http: 'GET {port3}/api/health/checks/port-listener/{port2}', ok: '200'}
 probe: {file: log, role: "queue 'jobs' in vhost '/': \\w+ -> (?!recover)(\\w+) in term",
-  term: "queue 'jobs' in vhost '/': (?:\\w+ -> (?!recover)\\w+ in term:|detected a new leader \\S+ in term) (\\d+)"}
+  term: "queue 'jobs' in vhost '/': (?:\\w+ -> (?!recover)\\w+ in term:|detected a new leader \\S+ in term) (\\d+)",
+  new_group: "queue 'jobs' in vhost '/': election triggered by"}
 roles: {pre_vote: candidate, await_condition: follower, receive_snapshot: follower}
 put: {http: 'POST {port3}/api/exchanges/%2F/amq.default/publish', ok: .routed,
   body: '{"routing_key": "jobs", "payload": "{value}", "payload_encoding": "string", "properties": {"delivery_mode": 2}}'}
 list: {http: 'POST {port3}/api/queues/%2F/jobs/get', body: '{"count": 1000000, "ackmode": "ack_requeue_true", "encoding": "auto"}',
-  value: '"payload":"(\d+)"', ok: '\A\[\]\z|"message_count":0,'}
+  value: '"payload":"(\d+)"', ok: '(?s)\A(?:\[\]\z|.*"message_count":0,)'}

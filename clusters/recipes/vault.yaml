@@ -3,7 +3,7 @@
 # Reads can be stale: the active node answers from its own state, even just after a pause in which it was deposed.
 # Variables such as VAULT_SEAL_TYPE or VAULT_RAFT_PATH would lead to another host or to the data of another Vault.
 run: vault server -config c.hcl
-package: micromamba install -c conda-forge vault
+package: micromamba create -n vault -c conda-forge vault && micromamba activate vault
 ignore_env: VAULT_
 each: 'retry_join { leader_api_addr = "http://{host}:{port2}" }'
 join: "\n"

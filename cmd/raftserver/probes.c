@@ -51,7 +51,8 @@ static struct raft_probe_poller poller = {.caller = &probes.caller, .reading = &
 static struct raft_probe_run *const runs = poller.runs;
 static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
-static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
+static uint64_t noted_ms;          /* when the note was last written; 0 makes it due at once */
+static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
 static void warn(const struct raft_probe_caller *caller, const char *text)
 {
@@ -146,6 +147,11 @@ static void tell_observers(void)
     if (probes.recipe.reads_traffic) {
         tell_applied();
         return;
+    }
+
+    if (raft_probe_take_new_group(&poller)) {
+        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_ANEW},
+                           "it has created a new Raft group, so the checks begin anew");
     }
 
     struct raft_node_status now = {.unknown = 0};
@@ -260,14 +266,38 @@ static raft_id find_hidden_leader(const struct raft_probe_caller *caller)
     return leader;
 }
 
+static bool awaits_after_start(void)
+{
+    const struct raft_probe_sequence *steps = &probes.caller.after_start;
+    return !raft_spec_is_connected(reading->spec) && steps->done < steps->steps->count;
+}
+
+static void add_after_start(struct raft_note_probed *note)
+{
+    const struct raft_probe_sequence *steps = &probes.caller.after_start;
+    struct raft_shm_service service;
+    if (raft_shm_service_read(adapter.shm, adapter.slot, &service)) {
+        note->process = raft_note_probed_process(service.incarnation);
+    }
+
+    has_noted_after_start = !awaits_after_start();
+    if (awaits_after_start()) {
+        raft_text_format(note->unfinished, sizeof note->unfinished,
+                         "after_start step %u is unfinished: %s", steps->done + 1,
+                         steps->failure[0] != 0 ? steps->failure : "no response yet");
+    }
+}
+
 void probes_write_note(void)
 {
     struct raft_note_probed note = {.probes_count = probes.recipe.probes_count,
-                                    .is_set_up = probes.is_set_up};
+                                    .is_set_up = probes.is_set_up,
+                                    .may_repeat_terms = raft_recipe_has_new_group(&probes.recipe)};
     uint64_t read_ms = raft_clock_ms(); /* becomes the time of the oldest reading */
 
     identity_add_to_note(&note);
     members_add_to_note(&note);
+    add_after_start(&note);
 
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         bool is_request = probes.recipe.probes[i].source != RAFT_RECIPE_FILE;
@@ -491,6 +521,11 @@ void probes_poll(void)
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
 
+    /* `wait healthy` waits for this news. */
+    if (!has_noted_after_start && !awaits_after_start()) {
+        noted_ms = 0;
+    }
+
     uint64_t interval_ms =
         probes.has_wire_facts && poller.told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
     if (now >= noted_ms + interval_ms) {
@@ -521,6 +556,10 @@ void probes_add_unchecked(struct raft_note_checked *note)
             reasons[RAFT_LIVE_MONOTONE] =
                 "the recipe reads the term or the commit index from a log";
         }
+    }
+
+    if (raft_recipe_has_new_group(&probes.recipe) && reasons[RAFT_LIVE_MONOTONE] == NULL) {
+        reasons[RAFT_LIVE_MONOTONE] = "the server may create its Raft group again";
     }
 
     if (raft_probe_has_loose_terms(reading)) {

@@ -66,6 +66,8 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_item item;
     bool is_connected = raft_view_is_connected(view);
+    bool may_repeat_terms =
+        is_connected || (source->shm != NULL && raft_view_checks_may_repeat_terms(source->shm));
 
     if (is_connected) {
         raft_live_set_connected(checks->live);
@@ -78,7 +80,7 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
         if (item.kind == RAFT_ARCHIVE_EVENT) {
             raft_view_checks_event(checks, &item.event);
         }
-        if (is_connected && (item.kind == RAFT_ARCHIVE_GAP || item.is_in_gap)) {
+        if (may_repeat_terms && (item.kind == RAFT_ARCHIVE_GAP || item.is_in_gap)) {
             raft_live_forget_terms(checks->live); /* The cluster may have been replaced. */
         }
     }

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "common/after_start.h"
 #include "common/test_warnings.h"
 #include "common/waiting.h"
 #include "scripts/offending_rows.h"
@@ -291,9 +293,10 @@ static void warn_of_earlier_failover(const struct call *call,
         return;
     }
 
-    char step[80];
-    raft_text_format(step, sizeof step, "elected-%" PRIu64 "-n%u-%" PRIu64, view->cluster.created,
-                     view->leader, view->term);
+    char step[96];
+    raft_text_format(step, sizeof step, "elected-%" PRIu64 "-%" PRIu64 "-n%u-%" PRIu64,
+                     view->cluster.created, condition->succession.group_seq, view->leader,
+                     view->term);
     if (test_repeats(step)) {
         test_warn_on_terminal(
             call,
@@ -370,7 +373,12 @@ static int run_wait(struct call *call)
 
     /* A death ends the wait with an error, unless the condition waits for one. */
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
+    uint64_t end_ms = raft_clock_ms() + waiting.timeout_ms;
     int code = waiting_run(call, &waiting);
+    if (code == EXIT_DONE && depends_on(waiting.condition, 1U << RAFT_CONDITION_HEALTHY)) {
+        after_start_await(call, end_ms);
+    }
+
     if (code == EXIT_DONE) {
         warn_of_earlier_failover(call, waiting.condition);
     } else if (code == EXIT_FALSE && waiting.or_fail != NULL) {

@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/input.h"
+#include "common/after_start.h"
 #include "common/exit_watcher.h"
 #include "common/ignored_options.h"
 #include "common/self_command.h"
@@ -259,6 +260,7 @@ static int set_up(struct call *call, const struct test_home *home, struct client
     unsetenv("RAFTCTL_TIMING");
     must(export_addresses(call, home));
     must(call_open(call, false));
+    after_start_await(call, UINT64_MAX);
 
     client->mode = choose_mode(call, client->name);
     if (client->mode == CLIENT_RUNNER) {

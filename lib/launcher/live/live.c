@@ -63,6 +63,7 @@ struct raft_live {
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
     const char *states_limit; /* what is compared instead of states; NULL = they are */
     bool demands_proofs;
+    bool has_groups;   /* the Raft group may be created again */
     bool is_connected; /* the nodes run elsewhere, and may be restored unseen */
 };
 
@@ -129,6 +130,11 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 void raft_live_set_connected(struct raft_live *live)
 {
     live->is_connected = true;
+}
+
+void raft_live_allow_new_groups(struct raft_live *live)
+{
+    live->has_groups = true;
 }
 
 void raft_live_demand_proofs(struct raft_live *live)
@@ -255,14 +261,15 @@ void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
         live->missing_fields[place] = node->unknown & ~live->fields_before_restart[place];
     }
 
-    if (!is_first_report && !live->is_connected) {
+    bool is_of_one_history = !live->is_connected && !live->has_groups;
+    if (!is_first_report && is_of_one_history) {
         judge_progress(live, before, node);
         judge_promises(live, before, node);
     }
 
     (void)count_if_known(live, RAFT_LIVE_SELF, node->unknown); /* The node checks itself. */
     if (node->role == RAFT_ROLE_LEADER &&
-        (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && !live->is_connected) {
+        (node->unknown & needed_fields[RAFT_LIVE_ELECTION]) == 0 && is_of_one_history) {
         raft_live_leader(live, node->id, node->term);
     }
 

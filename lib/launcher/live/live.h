@@ -87,6 +87,9 @@ void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
 /* Says that the nodes may be restarted or restored without notice. Then their states are not
  * compared, and a second leader of a term makes that check "not checked" instead of broken. */
 void raft_live_set_connected(struct raft_live *live);
+/* Says that the Raft group may be created again. A node's state does not show which group it
+ * belongs to, so states are not compared, and only raft_live_leader() reports leaders. */
+void raft_live_allow_new_groups(struct raft_live *live);
 /* Says that the states come from the traffic of servers, and may be those of several Raft groups.
  * Then only raft_live_found() breaks a check; any other finding makes it "not checked". */
 void raft_live_demand_proofs(struct raft_live *live);

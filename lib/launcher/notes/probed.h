@@ -44,6 +44,12 @@ struct raft_note_probed {
     char cause[RAFT_SHM_CAUSE_TEXT];          /* why the node does not work */
     char trouble[RAFT_SHM_CAUSE_TEXT];        /* why a probe gives no role */
 
+    bool may_repeat_terms; /* the recipe has the rule `new_group` */
+
+    /* The progress of `after_start`. A note outlasts the process that has written it. */
+    uint64_t process; /* see raft_note_probed_process(); 0 = an older version has written it */
+    char unfinished[RAFT_NOTE_VALUE_BYTES]; /* the step that has not succeeded yet, and why */
+
     /* Whether the right server answers (cmd/raftserver/identity.c). A hash of 0 = none. */
     char answers_as[RAFT_NOTE_VALUE_BYTES];
     bool is_asked;
@@ -68,6 +74,12 @@ struct raft_note_probed {
     uint64_t until_ms;
     uint64_t gap_ms;
 };
+
+/* Returns what identifies a node's process in the note, whose numbers have only 63 bits. */
+static inline uint64_t raft_note_probed_process(uint64_t incarnation)
+{
+    return incarnation & INT64_MAX;
+}
 
 /* Errors are ignored, because the note is written again soon. */
 void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,

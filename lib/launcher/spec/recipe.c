@@ -267,6 +267,18 @@ static void check_digest(struct raft_fields *fields, const struct raft_tree *map
     }
 }
 
+/* Only within one file is it known which roles come before the new group, and which after it. */
+static void check_new_group(struct raft_fields *fields, const struct raft_tree *map,
+                            const struct raft_recipe_step *step)
+{
+    const struct raft_tree *rule = raft_tree_find(map, "new_group");
+    bool reads_lines = step->source == RAFT_RECIPE_FILE && step->rules[RAFT_RECIPE_ROLE][0] != 0;
+    if (rule != NULL && !reads_lines) {
+        raft_fields_complain(fields, rule,
+                             "this rule requires file and a role rule in the same probe");
+    }
+}
+
 /* A path yields digits, whose character codes would be shown as a wrong number. */
 static void check_numbers(struct raft_fields *fields, const struct raft_tree *map,
                           const struct raft_recipe_step *step)
@@ -319,6 +331,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
 
     check_session(fields, map, step);
     check_digest(fields, map, step);
+    check_new_group(fields, map, step);
     check_numbers(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
@@ -650,6 +663,9 @@ static const struct raft_fields_row rows[] = {
      .about = "The steps that run on every node whenever it starts."},
     {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote),
      .about = "Set to true if every node should become a voter."},
+    {"max_nodes", RAFT_FIELD_NUMBER, RECIPE(max_nodes), .min = 1, .max = RAFT_NODES_MAX,
+     .wanted = "a number of nodes", .names_max = true,
+     .about = "The largest number of nodes that the server supports."},
     {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up),
      .about = "Treat everything that the servers write before up returns as synced."},
     {"env", .take = take_env, .shape = &pairs_shape,
@@ -720,6 +736,16 @@ const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe 
         return &recipe->snapshot;
     }
     return strcmp(name, "transfer") == 0 ? &recipe->transfer : NULL;
+}
+
+bool raft_recipe_has_new_group(const struct raft_recipe *recipe)
+{
+    for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        if (recipe->probes[i].rules[RAFT_RECIPE_NEW_GROUP][0] != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool raft_recipe_has_digest(const struct raft_recipe *recipe)

@@ -58,6 +58,7 @@ enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
     X(DIGEST, "digest", "finds a hash of the state at the applied index of this response.")        \
     X(VOTERS, "voters", "finds the voters' names, in the form that leader has.")                   \
     X(CLUSTER, "cluster", "finds a value that only the nodes of this cluster share.")              \
+    X(NEW_GROUP, "new_group", "matches the line with which the server creates its Raft group.")    \
     X(SELF, "self", "finds the node's own name, in the form that leader has.")
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
     X(OK, "ok", "matches if the request succeeded.")                                               \
@@ -166,6 +167,7 @@ struct raft_recipe {
     bool is_hexadecimal;  /* radix: 16 */
     bool all_vote;
     bool sync_at_up;
+    uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
@@ -193,6 +195,9 @@ bool raft_recipe_is_etcd(const struct raft_spec *spec);
  * no step stands for that command. */
 const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
                                                        const char *name);
+
+/* Returns whether the Raft group may be created again, so that its terms repeat. */
+bool raft_recipe_has_new_group(const struct raft_recipe *recipe);
 
 bool raft_recipe_has_digest(const struct raft_recipe *recipe);
 

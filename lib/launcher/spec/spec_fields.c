@@ -236,6 +236,7 @@ static const struct raft_fields_row rows[] = {
     {"setup", OF_RECIPE},
     {"after_start", OF_RECIPE},
     {"all_vote", OF_RECIPE},
+    {"max_nodes", OF_RECIPE},
     {"sync_at_up", OF_RECIPE},
     {"env", OF_RECIPE},
     {"ignore_env", OF_RECIPE},

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "notes/checked.h"
+#include "notes/probed.h"
 #include "notes/run.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
@@ -263,16 +264,37 @@ static void check_leaders_of_one_term(struct raft_live *live, const struct raft_
     }
 }
 
-/* Passes the events up to last_seq to the checks. The event ANEW says that the connected nodes may
- * be another cluster, whose terms repeat; the checks then forget all leaders and votes. They also
- * do that after lost events, because ANEW may be among them. */
+static bool may_create_groups(const struct raft_shm *shm)
+{
+    if (raft_shm_kind(shm) != RAFT_KIND_SERVER) {
+        return false;
+    }
+
+    /* All nodes have the same recipe, so any note tells. */
+    struct raft_note_probed note;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        if (raft_note_probed_read(shm, slot, &note)) {
+            return note.may_repeat_terms;
+        }
+    }
+    return false;
+}
+
+bool raft_view_checks_may_repeat_terms(const struct raft_shm *shm)
+{
+    return raft_shm_kind(shm) == RAFT_KIND_CONNECTED || may_create_groups(shm);
+}
+
+/* Passes the events up to last_seq to the checks. The event ANEW says that the nodes may
+ * be another cluster or Raft group, whose terms repeat; the checks then forget all leaders and
+ * votes. They also do that after lost events, because ANEW may be among them. */
 static void check_events(struct raft_view_checks *checks, const struct raft_shm *shm,
                          uint64_t last_seq)
 {
     struct raft_shm_event event;
     uint64_t lost = checks->cursor.lost;
     while (checks->cursor.next <= last_seq && raft_shm_event_next(shm, &checks->cursor, &event)) {
-        if (checks->cursor.lost > lost && raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
+        if (checks->cursor.lost > lost && raft_view_checks_may_repeat_terms(shm)) {
             raft_live_forget_terms(checks->live);
         }
         raft_view_checks_event(checks, &event);
@@ -312,6 +334,9 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
 
     if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
         raft_live_set_connected(checks->live);
+    }
+    if (may_create_groups(shm)) {
+        raft_live_allow_new_groups(checks->live);
     }
     if (reads_traffic(shm)) {
         raft_live_demand_proofs(checks->live);

@@ -28,6 +28,10 @@ struct raft_view_checks {
 void raft_view_checks_init(struct raft_view_checks *checks);
 void raft_view_checks_finish(struct raft_view_checks *checks);
 
+/* Returns whether the terms may start again during a run. Missing events may then hide that they
+ * have, so the earlier terms must be forgotten. */
+bool raft_view_checks_may_repeat_terms(const struct raft_shm *shm);
+
 /* Checks an event that comes before those of the cursor. */
 void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_shm_event *event);
 

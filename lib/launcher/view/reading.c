@@ -451,6 +451,8 @@ static void take_cluster(struct raft_reading *reading, struct raft_reading_node 
     } else if (change == RAFT_SHM_CHANGE_STALE || change == RAFT_SHM_CHANGE_UNSURE ||
                change == RAFT_SHM_CHANGE_FOLLOWED) {
         take_majority(reading, &node->state, change);
+    } else if (change == RAFT_SHM_CHANGE_ANEW) {
+        reading->term = 0; /* The leaders of a new Raft group replace those of any term. */
     }
 }
 
@@ -520,7 +522,7 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
     uint32_t change = event->data.change;
     keep_states(reading);
 
-    reading->is_connected |= change == RAFT_SHM_CHANGE_WATCHER || change == RAFT_SHM_CHANGE_ANEW;
+    reading->is_connected |= change == RAFT_SHM_CHANGE_WATCHER;
 
     /* The links of a replaced fault do not work before the next one is made. */
     if ((event->type == RAFT_SHM_EVENT_FAULT && change != RAFT_SHM_CHANGE_REPLACED) ||

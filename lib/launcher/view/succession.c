@@ -632,7 +632,8 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                                            .has_recovered = succession->has_recovered,
                                            .recovery = succession->recovery,
                                            .hit = succession->hit,
-                                           .at_command = succession->at_command};
+                                           .at_command = succession->at_command,
+                                           .group_seq = succession->group_seq};
 
     /* The other candidates have lost this election, so their role does not show that they have left
      * the new leader. */
@@ -689,6 +690,12 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
     succession->is_new = false;
     succession->has_recovered = false;
 
+    /* The terms of a new Raft group cannot be compared with those of a leader that was hit. */
+    if (event->data.change == RAFT_SHM_CHANGE_ANEW && !reading->is_connected) {
+        succession->hit = succession->at_command = (struct raft_leadership){.id = 0};
+        succession->group_seq = event->seq;
+    }
+
     if (step.leader != NULL && may_matter(&step)) {
         find_hit(succession, &step);
         watch_leader(succession, &step);
@@ -713,7 +720,8 @@ void raft_succession_gap(struct raft_succession *succession)
                                            .has_left = succession->has_left,
                                            .interruption.timing = RAFT_FAILOVER_UNTIMED,
                                            .last = succession->last,
-                                           .hit = succession->hit};
+                                           .hit = succession->hit,
+                                           .group_seq = succession->group_seq};
 }
 
 bool raft_succession_resume(struct raft_succession *succession, const struct raft_reading *reading,

@@ -121,6 +121,7 @@ struct raft_succession {
     struct raft_failover recovery; /* that one: its cause, timing and beginning */
     struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
+    uint64_t group_seq; /* of the event that has created the Raft group again; 0 = none has */
 };
 
 /* Call it after the reading has got the event; ns is its time. Returns whether the event has ended

@@ -153,6 +153,17 @@ bool raft_probe_has_loose_terms(const struct raft_probe_reading *reading)
            raft_probe_find(reading, RAFT_RECIPE_TERM) != RAFT_RECIPE_STEPS_MAX;
 }
 
+bool raft_probe_take_new_group(struct raft_probe_poller *poller)
+{
+    /* No role is shown before `setup` has succeeded, so there is no earlier history. */
+    bool is_new = poller->reading->has_new_group && *poller->caller->is_set_up;
+    poller->reading->has_new_group = false;
+    if (is_new) {
+        poller->told.core.term = 0;
+    }
+    return is_new;
+}
+
 /* What is new in a status, compared with `told`. A role or leader that becomes unknown is not. */
 struct status_change {
     raft_term term; /* for the events; 0 = they name none */

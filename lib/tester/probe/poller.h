@@ -52,6 +52,9 @@ void raft_probe_hide_unprepared(const struct raft_probe_poller *poller,
                                 struct raft_node_status *status);
 /* A term is "loose" without a rule for the role: it may be older than the leader named with it. */
 bool raft_probe_has_loose_terms(const struct raft_probe_reading *reading);
+/* Returns whether the Raft group was created again since the last call. The next report then has
+ * the role and the term, even if the former group had the same ones. */
+bool raft_probe_take_new_group(struct raft_probe_poller *poller);
 /* Reports what differs from `told`. Returns the term that the node has begun to lead, or 0. */
 raft_term raft_probe_report(struct raft_probe_poller *poller, const struct raft_node_status *now,
                             struct raft_node_observer *observers);

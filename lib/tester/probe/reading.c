@@ -260,13 +260,19 @@ static char *read_value(const struct raft_recipe *recipe, const struct raft_prob
     return is_number ? raft_strdup(digits) : NULL;
 }
 
+static bool may_be_of_new_group(const struct raft_probe_rules *rules, struct raft_probe_text *line)
+{
+    return rules->fields[RAFT_RECIPE_NEW_GROUP] != NULL &&
+           raft_probe_field_holds(rules->fields[RAFT_RECIPE_ROLE], line);
+}
+
 /* Copies the values of a text into `next`. Returns a bit for each rule that has found one. */
 static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_source *next,
                             struct raft_probe_text *text, bool is_line)
 {
     uint32_t found = 0;
     /* A line of a file may be about another node, and an error answer may have zeros. */
-    bool must_not_fall = is_line || next->is_error;
+    bool must_not_fall = (is_line && !may_be_of_new_group(&next->rules, text)) || next->is_error;
 
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         char *value = i != RAFT_RECIPE_VOTERS ? read_value(recipe, &next->rules, i, text) : NULL;
@@ -450,10 +456,29 @@ static void update_pair(const struct raft_recipe *recipe, struct raft_probe_sour
     free(digest);
 }
 
+/* The server keeps its name and its voters. */
+static void forget_group(struct raft_probe_source *source)
+{
+    static const enum raft_recipe_rule rules[] = {RAFT_RECIPE_ROLE, RAFT_RECIPE_TERM,
+                                                  RAFT_RECIPE_LEADER, RAFT_RECIPE_COMMIT,
+                                                  RAFT_RECIPE_APPLIED};
+    for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+        source->values[rules[i]][0] = 0;
+        source->has &= ~(1U << rules[i]);
+        source->had &= ~(1U << rules[i]);
+    }
+    source->is_paired = false;
+}
+
 bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
                      struct raft_probe_text *text)
 {
     struct raft_probe_source *source = &reading->sources[index];
+    if (raft_probe_field_holds(source->rules.fields[RAFT_RECIPE_NEW_GROUP], text)) {
+        forget_group(source);
+        reading->has_new_group = true;
+    }
+
     struct raft_probe_source next = *source;
     bool is_line = reads_file(reading, index);
 

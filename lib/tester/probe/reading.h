@@ -13,6 +13,10 @@
  * A leader or candidate has a term only if one answer or line gave both. Otherwise an old role and
  * a new term could show a second leader that never existed. If a probe fails, its role and leader
  * are unknown, and its numbers stay.
+ *
+ * The numbers of a file never fall, because a line may be about another node. The exception is a
+ * probe with the rule `new_group`. A line that matches it discards the earlier values. The other
+ * nodes of the new group need not print that line, so a line with a role may also lower a number.
  */
 #ifndef RAFT_PROBE_READING_H
 #define RAFT_PROBE_READING_H
@@ -70,8 +74,9 @@ struct raft_probe_reading {
     raft_id id;
     struct raft_probe_source sources[RAFT_RECIPE_STEPS_MAX];
     char selves[RAFT_NODES_MAX][RAFT_PROBE_VALUE_BYTES]; /* `self` of spec->nodes; "" = unknown */
-    bool is_term_old; /* the term may be from before the last change of the role or the leader */
-    bool logs_terms;  /* a line has shown a new term of a node that stayed a follower */
+    bool is_term_old;   /* the term may be from before the last change of the role or the leader */
+    bool has_new_group; /* a line has matched `new_group`; the owner clears this */
+    bool logs_terms;    /* a line has shown a new term of a node that stayed a follower */
 };
 
 /* Takes an answer to the probe with this index, or a line of its file. Returns false if nothing was

@@ -172,6 +172,8 @@ static void take_action_answer(const struct step_request *request, struct raft_p
 {
     if (answer->is_success && matches(request, RAFT_RECIPE_OK, answer)) {
         finish_with_result(request, RAFT_KV_OK, no_value);
+    } else if (matches(request, RAFT_RECIPE_ERROR, answer)) {
+        reject_with_message(request, answer);
     } else if (answer->failure == NULL) {
         reject(request, "", answer);
     } else {

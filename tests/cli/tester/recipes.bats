@@ -119,9 +119,26 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   assert_output --regexp "n1: port [0-9]+ is in use"
 }
 
+@test "more nodes than the server supports are refused before any of them starts" {
+  mkdir fake && ln -s /bin/false fake/mongod
+  PATH=$PWD/fake:$PATH run -2 raftctl up 8 -d --like mongodb
+  assert_output --partial 'at most 7'
+  run -0 raftctl ls -q
+  assert_output ''
+}
+
+@test "chaos does not wait for its timeout if the recipe's rule error matches at every node" {
+  printf '%s\n' "run: sh -c 'echo leader 1; exec sleep 600' {port}" "probe: {file: log, role: '^(leader)', term: ' (\d+)'}" \
+    "put: {command: 'echo no driver {key} {value}', ok: stored, error: no driver}" \
+    "get: {command: 'echo no driver {key}', value: 'is (.*)', error: no driver}" 'election_timeout_ms: 200' > driver.yaml
+  cluster_up 1 -f driver.yaml
+  run ! raftctl chaos --for 1 -t 1h
+  assert_line --regexp '^  put .* at n1: .*no driver'
+}
+
 @test "a missing server is named with its package, and a wrong recipe starts nothing" {
   PATH=/nowhere run -2 "$RAFTCTL_BIN" up 3 --like consul
-  assert_output --partial 'cannot find the program "consul"; install it: micromamba install -c conda-forge consul'
+  assert_output --partial 'cannot find the program "consul"; install it: micromamba create -n consul -c conda-forge consul && micromamba activate consul'
   run -2 raftctl up 3 --like ectd
   assert_output --partial 'no recipe "ectd" is installed'
   run -2 raftctl up 3 -- env '{port}' '{peer}'

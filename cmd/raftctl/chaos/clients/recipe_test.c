@@ -33,13 +33,15 @@ static const struct raft_history_operation steps[] = {
     {.action = RAFT_HISTORY_GET, .result = 104}};
 enum { STEPS = sizeof steps / sizeof steps[0] };
 
-enum trial_outcome { AS_EXPECTED, WRONG, UNANSWERED };
+/* REJECTED: the server, or the recipe's rule `error`, says that the request would fail again. */
+enum trial_outcome { AS_EXPECTED, WRONG, UNANSWERED, REJECTED };
 
 /* What came of one step. */
 struct step_result {
     struct client_request request;
     bool is_done;
-    bool is_answered;                  /* it was executed, or the server has refused it */
+    bool is_answered; /* it was executed, or the server has refused it */
+    bool is_rejected;
     char line[CLIENT_SAID_BYTES + 64]; /* "get 1000001 at n2: 101" */
 };
 
@@ -56,6 +58,8 @@ static struct step_result send_step(struct raft_client *client,
     result.is_done = client_request_read(&result.request, &answer);
     bool has_result = answer.outcome == RAFT_CLIENT_OK;
     result.is_answered = has_result && (result.is_done || result.request.is_refused);
+
+    result.is_rejected = has_result && !result.is_answered;
 
     /* A result of one byte is only the status of the store, without a text of the server. */
     char said[CLIENT_SAID_BYTES];
@@ -96,7 +100,7 @@ static enum trial_outcome judge_step(struct chaos *chaos, const struct raft_hist
         return judge_failing_step(chaos, result);
     }
     if (!result->is_answered) {
-        return UNANSWERED;
+        return result->is_rejected ? REJECTED : UNANSWERED;
     }
     return result->is_done && result->request.facts.result == step->result ? AS_EXPECTED : WRONG;
 }
@@ -127,8 +131,10 @@ static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome 
 struct trial {
     struct chaos *chaos;
     struct raft_client *client;
-    int code;        /* of the checks */
-    uint64_t end_ms; /* after this time, a request without an answer ends the program */
+    int code;             /* of the checks */
+    uint64_t end_ms;      /* after this time, a request without an answer ends the program */
+    uint32_t rejections;  /* of the latest attempts in a row */
+    uint64_t rejected_ms; /* when the first of them ended */
     char lines[STEPS * 2 * CLIENT_SAID_BYTES]; /* the steps of the present attempt */
 };
 
@@ -137,13 +143,44 @@ static bool goes_on(const struct trial *trial)
     return trial->code == EXIT_DONE && trial->chaos->child.signal == 0;
 }
 
+/* The time in which a server may still give an answer that belongs to an earlier state. */
+static uint64_t find_stale_ms(const struct chaos *chaos)
+{
+    return STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
+}
+
+/* Counts a failed attempt, and returns whether another one may succeed. Some servers reject a
+ * request at a follower or during an election, but not at every node for longer than that. */
+static bool has_hope(struct trial *trial, enum trial_outcome outcome)
+{
+    uint64_t now = raft_clock_ms();
+    if (outcome == WRONG || now > trial->end_ms) {
+        return false;
+    }
+
+    if (outcome == UNANSWERED) {
+        trial->rejections = 0;
+        return true;
+    }
+
+    if (trial->rejections++ == 0) {
+        trial->rejected_ms = now;
+    }
+
+    /* Without a leader, the election may still be under way. */
+    if (trial->chaos->call->view->leader == 0) {
+        trial->rejections = 0;
+    }
+    return trial->rejections <= trial->chaos->before.nodes.count ||
+           now < trial->rejected_ms + find_stale_ms(trial->chaos);
+}
+
 /* Sends one step, and adds it to trial->lines. A wrong value may be stale, so it is read again. */
 static enum trial_outcome try_step(struct trial *trial, const struct raft_history_operation *step,
                                    raft_id node)
 {
     struct chaos *chaos = trial->chaos;
-    uint64_t stale_ms = STALE_MS + 2 * chaos->call->view->cluster.election_timeout / 1000;
-    uint64_t fresh_ms = raft_clock_ms() + stale_ms;
+    uint64_t fresh_ms = raft_clock_ms() + find_stale_ms(chaos);
 
     while (goes_on(trial)) {
         struct step_result result = send_step(trial->client, step, node);
@@ -181,7 +218,7 @@ static bool try_node(struct trial *trial, raft_id node)
         if (outcome == AS_EXPECTED) {
             continue;
         }
-        if (outcome == UNANSWERED && raft_clock_ms() <= trial->end_ms) {
+        if (has_hope(trial, outcome)) {
             return false;
         }
 

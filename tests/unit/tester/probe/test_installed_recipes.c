@@ -43,6 +43,14 @@
           "\x03lastCommittedOpTime\0\x1c\0\0\0\x11ts\0\1\0\0\0\1\0\0\0\x12t\0" committed_term      \
           "\0\0\0\0\0\0\0\0\x08isWritablePrimary\0" is_writable "\x08secondary\0\0")
 
+/* The same for a member that is no primary, and has applied an entry of that term. */
+#define MONGODB_PRIMARY "\x02primary\0\x04\0\0\0h:1\0"
+#define MONGODB_MEMBER(state, applied_term, primary)                                               \
+    BYTES("\x10myState\0" state "\0\0\0\x12term\0\n\0\0\0\0\0\0\0"                                 \
+          "\x03"                                                                                   \
+          "appliedOpTime\0\x1c\0\0\0\x11ts\0\1\0\0\0\1\0\0\0\x12t\0" applied_term                  \
+          "\0\0\0\0\0\0\0\0\x08isWritablePrimary\0\0\x08secondary\0\1" primary)
+
 static struct raft_recipe recipe;
 
 /* Copies a recipe with another program in `run`: raftctl refuses one that is not installed. */
@@ -202,6 +210,78 @@ static void mongodb_leads_once_it_has_committed_in_its_term(void **state)
     expect_in_bytes(rule, MONGODB_ROLE("\2", "\n", "\1"), "secondary");
 }
 
+static void a_member_of_mongodb_follows_only_after_its_rollback(void **state)
+{
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/mongodb.yaml");
+    const char *rule = recipe.probes[0].rules[RAFT_RECIPE_ROLE];
+    expect_in_bytes(rule, MONGODB_MEMBER("\2", "\n", MONGODB_PRIMARY), "secondary");
+
+    /* It has stepped down, and has not noticed yet that its log differs. */
+    expect_in_bytes(rule, MONGODB_MEMBER("\2", "\t", MONGODB_PRIMARY), "(none)");
+
+    /* These are the states ROLLBACK and RECOVERING. */
+    expect_in_bytes(rule, MONGODB_MEMBER("\t", "\t", MONGODB_PRIMARY), "(none)");
+    expect_in_bytes(rule, MONGODB_MEMBER("\3", "\n", ""), "(none)");
+
+    /* During an election, no member has an entry of the new term. */
+    expect_in_bytes(rule, MONGODB_MEMBER("\2", "\t", ""), "secondary");
+}
+
+static void a_step_down_of_mongodb_is_judged_by_its_first_response(void **state)
+{
+    (void)state;
+    load(CHECKOUT "/clusters/recipes/mongodb.yaml");
+    const char *rule = recipe.transfer.rules[RAFT_RECIPE_OK];
+    expect_in_bytes(rule, BYTES("\1ok\0\0\0\0\0\0\0\0\0\1ok\0\0\0\0\0\0\0\xf0\x3f"), "(none)");
+
+    char why[256];
+    struct raft_probe_field *field = raft_probe_field_make(rule, why, sizeof why);
+    struct raft_probe_text text = {.bytes = BYTES("\1ok\0\0\0\0\0\0\0\xf0\x3f\1ok\0")};
+    assert_true(raft_probe_field_holds(field, &text));
+    raft_probe_field_free(&field);
+}
+
+static void rabbitmq_lists_a_queue_of_the_largest_response(void **state)
+{
+    enum { MESSAGES = 9000 };
+    struct raft_buffer answer = {0};
+    (void)state;
+    for (int i = 0; i < MESSAGES; i++) {
+        char message[256];
+        int bytes = snprintf(message, sizeof message,
+                             "%c{\"payload_bytes\":9,\"redelivered\":true,\"exchange\":\"\","
+                             "\"routing_key\":\"jobs\",\"message_count\":%d,\"properties\":{"
+                             "\"delivery_mode\":2,\"headers\":{\"x-delivery-count\":1}},"
+                             "\"payload\":\"%09d\",\"payload_encoding\":\"string\"}",
+                             i == 0 ? '[' : ',', MESSAGES - 1 - i, i);
+        raft_buffer_add(&answer, message, (size_t)bytes);
+    }
+    raft_buffer_add(&answer, "]", 1);
+
+    char why[256];
+    load(CHECKOUT "/clusters/recipes/rabbitmq.yaml");
+    struct raft_probe_field *ok =
+        raft_probe_field_make(recipe.list.rules[RAFT_RECIPE_OK], why, sizeof why);
+    struct raft_probe_field *value =
+        raft_probe_field_make(recipe.list.rules[RAFT_RECIPE_VALUE], why, sizeof why);
+    struct raft_probe_text text = {.bytes = {answer.data, answer.bytes}};
+    struct raft_buffer values = {0};
+    assert_true(raft_probe_field_holds(ok, &text));
+    assert_true(raft_probe_field_collect(value, &text, &values));
+    assert_int_equal(values.bytes, MESSAGES * sizeof "123456789");
+
+    /* A response that was cut off lacks the last message. */
+    text.bytes.bytes /= 2;
+    assert_false(raft_probe_field_holds(ok, &text));
+    assert_false(text.has_hit_limit);
+
+    raft_probe_field_free(&ok);
+    raft_probe_field_free(&value);
+    free(values.data);
+    free(answer.data);
+}
+
 static void nomad_has_no_commit_index_right_after_a_restart(void **state)
 {
     (void)state;
@@ -220,6 +300,9 @@ int main(void)
         cmocka_unit_test(a_voter_of_nats_without_a_name_still_counts),
         cmocka_unit_test(zookeeper_gives_a_value_of_one_megabyte),
         cmocka_unit_test(mongodb_leads_once_it_has_committed_in_its_term),
+        cmocka_unit_test(a_member_of_mongodb_follows_only_after_its_rollback),
+        cmocka_unit_test(a_step_down_of_mongodb_is_judged_by_its_first_response),
+        cmocka_unit_test(rabbitmq_lists_a_queue_of_the_largest_response),
         cmocka_unit_test(nomad_has_no_commit_index_right_after_a_restart),
         cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
