@@ -51,7 +51,7 @@ const struct command command_test = {
                "\n"
                "COMMAND finds the nodes in `$RAFTCTL_ADDRESSES`, and injects faults by running\n"
                "raftctl. Faults on `app` apply to every connection from COMMAND to a node, but\n"
-               "not to raftctl's own commands. For examples in Go and Node.js, see\n"
+               "not to raftctl's own commands. For an example in Go, see\n"
                "`raftctl help testing`. To test a program that embeds a node in C, see\n"
                "`raftctl help raftctl-test`.\n"
                "\n"
