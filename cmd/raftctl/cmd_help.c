@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "advice/phrases.h"
 #include "base/quote.h"
-#include "command_find.h"
 #include "common/arguments.h"
 #include "common/command.h"
 #include "common/node_program.h"
@@ -417,7 +417,7 @@ static const char *guess_command(const char *topic, const struct manual_hits *hi
     }
 
     /* A word that the manual uses is no misspelling, but may be another tool's command. */
-    if (hits->count > 0 && command_synonym(topic) == NULL) {
+    if (hits->count > 0 && phrases_synonym(topic) == NULL) {
         return NULL;
     }
     return command_nearest(topic);

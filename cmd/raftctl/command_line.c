@@ -11,27 +11,32 @@
 #include "cluster/cluster_file.h"
 #include "cluster/project.h"
 #include "cmd_help.h"
+#include "common/arguments.h"
 #include "common/ignored_options.h"
 #include "common/print.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);
-static void check_arguments(const struct call *call);
-static void join_targets(struct call *call);
+static void check_arguments(struct call *call, int argc, char **argv);
 static void choose_cluster(struct call *call);
 
-int command_line_run(struct call *call, int argc, char **argv)
+static void read_line(struct call *call, int argc, char **argv)
 {
     parse_command_line(call, argc, argv);
 
     call->json = options_given(&call->options, "json");
-    call->quiet = options_given(&call->options, "quiet");
+    call->quiet = options_given(&call->options, "quiet") && !call->is_rehearsal;
     call->verbose = options_given(&call->options, "verbose");
     call->colour = print_wants_colour(options_text(&call->options, "color", "auto"), stdout);
     call->argc = call->options.argc;
     call->argv = call->options.argv;
 
     check_json(call);
+}
+
+int command_line_run(struct call *call, int argc, char **argv)
+{
+    read_line(call, argc, argv);
 
     /* Help comes before the check of the arguments, because it needs none of them. */
     if (options_given(&call->options, "help")) {
@@ -45,15 +50,21 @@ int command_line_run(struct call *call, int argc, char **argv)
         return command_version.run(call);
     }
 
-    check_arguments(call);
-    join_targets(call);
-    if (call->command->check != NULL) {
-        call->command->check(call);
-    }
-
+    check_arguments(call, argc, argv);
     choose_cluster(call);
     ignored_options_note(call);
     return call->command->run(call);
+}
+
+int command_line_rehearse(struct call *call, int argc, char **argv)
+{
+    read_line(call, argc, argv);
+    if (options_given(&call->options, "help")) {
+        return EXIT_DONE;
+    }
+
+    check_arguments(call, argc, argv);
+    return call->command->check != NULL ? EXIT_DONE : EXIT_FALSE;
 }
 
 /* Stores the command's name and the words after it. The cluster's events show this text. */
@@ -84,12 +95,19 @@ static const struct command *choose_default(const struct call *call)
 static void refuse_with_advice(const struct call *call, const char *message)
 {
     const struct advice *advice = advice_find();
-    if (advice_is_shown() && (advice->count > 0 || advice->nearest != NULL)) {
+    if (advice_is_shown() && !advice_is_empty(advice)) {
         fatal(call, EXIT_USAGE, "%s", message); /* The advice follows on its own lines. */
     }
 
+    char text[2 * DRAFT_TEXT] = "";
+    for (int i = 0; i < advice->notes.count; i++) {
+        append(text, sizeof text, "; %s", advice->notes.texts[i]);
+    }
     if (advice->count > 0) {
-        fatal(call, EXIT_USAGE, "%s; did you mean %s?", message, advice->lines[0]);
+        append(text, sizeof text, "; did you mean %s?", advice->lines[0]);
+    }
+    if (text[0] != '\0') {
+        fatal(call, EXIT_USAGE, "%s%s", message, text);
     }
 }
 
@@ -189,7 +207,7 @@ static void check_json(const struct call *call)
     }
 }
 
-static void check_arguments(const struct call *call)
+static void check_count(const struct call *call)
 {
     const struct command *command = call->command;
     if (call->argc < command->args_min) {
@@ -214,6 +232,7 @@ static void check_arguments(const struct call *call)
 static void join_targets(struct call *call)
 {
     static char text[ARGUMENTS_TEXT]; /* the call keeps a pointer to it */
+    static const char *const joined[] = {text};
     if ((call->command->flags & COMMAND_TARGETS) == 0 || call->argc < 2) {
         return;
     }
@@ -232,8 +251,18 @@ static void join_targets(struct call *call)
     if (!raft_target_join(call->argc, call->argv, text, sizeof text)) {
         fatal(call, EXIT_USAGE, "too many targets: %d", call->argc);
     }
-    call->options.argv[0] = text;
-    call->options.argc = call->argc = 1;
+    call->argv = joined;
+    call->argc = 1;
+}
+
+static void check_arguments(struct call *call, int argc, char **argv)
+{
+    check_count(call);
+    join_targets(call);
+    if (call->command->check != NULL) {
+        call->command->check(call);
+    }
+    arguments_warn_of_victims(call, argc, argv);
 }
 
 /* The name comes from --cluster, else from the cluster file in the working directory, else from

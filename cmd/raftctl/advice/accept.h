@@ -2,19 +2,21 @@
  *
  * Decides whether raftctl would accept a command line, without running it.
  *
- * The options go through the real parser. The arguments go through the parsers of their kind, which
- * the command's `completes` names: targets, faults, conditions and so on. The state of the cluster
- * is not considered, so an accepted line may still find no leader.
+ * A child process rehearses the line: it goes through the dispatcher and the command's own `check`
+ * (command.h), so the advice has no grammar of its own. A line that would get a warning is not
+ * accepted. The state of the cluster is not considered, so an accepted line may still find no
+ * leader.
  */
 #ifndef RAFTCTL_ACCEPT_H
 #define RAFTCTL_ACCEPT_H
 
 #include "advice/draft.h"
 
-/* Words such as FILE and NODE stand for what the user must fill in, and fit anywhere. */
-bool accept_draft(const struct draft *draft);
+/* Sorts out most drafts without a child, by the command's options, flags and number of arguments.
+ */
+bool accept_form(const struct draft *draft);
 
-/* Has the option a limited set of values, and is this word one of them? */
-bool accept_is_known_value(const struct option_row *row, const char *word);
+/* False also if the command has no `check`. */
+bool accept_draft(const struct draft *draft);
 
 #endif

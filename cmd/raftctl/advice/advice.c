@@ -5,13 +5,14 @@
 #include <string.h>
 
 #include "advice/accept.h"
+#include "advice/harm.h"
 #include "advice/lookup.h"
 #include "advice/phrases.h"
 #include "advice/rewrite.h"
 #include "base/array.h"
 
-enum { COST_MAX = 8 };      /* A draft that needs more corrections is no longer what was meant. */
-enum { DRAFTS_MAX = 1000 }; /* bounds the time of a search */
+enum { COST_MAX = 8 }; /* A draft that needs more corrections is no longer what was meant. */
+enum { DRAFTS_MAX = 200, REHEARSALS_MAX = 32 }; /* These bound the time of a search. */
 enum { NEAREST_COST_MAX = 3 }; /* for naming a command whose arguments do not fit */
 enum { EXAMPLES_MAX = 2 };
 
@@ -29,6 +30,8 @@ struct draft_search {
     struct draft *drafts;
     size_t count;
     size_t room;
+    enum harm asked;
+    int rehearsals;
 };
 
 void advice_prepare(const struct call *call, int argc, char *const *argv)
@@ -42,7 +45,8 @@ void advice_prepare(const struct call *call, int argc, char *const *argv)
 static void add_draft(void *context, const struct draft *draft)
 {
     struct draft_search *search = context;
-    if (draft->is_cut || draft->count == 0 || draft->cost > COST_MAX) {
+    bool is_empty = draft->count == 0 && draft->notes.count == 0;
+    if (draft->is_cut || is_empty || draft->cost > COST_MAX) {
         return;
     }
 
@@ -65,7 +69,7 @@ static void add_draft(void *context, const struct draft *draft)
 static void note_other_command(void *context, const struct draft *draft)
 {
     bool *is_found = context;
-    *is_found |= draft_command(draft) != &command_get;
+    *is_found |= draft_command(draft) != &command_get && draft_command(draft) != &command_del;
 }
 
 static bool repeats_option(const struct draft *draft)
@@ -80,40 +84,65 @@ static bool repeats_option(const struct draft *draft)
     return false;
 }
 
-/* "get pods" would be accepted as a request for a key, but is no better than what was typed. */
-static bool is_useful(const struct draft *draft)
+/* Refuses a draft that does more harm than was asked for, and gives any other the note on its harm.
+ */
+static bool weigh_harm(const struct draft_search *search, struct draft *draft)
 {
-    bool is_foreign = false;
-    if (draft_command(draft) == &command_get) {
-        phrases_translate(draft, &(struct draft_sink){note_other_command, &is_foreign});
-    }
-    return !is_foreign && !repeats_option(draft) && accept_draft(draft);
+    const char *note;
+    enum harm harm = harm_done(draft, &note);
+    draft_add_note(draft, note);
+
+    /* After "test2" has been deleted, the same command must not lead to "test1". */
+    return harm <= (draft->is_cluster_guessed ? HARM_NONE : search->asked) && !draft->is_cut;
 }
 
-/* Takes the first accepted draft of this cost, and the other translations of the same phrase. */
-static void collect(const struct draft_search *search, int cost, struct advice *advice)
+static bool is_useful(struct draft_search *search, struct draft *draft)
+{
+    if (draft->count == 0) {
+        return true; /* It has a note. */
+    }
+    if (repeats_option(draft) || !accept_form(draft) || !weigh_harm(search, draft)) {
+        return false;
+    }
+
+    /* "get pods" would be accepted as a request for a key, but is no better than what was typed. */
+    bool is_foreign = false;
+    if (draft_command(draft) == &command_get || draft_command(draft) == &command_del) {
+        phrases_translate(draft, &(struct draft_sink){note_other_command, &is_foreign});
+    }
+    return !is_foreign && search->rehearsals++ < REHEARSALS_MAX && accept_draft(draft);
+}
+
+/* Takes the first useful draft of this cost, and those that are as likely. */
+static void collect(struct draft_search *search, int cost, struct advice *advice)
 {
     const struct draft *first = NULL;
+    struct draft noted = {.count = 0};
     for (size_t i = 0; i < search->count && advice->count < ADVICE_LINES_MAX; i++) {
-        const struct draft *draft = &search->drafts[i];
-        bool is_wanted = first == NULL || (first->phrase != NULL && draft->phrase == first->phrase);
-        if (draft->cost != cost || !is_wanted || !is_useful(draft)) {
+        struct draft draft = search->drafts[i];
+        bool is_wanted = first == NULL || (first->choice != NULL && draft.choice == first->choice);
+        if (draft.cost != cost || !is_wanted || !is_useful(search, &draft)) {
             continue;
         }
 
         if (first == NULL) {
-            first = draft;
-            advice->note = draft->note;
+            first = &search->drafts[i];
         }
-        draft_text(draft, advice->lines[advice->count++]);
+        for (int k = 0; k < draft.notes.count; k++) {
+            draft_add_note(&noted, draft.notes.texts[k]);
+        }
+        if (draft.count > 0 && !noted.is_cut) {
+            draft_text(&draft, advice->lines[advice->count++]);
+        }
     }
+    advice->notes = noted.notes;
 }
 
 static void expand(struct draft_search *search, int cost)
 {
     const struct draft_sink sink = {add_draft, search};
-    for (size_t i = 0; i < search->count; i++) {
-        if (search->drafts[i].cost == cost) {
+    for (size_t i = 0; i < search->count && search->count < DRAFTS_MAX; i++) {
+        if (search->drafts[i].cost == cost && search->drafts[i].count > 0) {
             const struct draft draft = search->drafts[i]; /* The array may move. */
             phrases_translate(&draft, &sink);
             rewrite_draft(&draft, &sink);
@@ -121,50 +150,53 @@ static void expand(struct draft_search *search, int cost)
     }
 }
 
-static const struct command *find_nearest(const struct draft_search *search)
+/* Names the command of the cheapest draft, whose arguments are wrong or missing. */
+static void name_nearest(const struct draft_search *search, struct advice *advice)
 {
-    const struct draft *nearest = NULL;
-    for (size_t i = 0; i < search->count; i++) {
-        const struct draft *draft = &search->drafts[i];
-        bool is_near = draft->cost <= NEAREST_COST_MAX && draft_command(draft) != NULL;
-        if (is_near && (nearest == NULL || draft->cost < nearest->cost)) {
-            nearest = draft;
+    for (int cost = 1; cost <= NEAREST_COST_MAX; cost++) {
+        for (size_t i = 0; i < search->count; i++) {
+            struct draft draft = search->drafts[i];
+            if (draft.cost == cost && draft_command(&draft) != NULL && weigh_harm(search, &draft)) {
+                advice->nearest = draft_command(&draft);
+                advice->notes = draft.notes;
+                return;
+            }
         }
     }
-    return nearest != NULL ? draft_command(nearest) : NULL;
 }
 
-static void search_advice(const struct draft *original, struct advice *advice)
+static void search_advice(struct draft_search *search, const struct draft *original,
+                          struct advice *advice)
 {
-    struct draft_search search = {.count = 0};
-    add_draft(&search, original);
+    add_draft(search, original);
 
     /* "get nodes" is a valid request for a key, but a phrase of kubectl if it fails. */
+    const struct command *command = draft_command(original);
     if (accept_draft(original)) {
-        if (draft_command(original) == &command_get || draft_command(original) == &command_del) {
-            phrases_translate(original, &(struct draft_sink){add_draft, &search});
-            collect(&search, 1, advice);
+        if (command == &command_get || command == &command_del) {
+            phrases_translate(original, &(struct draft_sink){add_draft, search});
+            collect(search, 1, advice);
         }
-        free(search.drafts);
         return;
     }
 
-    for (int cost = 1; cost <= COST_MAX && advice->count == 0; cost++) {
-        expand(&search, cost - 1);
-        collect(&search, cost, advice);
+    for (int cost = 1;
+         cost <= COST_MAX && advice_is_empty(advice) && search->rehearsals < REHEARSALS_MAX;
+         cost++) {
+        expand(search, cost - 1);
+        collect(search, cost, advice);
     }
 
     bool is_command_unknown = typed.call->command == NULL && !typed.call->options.has_unknown;
-    if (advice->count == 0 && is_command_unknown) {
-        advice->nearest = find_nearest(&search);
+    if (advice_is_empty(advice) && is_command_unknown) {
+        name_nearest(search, advice);
     }
-    free(search.drafts);
 }
 
 static bool needs_advice(const struct call *call)
 {
     /* Only `test` itself has the line that was typed. */
-    if (call->starts_test) {
+    if (call->starts_test || call->is_rehearsal) {
         return false;
     }
 
@@ -173,13 +205,15 @@ static bool needs_advice(const struct call *call)
         return true;
     }
 
-    /* No person types an internal command. A command of two words is hidden only in lists. */
-    if ((command->flags & COMMAND_HIDDEN) != 0 && strchr(command->name, ' ') == NULL) {
+    /* Without a check, the line may be valid. Internal commands have none. */
+    if (command->check == NULL) {
         return false;
     }
 
     /* The error says to omit --json. */
-    return !call->json || (command->flags & COMMAND_NO_JSON) == 0;
+    bool lacks_json =
+        (command->flags & COMMAND_NO_JSON) != 0 || options_given(&call->options, "help");
+    return !call->json || !lacks_json;
 }
 
 const struct advice *advice_find(void)
@@ -194,9 +228,17 @@ const struct advice *advice_find(void)
         struct draft original;
         draft_read(&original, typed.argc, typed.argv);
         lookup_prepare(typed.call);
-        search_advice(&original, &typed.advice);
+
+        struct draft_search search = {.asked = harm_asked(&original)};
+        search_advice(&search, &original, &typed.advice);
+        free(search.drafts);
     }
     return &typed.advice;
+}
+
+bool advice_is_empty(const struct advice *advice)
+{
+    return advice->count == 0 && advice->notes.count == 0 && advice->nearest == NULL;
 }
 
 bool advice_is_shown(void)
@@ -266,7 +308,8 @@ static bool repeats(const struct advice *advice, const char *complaint)
 
     size_t bytes = strlen(line);
     size_t length = strlen(complaint);
-    return advice->count == 1 && length >= bytes && strcmp(complaint + length - bytes, line) == 0;
+    return advice->count == 1 && advice->notes.count == 0 && length >= bytes &&
+           strcmp(complaint + length - bytes, line) == 0;
 }
 
 void advice_print(int code, const char *complaint)
@@ -280,8 +323,8 @@ void advice_print(int code, const char *complaint)
         return;
     }
 
-    if (advice->note != NULL) {
-        fprintf(stderr, "  %s\n", advice->note);
+    for (int i = 0; i < advice->notes.count; i++) {
+        fprintf(stderr, "  %s\n", advice->notes.texts[i]);
     }
     for (int i = 0; i < advice->count; i++) {
         fprintf(stderr, "  %12s: raftctl %s\n", i == 0 ? "did you mean" : "or", advice->lines[i]);
@@ -289,16 +332,16 @@ void advice_print(int code, const char *complaint)
 
     const struct command *nearest = advice->nearest;
     if (nearest != NULL) {
-        fprintf(stderr, "  did you mean %s? usage: raftctl %s%s%s\n", nearest->name, nearest->name,
-                nearest->usage[0] != '\0' ? " " : "", nearest->usage);
-    } else if (advice->count == 0 && typed.call->command != NULL) {
+        fprintf(stderr, "  did you mean %s? It takes %s (raftctl help %s)\n", nearest->name,
+                nearest->usage[0] != '\0' ? nearest->usage : "no argument", nearest->name);
+    } else if (advice_is_empty(advice) && typed.call->command != NULL) {
         print_command_help(typed.call);
     }
 }
 
 static bool has_suggestion(void)
 {
-    return advice_is_shown() && advice_find()->count > 0;
+    return advice_is_shown() && !advice_is_empty(advice_find());
 }
 
 const struct advisor advice_advisor = {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/quote.h"
+#include "test/cmd_test.h"
 
 static void set_cluster(struct draft *draft, const char *name)
 {
@@ -81,6 +82,58 @@ const struct command *draft_command(const struct draft *draft)
     return command != NULL && (command->flags & COMMAND_HIDDEN) == 0 ? command : NULL;
 }
 
+bool draft_parse(const struct draft *draft, struct draft_parsed *parsed)
+{
+    *parsed = (struct draft_parsed){.command = draft_command(draft)};
+    if (parsed->command == NULL || draft->is_cut) {
+        return false;
+    }
+
+    int first = 1;
+    if (draft->count > 1 && command_find_verb(parsed->command, draft->words[1]) != NULL) {
+        parsed->command = command_find_verb(parsed->command, draft->words[first++]);
+    }
+
+    struct draft copy = *draft; /* The parser takes words that are not const. */
+    char *argv[DRAFT_WORDS];
+    int argc = draft->count - first;
+    for (int i = 0; i < argc; i++) {
+        argv[i] = copy.words[first + i];
+    }
+    if ((parsed->command->flags & COMMAND_SIGNALS) != 0) {
+        translate_signal(argc, argv);
+    }
+
+    char why[256];
+    struct options *options = &parsed->options;
+    options_add(options, global_options);
+    options_add(options, parsed->command->options);
+    options_add(options, command_further_options(parsed->command));
+    bool is_parsed = options_parse(options, argc, argv, false, why, sizeof why);
+
+    for (int i = 0; i < options->argc; i++) {
+        draft_insert(&parsed->arguments, i, options->argv[i]);
+    }
+    options_free(options);
+    return is_parsed;
+}
+
+void draft_add_note(struct draft *draft, const char *note)
+{
+    struct draft_notes *notes = &draft->notes;
+    bool is_new = note != NULL;
+    for (int i = 0; i < notes->count; i++) {
+        is_new &= notes->texts[i] != note;
+    }
+
+    /* Without one of its notes, the draft would mislead. */
+    if (is_new && notes->count == DRAFT_NOTES) {
+        draft->is_cut = true;
+    } else if (is_new) {
+        notes->texts[notes->count++] = note;
+    }
+}
+
 void draft_insert(struct draft *draft, int at, const char *word)
 {
     if (draft->count == DRAFT_WORDS || at > draft->count || strlen(word) >= DRAFT_WORD_BYTES) {
@@ -127,7 +180,11 @@ void draft_offer(const struct draft_sink *sink, const struct draft *draft, int a
 
 bool draft_is_same(const struct draft *one, const struct draft *other)
 {
-    bool is_same = one->count == other->count && strcmp(one->cluster, other->cluster) == 0;
+    if (one->count == 0 || one->count != other->count) {
+        return false;
+    }
+
+    bool is_same = strcmp(one->cluster, other->cluster) == 0;
     for (int i = 0; i < one->count && is_same; i++) {
         is_same = strcmp(one->words[i], other->words[i]) == 0;
     }
@@ -148,11 +205,13 @@ void draft_text(const struct draft *draft, char text[DRAFT_TEXT])
 
 bool draft_is_listed(const char *list, const char *word)
 {
-    char listed[DRAFT_WORD_BYTES];
-    while (draft_next_listed(&list, listed)) {
-        if (strcmp(listed, word) == 0) {
+    size_t length = strlen(word);
+    for (const char *at = list; at != NULL && *at != '\0'; at += strspn(at, "|")) {
+        size_t bytes = strcspn(at, "|");
+        if (bytes == length && memcmp(at, word, bytes) == 0) {
             return true;
         }
+        at += bytes;
     }
     return false;
 }

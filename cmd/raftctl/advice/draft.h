@@ -10,7 +10,12 @@
 
 enum { DRAFT_WORDS = 24, DRAFT_WORD_BYTES = 128, DRAFT_TEXT = 1024 };
 
-struct phrase;
+/* Sentences that say how a suggestion differs from what was typed. */
+enum { DRAFT_NOTES = 3 };
+struct draft_notes {
+    int count;
+    const char *texts[DRAFT_NOTES];
+};
 
 struct draft {
     char cluster[RAFT_CLUSTER_NAME_MAX + 1]; /* of -c; "" = not given */
@@ -18,8 +23,16 @@ struct draft {
     char words[DRAFT_WORDS][DRAFT_WORD_BYTES]; /* the first is meant to be the command */
     bool is_cut;                               /* a word did not fit, so the draft is useless */
     int cost;                                  /* how far it is from what the user typed */
-    const struct phrase *phrase; /* whose several translations it is one of; NULL = none */
-    const char *note;            /* explains the suggestion; NULL = nothing */
+    bool is_cluster_guessed; /* the cluster that the user has named does not exist */
+    const void *choice; /* drafts with the same one are equally likely; NULL = there is no other */
+    struct draft_notes notes; /* without words, the notes are the whole advice */
+};
+
+/* A draft as the parser of options reads it. */
+struct draft_parsed {
+    const struct command *command; /* NULL = none */
+    struct options options;        /* only whether each is given */
+    struct draft arguments;
 };
 
 /* Receives each draft that a rewriting step makes. */
@@ -38,6 +51,10 @@ int draft_end(const struct draft *draft);
 /* Returns the command that the first word names; NULL = none. */
 const struct command *draft_command(const struct draft *draft);
 
+/* False: there is no command, or an option is wrong. */
+bool draft_parse(const struct draft *draft, struct draft_parsed *parsed);
+
+void draft_add_note(struct draft *draft, const char *note); /* NULL is ignored */
 void draft_insert(struct draft *draft, int at, const char *word);
 void draft_remove(struct draft *draft, int at, int count);
 

@@ -9,20 +9,24 @@
 #include "base/file.h"
 #include "cluster/cluster_file.h"
 #include "common/recipes.h"
+#include "spec/timing.h"
 
-enum { ASSUMED_NODES = 5, MESSAGE_BYTES = 256 };
+enum { ASSUMED_NODES = 5, MESSAGE_BYTES = 256, LIST_BYTES = 8192 };
 
 static struct {
     const struct call *call;
     bool is_read;
     char cluster[RAFT_CLUSTER_NAME_MAX + 1]; /* as in the draft for which the view was made */
     struct raft_view view;
+    bool has_clusters;
+    char clusters[LIST_BYTES];
 } cache;
 
 void lookup_prepare(const struct call *call)
 {
     cache.call = call;
     cache.is_read = false;
+    cache.has_clusters = false;
 }
 
 static bool find_spec_path(const char *name, char path[PATH_MAX])
@@ -68,7 +72,7 @@ static void add_node(struct raft_view *view, raft_id id, const char *name)
     }
 }
 
-const struct raft_view *lookup_nodes(const struct draft *draft)
+struct raft_view *lookup_nodes(const struct draft *draft)
 {
     struct raft_view *view = &cache.view;
     if (cache.is_read && strcmp(cache.cluster, draft->cluster) == 0) {
@@ -96,30 +100,37 @@ const struct raft_view *lookup_nodes(const struct draft *draft)
     for (raft_id id = 1; !exists && id <= ASSUMED_NODES; id++) {
         add_node(view, id, "");
     }
+
+    if (exists || raft_timing_read("lan", &spec, why, sizeof why) == RAFT_OK) {
+        view->cluster.election_timeout = spec.election_timeout;
+    }
     return view;
 }
 
-void lookup_clusters(char *list, size_t bytes)
+const char *lookup_clusters(void)
 {
     static struct raft_paths paths;
     char why[MESSAGE_BYTES];
-    list[0] = '\0';
-    if (raft_paths_for("default", &paths, why, sizeof why) != RAFT_OK) {
-        return;
+    if (cache.has_clusters) {
+        return cache.clusters;
     }
 
-    DIR *dir = opendir(paths.datas);
+    cache.has_clusters = true;
+    cache.clusters[0] = '\0';
+    DIR *dir =
+        raft_paths_for("default", &paths, why, sizeof why) == RAFT_OK ? opendir(paths.datas) : NULL;
     for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
-        if (lookup_is_cluster(name)) {
-            raft_text_join(list, bytes, "|", "%s", name);
+        char path[PATH_MAX];
+        if (find_spec_path(name, path) && lookup_is_file(path)) {
+            raft_text_join(cache.clusters, sizeof cache.clusters, "|", "%s", name);
         }
     }
+    return cache.clusters;
 }
 
 bool lookup_is_cluster(const char *word)
 {
-    char path[PATH_MAX];
-    return find_spec_path(word, path) && lookup_is_file(path);
+    return draft_is_listed(lookup_clusters(), word);
 }
 
 const char *lookup_recipes(void)
@@ -154,7 +165,7 @@ bool lookup_is_file(const char *word)
     return stat(word, &about) == 0 && S_ISREG(about.st_mode);
 }
 
-bool lookup_is_target(const struct draft *draft, const char *word, bool may_be_client)
+bool lookup_is_target(const struct draft *draft, const char *word)
 {
     const struct raft_view *view = lookup_nodes(draft);
     if (!raft_target_is_well_formed(word, view)) {
@@ -167,7 +178,7 @@ bool lookup_is_target(const struct draft *draft, const char *word, bool may_be_c
     char why[MESSAGE_BYTES];
     raft_random_seed(&random, 1);
     enum raft_error error = raft_target_parse_end(word, view, &random, &target, why, sizeof why);
-    return error != RAFT_INVALID && !target.lacks_node && (may_be_client || target.clients == 0);
+    return error != RAFT_INVALID && !target.lacks_node && target.clients == 0;
 }
 
 static bool respell_role(const char *word, char target[DRAFT_WORD_BYTES])

@@ -14,12 +14,10 @@ void lookup_prepare(const struct call *call);
 /* Returns the nodes of the draft's cluster as if all ran and the first one led, because a
  * suggestion must not depend on the roles of the moment. A cluster that does not exist gets five
  * nodes. The view is valid until the next call. */
-const struct raft_view *lookup_nodes(const struct draft *draft);
+struct raft_view *lookup_nodes(const struct draft *draft);
 
 bool lookup_is_cluster(const char *word);
-
-/* Writes the names of the clusters as a list: "default|shop". */
-void lookup_clusters(char *list, size_t bytes);
+const char *lookup_clusters(void); /* as a list: "default|shop" */
 
 bool lookup_is_recipe(const char *word);
 const char *lookup_recipes(void); /* as a list */
@@ -30,7 +28,7 @@ const char *lookup_values(const struct option_row *row);
 bool lookup_is_file(const char *word);
 
 /* Does the word select existing nodes of the draft's cluster? */
-bool lookup_is_target(const struct draft *draft, const char *word, bool may_be_client);
+bool lookup_is_target(const struct draft *draft, const char *word);
 
 /* Translates what other tools call a node, such as "node-2", "pod/n2" or "master", into a target.
  * False: the word is no such name. */

@@ -5,7 +5,7 @@
 
 #include "advice/lookup.h"
 
-enum { CAPTURES_MAX = 3, PATTERN_WORD_BYTES = 512, PHRASE_COST = 1 };
+enum { CAPTURES_MAX = 3, PHRASE_COST = 1 };
 
 struct match {
     struct draft rest; /* the draft without the words that have matched */
@@ -19,10 +19,37 @@ static bool read_node(const struct draft *draft, const char *word, char target[D
     if (lookup_is_number(word)) {
         return false;
     }
-    if (lookup_is_target(draft, word, false)) {
+    if (lookup_is_target(draft, word)) {
         return true;
     }
-    return lookup_respell_target(word, target) && lookup_is_target(draft, target, false);
+    return lookup_respell_target(word, target) && lookup_is_target(draft, target);
+}
+
+/* In "remove membr" or "delete n9", the user has not named a key. */
+static bool is_key(const struct draft *draft, const char *word)
+{
+    char other[DRAFT_WORD_BYTES];
+    if (raft_text_node(word) != 0 || lookup_is_target(draft, word) ||
+        lookup_respell_target(word, other)) {
+        return false;
+    }
+    if (lookup_is_cluster(word) || lookup_is_file(word) || strchr(word, '*') != NULL) {
+        return false;
+    }
+
+    /* A short key is one mistake away from some noun by chance. */
+    size_t mistakes_max = strlen(word) > 3 ? 1 : 0;
+    for (uint32_t i = 0; i < commands_count; i++) {
+        if (raft_text_mistakes(word, commands[i]->name) <= mistakes_max) {
+            return false;
+        }
+    }
+    for (const char *nouns = phrase_nouns; draft_next_listed(&nouns, other);) {
+        if (raft_text_mistakes(word, other) <= mistakes_max) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* Writes the word into `capture` as a translation uses it. */
@@ -52,6 +79,13 @@ static bool is_of_class(const struct draft *draft, const char *class, const char
     }
     if (strcmp(class, "%number") == 0) {
         return lookup_is_number(word);
+    }
+    if (strcmp(class, "%count") == 0) {
+        raft_text_format(capture, DRAFT_WORD_BYTES, "%s", word + strspn(word, "-"));
+        return word[0] == '-' && lookup_is_number(word + 1);
+    }
+    if (strcmp(class, "%key") == 0 && !is_key(draft, word)) {
+        return false;
     }
     if (strcmp(class, "%time") == 0) {
         return lookup_is_duration(word);
@@ -94,6 +128,11 @@ static bool has_argument(const struct draft *draft)
 static bool match_phrase(const struct phrase *phrase, const struct draft *draft, int start,
                          struct match *match)
 {
+    /* Most rows fail at their first word, which spares the copy of the draft. */
+    if (phrase->pattern[0] != '%' && strstr(phrase->pattern, draft->words[start]) == NULL) {
+        return false;
+    }
+
     struct draft *rest = &match->rest;
     *rest = *draft;
     match->at = start;
@@ -101,7 +140,7 @@ static bool match_phrase(const struct phrase *phrase, const struct draft *draft,
 
     int at = start;
     for (const char *next = phrase->pattern; *next != '\0'; next += strspn(next, " ")) {
-        char wanted[PATTERN_WORD_BYTES];
+        char wanted[PHRASE_LIST_BYTES];
         size_t bytes = strcspn(next, " ");
         snprintf(wanted, sizeof wanted, "%.*s", (int)bytes, next);
 
@@ -109,11 +148,12 @@ static bool match_phrase(const struct phrase *phrase, const struct draft *draft,
             return !has_argument(rest);
         }
         if (strcmp(wanted, "...") == 0) {
-            rest->count = start;
+            rest->count = match->at = 0;
             return true;
         }
 
-        if (phrase->commands == NULL && next != phrase->pattern && wanted[0] != '-') {
+        bool is_option = wanted[0] == '-' || strcmp(wanted, "%count") == 0;
+        if (phrase->commands == NULL && next != phrase->pattern && !is_option) {
             at = skip_options(rest, at);
         }
         if (at >= draft_end(rest) || !match_word(wanted, rest->words[at], match)) {
@@ -143,11 +183,9 @@ static void offer_translations(const struct phrase *phrase, struct match *match,
                                const struct draft_sink *sink)
 {
     if (strchr(phrase->translation, '|') != NULL) {
-        match->rest.phrase = phrase;
+        match->rest.choice = phrase;
     }
-    if (phrase->note != NULL) {
-        match->rest.note = phrase->note;
-    }
+    draft_add_note(&match->rest, phrase->note);
 
     for (const char *next = phrase->translation;; next++) {
         char text[DRAFT_TEXT];
@@ -174,6 +212,12 @@ void phrases_translate(const struct draft *draft, const struct draft_sink *sink)
     struct match match;
 
     for (const struct phrase *phrase = phrases; phrase < phrases + phrases_count; phrase++) {
+        /* At the start of a line, "down" is the command and not the target. */
+        if (phrase->commands == NULL && command != NULL &&
+            raft_text_starts_with(phrase->pattern, "%node")) {
+            continue;
+        }
+
         if (phrase->commands == NULL) {
             if (match_phrase(phrase, draft, 0, &match)) {
                 offer_translations(phrase, &match, sink);
@@ -187,4 +231,31 @@ void phrases_translate(const struct draft *draft, const struct draft_sink *sink)
             }
         }
     }
+}
+
+void phrase_first_words(const struct phrase *phrase, char list[PHRASE_LIST_BYTES])
+{
+    bool has_words = phrase->commands == NULL && phrase->pattern[0] != '%';
+    int bytes = has_words ? (int)strcspn(phrase->pattern, " ") : 0;
+    snprintf(list, PHRASE_LIST_BYTES, "%.*s", bytes, phrase->pattern);
+}
+
+const char *phrases_synonym(const char *word)
+{
+    static char text[DRAFT_TEXT];
+    for (const struct phrase *phrase = phrases; phrase < phrases + phrases_count; phrase++) {
+        char list[PHRASE_LIST_BYTES];
+        phrase_first_words(phrase, list);
+        bool is_alone =
+            strspn(phrase->pattern + strlen(list), " .") == strlen(phrase->pattern + strlen(list));
+        bool is_exact = phrase->note == NULL && phrase->translation[0] != '\0';
+        if (is_alone && is_exact && draft_is_listed(list, word)) {
+            const char *other = strstr(phrase->translation, " | ");
+            size_t bytes =
+                other != NULL ? (size_t)(other - phrase->translation) : strlen(phrase->translation);
+            snprintf(text, sizeof text, "%.*s", (int)bytes, phrase->translation);
+            return text;
+        }
+    }
+    return NULL;
 }

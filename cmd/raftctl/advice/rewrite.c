@@ -5,15 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "advice/accept.h"
 #include "advice/lookup.h"
-#include "command_find.h"
+#include "advice/phrases.h"
+#include "spec/program.h"
 #include "test/cmd_test.h"
 
 /* The cost of a correction. A phrase of another tool costs less than any of these. */
 enum { LIKELY = 2, POSSIBLE = 3, UNLIKELY = 4 };
-
-enum { LIST_BYTES = 2048 };
 
 /* One word of a draft. */
 struct place {
@@ -52,6 +50,12 @@ static int rate_misspelling(const char *word, const char *known)
         return 0;
     }
 
+    /* With another first letter, a short word is more likely another word: "lock" is no "clock". */
+    bool starts_alike = word[0] == known[0] || (word[0] == known[1] && word[1] == known[0]);
+    if (length < 5 && !starts_alike) {
+        return 0;
+    }
+
     if (mistakes == 1) {
         return LIKELY;
     }
@@ -85,23 +89,39 @@ static void replace_sign(const struct place *place, const char *sign, const char
     }
 }
 
+/* Finds the word of a list that `word` is a misspelling of, and returns the cost. Returns 0 if
+ * there is none, or if two are equally near, as "follower" and "followers" are to "followes". */
+static int find_in_list(const char *list, const char *word, char nearest[DRAFT_WORD_BYTES])
+{
+    if (draft_is_listed(list, word)) {
+        return 0;
+    }
+
+    int lowest = 0;
+    bool is_tie = false;
+    char known[DRAFT_WORD_BYTES];
+    while (draft_next_listed(&list, known)) {
+        int cost = rate_misspelling(word, known);
+        if (cost != 0 && (lowest == 0 || cost <= lowest)) {
+            is_tie = cost == lowest;
+            lowest = cost;
+            memcpy(nearest, known, sizeof known);
+        }
+    }
+    return is_tie ? 0 : lowest;
+}
+
 /* Looks the word up in a list. In "dealy=50ms" that is the part before the "=". */
 static void correct_by_list(const struct place *place, const char *list)
 {
     char name[DRAFT_WORD_BYTES];
+    char known[DRAFT_WORD_BYTES];
     size_t bytes = strcspn(place->word, "=");
     snprintf(name, sizeof name, "%.*s", (int)bytes, place->word);
 
-    if (draft_is_listed(list, name)) {
-        return;
-    }
-
-    char known[DRAFT_WORD_BYTES];
-    while (draft_next_listed(&list, known)) {
-        int cost = rate_misspelling(name, known);
-        if (cost != 0) {
-            offer(place, 1, cost, "%s%s", known, place->word + bytes);
-        }
+    int cost = find_in_list(list, name, known);
+    if (cost != 0) {
+        offer(place, 1, cost, "%s%s", known, place->word + bytes);
     }
 }
 
@@ -122,10 +142,8 @@ static void correct_argument(const struct place *place)
 #undef X
     correct_by_list(place, "new-leader|no-leader|quorum|converged|stable|healthy|healed|failover");
 
-    if (place->command == &command_use || place->command == &command_down) {
-        char clusters[LIST_BYTES];
-        lookup_clusters(clusters, sizeof clusters);
-        correct_by_list(place, clusters);
+    if (place->command == &command_use) {
+        correct_by_list(place, lookup_clusters());
     }
 
     const char *subcommands = place->command->completes;
@@ -167,20 +185,40 @@ static void correct_quantity(const struct place *place)
 
 /* -- the command --------------------------------------------------------------------------------*/
 
-static void correct_command(const struct place *place)
+/* Offers the names of our commands, and the first words of phrases, that the word may stand for. */
+static void respell_command(const struct place *place)
 {
-    /* A synonym such as "set" is no misspelling of "get". Some synonyms list several commands. */
-    const char *synonym = command_synonym(place->word);
-    if (synonym != NULL && strchr(synonym, ',') == NULL) {
-        offer(place, 1, LIKELY, "%s", synonym);
-    }
-
-    for (uint32_t i = 0; i < commands_count && synonym == NULL; i++) {
-        int cost = rate_misspelling(place->word, commands[i]->name);
-        if (cost != 0) {
-            offer(place, 1, cost, "%s", commands[i]->name);
+    /* A word of another tool, such as "set", is no misspelling of "get". */
+    char list[PHRASE_LIST_BYTES];
+    for (size_t i = 0; i < phrases_count; i++) {
+        phrase_first_words(&phrases[i], list);
+        if (draft_is_listed(list, place->word)) {
+            return;
         }
     }
+
+    struct draft one_of_several = *place->draft;
+    one_of_several.choice = commands;
+    for (uint32_t i = 0; i < commands_count; i++) {
+        int cost = rate_misspelling(place->word, commands[i]->name);
+        if (cost != 0) {
+            draft_offer(place->sink, &one_of_several, 0, 1, commands[i]->name, cost);
+        }
+    }
+
+    /* There are so many of these words that only a long one is distinct enough. */
+    for (size_t i = 0; i < phrases_count && strlen(place->word) > 4; i++) {
+        char known[DRAFT_WORD_BYTES];
+        phrase_first_words(&phrases[i], list);
+        if (find_in_list(list, place->word, known) == LIKELY && known[0] == place->word[0]) {
+            offer(place, 1, LIKELY, "%s", known);
+        }
+    }
+}
+
+static void correct_command(const struct place *place)
+{
+    respell_command(place);
 
     for (const char *sign = "-_:= "; *sign != '\0'; sign++) {
         replace_sign(place, (const char[]){*sign, '\0'}, " ", LIKELY);
@@ -195,19 +233,20 @@ static void correct_command(const struct place *place)
 /* Moves a later word to the front if it is, or may stand for, a command: "n1 kill", "shop ps". */
 static void move_to_front(const struct place *place)
 {
-    if (place->word[0] == '-' || command_nearest(place->word) == NULL) {
-        return;
-    }
-
-    /* A word that stands for a command displaces only something that is no mistyped command. */
+    /* Any other first word may be a command that the user expects, as in "volume remove". */
+    char target[DRAFT_WORD_BYTES];
     const char *first = place->draft->words[0];
     bool is_first_known = first[0] == '-' || lookup_is_cluster(first) || lookup_is_recipe(first) ||
-                          lookup_is_target(place->draft, first, false);
+                          lookup_is_target(place->draft, first) ||
+                          lookup_respell_target(first, target);
+    if (!is_first_known || place->word[0] == '-' || command_nearest(place->word) == NULL) {
+        return;
+    }
 
     struct draft changed = *place->draft;
     draft_remove(&changed, place->at, 1);
     draft_insert(&changed, 0, place->word);
-    offer_draft(place, &changed, is_first_known ? 1 : POSSIBLE);
+    offer_draft(place, &changed, 1);
 }
 
 /* -- options ------------------------------------------------------------------------------------*/
@@ -241,14 +280,26 @@ static bool takes_quantity(const struct command *command, const struct option_ro
                            const char *word)
 {
     if (command == &command_wait) {
-        return strcmp(row->name, "timeout") == 0 && lookup_is_duration(word);
+        return strcmp(row->name, "timeout") == 0 &&
+               (lookup_is_duration(word) || lookup_is_number(word));
     }
     if (lookup_is_duration(word)) {
         return draft_is_listed("for|since|last", row->name);
     }
 
-    const char *names = command == &command_chaos ? "for" : "nodes|lines|count|rate|port";
+    const char *names = command == &command_chaos ? "for" : "nodes|lines|count|port";
     return lookup_is_number(word) && draft_is_listed(names, row->name);
+}
+
+/* Any number is a signal, so only a word counts. The command's check decides whether it is right.
+ */
+static bool may_be_value(const struct option_row *row, const char *word)
+{
+    static const char named_kinds[] = "apps|signals|fields|event-types|trace-types";
+    if (row->completes != NULL && draft_is_listed(named_kinds, row->completes)) {
+        return isalpha((unsigned char)word[0]) && raft_text_node(word) == 0;
+    }
+    return draft_is_listed(lookup_values(row), word);
 }
 
 /* Gives an argument the option whose value it is: "up etcd", "status wide", "logs 20". */
@@ -260,7 +311,7 @@ static void name_value(const struct place *place)
                        access(place->word, X_OK) != 0;
         if (is_file) {
             offer(place, 1, LIKELY, "-f %s", place->word);
-        } else if (accept_is_known_value(row, place->word) ||
+        } else if (may_be_value(row, place->word) ||
                    takes_quantity(place->command, row, place->word)) {
             offer(place, 1, LIKELY, "--%s %s", row->name, place->word);
         }
@@ -271,19 +322,32 @@ static void name_value(const struct place *place)
 static void remove_dashes(const struct place *place)
 {
     const char *name = place->word + strspn(place->word, "-");
-    if (strlen(name) > 1 || isdigit((unsigned char)name[0])) {
+    if (strlen(name) > 1 && !isdigit((unsigned char)name[0])) {
         offer(place, 1, LIKELY, "%s", name);
     }
 }
 
 /* -- arguments ----------------------------------------------------------------------------------*/
 
+static bool takes_node_count(const struct command *command)
+{
+    return command == &command_up || command == &command_sim || command == &command_test;
+}
+
 static void drop_filler(const struct place *place)
 {
     static const char fillers[] = "node|nodes|pod|pods|container|containers|service|server|servers|"
                                   "member|members|instance|replicas|cluster|raft|the|a|an|to|of|on|"
                                   "in|with|and|now|please|is|ago|true|=";
-    if (draft_is_listed(fillers, place->word)) {
+    if (!draft_is_listed(fillers, place->word)) {
+        return;
+    }
+
+    /* Without its noun, the count in "kill 2 nodes" would name a node. */
+    bool follows_number = place->at > 0 && lookup_is_number(place->draft->words[place->at - 1]);
+    bool is_beside_number =
+        follows_number || (place->next != NULL && lookup_is_number(place->next));
+    if (!is_beside_number || takes_node_count(place->command)) {
         offer(place, 1, LIKELY, "%s", "");
     }
 }
@@ -295,11 +359,24 @@ static void correct_target(const struct place *place)
         offer(place, 1, LIKELY, "%s", target);
     }
 
-    static const char *const signs[][2] = {{"<->", "-"}, {"<>", "-"}, {"..", "-"}, {"/", " "},
-                                           {"|", " "},   {";", " "},  {"+", ","},  {" ", " "},
-                                           {",", " "},   {"[", ""},   {"]", ""},   {"_", "-"}};
-    for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
+    static const char *const signs[][2] = {{"..", "-"}, {"/", " "}, {"|", " "},
+                                           {";", " "},  {"+", ","}, {" ", ","},
+                                           {",", " "},  {"[", ""},  {"]", ""}};
+    /* A sign alone separates the sides of a partition (split_sides). */
+    for (size_t i = 0; i < sizeof signs / sizeof signs[0] && strlen(place->word) > 1; i++) {
         replace_sign(place, signs[i][0], signs[i][1], LIKELY);
+    }
+
+    /* The words of a condition or a fault may have been quoted as one. */
+    if (place->command != &command_partition) {
+        replace_sign(place, " ", " ", LIKELY);
+    }
+
+    /* Outside a link, "n1-n3" would include n2. */
+    if ((place->command->flags & COMMAND_TARGETS) == 0) {
+        replace_sign(place, "<->", "-", LIKELY);
+        replace_sign(place, "<>", "-", LIKELY);
+        replace_sign(place, "_", "-", LIKELY);
     }
 }
 
@@ -319,9 +396,8 @@ static void select_cluster(const struct place *place)
     if (place->command == &command_up && may_be_name && !is_value && place->draft->cost < LIKELY) {
         struct draft changed = *place->draft;
         draft_replace(&changed, place->at, 0, "-c");
-        changed.note =
-            "-c gives a new cluster its name; --like NAME runs another server instead of "
-            "the built-in nodes";
+        draft_add_note(&changed, "-c gives a new cluster its name; --like NAME runs another server "
+                                 "instead of the built-in nodes");
         offer_draft(place, &changed, UNLIKELY + 1);
     }
 }
@@ -329,11 +405,20 @@ static void select_cluster(const struct place *place)
 /* The words of a program follow "--": "up 3 ./my_raft", "sim python3 raft.py". */
 static void mark_program(const struct place *place)
 {
-    bool takes_program = place->command == &command_up || place->command == &command_sim;
-    bool is_program = draft_is_listed("python|python3|node|go|java|ruby|cargo", place->word)
-                          ? place->next != NULL
-                          : lookup_is_file(place->word) && access(place->word, X_OK) == 0;
-    if (takes_program && is_program && draft_end(place->draft) == place->draft->count) {
+    if (!takes_node_count(place->command) || draft_end(place->draft) < place->draft->count) {
+        return;
+    }
+
+    bool is_program = lookup_is_file(place->word) && access(place->word, X_OK) == 0;
+    if (place->command == &command_test) {
+        is_program |= place->at <= 2 && !lookup_is_recipe(place->word) &&
+                      raft_spec_program_is_installed(place->word);
+    }
+    if (draft_is_listed("python|python3|node|go|java|ruby|cargo|npm", place->word)) {
+        is_program = place->next != NULL;
+    }
+
+    if (is_program) {
         offer(place, 0, LIKELY, "--");
     }
 }
@@ -344,13 +429,14 @@ static void correct_assignment(const struct place *place)
     if (!draft_is_listed("link|disk|clock|poke|wait|assert", place->command->name)) {
         const char *equals = strchr(place->word, '=');
         replace_sign(place, "=", " ", LIKELY);
-        if (equals != NULL && lookup_is_number(equals + 1)) {
+        if (equals != NULL && lookup_is_number(equals + 1) && takes_node_count(place->command)) {
             offer(place, 1, POSSIBLE, "%s", equals + 1); /* as in --scale node=5 */
         }
         return;
     }
 
-    if (place->next != NULL && isalpha((unsigned char)place->word[0])) {
+    bool is_name = isalpha((unsigned char)place->word[0]) && raft_text_node(place->word) == 0;
+    if (place->next != NULL && is_name && strpbrk(place->next, "0123456789") != NULL) {
         offer(place, 2, 1, "%s=%s", place->word, place->next);
     }
     replace_sign(place, ":", "=", LIKELY);
@@ -377,8 +463,9 @@ static void correct_assignment(const struct place *place)
 /* "partition n1 n2 from n3" names two sides. */
 static void split_sides(const struct place *place)
 {
-    if (place->command != &command_partition ||
-        !draft_is_listed("from|vs|versus|against", place->word)) {
+    bool is_border =
+        draft_is_listed("from|vs|versus|against|/", place->word) || strcmp(place->word, "|") == 0;
+    if (place->command != &command_partition || !is_border) {
         return;
     }
 
@@ -399,6 +486,16 @@ static void split_sides(const struct place *place)
 
 static void swap_with_next(const struct place *place)
 {
+    /* The order of targets means nothing, and these commands have one argument at most. */
+    if ((place->command->flags & COMMAND_TARGETS) != 0 || takes_node_count(place->command)) {
+        return;
+    }
+
+    /* Spelling comes first, and a line is not shuffled until it fits. */
+    if (place->draft->cost > LIKELY) {
+        return;
+    }
+
     if (place->next != NULL && place->next[0] != '-' &&
         place->draft->words[place->at - 1][0] != '-') {
         offer(place, 2, POSSIBLE, "%s %s", place->next, place->word);
@@ -504,16 +601,13 @@ static void correct_cluster(const struct draft *draft, const struct draft_sink *
         draft_offer(sink, &changed, draft_end(&changed) - 1, 0, "--clients", LIKELY);
     }
 
-    char clusters[LIST_BYTES];
+    struct draft changed = *draft;
     char known[DRAFT_WORD_BYTES];
-    lookup_clusters(clusters, sizeof clusters);
-    for (const char *list = clusters; draft_next_listed(&list, known);) {
-        char option[DRAFT_TEXT];
-        int cost = rate_misspelling(draft->cluster, known);
-        raft_text_format(option, sizeof option, "-c %s", known);
-        if (cost != 0) {
-            draft_offer(sink, draft, 0, 0, option, cost);
-        }
+    int cost = find_in_list(lookup_clusters(), draft->cluster, known);
+    if (cost != 0) {
+        raft_text_format(changed.cluster, sizeof changed.cluster, "%s", known);
+        changed.is_cluster_guessed = true;
+        draft_offer(sink, &changed, 0, 0, "", cost);
     }
 }
 

@@ -15,8 +15,10 @@
 #include "base/remove.h"
 #include "cluster/connected.h"
 #include "cluster/member_change.h"
+#include "common/arguments.h"
 #include "raft/config.h"
 
+static void check_member(struct call *call);
 static int run_member(struct call *call);
 
 static const struct option_row member_options[] = {
@@ -65,6 +67,7 @@ const struct command command_member = {
     .flags = COMMAND_OWN_NODES | COMMAND_ASKS_LEADER,
     .args_min = 1,
     .args_max = 4,
+    .check = check_member,
     .run = run_member,
 };
 
@@ -334,35 +337,34 @@ static const char *find_wrong_option(const struct call *call, const struct local
     return NULL;
 }
 
-/* Refuses what only a cluster on other hosts takes. Returns the exit code. */
-static int check_local_arguments(const struct call *call, const struct local_verb *verb)
+/* Refuses what only a cluster on other hosts takes. */
+static void check_local_arguments(const struct call *call, const struct local_verb *verb)
 {
     if (verb->run == NULL) {
-        return complain(call, EXIT_USAGE,
-                        "move requires a cluster on other hosts (see raftctl help connect)");
+        fatal(call, EXIT_USAGE,
+              "move requires a cluster on other hosts (see raftctl help connect)");
     }
 
     bool is_add = verb->run == run_add;
     if (call->argc > 2) {
-        return complain(call, EXIT_USAGE, "unexpected argument \"%s\"%s", call->argv[2],
-                        is_add ? "; an address is accepted only after raftctl connect" : "");
+        fatal(call, EXIT_USAGE, "unexpected argument \"%s\"%s", call->argv[2],
+              is_add ? "; an address is accepted only after raftctl connect" : "");
     }
 
     if (call->argc > 1 && !verb->takes_node) {
-        return complain(
-            call, EXIT_USAGE, "%s does not take a node argument%s", verb->name,
-            is_add ? ": the new node gets the next free id, so just run raftctl member add" : "");
+        fatal(call, EXIT_USAGE, "%s does not take a node argument%s", verb->name,
+              is_add ? ": the new node gets the next free id, so just run raftctl member add" : "");
     }
 
-    return EXIT_DONE;
+    if (call->argc < 2 && verb->takes_node) {
+        fatal(call, EXIT_USAGE, "%s needs a node, as in: raftctl member %s n2", verb->name,
+              verb->name);
+    }
 }
 
 static int run_local_verb(struct call *call, const struct local_verb *verb, uint64_t timeout)
 {
-    int code = check_local_arguments(call, verb);
-    if (code != EXIT_DONE) {
-        return code;
-    }
+    check_local_arguments(call, verb);
 
     if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
         must(call->view != NULL ? call_stopped(call) : call_open(call, verb->works_stopped));
@@ -370,10 +372,6 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
 
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
     if (verb->takes_node) {
-        if (call->argc < 2) {
-            return complain(call, EXIT_USAGE, "%s needs a node, as in: raftctl member %s n2",
-                            verb->name, verb->name);
-        }
         must(call_node(call, call->argv[1], &run.node));
     }
 
@@ -382,11 +380,11 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
     return EXIT_DONE;
 }
 
-static int run_member(struct call *call)
+static void check_member(struct call *call)
 {
     const struct local_verb *verb = find_verb(call->argv[0]);
     if (verb == NULL) {
-        return complain(
+        fatal(
             call, EXIT_USAGE,
             "unknown subcommand \"%s\": expected ls, add, remove, promote, demote, replace or move",
             call->argv[0]);
@@ -394,8 +392,19 @@ static int run_member(struct call *call)
 
     const char *wrong_option = find_wrong_option(call, verb);
     if (wrong_option != NULL) {
-        return complain(call, EXIT_USAGE, "%s does not take --%s", verb->name, wrong_option);
+        fatal(call, EXIT_USAGE, "%s does not take --%s", verb->name, wrong_option);
     }
+
+    /* A real call first finds out whether the nodes run on other hosts, where the verbs differ. */
+    if (call->is_rehearsal) {
+        check_local_arguments(call, verb);
+        check_node(call, verb->takes_node ? call->argv[1] : NULL);
+    }
+}
+
+static int run_member(struct call *call)
+{
+    const struct local_verb *verb = find_verb(call->argv[0]);
 
     if (call_exists(call) && !verb->works_stopped) {
         must(call_open(call, true));

@@ -76,3 +76,61 @@ void check_by_running(struct call *call)
         must(call->command->run(call));
     }
 }
+
+/* Returns the first argument that selects nodes by their role or state, except for `other`. */
+static const char *find_role(const struct options *options, const char *other)
+{
+    for (int i = 0; i < options->plain; i++) {
+        for (uint32_t k = 0; k < target_words_count; k++) {
+            if (strcmp(options->argv[i], target_words[k]) == 0 &&
+                strcmp(target_words[k], other) != 0) {
+                return target_words[k];
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The options keep the pointers of argv, so an argument is found by its address. */
+static bool follows_wait(const char *argument, int argc, char *const *argv)
+{
+    for (int i = 1; i < argc; i++) {
+        if (argv[i] == argument) {
+            return strlen(argv[i - 1]) > strlen("--") &&
+                   raft_text_starts_with("--wait", argv[i - 1]);
+        }
+    }
+    return false;
+}
+
+void arguments_warn_of_victims(const struct call *call, int argc, char *const *argv)
+{
+    enum command_group group = call->command->group;
+    bool has_targets = (call->command->flags & COMMAND_TARGETS) != 0;
+    bool changes_targets = has_targets && (group == GROUP_NODES || group == GROUP_TIME);
+    if (!changes_targets && group != GROUP_FAULTS) {
+        return;
+    }
+
+    const struct options *options = &call->options;
+    const char *role = find_role(options, "");
+    const char *narrow_role = find_role(options, "all");
+    for (int i = 0; i < options->plain; i++) {
+        const char *word = options->argv[i];
+        if (has_targets && narrow_role != NULL && strcmp(word, "all") == 0) {
+            call_warn(call, "all selects every node; for %s alone, omit all", narrow_role);
+        }
+
+        raft_id id = word[strspn(word, "0123456789")] == '\0' ? raft_text_node(word) : 0;
+        if (id != 0 && follows_wait(word, argc, argv)) {
+            call_warn(call,
+                      "%s means node n%u, because --wait takes no value; for a time limit, add "
+                      "--timeout %s",
+                      word, id, word);
+        } else if (id != 0 && role != NULL) {
+            call_warn(call,
+                      "%s means node n%u in addition to %s, and is neither a count nor a time",
+                      word, id, role);
+        }
+    }
+}

@@ -29,4 +29,8 @@ void check_files(struct call *call);
 /* For a command that only prints, and needs no cluster. A rehearsal runs it. */
 void check_by_running(struct call *call);
 
+/* Warns if a list of targets probably selects more nodes than the user means, as in "leader 5" or
+ * "all followers". argv has the words as they were typed. */
+void arguments_warn_of_victims(const struct call *call, int argc, char *const *argv);
+
 #endif

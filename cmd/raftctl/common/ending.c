@@ -127,6 +127,10 @@ static bool has_lost_reader(void)
 
 void end_program(int code)
 {
+    if (program.call != NULL && program.call->is_rehearsal) {
+        _exit(code);
+    }
+
     /* An exit code without a complaint is a result, or that of the command under `exec`. */
     if (code != EXIT_DONE && code == complaint.code && program.advisor != NULL) {
         program.advisor->print(code, complaint.text);

@@ -49,6 +49,7 @@ static struct {
 
 static const char wrong[] = "THE INPUT DOES NOT FIT: ";
 static const char *unread; /* the rest of the paragraph */
+static pid_t command_pid;
 
 static void note(const char *format, ...)
 {
@@ -65,7 +66,9 @@ static void note(const char *format, ...)
 
 static ssize_t write_stream(void *sign, const char *bytes, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
+    /* A rehearsal of the advice has sent its descriptors to /dev/null, but these streams have none.
+     */
+    for (size_t i = 0; i < count && getpid() == command_pid; i++) {
         if (done->text[done->length - 1] == '\n') {
             note(bytes[i] == '\n' ? "%s" : "%s ", (const char *)sign);
         }
@@ -162,6 +165,7 @@ static void redirect_streams(void)
         dup2(memfd_create("stdout", 0), STDOUT_FILENO) < 0) {
         give_up("no descriptors");
     }
+    command_pid = getpid();
     stdout = open_stream("|");
     stderr = open_stream("!");
 }

@@ -223,8 +223,10 @@ static inline void note_words(char *const *argv)
 /* `lab` finds its exercises in the current folder, which is transcripts/. */
 bool find_installed(const char *name, char *path, size_t bytes)
 {
-    bool is_recipes = strcmp(name, RECIPES_FOLDER) == 0;
-    return snprintf(path, bytes, "%s", is_recipes ? CHECKOUT "/clusters/recipes" : ".") > 0;
+    if (!raft_text_starts_with(name, RECIPES_FOLDER)) {
+        return snprintf(path, bytes, ".") > 0;
+    }
+    return snprintf(path, bytes, CHECKOUT "/clusters/recipes%s", name + strlen(RECIPES_FOLDER)) > 0;
 }
 
 int run_raftnode(const struct call *call, char *const *argv, const char *what,

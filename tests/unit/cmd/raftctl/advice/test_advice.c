@@ -118,6 +118,66 @@ static void a_guess_that_would_be_rejected_or_would_do_more_is_not_made(void **s
     expect(rows);
 }
 
+static void a_suggestion_keeps_the_meaning(void **state)
+{
+    static const char *const rows[][2] = {
+        {"kill leader --wait 10", "kill leader --wait --timeout 10"},
+        {"elect n2", "transfer n2"},
+        {"stepdown n2", "transfer"},
+        {"log -3", "log leader -3.."},
+        {"logs -3", "logs --lines 3"},
+        {"membr remove n2", "member remove n2"},
+        {"membr remove", ""},
+        {"remove membr", ""},
+        {"volume remove", ""},
+        {"rollout restart", ""},
+        {"setnx a b", ""},
+        {"scale 2", ""},
+        {"down --wide", ""},
+        {"wait leader 10", "wait leader --timeout 10"},
+        {"partition n1 n2 / n3", "partition cut n1,n2 n3"},
+        {"link n1 n2 --delay 5ms", "link n1-n2 delay=5ms"},
+        {NULL}};
+    (void)state;
+    expect(rows);
+}
+
+static void a_suggestion_has_no_victim_that_was_not_asked_for(void **state)
+{
+    static const char *const rows[][2] = {{"kill 2 nodes", ""},
+                                          {"kill nodes=2", ""},
+                                          {"kil leader 5", ""},
+                                          {"stop --all followers", "stop followers"},
+                                          {"kill n1_n3", ""},
+                                          {"kill followes", ""},
+                                          {"fill n1", ""},
+                                          {"gel colour", "get colour"},
+                                          {"up --force", ""},
+                                          {"clear", ""},
+                                          {"exit", ""},
+                                          {"drop all", ""},
+                                          {"delete n9", ""},
+                                          {"down --wpie", "down --wipe"},
+                                          {"dle colour", "del colour"},
+                                          {NULL}};
+    (void)state;
+    expect(rows);
+}
+
+static void a_line_that_the_command_rejects_leads_to_its_name_alone(void **state)
+{
+    static const char *const rows[][2] = {{"poek n1 colour=red", "poke"},
+                                          {"lgo n1 9-3", "log"},
+                                          {"chaso --faults meteor", "chaos"},
+                                          {"rtae 99999", "rate"},
+                                          {"membr remove", "member"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        assert_string_equal(suggest(rows[i][0]), "");
+        assert_ptr_equal(advice_find()->nearest, command_find(rows[i][1]));
+    }
+}
+
 static void a_line_that_does_not_fit_a_draft_gets_no_advice(void **state)
 {
     (void)state;
@@ -143,7 +203,9 @@ static void each_translation_names_a_command_and_options_that_exist(void **state
         while (draft_next_listed(&list, text)) {
             struct draft draft = {.count = 0};
             draft_replace(&draft, 0, 0, text);
-            if (draft.words[0][0] == '$') {
+
+            /* The first word may also be left to the user's line, or to another row. */
+            if (draft.words[0][0] == '$' || (draft.count == 1 && phrases_synonym(text) != NULL)) {
                 continue;
             }
 
@@ -155,7 +217,7 @@ static void each_translation_names_a_command_and_options_that_exist(void **state
 
             char *argv[DRAFT_WORDS];
             for (int i = 0; i < draft.count; i++) {
-                argv[i] = draft.words[i][0] == '$' ? "1" : draft.words[i];
+                argv[i] = strchr(draft.words[i], '$') != NULL ? "1" : draft.words[i];
             }
 
             char why[256];
@@ -183,6 +245,9 @@ int main(void)
         cmocka_unit_test(the_commands_and_options_of_other_tools_are_translated),
         cmocka_unit_test(several_mistakes_in_one_line_are_corrected),
         cmocka_unit_test(a_guess_that_would_be_rejected_or_would_do_more_is_not_made),
+        cmocka_unit_test(a_suggestion_keeps_the_meaning),
+        cmocka_unit_test(a_suggestion_has_no_victim_that_was_not_asked_for),
+        cmocka_unit_test(a_line_that_the_command_rejects_leads_to_its_name_alone),
         cmocka_unit_test(a_line_that_does_not_fit_a_draft_gets_no_advice),
         cmocka_unit_test(each_translation_names_a_command_and_options_that_exist),
     };

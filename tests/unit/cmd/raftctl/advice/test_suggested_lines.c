@@ -102,7 +102,7 @@ static bool is_valid_up_to(struct draft draft, int count, bool has_open_part)
     const struct command *command = draft_command(&draft);
     if (count < draft.count) {
         const char *next = draft.words[count];
-        if (!is_plain_word(next) || lookup_is_target(&draft, next, false)) {
+        if (!is_plain_word(next) || lookup_is_target(&draft, next)) {
             return false;
         }
     }
