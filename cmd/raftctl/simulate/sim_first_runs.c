@@ -321,11 +321,18 @@ static bool works_with(struct sim_search *search, uint32_t nodes, char *why, siz
     return false;
 }
 
-static void try_more_nodes(struct sim_search *search)
+static void try_other_sizes(struct sim_search *search)
 {
     struct raft_hunt_plan *plan = &search->plan;
     plan->draws_four = works_with(search, 4, search->without_four, sizeof search->without_four);
     plan->draws_five = works_with(search, 5, search->without_five, sizeof search->without_five);
+
+    /* A single node sends no message, so only its answers can be checked. Many programs are not
+     * written for that case, which is therefore no reason for a warning. */
+    if (plan->has_sockets && !plan->lacks_requests) {
+        char why[8];
+        plan->draws_one = works_with(search, 1, why, sizeof why);
+    }
 
     if (!plan->draws_five) {
         call_warn(search->call,
@@ -406,7 +413,7 @@ bool sim_first_runs(struct sim_search *search, char *story, size_t story_bytes)
         search->plan.hides_messages = search->plan.nodes == 1 || !shows_messages(search);
     }
     if (search->plan.draws_five) {
-        try_more_nodes(search);
+        try_other_sizes(search);
     }
     if (raft_virtual_has_script(search->program)) {
         try_restart(search);

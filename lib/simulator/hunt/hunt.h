@@ -60,6 +60,7 @@ struct raft_hunt_plan {
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */
+    bool draws_one;             /* some walks have a single node */
     bool draws_four;            /* some seeds have four nodes */
     bool draws_five;            /* some seeds have five nodes */
     bool draws_service;         /* some seeds have a slow service */

@@ -147,15 +147,41 @@ static void pause_node(struct raft_hunt_walk *walk)
     walk->damage |= RAFT_HUNT_PAUSED;
 }
 
-static void slow_disks(struct raft_hunt_walk *walk)
+/* Unlike delay=, this latency outlasts `heal`, so a node can return while it is still syncing. */
+void raft_hunt_slow_disks(struct raft_hunt_walk *walk)
 {
     struct story_writer *writer = walk->writer;
     const struct story_word node = pick_node(writer);
     walk->sync_ms = pick_latency(walk);
 
-    raft_hunt_step(writer, "disk %s delay=%" PRIu64 "ms",
+    raft_hunt_step(writer, "disk %s %" PRIu64 "ms",
                    raft_hunt_chance(writer, 25) ? "all" : node.text, walk->sync_ms);
-    walk->damage |= RAFT_HUNT_HEALABLE;
+    walk->damage |= RAFT_HUNT_SLOW_DISKS;
+}
+
+/* The focus misses many entries, which the others may then replace by a snapshot. */
+static void leave_behind(struct raft_hunt_walk *walk)
+{
+    struct story_writer *writer = walk->writer;
+    const struct story_word focus = name_node(writer->order[1]);
+
+    if (raft_hunt_chance(writer, 35) && walk->may_crash) {
+        raft_hunt_crash(writer, "kill", focus.text);
+        walk->damage |= RAFT_HUNT_DOWN;
+    } else {
+        raft_hunt_step(writer, "partition isolate %s", focus.text);
+        walk->damage |= RAFT_HUNT_HEALABLE;
+    }
+
+    for (unsigned i = 0; i < 2; i++) {
+        raft_hunt_burst(writer);
+        raft_hunt_run(writer, writer->beat_ms + 4 * walk->hop_ms);
+    }
+
+    if (raft_hunt_chance(writer, 70) && writer->plan->has_snapshot) {
+        raft_hunt_step(writer, "snapshot all");
+        raft_hunt_run(writer, 10);
+    }
 }
 
 /* -- leaders and operators --------------------------------------------------------------------- */
@@ -201,18 +227,22 @@ static void silence_leader(struct raft_hunt_walk *walk)
     struct story_writer *writer = walk->writer;
     uint32_t way = raft_hunt_below(writer, 5);
 
+    /* It then gets the last replies of its term when that term is over. */
+    if (raft_hunt_chance(writer, 25) && walk->may_delay) {
+        raft_hunt_step(writer, "hold *>leader?");
+        walk->damage |= RAFT_HUNT_HELD;
+        walk->has_held = true;
+        raft_hunt_wait_hops(walk);
+    }
+
     if (way == 0 && walk->may_crash) {
         raft_hunt_crash(writer, "kill", "leader?");
         walk->damage |= RAFT_HUNT_DOWN;
     } else if (way == 1 && raft_hunt_allows(writer, RAFT_SIM_FAULT_PAUSE)) {
         raft_hunt_step(writer, "pause leader?");
         walk->damage |= RAFT_HUNT_PAUSED;
-    } else if (way == 2 && walk->may_delay) {
-        raft_hunt_step(writer, "hold *>leader?\ncut leader?>*");
-        walk->damage |= RAFT_HUNT_HELD | RAFT_HUNT_HEALABLE;
-        walk->has_held = true;
     } else {
-        raft_hunt_step(writer, way == 3 ? "cut leader?>*" : "partition isolate leader?");
+        raft_hunt_step(writer, way == 2 ? "partition isolate leader?" : "cut leader?>*");
         walk->damage |= RAFT_HUNT_HEALABLE;
     }
 }
@@ -221,9 +251,16 @@ static void silence_leader(struct raft_hunt_walk *walk)
 static void replace_leader(struct raft_hunt_walk *walk)
 {
     struct story_writer *writer = walk->writer;
-    raft_hunt_step(writer, "ask leader? write key=%u", walk->key);
+    raft_hunt_step(writer, "ask leader? %s key=%u", raft_hunt_chance(writer, 80) ? "write" : "read",
+                   walk->key);
     raft_hunt_wait_hops(walk);
     silence_leader(walk);
+
+    /* These entries will have to be replaced. */
+    if (raft_hunt_chance(writer, 35)) {
+        raft_hunt_burst(writer);
+        raft_hunt_run(writer, 2);
+    }
 
     if (raft_hunt_chance(writer, 60) && writer->can_elect) {
         elect_focus(walk);
@@ -240,7 +277,9 @@ static void transfer_leadership(struct raft_hunt_walk *walk)
 
 static void take_snapshot(struct raft_hunt_walk *walk)
 {
-    raft_hunt_step(walk->writer, "snapshot %s", pick_node(walk->writer).text);
+    struct story_writer *writer = walk->writer;
+    const struct story_word node = pick_node(writer);
+    raft_hunt_step(writer, "snapshot %s", raft_hunt_chance(writer, 25) ? "all" : node.text);
 }
 
 /* -- repairs ----------------------------------------------------------------------------------- */
@@ -256,6 +295,9 @@ void raft_hunt_repair(struct raft_hunt_walk *walk, enum raft_hunt_damage damage)
     switch (damage) {
     case RAFT_HUNT_HEALABLE:
         raft_hunt_heal(writer);
+        break;
+    case RAFT_HUNT_SLOW_DISKS:
+        raft_hunt_step(writer, "disk all 0ms");
         walk->sync_ms = 0;
         break;
     case RAFT_HUNT_HELD:
@@ -278,7 +320,8 @@ void raft_hunt_repair(struct raft_hunt_walk *walk, enum raft_hunt_damage damage)
 static void repair_something(struct raft_hunt_walk *walk)
 {
     static const enum raft_hunt_damage kinds[] = {
-        RAFT_HUNT_HEALABLE, RAFT_HUNT_HELD, RAFT_HUNT_DROPPED, RAFT_HUNT_DOWN, RAFT_HUNT_PAUSED};
+        RAFT_HUNT_HEALABLE, RAFT_HUNT_HEALABLE, RAFT_HUNT_HELD,      RAFT_HUNT_DROPPED,
+        RAFT_HUNT_DOWN,     RAFT_HUNT_PAUSED,   RAFT_HUNT_SLOW_DISKS};
     struct story_writer *writer = walk->writer;
 
     enum raft_hunt_damage damage;
@@ -316,14 +359,22 @@ static const struct {
     void (*write)(struct raft_hunt_walk *walk);
     enum ability needs;
     uint32_t percent; /* of the walks that use it */
-} moves[] = {{isolate_node, CUTS, 45},      {cut_links, CUTS, 30},
-             {hold_links, DELAYS, 30},      {slow_links, DELAYS, 20},
-             {drop_messages, DROPS, 10},    {kill_node, CRASHES, 40},
-             {restart_nodes, CRASHES, 35},  {plan_crash, CRASHES_IN_SAVES, 15},
-             {pause_node, PAUSES, 15},      {slow_disks, SLOW_DISKS, 45},
-             {jump_clock, CLOCKS, 20},      {elect_focus, ELECTIONS, 35},
-             {replace_leader, CUTS, 40},    {transfer_leadership, TRANSFERS, 45},
-             {take_snapshot, SNAPSHOTS, 40}};
+} moves[] = {{isolate_node, CUTS, 35},
+             {leave_behind, CUTS, 30},
+             {cut_links, CUTS, 30},
+             {hold_links, DELAYS, 30},
+             {slow_links, DELAYS, 20},
+             {drop_messages, DROPS, 10},
+             {kill_node, CRASHES, 40},
+             {restart_nodes, CRASHES, 35},
+             {plan_crash, CRASHES_IN_SAVES, 15},
+             {pause_node, PAUSES, 15},
+             {raft_hunt_slow_disks, SLOW_DISKS, 25},
+             {jump_clock, CLOCKS, 20},
+             {elect_focus, ELECTIONS, 35},
+             {replace_leader, CUTS, 40},
+             {transfer_leadership, TRANSFERS, 45},
+             {take_snapshot, SNAPSHOTS, 30}};
 enum { MOVES = sizeof moves / sizeof moves[0] };
 _Static_assert((int)MOVES <= (int)RAFT_HUNT_MOVES_MAX, "each move needs a weight");
 
@@ -399,8 +450,10 @@ static void make_random_move(struct raft_hunt_walk *walk)
 
 void raft_hunt_move(struct raft_hunt_walk *walk)
 {
-    /* Each kind of damage makes a repair more likely, so that the cluster seldom stands still. */
-    uint32_t repair_percent = 18 * (uint32_t)__builtin_popcount(walk->damage);
+    /* Each kind of damage makes a repair more likely, so that the cluster seldom stands still. A
+     * slow disk does not count, because it matters only together with other moves. */
+    uint32_t stopping = walk->damage & ~(uint32_t)RAFT_HUNT_SLOW_DISKS;
+    uint32_t repair_percent = 30 * (uint32_t)__builtin_popcount(stopping);
     if (raft_hunt_chance(walk->writer, repair_percent)) {
         repair_something(walk);
     } else {

@@ -6,7 +6,7 @@
 
 #include "hunt/walk.h"
 
-static void write_burst(struct story_writer *writer)
+void raft_hunt_burst(struct story_writer *writer)
 {
     /* The larger ones fill short snapshot intervals, and more than one message. */
     static const uint32_t counts[] = {3, 3, 12, 12, 30, 70};
@@ -30,7 +30,7 @@ void raft_hunt_request(struct raft_hunt_walk *walk)
     } else if (kind < 11) {
         raft_hunt_step(writer, "ask leader? write key=%u", walk->key);
     } else if (kind < 14) {
-        write_burst(writer);
+        raft_hunt_burst(writer);
     } else if (kind == 14 && writer->plan->has_cas) {
         raft_hunt_step(writer, "ask all cas key=%d", CAS_KEY);
     } else if (kind < 16 && !writer->plan->is_sequel) {

@@ -25,6 +25,14 @@ static void choose_faults(struct raft_hunt_walk *walk)
         walk->may_delay = !walk->may_crash;
     }
 
+    /* A restart repairs a wrong state in memory, and a bug in the start would hide all others. */
+    if (raft_hunt_chance(writer, 15)) {
+        walk->may_crash = false;
+    }
+
+    if (raft_hunt_chance(writer, 40) && raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW)) {
+        walk->slow_percent = 80;
+    }
     raft_hunt_choose_moves(walk);
 }
 
@@ -84,6 +92,10 @@ static void begin_round(struct raft_hunt_walk *walk, unsigned round)
         raft_hunt_run(writer, writer->beat_ms + 10);
     }
     raft_hunt_heal(writer);
+
+    if (raft_hunt_chance(writer, walk->slow_percent)) {
+        raft_hunt_slow_disks(walk);
+    }
 }
 
 /* The others must then serve with what they have, and no returning node can repair them. */

@@ -30,6 +30,7 @@ struct raft_hunt_walk {
     raft_time hop_ms;                      /* how long a message travels */
     uint32_t request_percent;              /* of the moves that a request follows */
     uint32_t timeout_percent;              /* of the waits that let timers expire */
+    uint32_t slow_percent;                 /* of the rounds that begin with a slow disk */
     bool may_crash;
     bool may_delay; /* it may hold messages back, or delay them for long */
 
@@ -42,11 +43,12 @@ struct raft_hunt_walk {
 
 /* What lasts until a step ends it. */
 enum raft_hunt_damage {
-    RAFT_HUNT_HEALABLE = 1 << 0, /* cut and slow links, and slow disks */
+    RAFT_HUNT_HEALABLE = 1 << 0, /* cut and slow links */
     RAFT_HUNT_HELD = 1 << 1,
     RAFT_HUNT_DROPPED = 1 << 2,
     RAFT_HUNT_DOWN = 1 << 3,
-    RAFT_HUNT_PAUSED = 1 << 4
+    RAFT_HUNT_PAUSED = 1 << 4,
+    RAFT_HUNT_SLOW_DISKS = 1 << 5
 };
 
 /* moves.c */
@@ -57,11 +59,15 @@ void raft_hunt_choose_moves(struct raft_hunt_walk *walk);
 void raft_hunt_move(struct raft_hunt_walk *walk);
 /* Ends this kind of damage, if it is in force. */
 void raft_hunt_repair(struct raft_hunt_walk *walk, enum raft_hunt_damage damage);
+/* Makes the disk of one node slow, or all disks. */
+void raft_hunt_slow_disks(struct raft_hunt_walk *walk);
 /* Makes the focus the first node of the order, and chooses a new focus. */
 void raft_hunt_promote_focus(struct story_writer *writer);
 
 /* pace.c */
 
+/* Sends several writes at once to the leader. */
+void raft_hunt_burst(struct story_writer *writer);
 void raft_hunt_request(struct raft_hunt_walk *walk);
 /* Waits until a message is halfway through one of its next few hops. */
 void raft_hunt_wait_hops(struct raft_hunt_walk *walk);

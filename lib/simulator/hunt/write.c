@@ -100,6 +100,19 @@ static void draw_fewer_faults(struct story_writer *writer, struct raft_hunt_plan
     }
 }
 
+/* The fewer nodes there are, the sooner random moves hit those that matter. A single node takes
+ * shortcuts of its own in most libraries, and its walks are cheap. */
+static void draw_size_of_walk(struct story_writer *writer, struct raft_hunt_plan *drawn)
+{
+    uint32_t percentile = raft_hunt_below(writer, 100);
+    if (percentile < 12 && writer->plan->draws_one) {
+        drawn->nodes = 1;
+        drawn->hides_messages = true;
+    } else if (percentile < 75) {
+        drawn->nodes = writer->plan->nodes;
+    }
+}
+
 static void draw_snapshots(struct story_writer *writer, uint32_t interval,
                            struct raft_hunt_plan *drawn)
 {
@@ -139,9 +152,8 @@ struct raft_hunt_plan raft_hunt_draw(const struct raft_hunt_plan *plan, uint64_t
         drawn.nodes = 4;
     }
 
-    /* The fewer nodes there are, the sooner random moves hit those that matter. */
-    if (is_walk(&drawn) && raft_hunt_chance(&writer, 70)) {
-        drawn.nodes = plan->nodes;
+    if (is_walk(&drawn)) {
+        draw_size_of_walk(&writer, &drawn);
     }
 
     if (plan->draws_service) {
