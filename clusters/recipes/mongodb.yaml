@@ -5,6 +5,7 @@
 # A leader must be the primary in both responses. Otherwise, an election between them would pair its role with an older term.
 # It must also have committed an entry of its term. That can take another heartbeat, for which a majority write has to wait.
 # A secondary follows a primary once it has applied an entry of that term, because until then it may have to roll back.
+# The first response must know the primary too, or its term may be older than the primary in the second one.
 # A member in any other state, such as ROLLBACK or RECOVERING, has no role.
 # With the default timeouts of the oplog fetcher, a secondary keeps waiting for an isolated primary long after the election.
 # Only put and get need Python, with the driver pymongo.
@@ -15,7 +16,7 @@ notice: 'the leader is the primary, once it can commit writes; connect to mongod
 client: '{host}:{port}'
 election_timeout_ms: 2000
 probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s)\x12term\x00(.{8})', leader: '(?s)\x02primary\x00.{4}([^\x00]+)',
-  role: '(?s)\A(?|(?=.*(isWritablePrimary)\0\x01).*?myState\0\x01.*?\x12term\0(.{8}).*?lastCommittedOpTime\0.{19}\2|(?=.*\x08(secondary)\0).*?myState\0(?:\x01|\x02(?:(?!.*\x02primary\0)|.*?\x12term\0(.{8}).*?appliedOpTime\0.{19}\2)))',
+  role: '(?s)\A(?|(?=.*(isWritablePrimary)\0\x01).*?myState\0\x01.*?\x12term\0(.{8}).*?lastCommittedOpTime\0.{19}\2|(?=.*\x08(secondary)\0).*?myState\0(?:\x01|\x02(?:(?!.*\x02primary\0)|.*?\x12term\0(.{8}).*?appliedOpTime\0.{19}\2.*?PRIMARY)))',
   send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
     {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
 roles: {isWritablePrimary: leader, secondary: follower}

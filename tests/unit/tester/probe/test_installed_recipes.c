@@ -44,7 +44,8 @@
           "\0\0\0\0\0\0\0\0\x08isWritablePrimary\0" is_writable "\x08secondary\0\0")
 
 /* The same for a member that is no primary, and has applied an entry of that term. */
-#define MONGODB_PRIMARY "\x02primary\0\x04\0\0\0h:1\0"
+#define MONGODB_IN_HELLO "\x02primary\0\x04\0\0\0h:1\0"
+#define MONGODB_PRIMARY  "\x02stateStr\0\x08\0\0\0PRIMARY\0" MONGODB_IN_HELLO
 #define MONGODB_MEMBER(state, applied_term, primary)                                               \
     BYTES("\x10myState\0" state "\0\0\0\x12term\0\n\0\0\0\0\0\0\0"                                 \
           "\x03"                                                                                   \
@@ -219,6 +220,9 @@ static void a_member_of_mongodb_follows_only_after_its_rollback(void **state)
 
     /* It has stepped down, and has not noticed yet that its log differs. */
     expect_in_bytes(rule, MONGODB_MEMBER("\2", "\t", MONGODB_PRIMARY), "(none)");
+
+    /* It has learned of the primary between the responses, so the term is the old one. */
+    expect_in_bytes(rule, MONGODB_MEMBER("\2", "\n", MONGODB_IN_HELLO), "(none)");
 
     /* These are the states ROLLBACK and RECOVERING. */
     expect_in_bytes(rule, MONGODB_MEMBER("\t", "\t", MONGODB_PRIMARY), "(none)");
