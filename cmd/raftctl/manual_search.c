@@ -43,7 +43,7 @@ struct candidate {
     double score;
 };
 
-struct search {
+struct manual_search {
     struct manual_query query;
     enum manual_scope scope;
     double rarities[MANUAL_TERMS_MAX]; /* the inverse document frequency of each word */
@@ -117,7 +117,7 @@ static void read_context(const struct manual_query *query, const char *text,
     }
 }
 
-static void note_mention(struct search *search, size_t term, double match,
+static void note_mention(struct manual_search *search, size_t term, double match,
                          struct candidate *candidate)
 {
     candidate->words[term].mentions += match;
@@ -132,7 +132,7 @@ static void note_mention(struct search *search, size_t term, double match,
     }
 }
 
-static void read_text(struct search *search, const char *line, struct candidate *candidate)
+static void read_text(struct manual_search *search, const char *line, struct candidate *candidate)
 {
     for (char stem[MANUAL_WORD_BYTES]; manual_read_stem(&line, stem);) {
         candidate->length++;
@@ -145,8 +145,8 @@ static void read_text(struct search *search, const char *line, struct candidate 
     }
 }
 
-static struct candidate *begin_section(struct search *search, const struct manual_section *section,
-                                       const char *chapter)
+static struct candidate *begin_section(struct manual_search *search,
+                                       const struct manual_section *section, const char *chapter)
 {
     struct candidate *candidate = &search->candidates[search->count++];
     *candidate = (struct candidate){.section = *section};
@@ -164,7 +164,7 @@ static struct candidate *begin_section(struct search *search, const struct manua
     return candidate;
 }
 
-static void read_page(struct search *search, const struct manual_page *page)
+static void read_page(struct manual_search *search, const struct manual_page *page)
 {
     static const char index_mark[] = "<!-- help:";
 
@@ -203,7 +203,7 @@ static double measure_presence(const struct occurrence *word)
     return word->context * context_coverage;
 }
 
-static void measure_rarities(struct search *search)
+static void measure_rarities(struct manual_search *search)
 {
     for (size_t i = 0; i < search->query.count; i++) {
         double sections = 0;
@@ -230,7 +230,7 @@ static double saturate(double count, size_t length)
 }
 
 /* Returns 0 for a section that is no answer. */
-static double score_candidate(const struct search *search, const struct candidate *candidate)
+static double score_candidate(const struct manual_search *search, const struct candidate *candidate)
 {
     double score = 0;
     double covered = 0;
@@ -279,7 +279,7 @@ static int compare_candidates(const void *left, const void *right)
     return a < b ? -1 : 1;
 }
 
-static void choose_hits(struct search *search, struct manual_hits *hits)
+static void choose_hits(struct manual_search *search, struct manual_hits *hits)
 {
     const struct candidate *ranking[SECTIONS_MAX];
     size_t count = 0;
@@ -314,7 +314,7 @@ static bool is_relevant(const struct manual_query *query, const struct manual_pa
 void manual_find(const char *words, enum manual_scope scope, struct manual_hits *hits)
 {
     *hits = (struct manual_hits){.count = 0};
-    struct search *search = calloc(1, sizeof *search);
+    struct manual_search *search = calloc(1, sizeof *search);
     if (search == NULL) {
         return;
     }

@@ -94,7 +94,7 @@ expect_best() {
   expect_best "raftctl exit-status" "exit code 11"
   expect_best "cluster timing" election timeout
   expect_best "faults partitions" asymmetric
-  expect_best down how do I delete my cluster
+  expect_best down "how do I delete my cluster"
   expect_best "install supported-systems" musl
 }
 
