@@ -20,6 +20,7 @@
 struct raft_log_backup {
     struct raft_log *from;
     struct raft_log_state state;
+    struct raft_log_description description;
     char path[PATH_MAX];
     char part[PATH_MAX + sizeof RAFT_LOG_BACKUP_PART];
     int fd; /* of `part`; -1 = it is not open */
@@ -34,11 +35,14 @@ static enum raft_error save(struct raft_log_backup *backup);
 static void release(struct raft_log_backup *backup);
 
 struct raft_log_backup *raft_log_backup_create(struct raft_log *log,
-                                               const struct raft_log_state *state, const char *path)
+                                               const struct raft_log_state *state,
+                                               const struct raft_log_description *description,
+                                               const char *path)
 {
     struct raft_log_backup *backup = raft_calloc(1, sizeof *backup);
     backup->from = log;
     backup->state = *state;
+    backup->description = *description;
     backup->fd = -1;
     backup->result = RAFT_BUSY;
     raft_text_format(backup->path, sizeof backup->path, "%s", path);
@@ -111,7 +115,8 @@ static enum raft_error begin(struct raft_log_backup *backup)
 
     struct raft_log_state empty;
     raft_log_copy_init(&backup->copy, backup->from, backup->to, &backup->state);
-    return raft_log_load(backup->to, &empty);
+    error = raft_log_load(backup->to, &empty);
+    return error == RAFT_OK ? raft_log_describe(backup->to, &backup->description) : error;
 }
 
 static enum raft_error save(struct raft_log_backup *backup)

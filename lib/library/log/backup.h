@@ -7,15 +7,17 @@
 #ifndef RAFT_LOG_BACKUP_H
 #define RAFT_LOG_BACKUP_H
 
-#include "log/log.h"
+#include "log/description.h"
 
 #define RAFT_LOG_BACKUP_PART ".part"
 
 struct raft_log_backup;
 
 /* Does no I/O. The log has a journal, and keeps what `state` names (log/copy.h) until the end. */
-struct raft_log_backup *
-raft_log_backup_create(struct raft_log *log, const struct raft_log_state *state, const char *path);
+struct raft_log_backup *raft_log_backup_create(struct raft_log *log,
+                                               const struct raft_log_state *state,
+                                               const struct raft_log_description *description,
+                                               const char *path);
 
 /* Runs the next step. Returns false if the backup has ended, and has released its resources. */
 bool raft_log_backup_step(struct raft_log_backup *backup);

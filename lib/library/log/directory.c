@@ -90,6 +90,20 @@ void raft_directory_unlock(int *fd, pid_t owner)
     raft_file_close(fd);
 }
 
+/* flock() cannot be queried, but each user of a store also has a record lock on LMDB's lock file.
+ * Closing that file would release the record locks of this process. */
+bool raft_directory_is_in_use(const char *directory)
+{
+    char path[PATH_MAX];
+    (void)snprintf(path, sizeof path, "%s/lock.mdb", directory);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    struct flock lock = {.l_type = F_WRLCK, .l_len = 1};
+    bool is_locked = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    raft_file_close(&fd);
+    return is_locked;
+}
+
 enum raft_error raft_directory_sync(const char *directory)
 {
     int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -26,6 +26,10 @@ enum raft_error raft_directory_lock(const char *directory, int *fd, char *messag
  * children, which share it after a fork(). */
 void raft_directory_unlock(int *fd, pid_t owner);
 
+/* Returns whether another process has the store in this directory open. It takes no lock, so it
+ * cannot disturb a node that starts. This process must not have that store open. */
+bool raft_directory_is_in_use(const char *directory);
+
 /* Makes the file names in the directory durable. */
 enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
 

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+/* Writes and reads the description of a backup (description.h). */
+#include "log/description.h"
+
+#include "base/lock.h"
+#include "log/log_journal.h"
+#include "log/store.h"
+
+struct record {
+    uint64_t hash; /* over the rest */
+    struct raft_log_description description;
+};
+
+_Static_assert(sizeof(struct record) == 112, "no padding");
+
+static const char record_name[] = "description";
+
+static struct raft_store *find_store(struct raft_log *log)
+{
+    struct raft_log_journal *journal = raft_log_journal_find(log);
+    return journal != NULL ? journal->store : (struct raft_store *)log;
+}
+
+enum raft_error raft_log_describe(struct raft_log *log,
+                                  const struct raft_log_description *description)
+{
+    struct raft_store *store = find_store(log);
+    struct record record = {.description = *description};
+    raft_record_set_hash(&record, sizeof record);
+
+    raft_lock(&store->mutex);
+    enum raft_error error = raft_table_begin(store->table);
+    if (error == RAFT_OK) {
+        const struct raft_span bytes = {&record, sizeof record};
+        error = raft_store_commit(store, raft_table_put(store->table, record_name, bytes));
+    }
+
+    raft_unlock(&store->mutex);
+    return error;
+}
+
+static void make_printable(char *text, size_t bytes)
+{
+    text[bytes - 1] = '\0';
+    for (; *text != '\0'; text++) {
+        if (*text < ' ' || *text > '~') {
+            *text = '?';
+        }
+    }
+}
+
+struct raft_log_description raft_log_read_description(struct raft_log *log)
+{
+    struct raft_table_view *view = NULL;
+    struct raft_span bytes = {0};
+    struct record record;
+
+    bool is_read = raft_table_view_open(find_store(log)->table, &view) == RAFT_OK &&
+                   raft_table_view_named(view, record_name, &bytes) == RAFT_OK &&
+                   raft_record_open(bytes, &record, sizeof record) == RAFT_OK;
+    raft_table_view_close(&view);
+    if (!is_read) {
+        return (struct raft_log_description){.made_ns = 0};
+    }
+
+    make_printable(record.description.name, sizeof record.description.name);
+    make_printable(record.description.app, sizeof record.description.app);
+    return record.description;
+}
