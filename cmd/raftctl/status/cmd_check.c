@@ -8,6 +8,7 @@
 #include "common/run.h"
 #include "data/history.h"
 #include "status/check_results.h"
+#include "status/node_warnings.h"
 #include "status/status_json.h"
 
 /* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
@@ -110,6 +111,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         raft_json_add_bool(json, "ok", worst == RAFT_LIVE_OK);
         raft_json_add(json, "checks", status_json_checks(checks));
         report_down_nodes(call, raft_json_add_array(json, "down"));
+        node_warnings_add(call, NULL, json);
         print_object(json);
     } else {
         check_print(call, checks);
@@ -120,6 +122,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         }
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
         report_down_nodes(call, NULL);
+        node_warnings_print(call, NULL);
     }
 
     unsigned long long lost = checks->cursor.lost;

@@ -8,6 +8,7 @@
 #include "common/exit_watcher.h"
 #include "common/explain.h"
 #include "common/status_table.h"
+#include "status/node_warnings.h"
 #include "status/status_json.h"
 #include "view/clients.h"
 
@@ -174,6 +175,7 @@ static void print_status(const struct call *call, struct status_request *request
     }
 
     explain_status(call, only);
+    node_warnings_print(call, only);
     for (uint32_t i = 0; i < failed; i++) {
         say(call, "UNSAFE: %.*s (details: raftctl check)", (int)strcspn(results[i].text, "\n"),
             results[i].text);
@@ -209,6 +211,7 @@ static int show(struct call *call, struct status_request *request)
         json = status_json(call->view, only);
         raft_view_add_connections(call->shm, call->view, raft_json_get(json, "clients"));
         add_why(call, json);
+        node_warnings_add(call, only, json);
         if (read_checks(call, request)) {
             raft_json_add(json, "checks", status_json_checks(&request->checks));
         } else {

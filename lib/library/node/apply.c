@@ -18,6 +18,7 @@ enum {
     BACKLOG_TAILS = 8 /* entries that wait for a slow app may fill so many tails in memory */
 };
 
+static bool is_state_in_use(const struct raft_native *node);
 static bool is_blocked(const struct raft_native *node);
 static bool is_out_of_time(const struct raft_native *node);
 static bool may_apply(struct raft_native *node, const struct raft_entry *entry);
@@ -85,7 +86,7 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
 
     for (uint32_t i = 0; i < count && entries[i].index <= raft_node_last_to_apply(node); i++) {
         /* While the read was open, a snapshot may have begun that needs the state unchanged. */
-        if (entries[i].index == node->applied + 1 && !node->taking.blocking &&
+        if (entries[i].index == node->applied + 1 && !is_state_in_use(node) &&
             may_apply(node, &entries[i])) {
             apply_entry(node, &entries[i]);
             if (is_out_of_time(node)) {
@@ -99,10 +100,16 @@ bool raft_node_apply_entries(struct raft_native *node, uint64_t token,
     return true;
 }
 
+/* Whether the app is writing a snapshot of a state that it cannot freeze. */
+static bool is_state_in_use(const struct raft_native *node)
+{
+    return node->taking.blocking || raft_trial_blocks(&node->verify.trial);
+}
+
 /* Whether applying must wait: for the next slice, a read of the log, a snapshot or a breakpoint. */
 static bool is_blocked(const struct raft_native *node)
 {
-    return node->apply_yielded || node->apply_token != 0 || node->taking.blocking ||
+    return node->apply_yielded || node->apply_token != 0 || is_state_in_use(node) ||
            node->apply_waits || !raft_node_has_state(node);
 }
 

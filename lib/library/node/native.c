@@ -35,7 +35,7 @@ static bool is_busy(const struct raft_node *base)
     const struct raft_native *node = raft_native_of(base);
     return node->apply_yielded || raft_node_is_recovering(node) || node->taking.collecting ||
            raft_node_fetch_can_load(node) || raft_node_chunks_can_join(node) ||
-           node->discarded.room > 0;
+           raft_node_verify_is_running(node) || node->discarded.room > 0;
 }
 
 static raft_time find_deadline(const struct raft_node *base)

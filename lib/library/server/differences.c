@@ -26,6 +26,7 @@
 #include "server/internal.h"
 #include "server/side_files.h"
 #include "server/simulated.h"
+#include "server/snapshot_failures.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
 #include "shm/node_notes.h"
@@ -177,17 +178,34 @@ static void describe_mismatch(const struct raft_server *server, struct raft_mism
         return;
     }
 
-    raft_text_format(message, message_bytes,
-                     "restore loaded nothing from the snapshot of entry %" PRIu64
-                     ", or did not recompute the digest. Fix it, or run the previous version",
-                     mismatch.index);
+    raft_waiver_describe_empty(server, mismatch.index, message, message_bytes);
+}
 
-    char path[PATH_MAX];
-    if (raft_waiver_find_backup(server, mismatch.index, path)) {
-        raft_text_append(message, message_bytes, ", and recover the data from %s", path);
-    } else {
-        raft_text_append(message, message_bytes, ". The snapshot and the log are intact");
+bool raft_server_check_recovered_app(struct raft_server *server, char *message,
+                                     size_t message_bytes)
+{
+    bool is_later = false;
+    raft_index index = raft_node_app_before_recovery(server->node, &is_later);
+    if (index == 0) {
+        return true;
     }
+
+    /* An operator may have recovered the log that this state belongs to, and may know that. But
+     * raftctl restore gives the node a new directory, so the state is an oversight there. */
+    if (!is_later && server->wrapper == NULL) {
+        raft_errors_say(server->errors, RAFT_LINE_NOTICE,
+                        "warning: the log was recovered, but the app has kept its state on disk. "
+                        "Unless that state comes from the same log, stop the node, move the state "
+                        "away, and recover again");
+        return true;
+    }
+
+    raft_text_format(message, message_bytes,
+                     "the log was restored, but the app's state on disk (up to entry %" PRIu64
+                     ") is from before the restore. Move that state away on every node, and start "
+                     "again: the nodes rebuild it from the log",
+                     index);
+    return false;
 }
 
 bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes)
@@ -314,6 +332,9 @@ static void note_trace(void *context, enum raft_trace_code code, raft_id peer, u
             server->errors, RAFT_TROUBLE_SNAPSHOT_ENDLESS,
             "app.snapshot returned true (more pieces follow), but wrote nothing new and did not "
             "change *cursor: return false after the last piece (or 0 from snapshot_piece)");
+        if (server->has_callbacks) {
+            raft_snapshot_failures_add(server, "snapshot_piece never returns 0");
+        }
     }
 }
 

@@ -22,6 +22,11 @@ enum raft_error raft_server_differences_start(struct raft_server *server, char *
 /* If the app has not restored the state of a snapshot (node/digest.h), tells `raftctl check`,
  * writes the reason, and returns true. */
 bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes);
+
+/* Call it after the node's start. False: the app has kept its state on disk although its log was
+ * replaced, so the node must not run. */
+bool raft_server_check_recovered_app(struct raft_server *server, char *message,
+                                     size_t message_bytes);
 /* As raft_node_differences(), but returns 0 if a user has edited a node with `raftctl poke`. */
 uint32_t raft_server_differences(const struct raft_server *server,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);

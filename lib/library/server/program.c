@@ -10,6 +10,7 @@
 #include "node/digest.h"
 #include "node/snapshot/failure.h"
 #include "server/internal.h"
+#include "server/snapshot_failures.h"
 #include "shm/node_notes.h"
 
 /* The rate limit for events about callbacks that are too short to cause an election. */
@@ -32,6 +33,7 @@ void raft_server_describe_digest(struct raft_server *server, enum raft_server_di
     server->has_callbacks = true;
     server->watchdog.slowest = &server->slow;
     raft_waiver_recall(server);
+    raft_snapshot_failures_clear(server);
     raft_shm_digest_write(server->options.shm, server->options.slot, !server->compares_results);
 }
 
@@ -76,6 +78,7 @@ void raft_server_report_failed_snapshot(struct raft_server *server)
                     "the snapshot of entry %" PRIu64
                     " has failed: %s. The node keeps its log, and tries again later",
                     failure.index, failure.why);
+    raft_snapshot_failures_add(server, failure.why);
 
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     raft_text_format(event.text, sizeof event.text, "the snapshot callback has failed: %s",

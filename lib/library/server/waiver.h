@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
- * Looks after a snapshot whose digest check was waived (node/digest.h). The server remembers the
- * waiver in the file digest_waived, and warns of it.
+ * Looks after a snapshot that the app may not have restored completely (node/digest.h): its digest
+ * check was waived, or its state has shrunk. The server remembers that in the files digest_waived
+ * and state_shrunk, and warns of it.
  *
- * The app may have restored only a part of that snapshot, or of one without a digest. So before any
- * other snapshot is stored, the log's thread saves this one and the entries after it as
- * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never deletes a
- * backup.
+ * Before any other snapshot is stored, the log's thread saves this one and the entries after it as
+ * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never replaces or
+ * deletes a backup.
+ *
+ * A user who creates the file accept_empty lets the node start with a state that seems to be empty.
+ * The file is meant for one snapshot, so the server deletes it when that has been replaced.
  */
 #ifndef RAFT_SERVER_WAIVER_H
 #define RAFT_SERVER_WAIVER_H
@@ -19,7 +22,12 @@ struct raft_server;
 
 struct raft_server_waiver {
     raft_index index;               /* as in the file; 0 = none */
-    raft_index warned;              /* the snapshot of the last warning */
+    raft_index shrunk;              /* as in the file; 0 = none */
+    raft_index warned;              /* the snapshot of the present warning; 0 = none */
+    bool has_warned_of_size;        /* that warning is about a shrinkage */
+    bool accepts_empty;             /* that file exists */
+    raft_index accepted;            /* the stored snapshot at the start, if that file exists */
+    bool is_started;                /* `accepted` is set */
     struct raft_log_backup *backup; /* under way, or failed; NULL = none */
     raft_index backup_index;        /* of its snapshot */
     uint64_t retry_ms; /* of a failed backup, by raft_clock_ms(); 0 = it has not failed */
@@ -37,8 +45,8 @@ struct raft_log_backup *raft_waiver_begin_backup(void *server);
 /* Reports the outcome of that backup. Call it when the attempt to store a snapshot has ended. */
 void raft_waiver_end_backup(struct raft_server *server);
 
-/* Writes the path that the backup of this snapshot gets, and returns whether the file exists. */
-bool raft_waiver_find_backup(const struct raft_server *server, raft_index index,
-                             char path[PATH_MAX]);
+/* Explains why the node ends with an empty state from this snapshot, and what the user can do. */
+void raft_waiver_describe_empty(const struct raft_server *server, raft_index index, char *message,
+                                size_t message_bytes);
 
 #endif

@@ -105,8 +105,8 @@ void raft_watchdog_explain(const struct raft_watched_app *app, enum raft_error e
     } else if (error == RAFT_NOT_FOUND && app->applied > 0) {
         (void)snprintf(text, bytes,
                        "the app's state on disk contains entry %llu, but the log ends before it. "
-                       "If the directory was lost, move that state away too (see RAFT_NOT_FOUND in "
-                       "raftctl(3))",
+                       "If the directory was lost or restored, move that state away too (see "
+                       "RAFT_NOT_FOUND in raftctl(3))",
                        (unsigned long long)app->applied);
     } else {
         (void)snprintf(text, bytes, "%s", raft_error_text(error));

@@ -40,6 +40,25 @@ struct raft_shm_sentence raft_shm_space_read(const struct raft_shm *shm, uint32_
     return read_sentence(shm, RAFT_SHM_NOTE_SPACE, slot);
 }
 
+static const enum raft_shm_note_kind warning_notes[RAFT_SHM_WARNINGS] = {
+    [RAFT_SHM_UNVERIFIED] = RAFT_SHM_NOTE_UNVERIFIED,
+    [RAFT_SHM_SNAPSHOT_FAILS] = RAFT_SHM_NOTE_NO_SNAPSHOT};
+
+void raft_shm_warning_write(const struct raft_shm *shm, uint32_t slot, enum raft_shm_warning what,
+                            const char *text)
+{
+    /* Even an empty note would take a page of memory. */
+    if (strcmp(raft_shm_warning_read(shm, slot, what).text, text) != 0) {
+        (void)raft_shm_note_write(shm, warning_notes[what], slot, text);
+    }
+}
+
+struct raft_shm_sentence raft_shm_warning_read(const struct raft_shm *shm, uint32_t slot,
+                                               enum raft_shm_warning what)
+{
+    return read_sentence(shm, warning_notes[what], slot);
+}
+
 void raft_shm_contradiction_write(const struct raft_shm *shm, enum raft_shm_contradiction what,
                                   const char *text)
 {

@@ -20,6 +20,17 @@ struct raft_shm_sentence raft_shm_advice_read(const struct raft_shm *shm, uint32
 void raft_shm_space_write(const struct raft_shm *shm, uint32_t slot, const char *text);
 struct raft_shm_sentence raft_shm_space_read(const struct raft_shm *shm, uint32_t slot);
 
+/* What endangers the data of a node that works normally. Writing "" withdraws the warning. */
+enum raft_shm_warning {
+    RAFT_SHM_UNVERIFIED,     /* its app may not have restored all of a snapshot */
+    RAFT_SHM_SNAPSHOT_FAILS, /* its last snapshot has failed */
+    RAFT_SHM_WARNINGS
+};
+void raft_shm_warning_write(const struct raft_shm *shm, uint32_t slot, enum raft_shm_warning what,
+                            const char *text);
+struct raft_shm_sentence raft_shm_warning_read(const struct raft_shm *shm, uint32_t slot,
+                                               enum raft_shm_warning what);
+
 /* Why a node has ended itself. */
 enum raft_shm_contradiction {
     RAFT_SHM_CONTRADICTED_COMMIT, /* its leader lacked a committed entry */

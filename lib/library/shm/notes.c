@@ -52,6 +52,8 @@ const struct raft_shm_note_place raft_shm_note_places[RAFT_SHM_NOTE_KINDS] = {
     [RAFT_SHM_NOTE_DIGEST] = {AT(17, 0), LARGE, NODES, NATIVE},
     [RAFT_SHM_NOTE_SPACE] = {AT(18, 0), LARGE, NODES, NATIVE},
     [RAFT_SHM_NOTE_CAMPAIGN] = {AT(19, 0), LARGE, NODES, STDIO},
+    [RAFT_SHM_NOTE_UNVERIFIED] = {AT(19, 0), LARGE, NODES, NATIVE},
+    [RAFT_SHM_NOTE_NO_SNAPSHOT] = {AT(15, 0), LARGE, NODES, NATIVE},
     [RAFT_SHM_NOTE_PORT_CLAIMS] = {AT(16, 0), sizeof(struct raft_shm_claim), UINT32_MAX, SERVERS},
 };
 

@@ -42,6 +42,8 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_DIGEST,       /* a node's slot; node_notes.h */
     RAFT_SHM_NOTE_SPACE,        /* a node's slot; node_notes.h */
     RAFT_SHM_NOTE_CAMPAIGN,     /* a node's slot; notes/program.h */
+    RAFT_SHM_NOTE_UNVERIFIED,   /* a node's slot; node_notes.h */
+    RAFT_SHM_NOTE_NO_SNAPSHOT,  /* a node's slot; node_notes.h */
     RAFT_SHM_NOTE_PORT_CLAIMS,  /* plain bytes of owners.h, up to the end of the file */
     RAFT_SHM_NOTE_KINDS
 };

@@ -4,13 +4,18 @@
  *
  *     store PORT [TRAIT...]
  *
- * Its port takes one line, "put KEY VALUE" or "get KEY". As a command, "nap MS" sleeps in apply.
+ * Its port takes one line, "put KEY VALUE" or "get KEY". As a command, "nap MS" sleeps in apply,
+ * and "fill N" adds so many rows.
  * The question "count" returns the number of commands so far. The traits are:
  *
  *     clock      apply stores the time of day
  *     lossy      snapshot omits the count
  *     stale      restore keeps the count of a state that is not empty
  *     forgetful  restore loads nothing; with "half" it loads half of the rows
+ *     blank      restore loads each row as zeroes
+ *     expiring   restore drops the rows with the value "expired", which the digest ignores
+ *     padded     each snapshot ends with up to 15 more bytes, depending on the time
+ *     pieces     the snapshot is written row by row
  *     failing    snapshot writes a part of the state, and reports a failure
  *     sum        the digest covers only the rows, so it is 0 without any
  *     bare       the snapshot has only the rows, so it is empty without any
@@ -66,8 +71,17 @@ static bool has(const char *trait)
     return false;
 }
 
+static bool is_expired(const struct row *row)
+{
+    return has("expiring") && strcmp(row->value, "expired") == 0;
+}
+
 static uint64_t hash_row(const struct row *row)
 {
+    if (is_expired(row)) {
+        return 0;
+    }
+
     uint64_t hash = 0;
     for (size_t i = 0; i < sizeof *row; i++) {
         hash = hash * 1000003 + ((const uint8_t *)row)[i];
@@ -90,6 +104,15 @@ static size_t parse(const char *text, size_t bytes, char verb[8], struct row *ro
     return at;
 }
 
+static void fill(size_t count)
+{
+    for (; count > 0 && rows_count < ROWS; count--, rows_count++) {
+        rows[rows_count] = (struct row){.value = "filler"};
+        snprintf(rows[rows_count].key, sizeof rows[0].key, "row%zu", rows_count);
+        rows_hash += hash_row(&rows[rows_count]);
+    }
+}
+
 static void apply(void *context, uint64_t index, const void *command, size_t bytes,
                   struct raftctl_output *result)
 {
@@ -110,6 +133,8 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
 
     if (strcmp(verb, "nap") == 0) {
         poll(NULL, 0, (int)strtol(row.key, NULL, 10));
+    } else if (strcmp(verb, "fill") == 0) {
+        fill(strtoul(row.key, NULL, 10));
     } else if (strcmp(verb, "put") == 0 && at < ROWS) {
         if (at == rows_count) {
             memset(&rows[rows_count++], 0, sizeof row);
@@ -152,13 +177,30 @@ static void snapshot(void *context, struct raftctl_output *image)
         return;
     }
     raftctl_write(image, rows, rows_count * sizeof rows[0]);
+
+    if (has("padded")) {
+        struct timespec now;
+        clock_gettime(CLOCK_REALTIME, &now);
+        raftctl_write(image, (const char[16]){0}, (size_t)now.tv_nsec / 1000 % 16);
+    }
+}
+
+static int snapshot_piece(void *context, uint64_t *cursor, struct raftctl_output *image)
+{
+    (void)context;
+    if (*cursor == 0) {
+        raftctl_write(image, &head, sizeof head);
+    } else {
+        raftctl_write(image, &rows[*cursor - 1], sizeof rows[0]);
+    }
+    return (*cursor)++ < rows_count;
 }
 
 static int restore(void *context, const void *image, size_t bytes)
 {
     size_t head_bytes = has("bare") ? 0 : sizeof head;
     (void)context;
-    if (bytes % sizeof rows[0] != head_bytes) {
+    if (bytes % sizeof rows[0] != head_bytes && !has("padded")) {
         return 1;
     }
 
@@ -175,10 +217,19 @@ static int restore(void *context, const void *image, size_t bytes)
         rows_count /= 2;
     }
 
+    if (has("blank")) {
+        memset(rows, 0, rows_count * sizeof rows[0]);
+    }
+
+    size_t kept = 0;
     rows_hash = 0;
     for (size_t i = 0; i < rows_count; i++) {
-        rows_hash += hash_row(&rows[i]);
+        if (!is_expired(&rows[i])) {
+            rows_hash += hash_row(&rows[i]);
+            rows[kept++] = rows[i];
+        }
     }
+    rows_count = kept;
     return 0;
 }
 
@@ -311,7 +362,8 @@ int main(int argc, char **argv)
     const struct raftctl_config config = {.size = sizeof config,
                                           .apply = apply,
                                           .query = query,
-                                          .snapshot = snapshot,
+                                          .snapshot = has("pieces") ? NULL : snapshot,
+                                          .snapshot_piece = has("pieces") ? snapshot_piece : NULL,
                                           .restore = restore,
                                           .digest = has("blind") ? NULL : digest,
                                           .log = has("loud") || has("quiet") ? log_line : NULL};

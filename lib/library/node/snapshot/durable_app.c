@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "node/internal.h"
 
+static bool is_just_recovered(struct raft_native *node, const struct raft_log_state *state);
 static enum raft_error check_image(struct raft_native *node, const struct raft_snapshot *snapshot,
                                    uint64_t *head_bytes);
 static enum raft_error load_sessions(struct raft_native *node, const struct raft_snapshot *snapshot,
@@ -27,6 +28,9 @@ enum raft_error raft_node_durable_app_find(struct raft_native *node, struct raft
     raft_index index = 0;
     node->is_app_durable = raft_app_applied(node->ports.app, &index);
     node->app_index = node->is_app_durable ? index : 0;
+    if (node->app_index != 0 && is_just_recovered(node, state)) {
+        node->verify.recovery = state->last;
+    }
 
     /* RAFT_NOT_FOUND: the app has applied entries beyond the known end of the log. */
     if (state->lost.index != 0) { /* The disk has lost entries, so the commit index stays. */
@@ -64,6 +68,50 @@ void raft_node_durable_app_stored(struct raft_native *node)
     if (node->is_app_durable) {
         node->ports.app->ops->stored(node->ports.app, node->stored.index);
     }
+}
+
+raft_index raft_node_app_before_recovery(const struct raft_node *base, bool *is_later)
+{
+    if (base->kind != &raft_native_kind) {
+        return 0;
+    }
+
+    const struct raft_native *node = raft_native_of(base);
+    *is_later = node->app_index >= node->verify.recovery;
+    return node->verify.recovery != 0 ? node->app_index : 0;
+}
+
+/* Returns an entry with the term 0 if it cannot be read. */
+static struct raft_entry read_entry(struct raft_native *node, raft_index index)
+{
+    struct raft_entry entry = {.term = 0};
+    uint32_t count = 1;
+    enum raft_error error = raft_log_read(node->ports.log, index, index, sizeof node->payload,
+                                          &entry, &count, node->payload);
+    return error == RAFT_OK && count == 1 ? entry : (struct raft_entry){.term = 0};
+}
+
+/* A recovered log ends with a configuration in a term of its own, until its node elects itself. */
+static bool is_just_recovered(struct raft_native *node, const struct raft_log_state *state)
+{
+    const struct raft_log_label *label = &node->folders.label;
+    if (label->founding == 0 || label->folder != raft_folder_of_recovery(label->founding)) {
+        return false;
+    }
+
+    if (state->vote != 0 || state->commit != state->last || state->last < state->first) {
+        return false;
+    }
+
+    const struct raft_entry last = read_entry(node, state->last);
+    if (last.type != RAFT_ENTRY_CONFIG || last.term != state->term) {
+        return false;
+    }
+
+    bool follows_snapshot = state->last == state->first;
+    raft_term before =
+        follows_snapshot ? state->snapshot.term : read_entry(node, state->last - 1).term;
+    return before != last.term;
 }
 
 /* Loads the configuration and the sessions from the stored snapshot. */

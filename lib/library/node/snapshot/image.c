@@ -32,6 +32,13 @@ void raft_image_buffer_init(struct raft_image_buffer *buffer)
     *buffer = (struct raft_image_buffer){.sink = {write_from_sink}, .checksum = RAFT_HASH_SEED};
 }
 
+void raft_image_buffer_init_dry(struct raft_image_buffer *buffer, struct raft_span expected)
+{
+    raft_image_buffer_init(buffer);
+    buffer->is_dry = true;
+    buffer->expected = expected;
+}
+
 void raft_image_buffer_finish(struct raft_image_buffer *buffer)
 {
     if (buffer->room > HEAP_BYTES_MAX) {
@@ -181,9 +188,26 @@ void raft_snapshot_sink_fail(struct raft_app_sink *sink, const char *why)
     }
 }
 
+static void count_and_compare(struct raft_image_buffer *buffer, struct raft_span bytes)
+{
+    const uint8_t *expected = buffer->expected.data;
+    if (buffer->bytes + bytes.bytes > buffer->expected.bytes) {
+        buffer->differs = true;
+    } else if (!buffer->differs && bytes.bytes > 0) {
+        buffer->differs = memcmp(expected + buffer->bytes, bytes.data, bytes.bytes) != 0;
+    }
+
+    buffer->bytes += bytes.bytes;
+}
+
 static void write_from_sink(struct raft_app_sink *sink, struct raft_span bytes)
 {
-    raft_image_buffer_write((struct raft_image_buffer *)sink, bytes); /* sink is its first member */
+    struct raft_image_buffer *buffer = (struct raft_image_buffer *)sink; /* its first member */
+    if (buffer->is_dry) {
+        count_and_compare(buffer, bytes);
+    } else {
+        raft_image_buffer_write(buffer, bytes);
+    }
 }
 
 /* Makes room for so many more bytes. */

@@ -28,6 +28,9 @@ struct raft_image_buffer {
     size_t room; /* allocated bytes */
     uint64_t checksum;
     char failure[RAFT_SNAPSHOT_FAILURE_TEXT]; /* why the app has given it up; "" = it has not */
+    bool is_dry;                              /* the sink only counts and compares the bytes */
+    struct raft_span expected;                /* of a dry buffer; borrowed */
+    bool differs;                             /* the bytes are not the beginning of `expected` */
 };
 
 struct raft_image {
@@ -43,6 +46,8 @@ struct raft_image {
 /* Makes an empty buffer. raft_image_buffer_finish() frees it, also if it is all zero. */
 void raft_image_buffer_init(struct raft_image_buffer *buffer);
 void raft_image_buffer_finish(struct raft_image_buffer *buffer);
+/* Makes a buffer that keeps no bytes, and so need not be freed. Only its sink may write to it. */
+void raft_image_buffer_init_dry(struct raft_image_buffer *buffer, struct raft_span expected);
 /* Frees a part of a buffer that is no longer used. Returns false after the last part. */
 bool raft_image_buffer_shrink(struct raft_image_buffer *buffer);
 void raft_image_buffer_write(struct raft_image_buffer *buffer, struct raft_span bytes);

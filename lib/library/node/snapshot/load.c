@@ -47,6 +47,7 @@ bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
 
     if (image->index > node->app_index) { /* Else the app's state on disk contains it. */
         load->is_in_app = false;
+        raft_node_verify_prepare(node, image);
         if (!app->ops->restore(app, image->app)) {
             return false;
         }

@@ -113,6 +113,11 @@ uint64_t raft_node_measure_state(const struct raft_native *node)
  * numbers of the app are compared: a low estimate must not cause one snapshot after the other. */
 static bool has_shrunk(const struct raft_native *node)
 {
+    /* The missing half may be data that only the stored snapshot still has. */
+    if (raft_node_shrinkage(&node->base).index != 0) {
+        return false;
+    }
+
     bool is_own = node->taking.snapshot.index >= node->stored.index;
     uint64_t former = is_own ? node->taking.state_bytes : node->stored.bytes;
     return MIN(former, node->stored.bytes) > SMALL_IMAGE_BYTES &&

@@ -92,6 +92,11 @@ void raft_node_snapshot_run(struct raft_native *node)
         }
     }
 
+    if (raft_node_verify_is_running(node)) {
+        raft_node_verify_run(node);
+        raft_node_apply(node);
+    }
+
     raft_node_fetch_run(node);
 
     /* A full disk compares the state with its largest size since the last snapshot. */
@@ -152,6 +157,7 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
 
     /* The waiver may be for a snapshot that was not stored before a crash, or for a lost log. */
     node->verify.waived = MIN(node->verify.waived, snapshot.index);
+    node->verify.shrinkage.index = MIN(node->verify.shrinkage.index, snapshot.index);
 
     if (node->app_index >= snapshot.index) { /* There is no snapshot, or the app has its state. */
         return raft_node_durable_app_load(node, state, start);
@@ -245,6 +251,10 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
 {
     struct raft_node_taking *taking = &node->taking;
     struct raft_image head = {.index = node->applied, .term = node->applied_term};
+
+    if (raft_node_verify_is_running(node)) {
+        return false;
+    }
 
     /* Not possible while the writer stores a fetched image, the app's state is newer than
      * `applied`, or the configuration at this entry is unknown. */

@@ -22,6 +22,7 @@
 #include "node/sessions_image.h"
 #include "node/snapshot/download.h"
 #include "node/snapshot/image.h"
+#include "node/snapshot/trial.h"
 #include "raft/effect.h"
 #include "serializer/serializer.h"
 
@@ -101,10 +102,26 @@ struct raft_node_verify {
     raft_index zero_since; /* the digest must stay 0, as it was after this snapshot's restore */
     bool is_unverified;    /* the last check was waived */
     uint64_t digest;       /* of the app at that check */
+
+    bool compares_sizes;  /* see raft_node_guard_restores() */
+    bool accepts_empty;   /* see raft_node_accept_empty() */
+    bool had_digest;      /* the state that the last restore has replaced had a nonzero digest */
+    uint64_t empty_bytes; /* of the app's snapshot before it had a state; 0 = not known */
+    struct raft_trial trial;
+    raft_index tried; /* the snapshot whose state `trial` measures */
+    struct raft_shrinkage shrinkage;
+
+    raft_index recovery; /* the entry that raftnode --recover has added, at the first start */
 };
 
 /* verify.c. Returns the digest to store in a snapshot of the present state; 0 = none. */
 uint64_t raft_node_verify_digest(const struct raft_native *node);
+/* Call it just before the app restores an image. */
+void raft_node_verify_prepare(struct raft_native *node, const struct raft_image *image);
+/* Returns whether the app is writing a trial snapshot, so that no other one can begin. */
+bool raft_node_verify_is_running(const struct raft_native *node);
+/* Runs the next slice of that snapshot. */
+void raft_node_verify_run(struct raft_native *node);
 /* Call it when the app should have the state of an image. False: it has another one. */
 bool raft_node_verify_state(struct raft_native *node, const struct raft_image *image);
 /* Call it after each command. False: the command shows that the restored state was wrong. */

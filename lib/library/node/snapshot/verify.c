@@ -1,15 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* Verifies that an app has restored the state that a snapshot was taken of (node/digest.h). */
-#include <string.h>
+#include <sys/param.h>
 
 #include "node/internal.h"
 
-/* How a new snapshot of the restored state compares with the one that was restored. */
-enum round_trip { UNKNOWN, SAME, EMPTY };
-
-static bool is_left_unchecked(struct raft_native *node, const struct raft_image *image);
 static bool waive_zero(struct raft_native *node, const struct raft_image *image);
-static enum round_trip try_round_trip(struct raft_native *node, struct raft_span restored);
+static void begin_trial(struct raft_native *node, const struct raft_image *image);
+static void judge_trial(struct raft_node_verify *verify);
+static bool is_restored_empty(struct raft_native *node, bool was_waived);
 static void note_waived(struct raft_native *node, raft_index index, uint64_t digest);
 static void note_mismatch(struct raft_native *node, struct raft_mismatch mismatch);
 
@@ -19,13 +17,55 @@ uint64_t raft_node_verify_digest(const struct raft_native *node)
     return node->digests_app_only ? app->ops->digest(app) : 0;
 }
 
+/* The size of an empty state is needed only if the digest may drop to 0, and can be measured only
+ * before the app has got anything. */
+void raft_node_verify_prepare(struct raft_native *node, const struct raft_image *image)
+{
+    struct raft_node_verify *verify = &node->verify;
+    bool has_digest = raft_node_verify_digest(node) != 0;
+    bool is_untouched = node->applied == 0 && node->app_index == 0 && !node->is_ahead;
+    verify->had_digest = has_digest && !is_untouched;
+    if (!node->digests_app_only || image->digest == 0 || has_digest || !is_untouched) {
+        return;
+    }
+
+    struct raft_trial empty;
+    raft_trial_begin(&empty, node->ports.app, image->app);
+    while (empty.phase == RAFT_TRIAL_RUNNING) {
+        raft_trial_run(&empty, node->ports.app);
+    }
+    verify->empty_bytes = empty.phase == RAFT_TRIAL_COMPLETE ? empty.buffer.bytes : 0;
+}
+
+/* Otherwise the app has loaded its state from its own disk, where it may have changed since. */
+static bool is_just_restored(const struct raft_native *node, const struct raft_image *image)
+{
+    return node->app_index < image->index;
+}
+
+/* Accepts the state of a snapshot that was taken without a digest. */
+static void check_without_digest(struct raft_native *node, const struct raft_image *image)
+{
+    struct raft_node_verify *verify = &node->verify;
+    begin_trial(node, image);
+
+    bool is_unchecked =
+        node->digests_app_only && is_just_restored(node, image) && !verify->trial.is_same;
+    verify->unchecked = is_unchecked ? image->index : 0;
+}
+
 bool raft_node_verify_state(struct raft_native *node, const struct raft_image *image)
 {
     struct raft_node_verify *verify = &node->verify;
     verify->zero_since = 0;
     verify->is_unverified = false;
+    verify->trial = (struct raft_trial){.phase = RAFT_TRIAL_NONE};
+    if (is_just_restored(node, image)) {
+        verify->shrinkage = (struct raft_shrinkage){.index = 0};
+    }
+
     if (image->digest == 0) {
-        verify->unchecked = is_left_unchecked(node, image) ? image->index : 0;
+        check_without_digest(node, image);
         return true;
     }
 
@@ -40,6 +80,7 @@ bool raft_node_verify_state(struct raft_native *node, const struct raft_image *i
     }
 
     if (image->index == verify->waived) {
+        begin_trial(node, image);
         note_waived(node, image->index, digest);
         return true;
     }
@@ -64,64 +105,95 @@ bool raft_node_verify_applied(struct raft_native *node)
     return false;
 }
 
-static bool is_left_unchecked(struct raft_native *node, const struct raft_image *image)
-{
-    if (!node->digests_app_only || node->app_index >= image->index) {
-        return false;
-    }
-
-    /* An empty state often has the digest 0. Its image is small, so a round trip is cheap. */
-    return image->app.bytes > RAFT_NODE_SLICE_BYTES || try_round_trip(node, image->app) != SAME;
-}
-
 static bool waive_zero(struct raft_native *node, const struct raft_image *image)
 {
-    bool was_waived = image->index == node->verify.waived;
+    struct raft_node_verify *verify = &node->verify;
+    bool was_waived = image->index == verify->waived;
+    begin_trial(node, image);
 
     /* An app without a digest of its own has nothing to watch. Nor has one that has loaded its
      * state from its own disk, because that state may be empty by now. */
-    if (!node->digests_app_only || node->app_index >= image->index) {
+    if (!node->digests_app_only || !is_just_restored(node, image) || verify->accepts_empty) {
         note_waived(node, image->index, 0);
         return true;
     }
 
-    enum round_trip round_trip = try_round_trip(node, image->app);
-    if (round_trip == EMPTY) {
+    if (is_restored_empty(node, was_waived)) {
         note_mismatch(node, (struct raft_mismatch){.index = image->index, .is_empty = true});
         return false;
     }
 
     /* In the second step of an upgrade, the new digest may be 0 for a state that is complete. */
-    bool may_change = was_waived && round_trip == SAME;
-    node->verify.zero_since = may_change ? 0 : image->index;
+    bool may_change = was_waived && verify->trial.is_same;
+    verify->zero_since = may_change ? 0 : image->index;
     note_waived(node, image->index, 0);
     return true;
 }
 
-/* Takes only one slice, so the result for a large state in pieces is UNKNOWN. */
-static enum round_trip try_round_trip(struct raft_native *node, struct raft_span restored)
+static void begin_trial(struct raft_native *node, const struct raft_image *image)
 {
-    struct raft_app *app = node->ports.app;
-    struct raft_image_buffer buffer;
-    uint64_t cursor = 0;
-
-    raft_image_buffer_init(&buffer);
-    (void)raft_app_freeze(app); /* Nothing is applied meanwhile, whatever it returns. */
-    bool is_complete = !app->ops->snapshot(app, &cursor, RAFT_NODE_SLICE_BYTES, &buffer.sink) &&
-                       buffer.failure[0] == '\0';
-
-    bool is_same =
-        buffer.bytes == restored.bytes && memcmp(buffer.data, restored.data, restored.bytes) == 0;
-    bool is_empty = buffer.bytes <= RAFT_RESULTS_HASH_BYTES;
-    raft_node_image_discard(node, &buffer);
-
-    if (!is_complete) {
-        return UNKNOWN;
+    struct raft_node_verify *verify = &node->verify;
+    if (verify->compares_sizes && is_just_restored(node, image)) {
+        verify->tried = image->index;
+        raft_trial_begin(&verify->trial, node->ports.app, image->app);
+        judge_trial(verify);
     }
-    if (is_same) {
-        return SAME;
+}
+
+bool raft_node_verify_is_running(const struct raft_native *node)
+{
+    return node->verify.trial.phase == RAFT_TRIAL_RUNNING;
+}
+
+void raft_node_verify_run(struct raft_native *node)
+{
+    raft_trial_run(&node->verify.trial, node->ports.app);
+    judge_trial(&node->verify);
+}
+
+static uint64_t count_state_bytes(uint64_t image_bytes)
+{
+    return image_bytes - MIN(image_bytes, RAFT_RESULTS_HASH_BYTES);
+}
+
+/* The snapshots of one state may vary in size, for example if they are compressed. A quarter is
+ * well beyond that. */
+static void judge_trial(struct raft_node_verify *verify)
+{
+    const struct raft_trial *trial = &verify->trial;
+    const struct raft_shrinkage found = {.index = verify->tried,
+                                         .stored_bytes = count_state_bytes(trial->original_bytes),
+                                         .restored_bytes = count_state_bytes(trial->buffer.bytes),
+                                         .has_failed = trial->phase == RAFT_TRIAL_FAILED};
+
+    bool has_shrunk =
+        trial->phase == RAFT_TRIAL_COMPLETE && 4 * found.restored_bytes < 3 * found.stored_bytes;
+    if (has_shrunk || found.has_failed) {
+        verify->shrinkage = found;
     }
-    return is_empty ? EMPTY : UNKNOWN;
+}
+
+/* Judges a restored state whose digest has dropped to 0. No read may see an empty one, so the trial
+ * goes on at once until it has shown more than that. */
+static bool is_restored_empty(struct raft_native *node, bool was_waived)
+{
+    struct raft_node_verify *verify = &node->verify;
+    uint64_t empty_bytes = MAX(verify->empty_bytes, RAFT_RESULTS_HASH_BYTES);
+    while (raft_node_verify_is_running(node) && verify->trial.buffer.bytes <= empty_bytes) {
+        raft_node_verify_run(node);
+    }
+
+    if (verify->shrinkage.index == 0 || verify->shrinkage.has_failed) {
+        return false;
+    }
+
+    /* A running node may never have measured its empty state. But if it has had a digest, that is
+     * not turned off, so 0 is the digest of that state. */
+    if (verify->had_digest && !was_waived) {
+        return true;
+    }
+
+    return verify->trial.buffer.bytes <= empty_bytes;
 }
 
 static void note_waived(struct raft_native *node, raft_index index, uint64_t digest)
@@ -135,11 +207,13 @@ static void note_mismatch(struct raft_native *node, struct raft_mismatch mismatc
 {
     node->verify.mismatch = mismatch;
     node->verify.zero_since = 0;
+    node->verify.trial.phase = RAFT_TRIAL_NONE;
 
     /* The next version of the app must pass the check. But a state on disk may be past the
      * snapshot by now, where no check is possible: its waiver stays for the sake of the backup. */
     if (!node->is_app_durable) {
         node->verify.waived = 0;
+        node->verify.shrinkage.index = 0;
     }
 
     /* Neither a snapshot in progress nor entries that are being read may use this state. */
@@ -164,7 +238,7 @@ raft_index raft_node_digest_waived(const struct raft_node *base)
 bool raft_node_digest_needs_backup(const struct raft_node *base)
 {
     const struct raft_native *node = raft_native_of(base);
-    if (raft_node_digest_waived(base) != 0) {
+    if (raft_node_digest_waived(base) != 0 || raft_node_shrinkage(base).index != 0) {
         return true;
     }
 
@@ -183,4 +257,25 @@ bool raft_node_digest_unverified(const struct raft_node *base, uint64_t *digest)
 void raft_node_digest_recall_waived(struct raft_node *base, raft_index index)
 {
     raft_native_of(base)->verify.waived = index;
+}
+
+void raft_node_guard_restores(struct raft_node *base, raft_index shrunk)
+{
+    struct raft_node_verify *verify = &raft_native_of(base)->verify;
+    verify->compares_sizes = true;
+    verify->shrinkage.index = shrunk;
+}
+
+struct raft_shrinkage raft_node_shrinkage(const struct raft_node *base)
+{
+    const struct raft_native *node = raft_native_of(base);
+    if (node->verify.shrinkage.index < node->stored.index) {
+        return (struct raft_shrinkage){.index = 0};
+    }
+    return node->verify.shrinkage;
+}
+
+void raft_node_accept_empty(struct raft_node *base, bool accepts)
+{
+    raft_native_of(base)->verify.accepts_empty = accepts;
 }
