@@ -18,8 +18,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/quote.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "comms/endpoint.h"
 #include "copy.h"
 #include "log/directory.h"
@@ -83,35 +87,94 @@ static enum raft_error check_cluster(struct copy *copy, const char *source, cons
     if (copy->identity.cluster == raft_spec_stores(spec)) {
         return RAFT_OK;
     }
-    return WITH_MESSAGE(
-        copy, RAFT_FOREIGN,
-        "%s belongs to cluster %016" PRIx64 ", but %s describes cluster %016" PRIx64
-        ": use the cluster.json that the data was created with. If that is lost, set "
-        "\"%s\": \"%016" PRIx64 "\" in this one, on all hosts",
-        source, copy->identity.cluster, spec_file, raft_spec_stores(spec),
-        spec->stores != 0 ? "stores" : "cluster", copy->identity.cluster);
+    return WITH_MESSAGE(copy, RAFT_FOREIGN,
+                        "%s belongs to cluster %016" PRIx64 ", but %s describes cluster %016" PRIx64
+                        ": use the cluster.json that the data was created with",
+                        copy_name(source), copy->identity.cluster, spec_file,
+                        raft_spec_stores(spec));
 }
 
 /* --backup needs neither --id nor --spec. If they are given, the data must belong to them. */
-static enum raft_error check_identity(const struct node_options *options, struct copy *copy)
+static enum raft_error check_identity(const struct node_options *options,
+                                      const struct raft_spec *spec, struct copy *copy)
 {
-    static struct parts parts; /* large */
     if (options->id != 0 && options->id != copy->identity.node) {
         return WITH_MESSAGE(copy, RAFT_FOREIGN,
                             "%s contains the data of n%u, not of n%u: check --data and --id",
                             options->data, copy->identity.node, options->id);
     }
 
+    return spec != NULL ? check_cluster(copy, options->data, options->spec, spec) : RAFT_OK;
+}
+
+/* Returns the cluster of a backup, or NULL if that is not known. */
+static const struct raft_spec *find_spec(const struct node_options *options)
+{
+    static struct parts parts; /* large */
     if (options->spec == NULL) {
-        return RAFT_OK;
+        return NULL;
     }
 
     if (read_spec(options, &parts) != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: backup: warning: --spec is ignored: %s\n", parts.message);
-        return RAFT_OK;
+        return NULL;
+    }
+    return &parts.spec;
+}
+
+/* Returns when the store was last written; 0 = unknown. Older versions have no last_write. */
+static uint64_t find_written_ns(const char *store)
+{
+    struct raft_last_write_found found;
+    raft_last_write_read(store, &found);
+    if (found.record.time != 0) {
+        return found.record.time;
     }
 
-    return check_cluster(copy, options->data, options->spec, &parts.spec);
+    char path[PATH_MAX + 16];
+    struct stat status;
+    (void)snprintf(path, sizeof path, "%s/data.mdb", store);
+    return stat(path, &status) == 0 ? (uint64_t)status.st_mtime * NS_PER_S : 0;
+}
+
+/* Call it before this process opens the store. */
+static struct raft_log_description describe(const struct node_options *options,
+                                            const struct raft_spec *spec)
+{
+    struct raft_log_description description = {.made_ns = raft_clock_read(CLOCK_REALTIME)};
+    if (spec != NULL) {
+        description.cluster = spec->cluster;
+        raft_text_format(description.name, sizeof description.name, "%s", spec->name);
+        memcpy(description.app, spec->app, sizeof description.app);
+    }
+
+    char store[PATH_MAX];
+    copy_find_store(options->data, store);
+    if (!options->offline && !raft_directory_is_in_use(store)) {
+        description.written_ns = find_written_ns(store);
+    }
+    return description;
+}
+
+/* The other nodes may have gone on without this one. */
+static void warn_if_outdated(const struct node_options *options, const struct copy *copy,
+                             uint64_t written_ns)
+{
+    char time[40];
+    raft_clock_text(written_ns, true, time, sizeof time);
+    if (written_ns != 0) {
+        (void)fprintf(stderr,
+                      "raftnode: backup: warning: no node is running on %s, which was last written "
+                      "at %s, so the backup lacks any later writes of the cluster\n",
+                      options->data, time);
+    }
+
+    if (copy->config.count > 0 && raft_config_flags(&copy->config, copy->identity.node) == 0) {
+        (void)fprintf(stderr,
+                      "raftnode: backup: warning: n%u is not a member of the cluster in its own "
+                      "log, so the backup may lack later writes. Back up another node\n",
+                      copy->identity.node);
+    }
 }
 
 /* Is the file inside a node's store? A backup there could replace a file of the log. */
@@ -128,11 +191,12 @@ static bool is_in_store(const char *file)
     return access(lock, F_OK) == 0 || access(origin, F_OK) == 0;
 }
 
-static enum raft_error open_data(const struct node_options *options, struct copy *copy)
+static enum raft_error open_data(const struct node_options *options, const struct raft_spec *spec,
+                                 struct copy *copy)
 {
     enum raft_error error = copy_open_folder(copy, options->data);
     if (error == RAFT_OK) {
-        error = check_identity(options, copy);
+        error = check_identity(options, spec, copy);
     }
     if (error == RAFT_OK) {
         error = check_source(options, copy);
@@ -140,9 +204,10 @@ static enum raft_error open_data(const struct node_options *options, struct copy
     return error;
 }
 
-/* A backup to stdout is assembled in TMPDIR or, if that fails, in the data directory. Only trying
+/* A backup to a stream is assembled in TMPDIR or, if that fails, in the data directory. Only trying
  * shows whether TMPDIR is large enough, because it may have a quota or other users. */
-static enum raft_error copy_to_scratch(const struct node_options *options, struct copy *copy)
+static enum raft_error copy_to_scratch(const struct node_options *options,
+                                       const struct raft_spec *spec, struct copy *copy)
 {
     const char *scratch = getenv("TMPDIR");
     if (scratch != NULL && scratch[0] != '\0') {
@@ -154,7 +219,7 @@ static enum raft_error copy_to_scratch(const struct node_options *options, struc
         (void)fprintf(stderr, "raftnode: backup: warning: %s; using the data directory instead\n",
                       copy->message);
         copy_close(copy);
-        error = open_data(options, copy);
+        error = open_data(options, spec, copy);
         if (error != RAFT_OK) {
             return error;
         }
@@ -168,39 +233,69 @@ static enum raft_error copy_to_scratch(const struct node_options *options, struc
     return error;
 }
 
-static int back_up(const struct node_options *options)
+static bool is_pipe(const char *file)
 {
-    static struct copy copy;
-    char path[PATH_MAX];
     struct stat status;
-    const char *file = options->backup;
+    return stat(file, &status) == 0 && S_ISFIFO(status.st_mode);
+}
+
+static enum raft_error check_target(struct copy *copy, const char *file)
+{
+    struct stat status;
     bool is_stdout = strcmp(file, "-") == 0;
     bool is_special = !is_stdout && lstat(file, &status) == 0 && !S_ISREG(status.st_mode);
-
-    if (is_special || (is_stdout && isatty(STDOUT_FILENO))) {
-        return finish_job(&copy, "backup",
-                          WITH_MESSAGE(&copy, RAFT_INVALID,
-                                       "%s is %s; specify a file, or use - and redirect the output",
-                                       file, is_stdout ? "a terminal" : "not a regular file"));
+    if ((is_special && !is_pipe(file)) || (is_stdout && isatty(STDOUT_FILENO))) {
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s is %s; specify a file, or use - and redirect the output", file,
+                            is_stdout ? "a terminal" : "not a regular file");
     }
 
     if (!is_stdout && is_in_store(file)) {
-        return finish_job(
-            &copy, "backup",
-            WITH_MESSAGE(&copy, RAFT_INVALID,
-                         "%s is in the data directory of a node; choose another location", file));
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s is in the data directory of a node; choose another location", file);
+    }
+    return RAFT_OK;
+}
+
+static enum raft_error send_backup(struct copy *copy, const char *file)
+{
+    int fd = strcmp(file, "-") == 0 ? dup(STDOUT_FILENO) : open(file, O_WRONLY | O_CLOEXEC);
+    enum raft_error error = fd >= 0 ? copy_send(copy, fd) : copy_fail(copy, "write to", file);
+    raft_file_close(&fd);
+    return error;
+}
+
+static int back_up(const struct node_options *options)
+{
+    static struct copy copy;
+    const char *file = options->backup;
+    enum raft_error error = check_target(&copy, file);
+    if (error != RAFT_OK) {
+        return finish_job(&copy, "backup", error);
     }
 
+    const struct raft_spec *spec = find_spec(options);
+    const struct raft_log_description description = describe(options, spec);
+    bool is_stream = strcmp(file, "-") == 0 || is_pipe(file);
+    char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s", file);
-    enum raft_error error = open_data(options, &copy);
+
+    error = open_data(options, spec, &copy);
     if (error == RAFT_OK) {
-        error = is_stdout ? copy_to_scratch(options, &copy) : copy_log(&copy, dirname(path));
+        error = is_stream ? copy_to_scratch(options, spec, &copy) : copy_log(&copy, dirname(path));
     }
     if (error == RAFT_OK) {
-        error = copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1);
+        error = raft_log_describe(copy.to, &description);
+        error = WITH_MESSAGE(&copy, error, "cannot write the backup: %s", raft_error_text(error));
     }
     if (error == RAFT_OK) {
-        (void)fprintf(is_stdout ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
+        error = is_stream ? send_backup(&copy, file)
+                          : copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1);
+    }
+
+    if (error == RAFT_OK) {
+        warn_if_outdated(options, &copy, description.written_ns);
+        (void)fprintf(is_stream ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
     }
 
@@ -288,6 +383,39 @@ static enum raft_error mark_unfinished(struct copy *copy, const char *data)
     return WITH_MESSAGE(copy, raft_directory_sync(data), "cannot sync %s", data);
 }
 
+static void offer_other_cluster(const struct node_options *options, struct copy *copy)
+{
+    raft_text_append(copy->message, sizeof copy->message,
+                     ". To give the data to this cluster instead, run: raftnode --spec %s --id %u "
+                     "--data %s --recover %s --other-cluster%s",
+                     raft_quote_word(options->spec).text, options->id,
+                     raft_quote_word(options->data).text, raft_quote_word(options->recover).text,
+                     options->accept_loss ? " --accept-loss" : "");
+}
+
+/* Checks that the cluster of --spec may have the source, and gives the copy that cluster's id. */
+static enum raft_error claim_source(const struct node_options *options,
+                                    const struct raft_spec *spec, struct copy *copy)
+{
+    const char *app = copy->description.app;
+    if (app[0] != '\0' && strcmp(app, spec->app) != 0) {
+        return WITH_MESSAGE(copy, RAFT_FOREIGN,
+                            "%s contains data of the app %s, but %s describes a cluster with the "
+                            "app %s: recover it for a cluster with the app %s",
+                            copy_name(options->recover), app, options->spec, spec->app, app);
+    }
+
+    if (options->other_cluster) {
+        copy->identity.cluster = raft_spec_stores(spec);
+    }
+
+    enum raft_error error = check_cluster(copy, options->recover, options->spec, spec);
+    if (error != RAFT_OK) {
+        offer_other_cluster(options, copy);
+    }
+    return error;
+}
+
 static enum raft_error open_source(const struct node_options *options, const struct raft_spec *spec,
                                    struct copy *copy)
 {
@@ -299,7 +427,7 @@ static enum raft_error open_source(const struct node_options *options, const str
         is_folder ? copy_open_folder(copy, source) : copy_open_file(copy, source, options->data);
 
     if (error == RAFT_OK && options->spec != NULL) {
-        error = check_cluster(copy, source, options->spec, spec);
+        error = claim_source(options, spec, copy);
     }
     if (error != RAFT_OK) {
         return error;

@@ -15,11 +15,14 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/hash.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "former.h"
 #include "log/copy.h"
 #include "log/directory.h"
 #include "log/log_journal.h"
@@ -132,13 +135,17 @@ static void remove_link_folders(const char *directory)
     (void)closedir(list);
 }
 
-enum raft_error copy_open_folder(struct copy *copy, const char *folder)
+void copy_find_store(const char *folder, char store[PATH_MAX])
 {
-    char inner[PATH_MAX]; /* A program that embeds a node keeps its log in the subfolder "log". */
-    (void)snprintf(inner, sizeof inner, "%s/log/owner.lock", folder);
-    if (access(inner, F_OK) == 0) {
-        folder = dirname(inner);
-    }
+    (void)snprintf(store, PATH_MAX, "%s/log/owner.lock", folder);
+    bool is_embedded = access(store, F_OK) == 0;
+    (void)snprintf(store, PATH_MAX, is_embedded ? "%s/log" : "%s", folder);
+}
+
+enum raft_error copy_open_folder(struct copy *copy, const char *data)
+{
+    char folder[PATH_MAX];
+    copy_find_store(data, folder);
 
     enum raft_error error =
         raft_log_open_fixed(folder, &copy->from, &copy->identity, &copy->is_checked, copy->message,
@@ -196,36 +203,108 @@ void copy_warn_of_loss(const char *folder, const char *job)
     copy_close(&copy);
 }
 
-enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory)
+bool copy_is_backup(const char *path)
+{
+    struct stat status;
+    return strcmp(path, "-") == 0 || (stat(path, &status) == 0 && !S_ISDIR(status.st_mode));
+}
+
+const char *copy_name(const char *path)
+{
+    return strcmp(path, "-") == 0 || raft_directory_is_open_file(path) ? "the input" : path;
+}
+
+/* Adds what the first bytes of a file show about it. */
+static void explain_other_format(struct copy *copy, int fd)
+{
+    static const struct {
+        off_t offset;
+        const char *magic;
+        const char *advice;
+    } formats[] = {
+        {0, "\x1f\x8b", "it is compressed; decompress it with gzip -d"},
+        {0, "\xfd\x37zXZ", "it is compressed; decompress it with xz -d"},
+        {0, "\x28\xb5\x2f\xfd", "it is compressed; decompress it with zstd -d"},
+        {0, "\x04\x22\x4d\x18", "it is compressed; decompress it with lz4 -d"},
+        {0, "BZh", "it is compressed; decompress it with bzip2 -d"},
+        {0, "PK\x03\x04", "it is a zip archive; unpack it, and pass the backup or directory in it"},
+        {257, "ustar", "it is a tar archive; unpack it, and pass the backup or directory in it"},
+    };
+
+    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+        char found[8] = "";
+        if (pread(fd, found, strlen(formats[i].magic), formats[i].offset) > 0 &&
+            strcmp(found, formats[i].magic) == 0) {
+            raft_text_append(copy->message, sizeof copy->message, ": %s", formats[i].advice);
+            return;
+        }
+    }
+
+    if (raft_table_has_magic(fd)) {
+        raft_text_append(copy->message, sizeof copy->message,
+                         ": it is truncated or damaged, or only one file of a data directory");
+    }
+}
+
+/* Opens the store in a regular file. The log opens the file again, so `fd` may then be closed. */
+static enum raft_error open_descriptor(struct copy *copy, int fd, const char *file)
 {
     char path[FD_PATH_BYTES];
+    enum raft_error error = copy_open_folder(copy, path_of(fd, path));
+    if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
+        error = RAFT_CORRUPT; /* a data.mdb without its journal */
+    }
+
+    if (error == RAFT_OK) {
+        copy->description = raft_log_read_description(copy->from);
+        return RAFT_OK;
+    }
+
+    if (error == RAFT_CORRUPT || error == RAFT_NOT_FOUND || lseek(fd, 0, SEEK_END) == 0) {
+        error = raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
+                               "%s is not a complete backup", copy_name(file));
+        explain_other_format(copy, fd);
+    }
+    return error;
+}
+
+enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory)
+{
     int from = strcmp(file, "-") == 0 ? dup(STDIN_FILENO) : open(file, O_RDONLY | O_CLOEXEC);
     if (from < 0) {
         return copy_fail(copy, "read", file);
     }
 
-    int to = make_unnamed_file(directory);
-    bool is_copied = to >= 0 && copy_backup(from, to);
-    enum raft_error error = is_copied ? copy_open_folder(copy, path_of(to, path))
-                                      : copy_fail(copy, "copy the backup to", directory);
+    int fd = directory != NULL ? make_unnamed_file(directory) : dup(from);
+    bool is_ready = fd >= 0 && (directory == NULL || copy_backup(from, fd));
+    enum raft_error error =
+        is_ready ? open_descriptor(copy, fd, file)
+                 : copy_fail(copy, "copy the backup to", directory != NULL ? directory : file);
 
-    if (error == RAFT_OK && copy->state.lost.index == RAFT_LOG_LOST_UNKNOWN) {
-        error = RAFT_CORRUPT; /* a data.mdb without its journal */
-    }
-
-    /* If the copy has failed, nothing is known about the backup. */
-    bool is_incomplete =
-        error == RAFT_CORRUPT || error == RAFT_NOT_FOUND || lseek(to, 0, SEEK_CUR) == 0;
-    if (is_copied && error != RAFT_OK && is_incomplete) {
-        error = raft_text_fail(copy->message, sizeof copy->message, RAFT_CORRUPT,
-                               "%s is not a complete backup. If it is an archive, "
-                               "unpack it and pass the directory",
-                               file);
-    }
-
-    (void)close(from);
-    (void)close(to); /* The log has read what was written. */
+    raft_file_close(&from);
+    raft_file_close(&fd);
     return error;
+}
+
+enum raft_error copy_read_entry(struct copy *copy, raft_index index, struct copy_entry *found)
+{
+    if (index == copy->state.snapshot.index && index < copy->state.first) {
+        *found = (struct copy_entry){.term = copy->state.snapshot.term};
+        return RAFT_OK;
+    }
+
+    struct raft_entry entry = {.term = 0};
+    uint32_t count = 1;
+    enum raft_error error =
+        raft_log_read(copy->from, index, index, sizeof buffer, &entry, &count, buffer);
+    if (error != RAFT_OK) {
+        return raft_text_fail(copy->message, sizeof copy->message, error,
+                              "cannot read entry %" PRIu64 ": %s", index, raft_error_text(error));
+    }
+
+    *found = (struct copy_entry){
+        .term = entry.term, .hash = raft_hash_bytes(RAFT_HASH_SEED, entry.data, entry.bytes) | 1};
+    return RAFT_OK;
 }
 
 static void update_config(struct copy *copy, const struct raft_entry *entry)
@@ -385,6 +464,12 @@ static enum raft_error save_backup(struct copy *copy, int folder, const struct c
     }
 
     bool is_saved = fd >= 0 && copy_to_end(copy->fd, fd) && finish_file(fd, target);
+    if (is_saved && !keep_former_file(target->file, copy->fd)) {
+        enum raft_error error = copy_fail(copy, "keep the present", target->file);
+        raft_file_close(&fd);
+        return error;
+    }
+
     if (is_saved) {
         is_saved = is_unnamed ? give_name(fd, target->part, target->file)
                               : rename(target->part, target->file) == 0;
@@ -438,15 +523,16 @@ static int lock_folder_of(const char *file)
     return folder;
 }
 
+enum raft_error copy_send(struct copy *copy, int fd)
+{
+    raft_log_close(&copy->to);
+    return copy_to_end(copy->fd, fd) ? RAFT_OK : copy_fail(copy, "write to", "the output");
+}
+
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group)
 {
     raft_log_close(&copy->to);
-
-    if (strcmp(file, "-") == 0) {
-        return copy_to_end(copy->fd, STDOUT_FILENO) ? RAFT_OK
-                                                    : copy_fail(copy, "write to", "the output");
-    }
 
     /* In a store, FILE.part is the mark of --recover. */
     struct copy_target target = {.file = file, .owner = owner, .group = group};

@@ -13,7 +13,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "log/log.h"
+#include "log/description.h"
 #include "node/metadata.h"
 
 enum { COPY_MESSAGE_BYTES = PATH_MAX + 512 };
@@ -23,8 +23,9 @@ struct copy {
     struct raft_log_identity identity; /* of `from`; may be changed before copy_log() */
     struct raft_log_label label;       /* a new folder, and the founding of `from`; likewise */
     struct raft_log_state state;       /* of from */
-    bool is_checked;                   /* a loss of the newest writes of `from` would be noticed */
-    struct raft_config config;         /* the newest one that copy_log() found; count 0 = none */
+    struct raft_log_description description; /* of `from`, if that is a backup */
+    bool is_checked;           /* a loss of the newest writes of `from` would be noticed */
+    struct raft_config config; /* the newest one that copy_log() found; count 0 = none */
     struct raft_member_place places[RAFT_NODES_MAX]; /* the members' endpoints in `config` */
     uint32_t places_count;
     struct raft_log *to; /* the new store */
@@ -46,17 +47,41 @@ enum raft_error copy_check_complete(struct copy *copy, const char *job) RAFT_MUS
 /* Warns on stderr if the log in this folder has lost entries, or may have. */
 void copy_warn_of_loss(const char *folder, const char *job);
 
-/* Opens a backup; "-" is the standard input. It needs disk space in `directory`. */
+/* Opens a backup; "-" is the standard input. It needs disk space in `directory`. If that is
+ * NULL, it opens a regular file in place. */
 enum raft_error copy_open_file(struct copy *copy, const char *file,
                                const char *directory) RAFT_MUST_USE;
+
+/* Returns whether the path is "-", or anything but a directory. */
+bool copy_is_backup(const char *path);
+
+/* Returns what messages call a backup or directory. */
+const char *copy_name(const char *path);
+
+/* Writes the directory of the store in a data folder. A program that embeds a node keeps its store
+ * in the subfolder "log". */
+void copy_find_store(const char *folder, char store[PATH_MAX]);
+
+struct copy_entry {
+    raft_term term;
+    uint64_t hash; /* of the payload; 0 = only the snapshot is left of this entry */
+};
+
+/* Describes an entry of the source, or the last one of its snapshot. */
+enum raft_error copy_read_entry(struct copy *copy, raft_index index,
+                                struct copy_entry *found) RAFT_MUST_USE;
 
 /* Writes snapshot and entries into a new store, which needs disk space in `directory`. */
 enum raft_error copy_log(struct copy *copy, const char *directory) RAFT_MUST_USE;
 
-/* Replaces the file by the new store; "-" is the standard output. store is the data folder in which
- * it will run, or NULL for a backup. An owner or group of -1 is not changed. */
+/* Replaces the file by the new store. store is the data folder in which
+ * it will run, or NULL for a backup, which replaces only an earlier one (former.h). An owner or
+ * group of -1 is not changed. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group) RAFT_MUST_USE;
+
+/* Writes the new store to an open pipe or file. */
+enum raft_error copy_send(struct copy *copy, int fd) RAFT_MUST_USE;
 
 /* Call it also after an error. */
 void copy_close(struct copy *copy);

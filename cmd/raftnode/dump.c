@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "copy.h"
 #include "log/log.h"
@@ -77,14 +78,34 @@ static void print_lost(const struct raft_log_state *state)
     raft_json_free(&json);
 }
 
+static const char *find_scratch(void)
+{
+    const char *directory = getenv("TMPDIR");
+    return directory != NULL && directory[0] != '\0' ? directory : "/tmp";
+}
+
+static void print_description(const struct raft_log_description *about)
+{
+    char time[40] = "unknown";
+    if (about->made_ns != 0) {
+        raft_clock_text(about->made_ns, true, time, sizeof time);
+    }
+
+    (void)fprintf(stderr, "cluster name: %s, app: %s, made: %s\n",
+                  about->name[0] != '\0' ? about->name : "unknown",
+                  about->app[0] != '\0' ? about->app : "unknown", time);
+
+    if (about->written_ns != 0) {
+        raft_clock_text(about->written_ns, true, time, sizeof time);
+        (void)fprintf(stderr, "warning: its node was not running, and had last written at %s\n",
+                      time);
+    }
+}
+
 /* Copies a backup as --recover does, which checks each entry and the snapshot. */
 static enum raft_error open_backup(const struct node_options *options, struct copy *copy)
 {
-    const char *temporary = getenv("TMPDIR");
-    if (temporary == NULL || temporary[0] == '\0') {
-        temporary = "/tmp";
-    }
-
+    const char *temporary = find_scratch();
     enum raft_error error = copy_open_file(copy, options->dump, temporary);
     if (error == RAFT_OK) {
         error = copy_log(copy, temporary);
@@ -101,6 +122,7 @@ static enum raft_error open_backup(const struct node_options *options, struct co
                       ", founding %016" PRIx64 "\n",
                       copy->identity.node, copy->state.last, copy->identity.cluster,
                       copy->label.founding);
+        print_description(&copy->description);
     }
 
     return error;
@@ -121,17 +143,6 @@ static enum raft_error open_folder(const struct node_options *options, struct co
     }
 
     return error;
-}
-
-/* A backup is a file, or "-" for the standard input. */
-static bool names_backup(const char *path)
-{
-    struct stat status;
-    if (stat(path, &status) == 0) {
-        return !S_ISDIR(status.st_mode);
-    }
-
-    return strcmp(path, "-") == 0;
 }
 
 static enum raft_error print_log(struct raft_log *log, const struct node_options *options)
@@ -168,33 +179,40 @@ static enum raft_error print_log(struct raft_log *log, const struct node_options
     return print_range(log, options, first, MIN(last, state.last));
 }
 
-static enum raft_error read_last_term(struct copy *copy, raft_term *term)
+static void add_id(struct raft_json *json, const char *key, uint64_t id)
 {
-    const struct raft_log_state *state = &copy->state;
-    if (state->first > state->last) {
-        *term = state->snapshot.term;
-        return RAFT_OK;
-    }
-
-    struct raft_entry entry = {.term = 0};
-    uint32_t count = 1;
-    void *buffer = raft_malloc(BUFFER_BYTES);
-    enum raft_error error =
-        raft_log_read(copy->from, state->last, state->last, BUFFER_BYTES, &entry, &count, buffer);
-    *term = entry.term;
-    free(buffer);
-    return raft_text_fail(copy->message, sizeof copy->message, error,
-                          "cannot read the last entry: %s", raft_error_text(error));
+    char text[24];
+    (void)snprintf(text, sizeof text, "%016" PRIx64, id);
+    raft_json_add_string(json, key, text);
 }
 
-/* Prints {"index": 45, "term": 2, "founding": "..", "whole": true} for the log that --backup would
- * copy at this moment. */
-static int print_end(const char *folder, struct copy *copy)
+static void add_time(struct raft_json *json, const char *key, uint64_t ns)
 {
-    raft_term term = 0;
-    enum raft_error error = copy_open_folder(copy, folder);
+    char text[40];
+    raft_clock_text(ns, true, text, sizeof text);
+    raft_json_add_string(json, key, ns != 0 ? text : NULL);
+}
+
+static enum raft_error open_for_end(const char *source, struct copy *copy)
+{
+    if (!copy_is_backup(source)) {
+        return copy_open_folder(copy, source);
+    }
+
+    struct stat status;
+    bool is_file =
+        strcmp(source, "-") != 0 && stat(source, &status) == 0 && S_ISREG(status.st_mode);
+    return copy_open_file(copy, source, is_file ? NULL : find_scratch());
+}
+
+/* Prints {"index": 45, "term": 2, "founding": "..", "whole": true, ..} for a backup, or for the log
+ * that --backup would copy at this moment. */
+static int print_end(const char *source, struct copy *copy)
+{
+    struct copy_entry last = {.term = 0};
+    enum raft_error error = open_for_end(source, copy);
     if (error == RAFT_OK) {
-        error = read_last_term(copy, &term);
+        error = copy_read_entry(copy, copy->state.last, &last);
     }
 
     copy_close(copy);
@@ -202,13 +220,17 @@ static int print_end(const char *folder, struct copy *copy)
         return fail_job("dump", error, copy->message);
     }
 
-    char founding[24];
-    (void)snprintf(founding, sizeof founding, "%016" PRIx64, copy->label.founding);
+    const struct raft_log_description *about = &copy->description;
     struct raft_json *json = raft_json_object();
     raft_json_add_integer(json, "index", (int64_t)copy->state.last);
-    raft_json_add_integer(json, "term", (int64_t)term);
-    raft_json_add_string(json, "founding", founding);
+    raft_json_add_integer(json, "term", (int64_t)last.term);
+    add_id(json, "founding", copy->label.founding);
     raft_json_add_bool(json, "whole", copy->is_checked && copy->state.lost.index == 0);
+    add_id(json, "cluster", copy->identity.cluster);
+    raft_json_add_string(json, "name", about->name[0] != '\0' ? about->name : NULL);
+    raft_json_add_string(json, "app", about->app[0] != '\0' ? about->app : NULL);
+    add_time(json, "made", about->made_ns);
+    add_time(json, "stopped", about->written_ns);
     raft_json_print(json, stdout, false);
     raft_json_free(&json);
     return finish_output("dump");
@@ -221,7 +243,7 @@ int dump_log(const struct node_options *options)
         return print_end(options->dump, &copy);
     }
 
-    bool is_backup = names_backup(options->dump);
+    bool is_backup = copy_is_backup(options->dump);
     enum raft_error error = is_backup ? open_backup(options, &copy) : open_folder(options, &copy);
     if (error != RAFT_OK) {
         copy_close(&copy);

@@ -56,11 +56,14 @@ static const struct option_line rows[] = {
     {"lost", NULL, KIND_FLAG, AT(lost),
      "with --dump: print only the last index, before and after any data loss"},
     {"position", NULL, KIND_FLAG, AT(position),
-     "with --dump DIR: print only where the log ends, even while the node runs"},
+     "with --dump: print only where the log ends, even while the node runs"},
     {"backup", "FILE", KIND_TEXT, AT(backup),
      "back up --data, even while its node runs, and exit; - is stdout"},
+    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: do not warn if the node is stopped"},
     {"recover", "COPY", KIND_TEXT, AT(recover),
      "bootstrap a cluster in --data from a backup or directory, and exit; - is stdin"},
+    {"other-cluster", NULL, KIND_FLAG, AT(other_cluster),
+     "with --recover: accept the data of a cluster other than that of --spec"},
     {"accept-loss", NULL, KIND_FLAG, AT(accept_loss),
      "abandon the entries that the disk has lost, and exit"},
     {"check", NULL, KIND_FLAG, AT(check),
@@ -223,6 +226,10 @@ static bool check_copy_options(const struct node_options *options, const char *j
         return REFUSE("--recover needs --id (see --help)");
     }
 
+    if (options->other_cluster && options->spec == NULL) {
+        return REFUSE("--other-cluster needs --spec (see --help)");
+    }
+
     return true;
 }
 
@@ -280,6 +287,14 @@ static bool check_options(const struct node_options *options, char *message, siz
     const char *job;
     if (!find_job(options, &job, message, bytes)) {
         return false;
+    }
+
+    if (options->other_cluster && options->recover == NULL) {
+        return REFUSE("--other-cluster needs --recover (see --help)");
+    }
+
+    if (options->offline && options->backup == NULL) {
+        return REFUSE("--offline needs --backup (see --help)");
     }
 
     /* --dump needs no other option. */
@@ -356,7 +371,7 @@ void print_help(void)
     puts("usage: raftnode --spec FILE --id ID --data DIR [OPTION]...\n"
          "       raftnode CONFIG INDEX [--data DIR] [OPTION]...\n"
          "       raftnode --dump DIR|BACKUP [--first A] [--last B] [--json]\n"
-         "       raftnode --data DIR --backup FILE\n"
+         "       raftnode [--spec FILE] --data DIR --backup FILE\n"
          "       raftnode [--spec FILE] --id ID --data DIR --recover COPY\n"
          "Runs one node of a Raft cluster, and is usually started by raftctl. CONFIG is the\n"
          "config.json of a replicated message queue, and INDEX is this node's position in\n"

@@ -34,11 +34,13 @@ struct node_options {
     bool fresh;   /* the cluster is new: elect at once */
     bool lease_reads;
     bool json;
-    bool lost;        /* with a dump: only what the disk has lost */
-    bool position;    /* with a dump: only where the log ends */
-    bool accept_loss; /* let the store go on without the entries that the disk has lost */
-    bool check;       /* only report whether spec and table can be used */
-    bool status;      /* only print the status of the running node */
+    bool lost;          /* with a dump: only what the disk has lost */
+    bool position;      /* with a dump: only where the log ends */
+    bool accept_loss;   /* let the store go on without the entries that the disk has lost */
+    bool other_cluster; /* with recover: accept the data of another cluster */
+    bool offline;       /* with backup: no node is expected to run */
+    bool check;         /* only report whether spec and table can be used */
+    bool status;        /* only print the status of the running node */
     bool help;
     bool version;
 };

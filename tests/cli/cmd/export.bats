@@ -377,10 +377,10 @@ SH
 
 @test "export: the manual's backup of a container keeps the last one if it fails" {
   for block in 2 4; do
-    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -En '1s/^(docker|kubectl) /engine /p')
+    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -En '1s/(docker|kubectl) /engine /p')
     bash -c "engine() { echo $block; }; $line"
     run -64 bash -c "engine() { return 64; }; $line"
-    assert_equal "$(cat shop.backup)" "$block"
+    assert_equal "$(cat shop.backup) $(stat -c %a shop.backup)" "$block 600"
   done
 }
 

@@ -43,7 +43,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl down
   local last
   last=$(last_entry "$DATA" '["index"]')
-  run -0 raftnode --data "$DATA" --backup file
+  run -0 raftnode --data "$DATA" --backup file --offline
   assert_output "backup of n1 up to entry $last"
   run -0 recover a file
   assert_line --partial "a has the data of n1 up to entry $last."
@@ -86,6 +86,24 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -65 raftnode --dump - < <(head -c 10000 file)
   run -65 prlimit --fsize=1000000 "$(dirname "$RAFTCTL_BIN")/raftnode" --dump /dev/zero # It has no end.
   assert_output --partial "is not a complete backup"
+}
+
+@test "backup: a backup names its cluster and app, and warns if its node is not running" {
+  run -0 raftnode --spec "$SPEC" --data "$DATA" --backup file
+  refute_output --partial warning
+  run -0 raftnode --dump file
+  assert_line --regexp "^cluster name: default, app: kv, made: $(date -u +%Y)"
+
+  sed 's/"app": "kv"/"app": "bank"/' "$SPEC" > bank.json
+  SPEC=bank.json run -65 recover new file --other-cluster
+  assert_output --partial 'data of the app kv'
+
+  raftctl kill n1
+  run -0 raftnode --data "$DATA" --backup file
+  assert_output --regexp "warning: no node is running on $DATA, which was last written at 20"
+  run -0 raftnode --dump file
+  assert_line --partial 'cluster name: unknown, app: unknown'
+  assert_line --partial 'its node was not running'
 }
 
 # A name that exists for a moment changes the time of its folder, and would stay after kill -9.
@@ -233,8 +251,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   sed 's/"cluster": ".*"/"cluster": "00000000000000aa"/' "$SPEC" > other.json
   SPEC=other.json run -65 recover new file
   assert_output --partial "but other.json describes cluster 00000000000000aa"
-  sed "s/\"cluster\": \".*\"/$(grep -o '"cluster": "[0-9a-f]*"' <<< "$output")/" other.json > advised.json
-  SPEC=advised.json recover advised file
+  eval "$(sed -n 's/.*, run: //; s/--data new/--data advised/p' <<< "$output")"
+  assert_equal "$(raftnode --dump advised --position | json '["cluster"]')" 00000000000000aa
   run -64 raftnode --spec "$SPEC" --id 2 --data new --recover file
   assert_output --partial "has no node n2"
   assert [ ! -e new/data.mdb ]
