@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -183,8 +184,16 @@ void project_choose(struct call *call)
     must(call_choose(call, project.cluster));
 
     /* A script's commands must not print it, because `let` and `expect` read their stderr. */
-    if (!call->quiet && getenv("RAFTCTL_IN_RUN") == NULL) {
-        (void)complain(call, EXIT_DONE, "using cluster %s of %s", project.cluster, project.file);
+    if (call->quiet || getenv("RAFTCTL_IN_RUN") != NULL) {
+        return;
+    }
+
+    (void)complain(call, EXIT_DONE, "using cluster %s of %s", project.cluster, project.file);
+
+    /* A plain `up` does not fall back, and would create an empty cluster. */
+    if (call->command == &command_down) {
+        (void)complain(call, EXIT_DONE, "to start it again from here, run: raftctl -c %s up",
+                       project.cluster);
     }
 }
 
@@ -208,10 +217,64 @@ static bool was_created_here(const struct call *call, const struct project *proj
     return is_within(here, there) && strlen(there) > project_bytes;
 }
 
+/* Returns false if the place of the cluster's creation is not recorded. */
+static bool was_created_outside(const struct call *call, const char *file)
+{
+    char there[PATH_MAX];
+    char directory[PATH_MAX];
+    raft_text_format(directory, sizeof directory, "%.*s", (int)(strrchr(file, '/') - file), file);
+    return read_record(&call->paths, "created-in", there) && !is_within(there, directory) &&
+           !was_created_from(&call->paths, file);
+}
+
+/* A parent directory such as /tmp may contain the files of other users. */
+static bool is_own_file(const char *file)
+{
+    struct stat status;
+    struct stat here;
+    if (stat(file, &status) != 0 || !S_ISREG(status.st_mode) || stat(".", &here) != 0) {
+        return false;
+    }
+    return status.st_uid == geteuid() || status.st_uid == here.st_uid;
+}
+
+/* An invalid file may name any cluster. A file without a name describes the current one. */
+static bool may_name_other(const char *file, const char *cluster)
+{
+    static struct raft_spec_file content; /* large */
+    char message[256];
+    bool is_valid = raft_spec_load_hosts(file, &content, message, sizeof message) == RAFT_OK;
+    bool is_named = (content.given & RAFT_SPEC_GIVEN_NAME) != 0;
+    bool is_other = !is_valid || (is_named && strcmp(content.spec.name, cluster) != 0);
+    raft_spec_file_finish(&content);
+    return is_other;
+}
+
+/* The project's cluster may never have been created, or a cleanup may be running a second time. */
+static void protect_without_cluster(const struct call *call, const char *verb)
+{
+    char file[PATH_MAX];
+    if (options_given(&call->options, "cluster") || !find_file_above(file) || !is_own_file(file)) {
+        return;
+    }
+
+    if (was_created_outside(call, file) && may_name_other(file, call->paths.name)) {
+        fatal(call, EXIT_REFUSED,
+              "this would %s the data of cluster %s, which was created outside the project of %s; "
+              "if you mean that cluster, name it with -c %s",
+              verb, call->paths.name, file, call->paths.name);
+    }
+}
+
 void project_protect(const struct call *call, const char *verb)
 {
     struct project project;
-    if (project_find_other(call, &project) && !was_created_here(call, &project)) {
+    if (!find_project(call, &project)) {
+        protect_without_cluster(call, verb);
+        return;
+    }
+
+    if (strcmp(project.cluster, call->paths.name) != 0 && !was_created_here(call, &project)) {
         fatal(call, EXIT_REFUSED,
               "this would %s the data of cluster %s, but this directory belongs to the project of "
               "cluster %s; name the cluster with -c %s or -c %s",

@@ -33,7 +33,8 @@ void project_choose(struct call *call);
 void project_warn(const struct call *call);
 
 /* Refuses to `verb` the data of a cluster other than the project's, unless that cluster was created
- * in this subdirectory. An error is fatal. */
+ * in this subdirectory. If a parent's cluster file has no cluster, refuses only a cluster that is
+ * recorded as created outside that file's directory. An error is fatal. */
 void project_protect(const struct call *call, const char *verb);
 
 #endif

@@ -88,6 +88,32 @@ up_outside() { (cd "$BATS_TEST_TMPDIR" && raftctl up 1 -d && must_put owner defa
   run -5 raftctl down --wipe --yes
 }
 
+@test "without the project's cluster, a cluster from outside is destroyed only by name" {
+  raftctl -c shop down --wipe --yes
+  up_outside
+  raftctl backup file
+  for command in 'down --wipe' 'up --fresh --force' 'restore file'; do
+    run -5 raftctl $command --yes
+    assert_output --partial "created outside the project"
+  done
+  RAFTCTL_CLUSTER=default raftctl down --wipe --yes
+
+  # Neither a cluster from inside, nor one whose origin is unknown, is protected.
+  mkdir ../other
+  (cd ../other && raftctl up 1 -d)
+  raftctl down --wipe --yes
+  up_outside
+  rm "$RAFTCTL_HOME/data/default/created-in"
+  raftctl down --wipe --yes
+}
+
+@test "down says how to start the project's cluster again" {
+  run -0 raftctl down
+  assert_output --partial 'run: raftctl -c shop up'
+  raftctl -c shop up -d
+  assert_equal "$(raftctl -q get owner)" shop
+}
+
 @test "a project is recognized if an earlier version has created its cluster" {
   rm "$RAFTCTL_HOME"/data/shop/created-*
   assert_equal "$(raftctl -q get owner)" shop
