@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # interruptions [N [SEED]]
-#     kills raftctl restore at N (20) random moments; after its advice, the cluster must have all of the previous data or
-#     all of the restored data
+#     kills the restore of another cluster's backup at N (20) random moments; after its advice, the cluster must have
+#     all of the previous data or all of the restored data
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -51,9 +51,11 @@ await_moment() {
 "$raftctl" put first saved >/dev/null
 "$raftctl" backup saved.backup >/dev/null
 restored=$(read_data)
+"$raftctl" down --wipe --yes >/dev/null 2>&1
+"$raftctl" up 3 -d >/dev/null
 
 began=$(now_ms)
-"$raftctl" restore saved.backup --yes >/dev/null 2>&1
+"$raftctl" restore saved.backup --other-cluster --yes >/dev/null 2>&1
 duration_ms=$(($(now_ms) - began))
 
 kept_old=0 kept_new=0 resumed=0 kills=0
@@ -63,7 +65,7 @@ for ((round = 1; kills < rounds; round++)); do
   previous=$(read_data)
 
   : >printed
-  "$raftctl" restore saved.backup --yes >printed 2>&1 &
+  "$raftctl" restore saved.backup --other-cluster --yes >printed 2>&1 &
   restore=$!
   await_moment
   kill -9 "$restore" 2>/dev/null || true

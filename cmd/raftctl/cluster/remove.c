@@ -15,6 +15,7 @@
 #include "spec/recipe.h"
 #include "spec/running.h"
 #include "supervisor/owner.h"
+#include "supervisor/supervisor.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
 static const char *skip_node_name(const char *name)
@@ -44,6 +45,7 @@ static bool is_raftctl_file(const char *name)
                                         "created-in",
                                         "created-from",
                                         RESTORE_COMMITTED,
+                                        RAFT_SUPERVISOR_RECOVERED,
                                         "client-keys",
                                         "unstarted",
                                         RAFT_OWNER_EXIT_FILE,

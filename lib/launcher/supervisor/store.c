@@ -8,10 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "shm/cause.h"
 #include "supervisor/children.h"
 #include "supervisor/members.h"
+#include "supervisor/supervisor.h"
 
 /* A node that has never run, or runs on another host, counts as having a store. For a user's
  * program it is enough that its folder exists. */
@@ -148,19 +150,38 @@ static void explain_lost_store(const struct raft_supervisor *supervisor, struct 
     }
 }
 
-bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
+static bool may_start(struct raft_supervisor *supervisor, raft_id id, struct store_count *count)
 {
-    if (has_store(supervisor, child->id)) {
-        return false;
+    if (has_store(supervisor, id)) {
+        return true;
     }
 
     raft_members_copy(supervisor); /* A recovery or a loss changes the voters without a command. */
-    const struct store_count count = count_stores(supervisor);
-    if (may_start_empty(&supervisor->spec, &count)) {
+    *count = count_stores(supervisor);
+    return may_start_empty(&supervisor->spec, count);
+}
+
+bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
+{
+    char path[PATH_MAX];
+    char name[16];
+    raft_text_format(path, sizeof path, "%s/" RAFT_SUPERVISOR_RECOVERED, supervisor->paths.data);
+    raft_id recovered = raft_file_read(path, name, sizeof name) > 0 ? raft_text_node(name) : 0;
+
+    struct store_count count = {0};
+    if (may_start(supervisor, child->id, &count)) {
+        if (recovered != 0 && recovered != child->id) {
+            (void)unlink(path); /* The next start tries again. */
+        }
         return false;
     }
 
-    explain_lost_store(supervisor, child, &count);
+    if (recovered != 0 && recovered == count.with_store) {
+        raft_text_format(child->failure, sizeof child->failure,
+                         "it gets the restored data from n%u, which must start first", recovered);
+    } else {
+        explain_lost_store(supervisor, child, &count);
+    }
     return true;
 }
 

@@ -24,6 +24,10 @@
 #include "spec/paths.h"
 #include "supervisor/owner.h"
 
+/* After a restore, this file in the data directory names the only node that has data, as in "n1".
+ * The supervisor deletes it when another node can start. */
+#define RAFT_SUPERVISOR_RECOVERED "recovered"
+
 struct raft_program;
 
 struct raft_helper_launch {

@@ -51,6 +51,54 @@ write_on() {
   assert_output --partial "may lack acknowledged writes, because the data of n2, n3 is"
   run -0 dump file
   refute_output --partial "put colour green"
+  run -0 dump file.former.1
+  assert_output --partial "put colour green"
+}
+
+@test "backup replaces an earlier backup of the same history, and keeps any other file" {
+  cluster_up 1
+  touch file
+  for colour in green blue; do
+    must_put colour $colour
+    run -0 raftctl backup file
+    refute_output --partial warning
+    raftctl snapshot n1 --keep 0
+  done
+
+  # The history after a restore has the cluster's id, and soon a longer log.
+  raftctl restore file --yes
+  cp file expected.1
+  run -0 raftctl backup file
+  assert_output --regexp 'kept as file.former.1.*1 file, [0-9.]+ MB'
+
+  # So has a copy of the cluster, which is even of the same bootstrap.
+  cp file expected.2
+  raftctl down
+  cp -r "$(raftctl path)" "$RAFTCTL_HOME/data/copy"
+  raftctl -c copy up -d
+  raftctl -c copy backup file
+
+  head -c 10000 expected.1 | tee expected.3 > file
+  raftctl backup file
+  echo notes | tee expected.4 > file
+  run -0 raftctl backup file
+  assert_output --partial '4 files'
+  for number in 1 2 3 4; do cmp expected.$number file.former.$number; done
+}
+
+@test "backup writes to a pipe, and does not warn of a cluster that is stopped" {
+  cluster_up 1
+  must_put colour green
+  raftctl down
+  mkfifo pipe
+  cat pipe > named 3>&- &
+  run -0 raftctl backup pipe
+  refute_output --partial warning
+  wait $!
+
+  raftctl backup /dev/stdout | cat > standard
+  assert_equal "$(dump named | grep -c green) $(dump standard | grep -c green)" '1 1'
+  assert_equal "$(wc -c < standard)" "$(wc -c < named)"
 }
 
 @test "a leader with a majority guarantees a backup, although a node has lost its data" {

@@ -37,21 +37,38 @@ switch() {
 
 find_files() { find "$RAFTCTL_HOME" -name "$1"; }
 
+refute_warnings() { assert_equal "$(raftctl status --json | json '["warnings"]')" '[]'; }
+
+# try_shrunk TRAIT...: without a digest, a restore loses half of a state of several slices.
+try_shrunk() {
+  serve 1 blind "$@"
+  raftctl call 'fill 3000'
+  store_rows
+  switch blind half "$@"
+  assert_success
+  raftctl call 'put e stored'
+  run -0 raftctl status
+  assert_line --regexp '^n1: .*not verified.*shrunk from 384528 to 192272 bytes'
+  run -0 raftctl check
+  assert_line --regexp '^n1: .*not verified'
+
+  raftctl snapshot n1 --keep 0
+  refute_warnings
+  cp "$(find_files 'unverified-*.backup')" saved
+  build blind "$@"
+  raftctl restore saved --yes
+  assert_rows a b c d e
+  refute_warnings
+}
+
 # try_forgetful NODES
 try_forgetful() {
   serve "$1" sum
   store_rows
   switch sum forgetful
-  assert_success
-  raftctl call tick
-  raftctl wait converged
-  run -0 raftctl logs n1
-  assert_line --regexp 'warning.*not verified.*digest returns 0'
-
-  # The leader ends before it answers. Its followers apply the command if they learn of its commit.
-  until [[ $(raftctl check 2>&1) == *'loaded nothing'*intact* ]]; do
-    run ! raftctl call 'put e stored' -t 1
-  done
+  assert_failure
+  assert_output --regexp 'loaded nothing.*intact'
+  run -10 raftctl check
 
   switch sum
   assert_rows a b c d
@@ -81,9 +98,14 @@ try_failing() {
   run -1 raftctl snapshot n1 --keep 0
   assert_output --partial 'reported a failure'
   has_event 'out of ink'
+  run -0 raftctl status
+  assert_line --regexp '^n1: .*snapshot fails.*out of ink'
+  run -0 raftctl check --json
+  assert_equal "$(json '["warnings"][0]["kind"]' <<< "$output")" snapshot_fails
 
   switch sum
   assert_rows a b c d e
+  refute_warnings
 }
 
 @test "embedded: a restore that loads nothing costs a single node no data" { try_forgetful 1; }
@@ -92,6 +114,116 @@ try_failing() {
 @test "embedded: a restore that loads half costs three nodes no data" { try_half 3; }
 @test "embedded: a snapshot that fails costs a single node no data" { try_failing 1; }
 @test "embedded: a snapshot that fails costs three nodes no data" { try_failing 3; }
+
+@test "embedded: a state that has shrunk without a digest is reported and saved" { try_shrunk; }
+@test "embedded: a state in pieces that has shrunk is reported and saved" { try_shrunk pieces; }
+
+@test "embedded: snapshots that vary a little in size get no warning and no backup" {
+  serve 1 blind padded
+  store_rows
+  for _ in 1 2 3; do
+    raftctl restart n1
+    refute_warnings
+    raftctl call tick
+    raftctl snapshot n1
+  done
+  assert_equal "$(find_files '*.backup')" ''
+}
+
+@test "embedded: the two steps work for an app whose restore drops most rows" {
+  serve 1 expiring
+  local key
+  for key in {1..20}; do raftctl call "put $key expired"; done
+  store_rows
+  switch expiring zero
+  assert_success
+  assert_rows a b c d
+  switch expiring other
+  assert_success
+  assert_rows a b c d
+
+  until [[ -z $(find_files digest_waived) ]]; do poll_pause; done
+  raftctl restart n1
+  refute_warnings
+  assert_equal "$(find_files '*.backup' | wc -l)" 1
+}
+
+@test "embedded: the refusal of an empty state ends a waiver" {
+  serve 1 sum
+  store_rows
+  switch zero
+  assert_success
+  switch zero forgetful
+  assert_failure
+  switch sum half
+  assert_failure
+  assert_output --partial 'did not rebuild'
+}
+
+@test "embedded: a file lets a node start whose rows have all expired, for one snapshot" {
+  serve 1 sum
+  raftctl call 'put a expired'
+  snapshot_all
+  switch sum expiring
+  assert_failure
+  assert_output --partial accept_empty
+
+  touch "$(raftctl path)/n1/accept_empty"
+  raftctl start n1
+  raftctl call 'put b stored'
+  until [[ -z $(find_files accept_empty) ]]; do poll_pause; done
+  assert_rows b
+  assert_equal "$(find_files '*.backup' | wc -l)" 1
+}
+
+@test "embedded: a node ends if its digest becomes nonzero after a restore that seemed complete" {
+  serve 1 sum
+  raftctl call 'put a stored'
+  snapshot_all
+
+  # The rows come back as zeroes, so the state has its size.
+  switch sum blank
+  assert_success
+  run ! raftctl call 'put e stored' -t 1
+  raftctl wait down n1
+  run -10 raftctl check
+  assert_output --regexp 'loaded nothing.*intact'
+
+  switch sum
+  assert_rows a
+}
+
+@test "embedded: a node that runs ends if it restores nothing from the leader's snapshot" {
+  serve 3 sum
+  raftctl call 'put a stored'
+  raftctl wait converged
+  build sum forgetful
+  raftctl restart n3
+  raftctl wait healthy converged
+  raftctl partition isolate n3
+  raftctl call 'put b stored'
+  local node
+  for node in n1 n2; do
+    raftctl ask 'get b' --at $node
+    raftctl snapshot $node --keep 0
+  done
+  raftctl heal
+  raftctl wait down n3
+  run -10 raftctl check
+  assert_output --partial 'n3 has ended: restore loaded nothing'
+}
+
+@test "embedded: the backup of an unverified snapshot is never replaced" {
+  serve 1 blind
+  store_rows
+  switch blind half
+  raftctl call tick
+  local backup
+  backup=$(raftctl path)/n1/unverified-$(< "$(find_files state_shrunk)").backup
+  echo earlier > "$backup"
+  raftctl snapshot n1
+  assert_equal "$(cat "$(find_files '*.backup')")" earlier
+}
 
 @test "embedded: a node does not start if its state is without bytes after the restore" {
   serve 1 sum bare
@@ -109,8 +241,7 @@ try_failing() {
   store_rows
   raftctl call 'put e stored'
 
-  # Without a digest, nothing reveals that the rows are missing.
-  switch zero forgetful
+  switch zero half
   raftctl call 'put f stored'
   raftctl snapshot n1 --keep 0
   local backup folder
@@ -167,7 +298,7 @@ try_failing() {
 @test "embedded: an unverified snapshot stays if it cannot be saved" {
   serve 1 sum
   store_rows
-  switch zero forgetful
+  switch zero half
   raftctl call tick
 
   local waiver
@@ -293,4 +424,19 @@ json.dump(old, open(f"{sys.argv[2]}/cluster.json", "w"))' digests "$folder"
   raftctl restart all
   raftctl wait healthy converged
   raftctl check
+}
+
+@test "embedded: a restore that does not start says why the other nodes are empty" {
+  serve 3
+  store_rows
+  raftctl backup file
+  build half
+  run -1 raftctl restore file --yes
+  assert_output --partial 'gets the restored data from n1'
+  refute_output --partial 'is gone'
+
+  build
+  raftctl up -d
+  assert_rows a b c d
+  assert [ ! -e "$(raftctl path)/recovered" ]
 }

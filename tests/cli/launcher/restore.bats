@@ -69,17 +69,111 @@ up_with_backup() {
   assert_equal "$(raftctl get colour)" green
 }
 
-@test "a new cluster accepts the backup of a deleted one after it has taken its id" {
-  up_with_backup 1
-  raftctl down --wipe --yes
-  raftctl up 1 -d
-  run -5 raftctl restore file --yes
-  [[ $output =~ set\ (\"cluster\":\ \"[0-9a-f]+\") ]]
+# follow PHRASE: runs the command that the last output has printed after this phrase.
+follow() {
+  local command
+  command=$(sed -n "s/.*$1.*, run: //p" <<< "$output")
+  assert_regex "$command" '^raftctl '
+  eval "run -0 $command ${*:2}"
+}
 
-  raftctl down
-  sed -i -E "s/\"cluster\": *\"[0-9a-f]+\"/${BASH_REMATCH[1]}/" "$DATA/cluster.json"
-  raftctl restore file --yes
+@test "the printed commands restore a backup into an empty home, and undo that" {
+  cluster_up 1 --app queue
+  raftctl queue create jobs
+  raftctl queue put jobs precious
+  raftctl backup "a file's name"
+  raftctl down --wipe --yes
+
+  run -4 raftctl restore "a file's name"
+  assert_output --regexp 'cluster: default, app: queue, made: 20[0-9-]{8}T'
+  local advice=$output
+  follow 'create a cluster'
+  raftctl queue create later
+  output=$advice
+  follow 'into that cluster' --yes
+  advice=$output
+  assert_equal "$(raftctl queue get jobs)" precious
+
+  output=$advice
+  follow undo --yes
+  raftctl queue put later x
+}
+
+@test "a drill runs beside the original, with other members and its own id" {
+  up_with_backup 1
+  raftctl -c drill up 3 -d
+  raftctl -c drill put colour drill
+  cp "$RAFTCTL_HOME/data/drill/cluster.json" before.json
+
+  run -5 raftctl -c drill restore file --yes
+  assert_regex "${lines[1]}" 'run: raftctl -c default restore file$'
+  assert_regex "${lines[2]}" 'run: raftctl -c drill restore file --other-cluster$'
+  follow 'replace the data' --yes
+  advice=$output
+  assert_equal "$(raftctl -c drill get colour) $(raftctl -c default get colour)" 'green blue'
+  assert_equal "$(json '["cluster"]' < "$RAFTCTL_HOME/data/drill/cluster.json")" "$(json '["cluster"]' < before.json)"
+
+  output=$advice
+  follow undo --yes
+  assert_equal "$(raftctl -c drill get colour)" drill
+}
+
+@test "restore refuses the backup of another app, but not a directory, whose app is unknown" {
+  up_with_backup 1
+  raftctl -c bank up 1 -d --app bank
+  pid=$(RAFTCTL_CLUSTER=bank node_pid n1)
+
+  run -5 raftctl -c bank restore file --other-cluster --yes
+  assert_output --regexp 'runs the app bank.*app: kv'
+  run -5 raftctl -c bank restore "$DATA" --other-cluster
+  assert_output --regexp 'app: unknown.*Pass --yes'
+  assert_equal "$(RAFTCTL_CLUSTER=bank node_pid n1)" "$pid"
+}
+
+@test "the backups of earlier versions can be restored" {
+  cluster_home
+  for backup in "$CHECKOUT"/tests/compat/data/*/*.backup.xz; do
+    app=$(basename "$backup" .backup.xz)
+    raftctl -c "$app" up 5 -d --app "$app"
+    run -0 raftctl -c "$app" restore <(xz -dc "$backup") --other-cluster --yes
+    raftctl -c "$app" run "$CHECKOUT/tests/compat/data/$app.raft"
+    raftctl -c "$app" down --wipe --yes
+  done
+}
+
+@test "restore reads a pipe once although it asks, and names the compression of a file" {
+  up_with_backup 1
+  gzip < file > file.gz
+  run -5 raftctl restore file.gz --yes
+  assert_output --partial 'gzip -d'
+  run -5 raftctl restore <(cat /dev/zero) --yes
+
+  SHELL=/bin/bash run -0 script -qec "$RAFTCTL_BIN restore <(gzip -dc file.gz)" /dev/null <<< y 3>&-
+  assert_output --regexp 'app: kv, made: .*y/N'
   assert_equal "$(raftctl get colour)" green
+}
+
+@test "restore stops nothing if the disk has no room for the data of all nodes" {
+  require_tmpfs
+  cluster_up 1
+  for key in a b c; do head -c 1000000 /dev/zero | tr '\0' $key | raftctl put $key -; done
+  raftctl backup file
+  mkdir small
+
+  # shellcheck disable=SC2016 # The inner shell expands the variables.
+  run -0 unshare -rm bash -ec '
+    mount -t tmpfs -o size=40m none small
+    export RAFTCTL_HOME=$PWD/small
+    "$0" up 3 -d
+    trap "$0 down" EXIT
+    "$0" put colour blue
+    "$0" restore file --other-cluster --yes || echo "exit $?"
+    "$0" get colour
+    ls small/data/default' "$RAFTCTL_BIN" 3>&-
+  assert_line --partial 'MB for 3 nodes'
+  assert_line 'exit 5'
+  assert_line blue
+  refute_line --regexp '^(before-)?restor(e|ing)\.'
 }
 
 @test "restore keeps the owner of the cluster" {

@@ -46,11 +46,52 @@ bool log_end_is_newer(const struct log_end *end, const struct log_end *other);
 /* Returns whether two logs may belong to one history. Only then can they be compared. */
 bool log_end_is_related(const struct log_end *end, const struct log_end *other);
 
+/* What a backup says about itself. A directory has only the id. In the texts, "" = unknown. */
+struct log_description {
+    uint64_t cluster; /* the id in its store */
+    char name[64];
+    char app[16];
+    char made[32];    /* a time */
+    char stopped[32]; /* when its node had last written, if that was not running */
+};
+
+/* Describes a backup in a regular file, or the directory of a node. raftnode prints any error.
+ * Returns an exit code. */
+int log_describe(const char *path, struct log_description *about);
+
 /* Returns the id in a name such as "n2", or 0 for any other name. */
 raft_id backup_parse_node_name(const char *name);
 
-/* Runs raftnode --backup or --recover, which prints its own errors. Returns an exit code. */
-int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_output);
+/* Runs raftnode --backup or --recover, which prints its own errors. `output` becomes its
+ * stdout; -1 discards that. Returns an exit code. */
+int backup_run_raftnode(const struct call *call, char *const *argv, int output);
+
+/* -- the data to restore (source.c) -- */
+
+struct restore_source {
+    char name[PATH_MAX]; /* for messages */
+    char path[PATH_MAX]; /* for raftnode, which can read it several times */
+    int fd;              /* of the copy of a pipe, which child processes inherit; -1 = none */
+    struct log_description about;
+};
+
+/* Opens the argument of the call. The caller closes source->fd. An error is fatal. */
+void source_open(const struct call *call, struct restore_source *source);
+
+struct source_text {
+    char text[256];
+};
+
+/* Returns the cluster, the app and the time of the source, for a message. */
+struct source_text source_describe(const struct restore_source *source);
+
+/* Refuses the data of another app, and that of another cluster unless the call accepts it. */
+void source_check(const struct call *call, const struct restore_source *source,
+                  const struct raft_spec *spec);
+
+/* For a call whose cluster does not exist. If the argument is a backup, says how to create a
+ * cluster for it, and ends the program. */
+void source_explain_missing_cluster(const struct call *call);
 
 /* -- the change of the directories (swap.c) -- */
 
@@ -64,6 +105,10 @@ struct swap {
 /* Makes an empty staging directory, and chooses the paths. The caller holds the lock of `up`. An
  * error is fatal. */
 void swap_prepare(const struct call *call, raft_id node, struct swap *swap);
+
+/* Refuses the restore if the disk has no room for the recovered log on all nodes. */
+void swap_check_space(const struct call *call, const struct swap *swap,
+                      const struct raft_spec *spec);
 
 /* Deletes the staging directory, if there is one. */
 void swap_abandon(const struct call *call);

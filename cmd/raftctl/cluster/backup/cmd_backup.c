@@ -8,7 +8,10 @@
  */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "cluster/backup/backup.h"
 #include "common/arguments.h"
 
@@ -20,8 +23,10 @@ const struct command command_backup = {
     .summary = "save the cluster's data in a file",
     .usage = "FILE",
     .details = "Writes the data of the cluster to FILE (`-` for stdout), for `raftctl restore`.\n"
-               "The cluster may be stopped, or clients may keep writing. An existing FILE is\n"
-               "replaced only once the backup is complete.\n"
+               "The cluster may be stopped, or clients may keep writing.\n"
+               "\n"
+               "If FILE is an earlier backup of the same data, it is replaced once the new one is\n"
+               "complete. Any other FILE is kept as FILE.former.N, with a warning.\n"
                "\n"
                "The backup contains every write that was acknowledged before the command began.\n"
                "If too many nodes have lost their data to guarantee that, `backup` still writes\n"
@@ -118,6 +123,13 @@ static bool has_all_writes(const struct call *call, const struct survey *survey)
     return survey->usable_voters >= call->view->quorum;
 }
 
+static bool is_stdout(const char *file)
+{
+    struct stat status;
+    bool is_pipe = stat(file, &status) == 0 && S_ISFIFO(status.st_mode);
+    return strcmp(file, "-") == 0 || (is_pipe && raft_file_is_same(file, "/proc/self/fd/1"));
+}
+
 static void print_backup(const struct call *call, const struct log_end *source, bool is_complete)
 {
     const char *file = call->argv[0];
@@ -129,18 +141,33 @@ static void print_backup(const struct call *call, const struct log_end *source, 
         raft_json_add_string(json, "node", node);
         raft_json_add_bool(json, "complete", is_complete);
         print_object(json);
-    } else if (!call->quiet && strcmp(file, "-") != 0) {
+    } else if (!call->quiet && !is_stdout(file)) {
         printf("backed up cluster %s from n%u to ", call->paths.name, source->node);
         raft_text_print(stdout, file);
         putchar('\n');
     }
 }
 
+/* Returns an exit code. */
+static int write_backup(const struct call *call, raft_id node)
+{
+    char spec[PATH_MAX];
+    char directory[PATH_MAX];
+    char file[PATH_MAX];
+    raft_paths_spec(&call->paths, spec, sizeof spec);
+    raft_paths_node_data(&call->paths, node, directory, sizeof directory);
+    raft_text_format(file, sizeof file, "%s", is_stdout(call->argv[0]) ? "-" : call->argv[0]);
+
+    /* No other log is newer, so it does not matter whether this node runs. */
+    char *argv[] = {"raftnode", "--spec", spec,        "--data", directory,
+                    "--backup", file,     "--offline", NULL};
+    return backup_run_raftnode(call, argv, strcmp(file, "-") == 0 ? STDOUT_FILENO : -1);
+}
+
 static int run_backup(struct call *call)
 {
     static struct raft_spec spec; /* large */
-    bool is_stdout = strcmp(call->argv[0], "-") == 0;
-    if (is_stdout && call->json) {
+    if (is_stdout(call->argv[0]) && call->json) {
         fatal(call, EXIT_USAGE, "--json and the backup cannot share stdout; name a file");
     }
 
@@ -161,12 +188,7 @@ static int run_backup(struct call *call)
               call->paths.data);
     }
 
-    char directory[PATH_MAX];
-    char file[PATH_MAX];
-    raft_paths_node_data(&call->paths, survey.newest.node, directory, sizeof directory);
-    raft_text_format(file, sizeof file, "%s", call->argv[0]);
-    char *argv[] = {"raftnode", "--data", directory, "--backup", file, NULL};
-    int code = backup_run_raftnode(call, argv, is_stdout);
+    int code = write_backup(call, survey.newest.node);
     if (code != EXIT_DONE) {
         fatal(call, code, "no backup was written");
     }

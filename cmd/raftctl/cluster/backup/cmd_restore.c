@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/file.h"
 #include "base/quote.h"
@@ -23,6 +22,10 @@ static int run_restore(struct call *call);
 static const struct option_row restore_options[] = {
     YES_OPTION,
     TIMEOUT_OPTION("how long to wait for all nodes to have the data (default: 30s)"),
+    {.kind = OPTION_FLAG,
+     .name = "other-cluster",
+     .since = 12,
+     .help = "accept the data of another cluster, such as a lost one"},
     {.kind = OPTION_END},
 };
 
@@ -40,8 +43,9 @@ const struct command command_restore = {
                "up-to-date log.\n"
                "\n"
                "`restore` verifies the data before it stops any node. It exits with 5 if the\n"
-               "data is damaged or belongs to another cluster. In a script, confirm the restore\n"
-               "with `--yes`.\n"
+               "data is damaged, does not fit on the disk, or is from another app. It accepts the\n"
+               "data of another cluster only with `--other-cluster`, and that cluster may keep\n"
+               "running. In a script, confirm the restore with `--yes`.\n"
                "\n"
                "The previous data moves to a new directory, whose name is printed. To undo the\n"
                "restore, pass that directory to `restore`. If the command is interrupted, run\n"
@@ -56,54 +60,6 @@ const struct command command_restore = {
 };
 
 enum { GRACE_MS = 10000, JOIN_MS = 30000 };
-
-/* Returns the node with the most up-to-date log among the subdirectories of `parent`; 0 = none. */
-static raft_id find_newest_node(const struct call *call, const char *parent)
-{
-    struct log_end newest = {.node = 0};
-    DIR *directory = opendir(parent);
-    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
-        struct log_end end;
-        raft_id id = backup_parse_node_name(name);
-        if (id == 0 || !log_end_read(parent, id, &end)) {
-            continue;
-        }
-
-        if (!log_end_is_related(&end, &newest)) {
-            fatal(call, EXIT_REFUSED,
-                  "n%u and n%u in %s have different histories, such as those from before and after "
-                  "a restore; pass the directory of one node",
-                  newest.node, id, parent);
-        }
-
-        if (log_end_is_newer(&end, &newest)) {
-            newest = end;
-        }
-    }
-    return newest.node;
-}
-
-static void choose_source(const struct call *call, char source[PATH_MAX])
-{
-    const char *given = call->argv[0];
-    raft_text_format(source, PATH_MAX, "%s", given);
-    if (strcmp(given, "-") == 0) {
-        if (isatty(STDIN_FILENO) == 1) {
-            fatal(call, EXIT_USAGE, "stdin is a terminal; name the backup, or redirect the input");
-        }
-        return;
-    }
-
-    if (access(given, R_OK) != 0) {
-        fatal(call, errno == ENOENT ? EXIT_USAGE : exit_of_errno(errno), "cannot read %s: %s",
-              given, strerror(errno));
-    }
-
-    raft_id node = find_newest_node(call, given);
-    if (node != 0) {
-        raft_text_format(source, PATH_MAX, "%s/n%u", given, node);
-    }
-}
 
 static raft_id find_voter(const struct call *call, const struct raft_spec *spec)
 {
@@ -128,20 +84,40 @@ static void refuse_copy(const struct call *call)
 }
 
 /* Recovers the source into the staging directory, which verifies every entry. */
-static void stage(const struct call *call, char *source, struct swap *swap)
+static void stage(const struct call *call, const struct raft_spec *spec,
+                  struct restore_source *source, struct swap *swap)
 {
-    char spec[PATH_MAX];
+    source_check(call, source, spec);
+    swap_prepare(call, find_voter(call, spec), swap);
+
+    char spec_file[PATH_MAX];
     char id[16];
-    raft_paths_spec(&call->paths, spec, sizeof spec);
+    raft_paths_spec(&call->paths, spec_file, sizeof spec_file);
     snprintf(id, sizeof id, "%u", swap->node);
 
-    char *argv[] = {"raftnode", "--spec",  spec,        "--id", id,
-                    "--data",   swap->log, "--recover", source, NULL};
-    int code = backup_run_raftnode(call, argv, false);
+    char *other = options_given(&call->options, "other-cluster") ? "--other-cluster" : NULL;
+    char *argv[] = {"raftnode", "--spec",    spec_file,    "--id", id,  "--data",
+                    swap->log,  "--recover", source->path, other,  NULL};
+    int code = backup_run_raftnode(call, argv, -1);
     if (code != EXIT_DONE) {
         swap_abandon(call);
-        fatal(call, code, "cannot restore %s; cluster %s is unchanged", source, call->paths.name);
+        fatal(call, code, "cannot restore %s; cluster %s is unchanged", source->name,
+              call->paths.name);
     }
+
+    swap_check_space(call, swap, spec);
+}
+
+static void confirm(const struct call *call, const struct restore_source *source)
+{
+    if (strcmp(source->name, "-") == 0) {
+        fatal(call, EXIT_REFUSED, "a restore from stdin (%s) cannot ask; pass --yes to confirm it",
+              source_describe(source).text);
+    }
+
+    call_confirm(call, "Replace the data of cluster %s with %s (%s)? Later writes will be lost.",
+                 call->paths.name, raft_quote_word(source->name).text,
+                 source_describe(source).text);
 }
 
 /* Starts the cluster as a plain `up` does, but without the defaults of the environment, which may
@@ -185,19 +161,60 @@ static int await_members(struct call *call, const struct raft_spec *spec)
     return code == EXIT_DONE ? waiting_for(call, &waiting, "converged") : code;
 }
 
-static void print_restore(const struct call *call, const char *source, const struct swap *swap)
+/* After a loss, there may be nothing to go back to. */
+static bool has_previous_data(const struct swap *swap)
+{
+    bool has_log = false;
+    DIR *directory = opendir(swap->kept);
+    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+        char path[PATH_MAX];
+        raft_text_format(path, sizeof path, "%s/%s", swap->kept, name);
+        has_log |= backup_parse_node_name(name) != 0 && raft_paths_has_log(path);
+    }
+    return has_log;
+}
+
+static void add_fact(struct raft_json *json, const char *key, const char *text)
+{
+    raft_json_add_string(json, key, text[0] != 0 ? text : NULL);
+}
+
+static void print_restore(const struct call *call, const struct restore_source *source,
+                          const struct swap *swap)
 {
     if (call->json) {
         struct raft_json *json = new_object("raftctl.restore/1", call->paths.name);
-        raft_json_add_string(json, "source", source);
+        raft_json_add_string(json, "source", source->name);
+        add_fact(json, "source_cluster", source->about.name);
+        add_fact(json, "source_app", source->about.app);
+        add_fact(json, "source_made", source->about.made);
         raft_json_add_string(json, "previous", swap->kept);
         print_object(json);
-    } else if (call->quiet) {
+        return;
+    }
+
+    if (call->quiet) {
         printf("%s\n", swap->kept);
-    } else {
-        printf("restored cluster %s from %s\n", call->paths.name, raft_quote_word(source).text);
+        return;
+    }
+
+    printf("restored cluster %s from %s (%s)\n", call->paths.name,
+           raft_quote_word(source->name).text, source_describe(source).text);
+    if (has_previous_data(swap)) {
         printf("to undo this, run: raftctl -c %s restore %s\n", call->paths.name,
                raft_quote_word(swap->kept).text);
+    }
+}
+
+static void explain_failed_start(const struct call *call, const struct swap *swap, int code)
+{
+    (void)complain(call, code,
+                   "n%u has the restored data, but the cluster has not started. Fix the cause, and "
+                   "run: raftctl -c %s up",
+                   swap->node, call->paths.name);
+    if (has_previous_data(swap)) {
+        (void)complain(call, code, "to go back to the previous data, run: raftctl -c %s restore %s",
+                       call->paths.name, raft_quote_word(swap->kept).text);
     }
 }
 
@@ -206,7 +223,11 @@ static int run_restore(struct call *call)
     static struct raft_spec spec; /* large */
     struct up up = {.call = call, .lock = -1};
     struct swap swap;
-    char source[PATH_MAX];
+    struct restore_source source;
+
+    if (!call_exists(call) && errno == ENOENT) {
+        source_explain_missing_cluster(call);
+    }
 
     backup_open_cluster(call, &spec);
     cluster_file_protect(call, "replace");
@@ -216,24 +237,18 @@ static int run_restore(struct call *call)
     /* The lock keeps `up` and another restore out, until the new supervisor runs. */
     up_lock_data(&up);
     swap_resume(call);
-    choose_source(call, source);
-    swap_prepare(call, find_voter(call, &spec), &swap);
-    stage(call, source, &swap);
+    source_open(call, &source);
+    stage(call, &spec, &source, &swap);
 
     /* A refusal ends the program, so the question is asked while nothing is staged. The members may
      * change meanwhile, which is another reason to stage the data again. */
     if (!options_given(&call->options, "yes")) {
         swap_abandon(call);
-        if (strcmp(source, "-") == 0) {
-            fatal(call, EXIT_REFUSED, "a restore from stdin cannot ask; pass --yes to confirm it");
-        }
-
-        call_confirm(call, "Replace the data of cluster %s with %s? Later writes will be lost.",
-                     call->paths.name, raft_quote_word(source).text);
+        confirm(call, &source);
         must(call_spec(call, &spec));
-        swap_prepare(call, find_voter(call, &spec), &swap);
-        stage(call, source, &swap);
+        stage(call, &spec, &source, &swap);
     }
+    raft_file_close(&source.fd);
 
     say(call, "the previous data will be kept in %s", swap.kept);
     say(call, "if this command is interrupted, run: raftctl -c %s up", call->paths.name);
@@ -252,14 +267,11 @@ static int run_restore(struct call *call)
     swap_commit(call, &swap);
     int code = start_cluster(&up);
     if (code != EXIT_DONE) {
-        return complain(call, code,
-                        "n%u has the restored data, but the cluster has not started; the other "
-                        "nodes are meant to be empty until it does. "
-                        "To go back to the previous data, run: raftctl -c %s restore %s",
-                        swap.node, call->paths.name, raft_quote_word(swap.kept).text);
+        explain_failed_start(call, &swap, code);
+        return code;
     }
 
     code = await_members(call, &spec);
-    print_restore(call, source, &swap);
+    print_restore(call, &source, &swap);
     return code;
 }

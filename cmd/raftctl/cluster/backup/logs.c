@@ -44,26 +44,68 @@ void backup_open_cluster(struct call *call, struct raft_spec *spec)
     must(call_open(call, true));
 }
 
-bool log_end_read(const char *parent, raft_id id, struct log_end *end)
+static int translate_exit_code(int code)
+{
+    switch (code) {
+    case 0:
+        return EXIT_DONE;
+    case RAFT_SHM_EXIT_CONFIG:
+        return EXIT_USAGE;
+    case RAFT_SHM_EXIT_CORRUPT:
+        return EXIT_REFUSED;
+    default:
+        return EXIT_FALSE;
+    }
+}
+
+/* Reads the object of raftnode --position, which the caller frees. Returns an exit code. */
+static int read_position(const char *source, struct raft_json **json)
 {
     char raftnode[PATH_MAX];
-    char directory[PATH_MAX];
-    raft_text_format(directory, sizeof directory, "%s/n%u", parent, id);
-    if (!raft_paths_has_log(directory) || !find_installed("raftnode", raftnode, sizeof raftnode)) {
-        return false;
+    char path[PATH_MAX];
+    raft_text_format(path, sizeof path, "%s", source);
+    if (!find_installed("raftnode", raftnode, sizeof raftnode)) {
+        return EXIT_FALSE;
     }
 
-    char line[256];
-    char *argv[] = {raftnode, "--dump", directory, "--position", NULL};
+    char line[1024];
+    char *argv[] = {raftnode, "--dump", path, "--position", NULL};
     int code = RAFT_SHM_EXIT_TEMPORARY;
     for (int i = 0; i < READ_TRIES && code == RAFT_SHM_EXIT_TEMPORARY; i++) {
         code = run_for_line(argv, line, sizeof line);
     }
+    if (code != 0) {
+        return translate_exit_code(code);
+    }
 
     char message[160];
+    enum raft_error error = raft_json_parse(line, strlen(line), json, message, sizeof message);
+    return error == RAFT_OK ? EXIT_DONE : EXIT_FALSE;
+}
+
+int log_describe(const char *path, struct log_description *about)
+{
     struct raft_json *json = NULL;
-    if (code != 0 ||
-        raft_json_parse(line, strlen(line), &json, message, sizeof message) != RAFT_OK) {
+    int code = read_position(path, &json);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    about->cluster = strtoull(raft_json_string(json, "cluster", ""), NULL, 16);
+    snprintf(about->name, sizeof about->name, "%s", raft_json_string(json, "name", ""));
+    snprintf(about->app, sizeof about->app, "%s", raft_json_string(json, "app", ""));
+    snprintf(about->made, sizeof about->made, "%s", raft_json_string(json, "made", ""));
+    snprintf(about->stopped, sizeof about->stopped, "%s", raft_json_string(json, "stopped", ""));
+    raft_json_free(&json);
+    return EXIT_DONE;
+}
+
+bool log_end_read(const char *parent, raft_id id, struct log_end *end)
+{
+    char directory[PATH_MAX];
+    struct raft_json *json = NULL;
+    raft_text_format(directory, sizeof directory, "%s/n%u", parent, id);
+    if (!raft_paths_has_log(directory) || read_position(directory, &json) != EXIT_DONE) {
         return false;
     }
 
@@ -99,7 +141,7 @@ raft_id backup_parse_node_name(const char *name)
     return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
-int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_output)
+int backup_run_raftnode(const struct call *call, char *const *argv, int output)
 {
     char raftnode[PATH_MAX];
     int discard = open("/dev/null", O_WRONLY | O_CLOEXEC);
@@ -107,7 +149,7 @@ int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_o
 
     /* raftnode dies with this process, so it cannot write into the files of the next attempt. */
     if (discard >= 0 && find_installed("raftnode", raftnode, sizeof raftnode)) {
-        pid = raft_spawn_attached(raftnode, argv, keeps_output ? STDOUT_FILENO : discard);
+        pid = raft_spawn_attached(raftnode, argv, output >= 0 ? output : discard);
     }
     raft_file_close(&discard);
 
@@ -120,14 +162,5 @@ int backup_run_raftnode(const struct call *call, char *const *argv, bool keeps_o
         return complain(call, EXIT_FALSE, "raftnode was killed by signal %d", WTERMSIG(status));
     }
 
-    switch (WEXITSTATUS(status)) {
-    case 0:
-        return EXIT_DONE;
-    case RAFT_SHM_EXIT_CONFIG:
-        return EXIT_USAGE;
-    case RAFT_SHM_EXIT_CORRUPT:
-        return EXIT_REFUSED;
-    default:
-        return EXIT_FALSE;
-    }
+    return translate_exit_code(WEXITSTATUS(status));
 }

@@ -9,12 +9,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "cluster/remove.h"
 #include "spec/running.h"
+#include "supervisor/supervisor.h"
 
 struct path {
     char text[PATH_MAX];
@@ -105,6 +108,52 @@ void swap_prepare(const struct call *call, raft_id node, struct swap *swap)
     }
 }
 
+/* Besides its log, a node needs a journal and room for the writes under way, 16 MiB each unless the
+ * log is smaller. A built-in node also refuses writes until it has room for a snapshot. */
+static uint64_t estimate_node_bytes(uint64_t log_bytes, const struct raft_spec *spec)
+{
+    const uint64_t journal_bytes = MIN(log_bytes, UINT64_C(16) * 1024 * 1024);
+    const uint64_t snapshot_bytes = spec->is_embedded ? 0 : log_bytes;
+    return log_bytes + snapshot_bytes + 2 * journal_bytes;
+}
+
+void swap_check_space(const struct call *call, const struct swap *swap,
+                      const struct raft_spec *spec)
+{
+    enum { MB = 1000 * 1000 };
+    struct stat log;
+    struct statvfs disk;
+
+    /* Some file systems report no size at all. */
+    if (stat(join(swap->log, "data.mdb").text, &log) != 0 || statvfs(swap->log, &disk) != 0 ||
+        disk.f_blocks == 0) {
+        return;
+    }
+
+    uint32_t nodes = 0;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (spec->nodes[i].member != RAFT_SPEC_GONE) {
+            nodes++;
+        }
+    }
+
+    /* The staged log has its space already. Root may also use the blocks that are reserved. */
+    uint64_t blocks = geteuid() == 0 ? disk.f_bfree : disk.f_bavail;
+    uint64_t free_bytes = blocks * disk.f_frsize + (uint64_t)log.st_size;
+    uint64_t needed_bytes = nodes * estimate_node_bytes((uint64_t)log.st_size, spec);
+    if (free_bytes >= needed_bytes) {
+        return;
+    }
+
+    swap_abandon(call);
+    fatal(call, EXIT_REFUSED,
+          "the restored data needs about %llu MB for %u node%s, but only %llu MB are free in %s, "
+          "which also keeps the previous data; free some space, and try again. Cluster %s is "
+          "unchanged",
+          (unsigned long long)howmany(needed_bytes, MB), nodes, raft_plural(nodes),
+          (unsigned long long)(free_bytes / MB), call->paths.data, call->paths.name);
+}
+
 void swap_abandon(const struct call *call)
 {
     must(remove_directory(call, join(call->paths.data, RESTORE_STAGED).text));
@@ -118,11 +167,19 @@ static _Noreturn void fail_to_move(const struct call *call, const char *verb, co
           verb, path, strerror(errno), call->paths.name);
 }
 
-/* A node that has never run would get its start state, although it must start empty. */
-static void forget_new_nodes(const struct call *call)
+/* Tells the supervisor that the other nodes are empty on purpose. A node that has never run would
+ * get its start state, although it must start empty too. */
+static void mark_empty_nodes(const struct call *call, const char *recovered)
 {
     static struct raft_spec spec; /* large */
     must(call_spec(call, &spec));
+
+    /* This file only improves a message, so an error does not matter. */
+    if (spec.nodes_count > 1) {
+        (void)raft_file_replace(join(call->paths.data, RAFT_SUPERVISOR_RECOVERED).text,
+                                (struct raft_span){recovered, strlen(recovered)}, 0);
+    }
+
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         char marker[PATH_MAX];
         raft_paths_node_new(&call->paths, spec.nodes[i].id, marker, sizeof marker);
@@ -132,7 +189,7 @@ static void forget_new_nodes(const struct call *call)
     }
 }
 
-static void move_previous_data(const struct call *call, const char *kept)
+static void move_previous_data(const struct call *call, const char *kept, const char *recovered)
 {
     const char *data = call->paths.data;
     if ((mkdir(kept, 0700) != 0 && errno != EEXIST) || !sync_directory(data)) {
@@ -150,7 +207,7 @@ static void move_previous_data(const struct call *call, const char *kept)
         }
     }
 
-    forget_new_nodes(call);
+    mark_empty_nodes(call, recovered);
     if (!sync_directory(kept) || !sync_directory(data)) {
         fail_to_move(call, "sync", kept);
     }
@@ -186,7 +243,7 @@ static void complete(const struct call *call, char kept[PATH_MAX])
         }
 
         format_kept(call, number, kept);
-        move_previous_data(call, kept);
+        move_previous_data(call, kept, name);
         if (rename(join(committed.text, name).text, join(data, name).text) != 0) {
             fail_to_move(call, "move", join(committed.text, name).text);
         }
