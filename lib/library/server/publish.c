@@ -163,6 +163,19 @@ static void note_substate(void *context, enum raft_substate substate)
     (void)raft_server_publish_event(publisher, &event);
 }
 
+/* One answer to a probe may name a new leader and end the role. The record is published with the
+ * leader's event, and must not pair that leader with the former role. */
+static void hide_lost_role(struct raft_server_publisher *publisher)
+{
+    if ((publisher->record.unknown & RAFT_SHM_POLLED) == 0) {
+        return;
+    }
+
+    struct raft_node_status status;
+    raft_node_status(publisher->node, &status);
+    publisher->record.unknown |= status.unknown & RAFT_KNOWN_ROLE;
+}
+
 static void note_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_server_publisher *publisher = context;
@@ -173,6 +186,7 @@ static void note_leader(void *context, raft_id leader, raft_term term)
         publisher->has_led = leader == publisher->record.id;
     }
 
+    hide_lost_role(publisher);
     publisher->record.leader = leader;
     if (publisher->record.role == RAFT_ROLE_FOLLOWER &&
         raft_kinds[raft_shm_kind(publisher->shm)].is_foreign) { /* It reports no substates. */

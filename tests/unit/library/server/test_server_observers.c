@@ -348,6 +348,26 @@ static void a_leader_waits_since_its_commit_index_last_moved(void **state)
     }
 }
 
+/* For that moment the server would follow the leader, and `wait healthy` would succeed. */
+static void a_new_leader_is_not_published_with_a_role_that_is_lost(void **state)
+{
+    struct raft_server_publisher *publisher = &world.server->publisher;
+    struct raft_shm_node record;
+    (void)state;
+    publisher->record.unknown = RAFT_SHM_POLLED;
+
+    given.unknown = RAFT_SHM_POLLED;
+    publisher->observer.leader(publisher, 2, 5);
+    assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+    assert_int_equal(record.unknown & RAFT_KNOWN_ROLE, 0);
+
+    given.unknown |= RAFT_KNOWN_ROLE;
+    publisher->observer.leader(publisher, 3, 6);
+    assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+    assert_int_equal(record.leader, 3);
+    assert_int_equal(record.unknown & RAFT_KNOWN_ROLE, RAFT_KNOWN_ROLE);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, end_world)
 
 int main(void)
@@ -356,6 +376,7 @@ int main(void)
         TEST(a_start_must_find_what_was_promised),
         TEST(a_leader_promises_what_is_committed_and_on_its_disk),
         TEST(a_digest_belongs_to_its_applied_index),
+        TEST(a_new_leader_is_not_published_with_a_role_that_is_lost),
         TEST(the_best_voter_takes_over),
         TEST(marks_follow_the_log_and_votes_survive_a_restart),
         TEST(a_start_shows_the_terms_of_the_log),
