@@ -159,6 +159,20 @@ void raft_hunt_slow_disks(struct raft_hunt_walk *walk)
     walk->damage |= RAFT_HUNT_SLOW_DISKS;
 }
 
+/* A write waits for the disk, while later syncs, such as that of a new term, overtake it. */
+static void stall_write(struct raft_hunt_walk *walk)
+{
+    struct story_writer *writer = walk->writer;
+    const struct story_word node = pick_node(writer);
+    walk->sync_ms = pick_latency(walk);
+
+    raft_hunt_step(writer, "disk %s %" PRIu64 "ms --once",
+                   raft_hunt_chance(writer, 35) ? "all" : node.text, walk->sync_ms);
+    raft_hunt_step(writer, "ask leader? write key=%u", walk->key);
+    raft_hunt_wait_hops(walk);
+    walk->damage |= RAFT_HUNT_SLOW_DISKS;
+}
+
 /* The focus misses many entries, which the others may then replace by a snapshot. */
 static void leave_behind(struct raft_hunt_walk *walk)
 {
@@ -450,6 +464,10 @@ static void make_random_move(struct raft_hunt_walk *walk)
 
 void raft_hunt_move(struct raft_hunt_walk *walk)
 {
+    if (raft_hunt_chance(walk->writer, walk->stall_percent)) {
+        stall_write(walk);
+    }
+
     /* Each kind of damage makes a repair more likely, so that the cluster seldom stands still. A
      * slow disk does not count, because it matters only together with other moves. */
     uint32_t stopping = walk->damage & ~(uint32_t)RAFT_HUNT_SLOW_DISKS;

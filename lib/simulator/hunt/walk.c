@@ -30,9 +30,13 @@ static void choose_faults(struct raft_hunt_walk *walk)
         walk->may_crash = false;
     }
 
-    if (raft_hunt_chance(writer, 40) && raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW)) {
+    uint32_t disks = raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW) ? raft_hunt_below(writer, 4) : 3;
+    if (disks == 0) {
         walk->slow_percent = 80;
+    } else if (disks == 1) {
+        walk->stall_percent = 50;
     }
+
     raft_hunt_choose_moves(walk);
 }
 

@@ -31,6 +31,7 @@ struct raft_hunt_walk {
     uint32_t request_percent;              /* of the moves that a request follows */
     uint32_t timeout_percent;              /* of the waits that let timers expire */
     uint32_t slow_percent;                 /* of the rounds that begin with a slow disk */
+    uint32_t stall_percent;                /* of the moves before which one access becomes slow */
     bool may_crash;
     bool may_delay; /* it may hold messages back, or delay them for long */
 

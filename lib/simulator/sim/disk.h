@@ -21,6 +21,8 @@ struct raft_sim_disk {
     raft_time latency_max;
     raft_time held_until; /* if it is held; UINT64_MAX = until it is released */
     bool held;            /* no operation finishes */
+    bool is_slow_once;    /* only the next access of a program has the latency */
+    bool has_been_slow;   /* .. and that access has begun */
     bool full;
     uint32_t finishes; /* a program's next turn ends so many accesses, even if the disk is held */
     bool broken;       /* the next write fails */

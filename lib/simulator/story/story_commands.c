@@ -104,8 +104,9 @@ static const struct story_command commands[] = {
     {"change", "change n1 voters=n1,n2 [learners=n3] [joining=n4] [checked=1]", 3, 2,
      "voters= learners= joining= checked=1", raft_story_change},
     {"disk",
-     "disk SET .. hold|delay=TIME [for=TIME] | disk SET .. sync|release|finish|full|space|5ms", 3,
-     0, ".. for=", raft_story_disk},
+     "disk SET .. hold|delay=TIME [for=TIME] | disk SET .. sync|release|finish|full|space|5ms "
+     "[--once]",
+     3, 0, ".. for= once=1", raft_story_disk},
     {"expect", "expect CONDITION", 2, 0, free_words, raft_story_expect},
     {"trace", "trace [+|-]TOPIC ..", 2, 0, free_words, run_trace},
     {"partition",

@@ -228,10 +228,13 @@ static bool control_disks(struct raft_story *story, const char *action)
     if (refusal != NULL && strcmp(action, "space") == 0) {
         return raft_story_fail(story, "%s", refusal);
     }
-    if (raft_story_first_option(story) < story->words_count) {
+
+    bool is_once = raft_story_has(story, "once=1");
+    unsigned options = story->words_count - raft_story_first_option(story);
+    if (options > (is_once ? 1U : 0U)) {
         return raft_story_fail(story, "%s takes no options", action);
     }
-    story->words_count--; /* The other words are nodes. */
+    story->words_count -= 1 + options; /* The other words are nodes. */
     if (!raft_story_sets(story, 1, &set)) {
         return false;
     }
@@ -246,6 +249,8 @@ static bool control_disks(struct raft_story *story, const char *action)
             raft_sim_disk_full(sim, id, false);
         } else if (raft_story_duration(story, action, &latency)) {
             raft_sim_disk_latency(sim, id, latency, latency);
+            raft_sim_process(sim, id)->disk.is_slow_once = is_once;
+            raft_sim_process(sim, id)->disk.has_been_slow = false;
         }
     }
     return story->why[0] == '\0';
@@ -277,8 +282,12 @@ bool raft_story_disk(struct raft_story *story)
 
     /* The action is the last word before the options, as in "disk n1 n2 release". */
     const char *action = story->words[raft_story_first_option(story) - 1];
-    if (raft_story_begins(action, "release finish space") ||
-        raft_duration_read(action, 0, &latency)) {
+    bool is_latency = raft_duration_read(action, 0, &latency);
+    if (raft_story_has(story, "once=1") && (!is_latency || story->guest == NULL)) {
+        return raft_story_fail(story, "--once needs a program and a latency: disk n1 50ms --once");
+    }
+
+    if (is_latency || raft_story_begins(action, "release finish space")) {
         return control_disks(story, action);
     }
 

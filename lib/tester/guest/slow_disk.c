@@ -5,6 +5,9 @@
  * Before a turn, the accesses that have lasted long enough end. After the turn, those that have
  * begun in it get the present time. Accesses run side by side and end in the order in which they
  * began. Their times are those of the world, so a jump of the node's clock does not end them.
+ *
+ * After `disk SET TIME --once`, only the accesses of one turn have the latency. The later calls
+ * begin no access, so they overtake those that wait.
  */
 #include <string.h>
 #include <sys/param.h>
@@ -49,7 +52,8 @@ void raft_guest_end_accesses(struct raft_guest_node *node, struct raft_virtual_t
     }
 
     turn->accesses_ended = accesses->ended;
-    turn->is_disk_slow = raft_sim_disk_end(disk, now) > now;
+    raft_time spent_latency = disk->has_been_slow ? disk->latency_max : 0;
+    turn->is_disk_slow = raft_sim_disk_end(disk, now) > now + spent_latency;
 }
 
 void raft_guest_note_accesses(struct raft_guest_node *node)
@@ -61,6 +65,9 @@ void raft_guest_note_accesses(struct raft_guest_node *node)
     if (begun <= known) {
         return;
     }
+
+    struct raft_sim_disk *disk = &node->process->disk;
+    disk->has_been_slow = disk->is_slow_once;
 
     /* If the list is full, the new accesses end together with the newest ones in it. */
     if (accesses->count < RAFT_GUEST_ACCESS_TURNS) {

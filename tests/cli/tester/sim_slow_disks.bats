@@ -68,6 +68,16 @@ confirming_commands() {
   done
 }
 
+@test "sim: with --once, only the next access is slow" {
+  local write='ask n1 write key=new'
+  story 'disk n1 30ms --once' "$write" 'run for 29ms' 'run for 3ms' "$write" 'run for 4ms' \
+    'disk n1 30ms' "$write" 'run for 32ms' "$write" 'run for 28ms' 'run for 5ms'
+  for method in "${METHODS[@]}"; do
+    play 0 "$method"
+    assert_equal "$(confirming_commands)" "$(printf 'run for %sms\n' 3 4 32 5)"
+  done
+}
+
 @test "sim: verify ends every kind of slow disk, also during a sync" {
   story 'disk n1 hold' 'ask n1 write' 'run for 10ms' 'verify all' 'disk n1 10m' 'ask n1 write' 'run for 10ms' 'verify' \
     'disk n1 delay=1m' 'ask n1 write' 'run for 10ms' 'verify'

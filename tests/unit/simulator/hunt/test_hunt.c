@@ -399,7 +399,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0xbaeabb4f5aa11073));
+    assert_int_equal(hash, UINT64_C(0xd0ae1116e9a02345));
 }
 
 /* The same for what the seeds of a search draw. The bits of `options` choose the kind of search. */
@@ -425,7 +425,7 @@ static void test_a_search_draws_the_same_stories_as_ever(void **state)
         free(story);
     }
 
-    assert_int_equal(hash, UINT64_C(0x9a5492a09a24206f));
+    assert_int_equal(hash, UINT64_C(0x926fb18d01238cd0));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */

@@ -59,13 +59,10 @@ static void test_our_raft_survives_walks_of_each_size(void **state)
 
 static void test_each_step_is_in_some_walks_and_not_in_all(void **state)
 {
-    static const char *const steps[] = {"\ntransfer ",      "\nsnapshot ",
-                                        "\ndisk ",          "\nhold ",
-                                        "\ncut ",           "\npause ",
-                                        "\nclock ",         " --before ",
-                                        "\nlink all delay", "\npartition isolate ",
-                                        "\nbreak add ",     "\nrestart ",
-                                        "\nkill ",          "\nverify\nstart all\n"};
+    static const char *const steps[] = {
+        "\ntransfer ",  "\nsnapshot ", "\ndisk ",    "\nhold ",          "\ncut ",
+        "\npause ",     "\nclock ",    " --before ", "\nlink all delay", "\npartition isolate ",
+        "\nbreak add ", " --once",     "\nrestart ", "\nkill ",          "\nverify\nstart all\n"};
     (void)state;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         unsigned count = 0;
