@@ -50,6 +50,17 @@ static bool was_refused(const struct raft_round *round)
     return round->result == RAFT_RESULT_LOST || round->result == RAFT_RESULT_NOT_STARTED;
 }
 
+/* A paused candidate may still go on. */
+static bool is_past_pre_vote(const struct raft_round *round)
+{
+    for (uint32_t i = 0; i < round->count; i++) {
+        if (round->list[i]->end == 0 || round->list[i]->ending.kind == RAFT_ENDING_PAUSED) {
+            return false;
+        }
+    }
+    return round->result == RAFT_RESULT_NOT_STARTED;
+}
+
 static void write_headline(const struct raft_round *round, struct top_flow *flow)
 {
     const struct raft_candidacy *first = round->list[0];
@@ -65,13 +76,16 @@ static void write_headline(const struct raft_round *round, struct top_flow *flow
         snprintf(text, sizeof text, "Split vote%s.", goes_on ? " so far" : "");
     } else if (round->result == RAFT_RESULT_LOST) {
         snprintf(text, sizeof text, "%s", goes_on ? "No winner so far." : "Nobody won.");
+    } else if (is_past_pre_vote(round)) {
+        snprintf(text, sizeof text, "This pre-vote is over.");
     } else {
         snprintf(text, sizeof text, "The term has not begun.");
     }
 
     if (round->voters != 0) {
-        raft_text_append(text, sizeof text, " %s needs %u of %u %svote%s.",
-                         first->has_requested_votes ? "A leader" : "It", round->voters / 2 + 1,
+        raft_text_append(text, sizeof text, " %s %s %u of %u %svote%s.",
+                         first->has_requested_votes ? "A leader" : "It",
+                         is_past_pre_vote(round) ? "needed" : "needs", round->voters / 2 + 1,
                          round->voters, first->has_requested_votes ? "" : "pre-",
                          raft_plural(round->voters));
     }
@@ -225,11 +239,14 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     find_round(model, &round);
 
     char title[64] = "Votes";
-    bool is_pre = round.result == RAFT_RESULT_NOT_STARTED;
+    const char *subject = round.result == RAFT_RESULT_NOT_STARTED ? "Pre-votes for" : "Votes in";
+    if (is_past_pre_vote(&round)) {
+        subject = "Past pre-votes for";
+    }
+
     bool is_chosen = model->shown_term != 0;
     if (round.count > 0) {
-        snprintf(title, sizeof title, "%s term %" PRIu64, is_pre ? "Pre-votes for" : "Votes in",
-                 round.term);
+        snprintf(title, sizeof title, "%s term %" PRIu64, subject, round.term);
     }
     top_pane_border(frame, box, title, is_chosen);
 

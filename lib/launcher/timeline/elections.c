@@ -50,6 +50,13 @@ static bool is_open(const struct raft_ending *ending)
     return ending->kind == RAFT_ENDING_NONE || ending->kind == RAFT_ENDING_PAUSED;
 }
 
+bool raft_elections_leads(const struct raft_elections *elections, raft_id id)
+{
+    const struct raft_candidacy *own = find_last(elections, id);
+    return (own != NULL && own->is_elected && is_open(&own->ending)) ||
+           (elections->leader.id == id && is_open(&elections->leader.ending));
+}
+
 /* Ends or pauses the last candidacy of a node, or its time as a leader. With RAFT_ENDING_NONE, a
  * paused one goes on. */
 static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t time,
@@ -60,6 +67,9 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
         uint64_t *end_time = last->is_elected ? &last->until : &last->end;
         *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
         last->ending = *ending;
+        if (!last->is_elected) {
+            last->end_seq = elections->seq;
+        }
     }
 
     if (elections->leader.id == id && is_open(&elections->leader.ending)) {
@@ -334,7 +344,6 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_e
 static void take_given_answer(struct raft_elections *elections, const struct raft_shm_event *event)
 {
     struct raft_candidacy *candidate = find_last(elections, (raft_id)event->trace.peer);
-    const struct raft_candidacy *own = find_last(elections, event->node);
     struct raft_elections_node *voter = find_or_add_node(elections, event->node);
     struct raft_answered answer = {.voter = event->node, .is_pre = event->trace.is_pre};
 
@@ -356,8 +365,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
 
     answer.has_reason = true;
     answer.reason = refusal.reason;
-    answer.leads = (own != NULL && own->is_elected && is_open(&own->ending)) ||
-                   (elections->leader.id == event->node && is_open(&elections->leader.ending));
+    answer.leads = raft_elections_leads(elections, event->node);
     answer.heard = refusal.heard;
     answer.voter_log = refusal.facts.voter_log;
 
@@ -392,6 +400,11 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
     if (is_pre) {
         own->tries++;
         own->answers_count = 0; /* Each pre-vote round starts empty. */
+    }
+
+    /* A request for votes continues the attempt that its pre-votes began. */
+    if (is_pre || own->tries == 0) {
+        own->attempt_seq = elections->seq;
     }
 
     own->has_requested_votes |= !is_pre;
@@ -446,6 +459,7 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
     } else if (own != NULL) {
         own->is_elected = true;
         own->end = time;
+        own->end_seq = elections->seq;
         own->ending = (struct raft_ending){.kind = RAFT_ENDING_NONE};
     }
 }

@@ -85,10 +85,12 @@ struct raft_candidacy {
     raft_id id;
     raft_term term;
     uint64_t begin;
-    uint64_t asked;           /* when its last round of votes or pre-votes began */
-    uint64_t end;             /* 0 = it still lasts */
-    uint64_t until;           /* if elected: when it stopped leading; 0 = it still leads */
-    uint32_t tries;           /* rounds of pre-votes */
+    uint64_t asked;       /* when its last round of votes or pre-votes began */
+    uint64_t end;         /* 0 = it still lasts */
+    uint64_t until;       /* if elected: when it stopped leading; 0 = it still leads */
+    uint64_t attempt_seq; /* the event that began its last attempt, with that one's pre-votes */
+    uint64_t end_seq;     /* the event at `end`. Unlike time, seq also advances during a freeze */
+    uint32_t tries;       /* rounds of pre-votes */
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
     bool is_after_change;       /* the members had changed, so its voters are not known */
@@ -165,7 +167,12 @@ bool raft_elections_saw_end(const struct raft_candidacy *candidacy);
 bool raft_elections_has_rival(const struct raft_elections *elections,
                               const struct raft_candidacy *candidacy);
 
-/* Finds the candidacies and the result of a term. Uses `voters` if no event gave their number. */
+/* Is this node a leader, as far as the events show? A paused leader counts. */
+bool raft_elections_leads(const struct raft_elections *elections, raft_id id);
+
+/* Finds the election of a term and its result. It holds only candidacies that took part: a node may
+ * ask for a term long before that term begins, or after it was won. Uses `voters` if no event gave
+ * their number. */
 void raft_elections_round(const struct raft_elections *elections, raft_term term, uint32_t voters,
                           struct raft_round *round);
 
@@ -173,8 +180,8 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
 raft_term raft_elections_next_term(const struct raft_elections *elections, raft_term term,
                                    uint64_t begin, uint64_t end);
 
-/* Lists the candidacies for the term that was asked for last, the newest first; returns their
- * number, at most RAFT_NODES_MAX. */
+/* Lists the election of the term that was asked for last, and that term's candidacies that still
+ * last, the newest first. Returns their number, at most RAFT_NODES_MAX. */
 uint32_t raft_elections_newest(const struct raft_elections *elections,
                                const struct raft_candidacy *list[RAFT_NODES_MAX]);
 

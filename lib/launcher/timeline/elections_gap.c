@@ -11,6 +11,9 @@ void raft_elections_gap(struct raft_elections *elections, uint64_t time)
         if (one->ending.kind == RAFT_ENDING_NONE || one->ending.kind == RAFT_ENDING_PAUSED) {
             one->ending.kind = RAFT_ENDING_UNKNOWN;
             *(one->is_elected ? &one->until : &one->end) = time;
+            if (!one->is_elected) {
+                one->end_seq = elections->seq;
+            }
         }
     }
 

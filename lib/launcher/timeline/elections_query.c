@@ -51,6 +51,79 @@ static uint32_t list_term(const struct raft_elections *elections, raft_term term
     return count;
 }
 
+/* Compares only the last attempt of each, because a node that is cut off tries for a long time. */
+static bool overlap(const struct raft_candidacy *one, const struct raft_candidacy *other)
+{
+    return (one->end == 0 || one->end_seq >= other->attempt_seq) &&
+           (other->end == 0 || other->end_seq >= one->attempt_seq);
+}
+
+/* Has this candidacy taken a vote that the winner has asked for? */
+static bool has_taken_vote(const struct raft_candidacy *candidacy,
+                           const struct raft_candidacy *winner)
+{
+    for (uint32_t i = 0; i < candidacy->answers_count; i++) {
+        const struct raft_answered *vote = &candidacy->answers[i];
+        if (vote->is_pre || vote->answer == RAFT_ANSWER_REFUSED) {
+            continue;
+        }
+
+        const struct raft_answered *other = raft_elections_answer(winner, vote->voter, false);
+        if (other != NULL && other->answer == RAFT_ANSWER_REFUSED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the candidacy around which an election takes place: the winner, else the last one that
+ * asked for votes, else the last one that asked for pre-votes. */
+static const struct raft_candidacy *find_centre(const struct raft_candidacy *const list[],
+                                                uint32_t count)
+{
+    const struct raft_candidacy *found = NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i]->is_elected) {
+            return list[i];
+        }
+
+        if (found == NULL || (list[i]->has_requested_votes && !found->has_requested_votes)) {
+            found = list[i];
+        } else if (list[i]->has_requested_votes == found->has_requested_votes) {
+            found = list[i]->attempt_seq >= found->attempt_seq ? list[i] : found;
+        }
+    }
+    return found;
+}
+
+/* A vote binds its voter for the whole term, but a pre-vote has no effect once it has ended. */
+static bool takes_part(const struct raft_candidacy *candidacy, const struct raft_candidacy *centre)
+{
+    if (candidacy == centre || candidacy->is_elected || overlap(candidacy, centre)) {
+        return true;
+    }
+    if (!candidacy->has_requested_votes) {
+        return false;
+    }
+    return !centre->is_elected || has_taken_vote(candidacy, centre);
+}
+
+/* Lists the candidacies that take part in the election of a term, by their beginning. */
+static uint32_t list_election(const struct raft_elections *elections, raft_term term,
+                              bool adds_lasting, const struct raft_candidacy *list[RAFT_NODES_MAX])
+{
+    uint32_t all = list_term(elections, term, list);
+    const struct raft_candidacy *centre = find_centre(list, all);
+
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < all; i++) {
+        if (takes_part(list[i], centre) || (adds_lasting && list[i]->end == 0)) {
+            list[count++] = list[i];
+        }
+    }
+    return count;
+}
+
 bool raft_elections_saw_end(const struct raft_candidacy *candidacy)
 {
     return candidacy->ending.kind != RAFT_ENDING_UNKNOWN &&
@@ -113,7 +186,7 @@ void raft_elections_round(const struct raft_elections *elections, raft_term term
     bool knows_voters = elections->voters != 0 || !elections->has_changed;
 
     *round = (struct raft_round){.term = term};
-    round->count = list_term(elections, term, round->list);
+    round->count = list_election(elections, term, false, round->list);
 
     for (uint32_t i = 0; i < round->count; i++) {
         const struct raft_candidacy *candidacy = round->list[i];
@@ -190,7 +263,7 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
         }
     }
 
-    uint32_t count = newest != NULL ? list_term(elections, newest->term, list) : 0;
+    uint32_t count = newest != NULL ? list_election(elections, newest->term, true, list) : 0;
     for (uint32_t i = 1; i < count; i++) { /* insertion sort by `asked`, descending */
         const struct raft_candidacy *candidacy = list[i];
         uint32_t place = i;

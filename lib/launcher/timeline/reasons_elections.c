@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Writes the sentences about past elections (reasons.h). A candidacy is one node's attempt to lead
- * a term, and a round has all candidacies of a term (elections.h).
+ * a term, and a round is the election of a term (elections.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,6 +67,16 @@ void raft_reasons_refusal(const struct raft_elections *elections,
 {
     text[0] = '\0';
     if (answer->answer != RAFT_ANSWER_REFUSED || !answer->has_reason) {
+        return;
+    }
+
+    /* A refusal is quoted in the present tense, which would be false for a former leader. */
+    if (answer->reason == RAFT_VOTE_REASON_LEADER && answer->leads &&
+        !raft_elections_leads(elections, answer->voter)) {
+        (void)snprintf(text, bytes, "it was the leader at that time");
+        if (answer->voter_log.index != 0 && raft_last_is_older(candidacy->log, answer->voter_log)) {
+            raft_text_append(text, bytes, "; n%u's log was also behind", candidacy->id);
+        }
         return;
     }
 

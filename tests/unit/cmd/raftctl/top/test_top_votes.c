@@ -212,6 +212,63 @@ static void a_long_note_does_not_hide_the_timer(void **state)
     tf_expect(80, 30, "====-. cut from n4 n5 n6 n7", true);
 }
 
+/* n3 leads term 7 and refuses a pre-vote of n1, which then hears from it again. */
+static void refuse_a_pre_vote(void)
+{
+    tf_begin(5);
+    tf_history();
+    tf_trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
+    tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
+                                     .node = 3,
+                                     .trace = {.code = RAFT_TRACE_VOTE_REFUSED,
+                                               .peer = 1,
+                                               .refusal = RAFT_VOTE_REASON_LEADER,
+                                               .is_pre = 1}},
+             1, "refused");
+    tf_update();
+    tf_expect(160, 48, "The term has not begun", true);
+    tf_trace(1, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_LEADER);
+}
+
+static void a_pre_vote_that_has_ended_is_shown_as_past(void **state)
+{
+    (void)state;
+    refuse_a_pre_vote();
+    tf_expect(160, 48, "Past pre-votes for term 8", true);
+    tf_expect(160, 48, "has not begun", false);
+    tf_expect(160, 48, "is a leader itself", true);
+
+    tf_kill(3);
+    tf_expect(160, 48, "was the leader at that time", true);
+}
+
+static void an_election_leaves_out_an_earlier_pre_vote_for_its_term(void **state)
+{
+    (void)state;
+    refuse_a_pre_vote();
+    tf_kill(3);
+    tf_trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
+    tf_expect(160, 48, "n3 refused n1", false);
+
+    tf_trace(5, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+    tf_expect(160, 48, "Votes in term 8", true);
+    tf_expect(160, 48, "n3 refused n1", false);
+}
+
+static void a_won_election_leaves_out_a_candidate_that_had_given_up(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_history();
+    tf_trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+    tf_kill(1);
+    tf_trace(5, RAFT_TRACE_ELECTION_STARTED, 0, 8);
+    tf_trace(5, RAFT_TRACE_WON, 0, 3);
+    tf_update();
+    tf_expect(160, 48, "n5 won", true);
+    tf_expect(160, 48, "lost 1", false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +284,9 @@ int main(void)
         cmocka_unit_test(the_keys_in_the_footer_can_be_clicked),
         cmocka_unit_test(each_round_of_pre_votes_has_its_own_trigger),
         cmocka_unit_test(a_long_note_does_not_hide_the_timer),
+        cmocka_unit_test(a_pre_vote_that_has_ended_is_shown_as_past),
+        cmocka_unit_test(an_election_leaves_out_an_earlier_pre_vote_for_its_term),
+        cmocka_unit_test(a_won_election_leaves_out_a_candidate_that_had_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }
