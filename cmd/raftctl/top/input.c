@@ -9,6 +9,7 @@
 
 #include "top/edit.h"
 #include "top/requests.h"
+#include "top/scenes.h"
 
 static void press_alt(struct top_model *model, uint32_t key, struct top_request *request);
 static void press_nodes(struct top_model *model, uint32_t key, struct top_request *request);
@@ -295,6 +296,9 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_INSPECT:
     case TOP_ACT_MORE:
         open_page(model, key->act);
+        return;
+    case TOP_ACT_SCENE:
+        top_scenes_advance(model);
         return;
     case TOP_ACT_PANE:
         cycle_pane(model, top_pane_of_key(key->key));

@@ -47,6 +47,7 @@ enum top_act {
     TOP_ACT_FILTER,
     TOP_ACT_PROMPT,
     TOP_ACT_HELP,
+    TOP_ACT_SCENE,
     TOP_ACT_KILL_LEADER, /* also selects it */
     TOP_ACT_START,       /* start or resume; if the selected node is running, all others */
     TOP_ACT_FREEZE,      /* freeze or thaw */

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "top/panes.h"
+#include "top/scenes.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
@@ -342,8 +343,8 @@ void top_layout_make(const struct top_model *model, int width, int height,
         layout->end = 1; /* the title */
         add_more(model, width, height, layout);
     } else if (!layout->is_tiny) {
-        /* The last rows are for the caption of a simulation, the prompt and the keys. */
-        int bottom = height - (model->simulated ? 3 : 2);
+        /* The last rows are for a scene or a simulation's caption, the prompt and the keys. */
+        int bottom = height - (model->simulated ? 3 : 2) - top_scenes_rows(model, width, height);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
         layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
         add_main(model, width, bottom, layout);

@@ -5,8 +5,8 @@
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The places
  * depend on the size of the screen and on the number of rows in the list of nodes, never on what
  * the cluster does. Only the user changes them: by hiding or enlarging a pane, by choosing an
- * election, or by freezing time, which puts the messages over other panes. A tiny screen has one
- * line for each node and no panes.
+ * election or a scene, or by freezing time, which puts the messages over other panes. A tiny screen
+ * has one line for each node and no panes.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H

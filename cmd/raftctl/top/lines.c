@@ -13,6 +13,7 @@
 #include "top/keys.h"
 #include "top/panes.h"
 #include "top/requests.h"
+#include "top/scenes.h"
 #include "top/timers.h"
 #include "top/why.h"
 #include "top/words.h"
@@ -33,12 +34,14 @@ enum rank {
 
 enum { PIECES_MAX = 20, PIECE_GAP = 2 };
 
-/* The pieces of the top line, from left to right. */
+/* The pieces of the top line, from left to right. Those that are always there come first, so that
+ * they keep their places when a fault appears. */
 struct summary {
     size_t count;
     struct summary_piece {
         enum rank rank;
         uint8_t style;
+        int width; /* at least that of the text */
         char text[RAFT_SIDES_TEXT];
     } pieces[PIECES_MAX];
 };
@@ -58,6 +61,7 @@ __attribute__((format(printf, 4, 5))) static void add_piece(struct summary *summ
     va_end(list);
 
     if (length > 0) {
+        piece->width = (int)strlen(piece->text);
         summary->count++;
     }
 }
@@ -69,7 +73,7 @@ static void draw_summary(const struct summary *summary, struct top_pen *pen)
     int room = pen->end - pen->x;
     for (enum rank rank = RANK_ALARM; rank < RANKS; rank++) {
         for (size_t i = 0; i < summary->count; i++) {
-            int length = (int)strlen(summary->pieces[i].text);
+            int length = summary->pieces[i].width;
             if (summary->pieces[i].rank == rank && length <= room) {
                 is_shown[i] = true;
                 room -= length + PIECE_GAP;
@@ -79,10 +83,41 @@ static void draw_summary(const struct summary *summary, struct top_pen *pen)
 
     for (size_t i = 0; i < summary->count; i++) {
         if (is_shown[i]) {
+            int next = pen->x + summary->pieces[i].width + PIECE_GAP;
             top_pen_text(pen, summary->pieces[i].style, summary->pieces[i].text);
-            pen->x += PIECE_GAP;
+            pen->x = next;
         }
     }
+}
+
+/* If the line is too long, a mode takes the place of the name. Dropping the name would move all
+ * other pieces. */
+static void cover_name(struct summary *summary, int room)
+{
+    struct summary_piece *name = &summary->pieces[0];
+    int needed = -PIECE_GAP;
+    size_t mode = 0;
+    for (size_t i = 0; i < summary->count; i++) {
+        const struct summary_piece *piece = &summary->pieces[i];
+        if (piece->rank != RANK_DETAIL) {
+            needed += piece->width + PIECE_GAP;
+        }
+        if (mode == 0 && piece->rank == RANK_MODE && piece->width <= name->width) {
+            mode = i;
+        }
+    }
+
+    if (needed <= room || mode == 0 || name->rank != RANK_NAME) {
+        return;
+    }
+
+    int width = name->width;
+    *name = summary->pieces[mode];
+    name->width = width;
+
+    summary->count--;
+    memmove(&summary->pieces[mode], &summary->pieces[mode + 1],
+            (summary->count - mode) * sizeof summary->pieces[0]);
 }
 
 static void add_modes(const struct top_model *model, int sides_width, struct summary *summary)
@@ -112,8 +147,7 @@ static void add_health(const struct top_model *model, struct summary *summary)
     const struct raft_view *view = &model->view;
     char text[RAFT_SIDES_TEXT];
     bool is_unknown = view->health == RAFT_HEALTH_UNKNOWN;
-    add_piece(summary, model->sides.count > 0 ? RANK_DETAIL : RANK_COUNTS, TOP_PLAIN, "%u/%u up",
-              view->up, view->nodes_count);
+    add_piece(summary, RANK_COUNTS, TOP_PLAIN, "%u/%u up", view->up, view->nodes_count);
 
     if (view->leader != 0) {
         add_piece(summary, RANK_HEALTH, TOP_PLAIN, "leader n%u", view->leader);
@@ -180,6 +214,7 @@ static void add_settings(const struct top_model *model, struct summary *summary)
         }
     }
 
+    add_piece(summary, RANK_SETTING, TOP_CYAN, "%s", model->follows_paper ? "paper" : "");
     add_piece(summary, RANK_SETTING, TOP_CYAN, "%s", model->readonly ? "readonly" : "");
     add_piece(summary, RANK_DETAIL, TOP_CYAN, "%s", model->has_load ? "load on" : "");
     if (breaks > 0) {
@@ -194,10 +229,25 @@ static void add_settings(const struct top_model *model, struct summary *summary)
     }
 }
 
+/* Returns the room for the sides of a partition, in the columns that follow the first piece. */
+static int measure_sides(const struct top_model *model, int columns, bool has_time)
+{
+    int room = columns - (int)strlen("   5/5 up  leader n1  term 10  degraded  partition ");
+    if (has_time) {
+        room -= (int)strlen("  failover 500 ms");
+    }
+    if (model->view.rate != 0 && model->view.rate != REAL_RATE_PPM) {
+        room -= (int)strlen("  speed 0.1x");
+    }
+    if (model->follows_paper) {
+        room -= (int)strlen("  paper");
+    }
+    return room;
+}
+
 void top_line_summary(const struct top_model *model, struct top_frame *frame)
 {
-    enum { STATE_WIDTH = 54, FAILOVER_WIDTH = 6, NAME_MIN = 8 }; /* The name gets what is left. */
-    enum { TIMED_WIDTH = 60 }; /* of "partition", the health and a failover */
+    enum { STATE_WIDTH = 60, NAME_MIN = 8 }; /* The name gets what is left. */
     char clock[32];
     char failover[48];
     char outage[48];
@@ -207,14 +257,8 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
     struct summary summary = {.count = 0};
     struct top_pen pen = top_pen_at(frame, 1, 0);
     int room = frame->width - STATE_WIDTH - (int)strlen("raftctl:");
-    bool has_time = failover[0] != '\0' || outage[0] != '\0';
-    if (has_time) {
-        room -= FAILOVER_WIDTH;
-    }
     if (room >= NAME_MIN) {
-        /* During a partition, the name gives way to the time of the failover. */
-        add_piece(&summary, model->sides.count > 0 ? RANK_DETAIL : RANK_NAME, TOP_BOLD,
-                  "raftctl:%.*s", room, model->name);
+        add_piece(&summary, RANK_NAME, TOP_BOLD, "raftctl:%.*s", room, model->name);
     }
 
     if (model->gone) {
@@ -224,16 +268,17 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
         return;
     }
 
-    /* The sides of a partition must leave room for the health, and for a measured time. */
-    int sides_width = has_time ? frame->width - TIMED_WIDTH : frame->width / 4 - 4;
-    add_modes(model, sides_width, &summary);
+    bool has_time = failover[0] != '\0' || outage[0] != '\0';
     add_health(model, &summary);
+    add_modes(model, measure_sides(model, frame->width - summary.pieces[0].width, has_time),
+              &summary);
     if (outage[0] != '\0') {
         add_piece(&summary, RANK_HEALTH, TOP_RED | TOP_BOLD, "%s", outage);
     } else {
         add_piece(&summary, RANK_FAILOVER, TOP_BOLD, "%s", failover);
     }
     add_settings(model, &summary);
+    cover_name(&summary, pen.end - pen.x);
     draw_summary(&summary, &pen);
 
     top_words_clock(model, model->real, false, clock, sizeof clock);
@@ -399,10 +444,10 @@ struct hint {
 static const struct hint *choose_hints(const struct top_model *model)
 {
     static const struct hint running[] = {
-        {'K', "kill leader"}, {'s', "start"},  {'W', "load"},    {'e', "votes"},
-        {'i', "isolate"},     {'H', "heal"},   {'-', "slower"},  {'+', "faster"},
-        {'X', "kill"},        {'f', "freeze"}, {'m', "more"},    {'w', "write"},
-        {'p', "pause"},       {'u', "undo"},   {':', "command"}, {0, NULL}};
+        {'K', "kill leader"}, {'s', "start"},  {'W', "load"},   {'e', "votes"}, {'i', "isolate"},
+        {'H', "heal"},        {'-', "slower"}, {'+', "faster"}, {'X', "kill"},  {'f', "freeze"},
+        {'m', "more"},        {'w', "write"},  {'p', "pause"},  {'u', "undo"},  {':', "command"},
+        {'G', "scenes"},      {0, NULL}};
     static const struct hint slow[] = {
         {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
         {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
@@ -425,7 +470,11 @@ static const struct hint *choose_hints(const struct top_model *model)
         {TOP_KEY_TAB, "nodes"},     {0, NULL}};
     static const struct hint watched[] = {
         {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
+    static const struct hint stopped[] = {{':', "command"}, {'e', "votes"}, {0, NULL}};
 
+    if (model->gone) {
+        return stopped;
+    }
     if (model->mode == TOP_MODE_HELD) {
         return held;
     }
@@ -471,6 +520,9 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
     if (key->act == TOP_ACT_HEAL) {
         return model->view.faults.used == 0;
     }
+    if (key->act == TOP_ACT_SCENE) {
+        return !top_scenes_are_offered(model);
+    }
     return key->act == TOP_ACT_ELECTION && model->elections.count == 0 && !model->simulated;
 }
 
@@ -500,7 +552,7 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
     pen.end = right.x - 2;
 
     char tagged[TOP_COMMAND_BYTES];
-    bool has_tags = !is_held && top_model_targets(model, tagged, sizeof tagged);
+    bool has_tags = !is_held && !model->gone && top_model_targets(model, tagged, sizeof tagged);
     if (has_tags) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
         pen.x++;

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "spec/spec.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
 #include "top/table.h"
@@ -41,6 +42,18 @@ struct top_live {
     struct raft_view_checks checks;
 };
 
+/* The status table does not show these settings, which cannot change during a run. */
+static bool follows_paper(const struct raft_paths *paths)
+{
+    static struct raft_spec spec;
+    char path[PATH_MAX];
+    char message[256];
+    raft_paths_spec(paths, path, sizeof path);
+
+    return raft_spec_read(path, &spec, message, sizeof message) == RAFT_OK &&
+           !raft_spec_is_foreign(&spec) && !spec.pre_vote && !spec.check_quorum;
+}
+
 /* Drops what belongs to the former run of the cluster. The main queue goes on: its commands may be
  * those that have started this run. */
 static void begin_run(struct top_live *live, struct top_model *model)
@@ -54,6 +67,7 @@ static void begin_run(struct top_live *live, struct top_model *model)
     top_actions_destroy(&live->load);
     top_actions_cancel(live->clients);
     top_model_begin_run(model);
+    model->follows_paper = follows_paper(live->table.paths);
 }
 
 /* Follows the command `use` to another cluster, which may be stopped. */

@@ -223,6 +223,7 @@ void top_model_begin_run(struct top_model *model)
     memset(model->tagged, 0, sizeof model->tagged);
     model->selected = 0;
     model->shown_term = 0;
+    model->follows_paper = false;
     top_paper_dismiss(&model->paper);
 
     if (model->prompt.state != TOP_RUN_RUNNING) {

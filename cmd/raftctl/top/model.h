@@ -102,6 +102,7 @@ struct top_model {
     uint64_t healed_id;      /* of the fault that the last fault event has healed; 0 = none */
     uint64_t healed_seq;     /* of that event */
     struct raft_sides sides; /* of the present partition */
+    bool follows_paper;      /* the nodes use neither pre-vote nor check-quorum */
     bool has_load;           /* the key W has started `raftctl load` */
     bool has_checks;         /* the source fills `checks` */
     struct raft_live_result checks[RAFT_LIVE_COUNT];
@@ -120,6 +121,7 @@ struct top_model {
     enum top_pane enlarged; /* TOP_PANE_NODES = none */
     bool is_hidden[TOP_PANE_COUNT];
     struct top_paper paper;
+    uint32_t scene; /* whose steps are shown (scenes.h), from 1; 0 = none */
     raft_id selected;
     raft_id typed_number;           /* the digits that were just pressed; 0 = none */
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */

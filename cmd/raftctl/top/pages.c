@@ -10,6 +10,7 @@
 
 #include "top/panes.h"
 #include "top/requests.h"
+#include "top/scenes.h"
 #include "top/words.h"
 #include "view/fields.h"
 
@@ -39,7 +40,8 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
         char command[TOP_COMMAND_BYTES];
         bool needs_simulator = key->simulated && !model->simulated;
         bool is_forbidden = key->changes && model->readonly;
-        if (needs_simulator || is_forbidden) {
+        bool is_unusable = key->act == TOP_ACT_SCENE && !top_scenes_are_offered(model);
+        if (needs_simulator || is_forbidden || is_unusable) {
             continue;
         }
 
@@ -64,28 +66,9 @@ static void add_text(struct top_pen *pen, uint8_t style, const char *text)
 /* These lines end the help, and fit into one screen of 80x24. */
 static void add_scenes(struct top_pen *pen)
 {
-    enum { NAME_WIDTH = 18 };
-    static const char *const scenes[][2] = {
-        {"split vote", "Press f and K. Type :campaign followers; step --all"},
-        {"", "Then press e."},
-        {"stale candidate", "Select a follower. Press i, w, f, i and v. Type :step --all"},
-        {"", "Then press e. With --paper, its log is the only reason."},
-        {"two leaders", "Select the leader and press p. Wait for a new leader."},
-        {"", "Press f and p. With --paper, just press i on the leader."},
-        {"diverged log", "Select the leader. Press f, i, w and f, and watch the logs."},
-        {"lagging follower", "Select a follower. Press i, and W to start writing."},
-        {"snapshot", "Select a follower. Press X and w."},
-        {"", "Type :snapshot leader --keep 0   Then press s."},
-    };
-
     pen->y++;
-    add_text(pen, TOP_BOLD, "Scenes from the Raft paper");
-    for (size_t i = 0; i < sizeof scenes / sizeof scenes[0]; i++) {
-        struct top_pen row = *pen;
-        top_pen_field(&row, TOP_CYAN | TOP_BOLD, scenes[i][0], NAME_WIDTH);
-        top_pen_text(&row, TOP_PLAIN, scenes[i][1]);
-        pen->y++;
-    }
+    add_text(pen, TOP_BOLD, "Scenes from the Raft paper (on the main screen, G shows their steps)");
+    top_scenes_list(pen);
     add_text(pen, TOP_PLAIN,
              "After a scene, press Esc, f if time is frozen, H and s to repair the cluster.");
 
@@ -114,8 +97,7 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
     };
 
     struct top_pen pen = top_pen_at(frame, 1, y);
-    bool has_scenes =
-        !model->simulated && !model->readonly && raft_view_kind(&model->view) == RAFT_KIND_BUILT_IN;
+    bool has_scenes = top_scenes_are_offered(model);
     if (!model->simulated) {
         add_text(&pen, TOP_PLAIN,
                  "For a browser or a projector, run raftctl web in another terminal.");

@@ -45,6 +45,11 @@ static void note_effect(struct top_paper_hint *hint, raft_id id, uint64_t real)
 void top_paper_event(struct top_paper *paper, const struct raft_elections *elections,
                      const struct raft_shm_event *event)
 {
+    /* A hint explains the present scene, and would be misread as the caption of the next one. */
+    if (event->type == RAFT_SHM_EVENT_FAULT || event->type == RAFT_SHM_EVENT_PROCESS) {
+        top_paper_dismiss(paper);
+    }
+
     if (event->type != RAFT_SHM_EVENT_TRACE) {
         return;
     }

@@ -10,7 +10,7 @@
 
 enum top_extension { TOP_PRE_VOTE, TOP_CHECK_QUORUM, TOP_EXTENSIONS };
 
-enum { TOP_PAPER_SECONDS = 20 }; /* how long a hint is shown */
+enum { TOP_PAPER_SECONDS = 20 }; /* a hint ends sooner at the next fault or repair */
 
 /* It is all 0 at first. */
 struct top_paper {
@@ -28,7 +28,7 @@ void top_paper_event(struct top_paper *paper, const struct raft_elections *elect
 /* Advances the time. An event that is old when the dashboard opens does not use up its hint. */
 void top_paper_tick(struct top_paper *paper, uint64_t real);
 
-/* Ends the present hints, because their run of the cluster is over. */
+/* Ends the present hints, because their scene or their run of the cluster is over. */
 void top_paper_dismiss(struct top_paper *paper);
 
 /* Writes the hint to show at this time; "" = none. */

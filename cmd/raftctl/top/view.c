@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "top/panes.h"
+#include "top/scenes.h"
 
 /* Draws the panes, moved down by some rows. */
 static void draw_panes(const struct top_model *model, struct top_frame *frame,
@@ -69,6 +70,9 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
         top_flow_text(&caption, TOP_BOLD, model->caption);
         if (!has_prompt && caption.pen.y == layout.end) {
             top_line_hidden(model, frame, frame->height - 2);
+        }
+        if (top_scenes_rows(model, frame->width, frame->height) > 0) {
+            top_scenes_draw(model, frame, layout.end);
         }
         top_line_summary(model, frame);
         top_line_why(model, frame, 1, layout.why_rows);

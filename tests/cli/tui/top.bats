@@ -51,7 +51,7 @@ leader() {
   run "$raftctl" top -n 1
   [ "$status" -eq 0 ]
   [ "${#lines[@]}" -ge 10 ]
-  [[ ${lines[0]} == *"raftctl:demo  speed 0.05x  3/3 up  leader n"* ]]
+  [[ ${lines[0]} == *"raftctl:demo  3/3 up  leader n"*"  speed 0.05x"* ]]
   [[ $output == *" leads term "* ]]
   [[ $output != *$'\033'* ]]
   [ "$("$raftctl" top -n 2 -d 1 | wc -l)" -eq 48 ]

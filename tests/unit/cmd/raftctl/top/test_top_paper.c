@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * When the dashboard points out that pre-vote or check-quorum departs from the Raft paper.
+ * When the dashboard points out that pre-vote or check-quorum departs from the Raft paper, and
+ * what it shows while the user plays a scene from that paper.
  */
 #include "unit/cmd/raftctl/top/top_fixture.h"
 
@@ -104,6 +105,69 @@ static void a_simulation_gets_no_hint(void **state)
     expect_hint(NULL);
 }
 
+static void a_hint_ends_with_its_scene(void **state)
+{
+    (void)state;
+    step_down(3, RAFT_STEP_DOWN_QUORUM);
+    expect_hint("Check-quorum made n3");
+    tf_kill(2);
+    expect_hint(NULL);
+}
+
+static void the_steps_of_a_scene_stay_while_it_is_played(void **state)
+{
+    (void)state;
+    tf_model.screen_width = 80;
+    tf_model.screen_height = 24;
+    tf_type("GG");
+    tf_model.view.frozen = true;
+    expect_nothing(TOP_KEY_ESCAPE);
+    tf_type("e:step");
+    tf_expect(80, 24, "Press i, w, f, i and v", true);
+    tf_expect(80, 24, "Nodes", true);
+
+    expect_nothing(TOP_KEY_ESCAPE);
+    tf_type("GGGGG");
+    tf_expect(80, 24, "Scene", false);
+}
+
+static ptrdiff_t find_in_header(int width, const char *words)
+{
+    char *screen = tf_draw(width, 24);
+    screen[strcspn(screen, "\n")] = '\0';
+    const char *found = strstr(screen, words);
+    assert_non_null(found);
+
+    ptrdiff_t column = found - screen;
+    free(screen);
+    return column;
+}
+
+static void the_header_keeps_its_columns_when_a_fault_appears(void **state)
+{
+    (void)state;
+    tf_model.follows_paper = true;
+    ptrdiff_t term = find_in_header(80, "term 7");
+
+    for (raft_id id = 2; id <= 5; id++) {
+        tf_cut(1, id, id);
+    }
+    tf_model.view.frozen = true;
+    tf_update();
+    for (int width = 80; width <= 160; width += 20) {
+        assert_int_equal(find_in_header(width, "term 7"), term);
+        assert_true(find_in_header(width, "FROZEN") > 0 && find_in_header(width, "paper") > 0);
+    }
+}
+
+static void a_stopped_cluster_offers_no_key_that_needs_it(void **state)
+{
+    (void)state;
+    top_model_vanish(&tf_model, TF_NOW);
+    tf_expect(80, 24, "K kill", false);
+    tf_expect(80, 24, ": command", true);
+}
+
 static int finish(void **state)
 {
     (void)state;
@@ -120,6 +184,10 @@ int main(void)
         cmocka_unit_test_setup(an_event_before_the_dashboard_opened_does_not_use_up_the_hint,
                                set_up),
         cmocka_unit_test_setup(a_simulation_gets_no_hint, set_up),
+        cmocka_unit_test_setup(a_hint_ends_with_its_scene, set_up),
+        cmocka_unit_test_setup(the_steps_of_a_scene_stay_while_it_is_played, set_up),
+        cmocka_unit_test_setup(the_header_keeps_its_columns_when_a_fault_appears, set_up),
+        cmocka_unit_test_setup(a_stopped_cluster_offers_no_key_that_needs_it, set_up),
     };
     return cmocka_run_group_tests(tests, NULL, finish);
 }
