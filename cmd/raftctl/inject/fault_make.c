@@ -448,6 +448,14 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         fatal(call, EXIT_USAGE, "%s", site.why);
     }
 
+    /* A sweep begins with loss=0%. As a fault, that would cut the links (faults.h). */
+    if (line->kind == RAFT_FAULT_LINK && !raft_link_is_shaped(&line->link)) {
+        say(call, "no fault was added, because every impairment is 0. Earlier faults remain "
+                  "until you run raftctl heal");
+        print_change(call, NULL, NULL, "no fault");
+        return EXIT_DONE;
+    }
+
     bool has_links = false;
     switch (raft_fault_row(line->kind)->scope) {
     case RAFT_FAULT_OF_LINKS:

@@ -100,6 +100,7 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
             return false;
         }
     }
+    bool has_impairment = links_count < line->count;
     line->count = links_count;
 
     /* A story only warns of this (story_faults.c). */
@@ -108,10 +109,15 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
                                     "missing link; expected n1:n2, n1-n2, n2, leader:all, or all");
     }
 
-    /* A fault whose qualities are all 0 would cut its links (faults.h). */
-    if (!raft_link_is_shaped(&line->link)) {
+    if (!has_impairment) {
         return raft_fault_site_fail(site, "missing impairment: add one such as loss=20%% or "
                                           "delay=80ms (to restore a link, use heal)");
+    }
+
+    /* A fault whose qualities are all 0 would cut its links (faults.h). The command adds none. */
+    if (!raft_link_is_shaped(&line->link) && is_story(site)) {
+        return raft_fault_site_fail(site, "every impairment is 0, so this step would have no "
+                                          "effect (to restore a link, use heal)");
     }
     return true;
 }

@@ -14,6 +14,15 @@ counter() { raftctl inspect "$1" | awk -v name="$2" '$1 == name { print $2 }'; }
 # total NAME: prints the sum of a counter over all nodes.
 total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1"))); }
 
+@test "impairments of 0 are the baseline of a sweep, and add no fault" {
+  cluster_up 3
+  run -0 raftctl link all loss=0% delay=0
+  assert_output --partial 'no fault was added'
+  run -4 raftctl link n9 loss=0%
+  run -0 raftctl faults --json
+  assert_equal "$(json '["faults"]' <<< "$output")" "[]"
+}
+
 @test "link prints the new fault, faults and events list it, heal removes it" {
   cluster_up 3
   run -0 raftctl link n1-n2 loss=20% delay=80ms jitter=20
@@ -221,7 +230,7 @@ total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1")))
   refuse 2 'delay: expected a duration from 0 to 60s, such as 80ms or 1.5s, got "61s"' n1 delay=61s
   refuse 2 'jitter: expected a duration from 0 to 60s, such as 80ms or 1.5s, got "20%"' n1 jitter=20%
   refuse 2 'loss is given twice' n1 loss=1% loss=2%
-  refuse 2 'missing impairment: add one such as loss=20% or delay=80ms (to restore a link, use heal)' n1 loss=0
+  refuse 2 'missing impairment: add one such as loss=20% or delay=80ms (to restore a link, use heal)' n1 n2
   refuse 2 'n1-n1: this does not select any link between two nodes' n1-n1 loss=1%
   refuse 2 "\"n1-n2-n3\" is not a link: expected n1:n2 (one way), n1-n2 (both), n2 (all of its links), leader:all, or all" n1-n2-n3 loss=1%
   refuse 4 "no node n9 in cluster default (it has n1..n3)" 'n1>n9' loss=1%
