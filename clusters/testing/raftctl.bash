@@ -136,8 +136,9 @@ _raftctl_show() {
 }
 
 _raftctl_keep() {
-  local folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME##*/}
+  local folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME:-suite}
   [[ -n $(raftctl names clusters) ]] || return 0
+  title=${title##*/}
   title=${title%.bats}-${BATS_TEST_DESCRIPTION:-file}
   title=${title//[^A-Za-z0-9]/-}
   [[ $folder == /* ]] || folder=$_RAFTCTL_START_FOLDER/$folder
@@ -163,9 +164,10 @@ _raftctl_list_crashes() {
   raftctl review crashes 2> /dev/null | sed 's/^/cluster_down: /'
 }
 
-# Is this the teardown of a failed test, or the teardown_file after one?
+# Is this the teardown of a failed test, or the teardown_file or teardown_suite after one?
 _raftctl_has_failed() {
-  [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || ${bats_exec_file_status:-0} != 0 ]]
+  [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || ${bats_exec_file_status:-0} != 0 ]] ||
+    [[ ${bats_exec_suite_status:-0} != 0 ]]
 }
 
 # _raftctl_list SUFFIX: prints each line of a file that raftctl has recorded for this test, but only once.

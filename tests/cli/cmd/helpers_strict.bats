@@ -81,6 +81,16 @@ END
   assert [ -e cleaned-file -a -e cleaned-test ]
 }
 
+@test "a cluster from setup_suite keeps its logs after a failed test" {
+  write_tests setup_suite.bash << 'END'
+setup_suite() { cluster_up 1; }
+teardown_suite() { cluster_down; }
+END
+  echo '@test "fails" { false; }' > my.bats
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --partial 'The logs and a report are in'
+}
+
 @test "a wait that is left in the background is shown after the test" {
   write_tests my.bats << 'END'
 setup() { cluster_up 1; }
