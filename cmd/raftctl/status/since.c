@@ -10,13 +10,38 @@
 #include "common/options.h"
 #include "status/line_time.h"
 
+/* Returns the zone at the end of a text, such as "Z" or "+02:00"; "" = it has none. */
+static const char *find_zone(const char *text)
+{
+    const char *time = strchr(text, ':');
+    return time != NULL ? time + strcspn(time, "Z+-") : "";
+}
+
 /* Reads a date with a time, whose seconds may be missing, or a date alone. */
 static bool read_date(const char *text, int64_t *us)
 {
+    const char *zone = find_zone(text);
+    struct tm offset;
+    const char *end = zone[0] != '\0' ? strptime(zone, "%z", &offset) : zone;
+    if (end == NULL || end[strspn(end, " ")] != '\0') {
+        return false;
+    }
+
+    /* line_time() would ignore a zone after a blank, and any further word. */
+    size_t bytes = strlen(text) - strlen(zone);
+    while (bytes > 0 && text[bytes - 1] == ' ') {
+        bytes--;
+    }
+    const char *time = memchr(text, ':', bytes);
+    if (time != NULL && memchr(time, ' ', bytes - (size_t)(time - text)) != NULL) {
+        return false;
+    }
+
     static const char *const completions[] = {"", ":00", " 00:00:00"};
     for (size_t i = 0; i < sizeof completions / sizeof completions[0]; i++) {
         char complete[64];
-        raft_text_format(complete, sizeof complete, "%s%s", text, completions[i]);
+        raft_text_format(complete, sizeof complete, "%.*s%s%s", (int)bytes, text, completions[i],
+                         zone);
         if (line_time(complete, us)) {
             return true;
         }

@@ -28,7 +28,10 @@ static void each_form_is_read(void **state)
                 {"12:01", 86400 - 60}, /* on the last day of February */
                 {"2025-03-01", 12 * 3600},
                 {"2025-03-01 11:00", 3600},
-                {"2025-03-01T09:00:00Z", 3600}};
+                {"2025-03-01T09:00:00Z", 3600},
+                {"2025-03-01 09:00:00 +0000", 3600},
+                {"2025-03-01 04:00 -05:00", 3600},
+                {"09:00 Z", 3600}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         int64_t us = 0;
@@ -39,7 +42,8 @@ static void each_form_is_read(void **state)
 
 static void other_words_are_refused(void **state)
 {
-    static const char *const texts[] = {"", "yesterday", "2:30pm", "25:00", "-5m", "2025-13-01"};
+    static const char *const texts[] = {"",    "yesterday",  "2:30pm",     "25:00",
+                                        "-5m", "2025-13-01", "11:00:00 5", "11:00:00 +"};
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         int64_t us;
