@@ -3,9 +3,12 @@
  * config: checks a cluster file and prints what it means, as text or JSON. The file describes
  * raftctl's own nodes, a user's program, or a "recipe" for servers such as etcd (spec/recipe.h).
  */
+#include <string.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "app/apps.h"
 #include "cluster/cluster_file.h"
 #include "cluster/export/export.h"
 #include "cluster/up.h"
@@ -346,6 +349,13 @@ static int run_config(struct call *call)
     raft_json_free(&probes);
 
     const struct raft_spec_file *file = read_file(call, path);
+    if (strcmp(file->spec.app, RAFT_SPEC_APP_EMBEDDED) == 0 && !file->spec.is_embedded) {
+        fatal(call, EXIT_USAGE,
+              "%s: app: expected one of " RAFT_APP_NAMES
+              "; for a program that embeds a node, write embedded: true",
+              path != NULL ? path : CLUSTER_FILE_DEFAULT);
+    }
+
     if (!raft_spec_has_servers(&file->spec)) {
         ignored_options_note_cluster(call, "with a file that is not a recipe");
     }

@@ -39,14 +39,10 @@ static bool has_text(const char *text)
     return text[0] != 0;
 }
 
+/* Only raftctl itself needs to write "embedded", so the schema does not offer it. */
 static bool is_app(const char *text)
 {
     return raft_app_exists(text) || strcmp(text, RAFT_SPEC_APP_EMBEDDED) == 0;
-}
-
-static const char *name_app(size_t n)
-{
-    return n == 0 ? RAFT_SPEC_APP_EMBEDDED : raft_app_name(n - 1);
 }
 
 /* A command may have several lines, but no other control character. */
@@ -87,7 +83,7 @@ static void take_election_timeout(struct raft_fields *fields, const struct raft_
 #define TIME_PATTERN  " *[0-9]+([.][0-9]*)?([uUmM]?[sS]|[mMhH])? *"
 #define RANGE_PATTERN TIME_PATTERN "(-" TIME_PATTERN ")?"
 
-static const struct raft_fields_shape app_shape = {.types = RAFT_TYPE_TEXT, .word = name_app};
+static const struct raft_fields_shape app_shape = {.types = RAFT_TYPE_TEXT, .word = raft_app_name};
 static const struct raft_fields_shape timing_shape = {
     .types = RAFT_TYPE_TEXT | RAFT_TYPE_INTEGER,
     RANGE(1, 600000),

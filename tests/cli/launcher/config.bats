@@ -85,6 +85,15 @@ teardown() { cluster_down; }
   assert_line --partial "c.yaml:1: http_token: the token ends with a space"
 }
 
+@test "the schema offers only apps that up accepts, and config refuses the word embedded" {
+  cd "$RAFTCTL_HOME"
+  run -0 raftctl config --schema --json
+  assert_equal "$(json '["definitions"]["cluster"]["properties"]["app"]["examples"]' <<< "$output")" "['kv', 'bank', 'queue']"
+  echo 'app: embedded' > c.yaml
+  run -2 raftctl config c.yaml
+  assert_output --partial 'embedded: true'
+}
+
 @test "config reads ./raftctl.yaml, and reports if there is none" {
   cd "$RAFTCTL_HOME"
   run -2 raftctl config
