@@ -203,7 +203,16 @@ static int explain_no_cluster(const struct call *call, int cause)
                         strerror(cause));
     }
 
-    if (!list_clusters(call, names, sizeof names)) {
+    bool has_others = list_clusters(call, names, sizeof names);
+    if (call->command == &command_down) {
+        return complain(call, EXIT_NO_SUCH,
+                        has_others
+                            ? "cluster %s does not exist. Clusters: %s. Select one with -c NAME"
+                            : "cluster %s does not exist (%s), so there is nothing to stop",
+                        call->paths.name, names);
+    }
+
+    if (!has_others) {
         return complain(call, EXIT_NO_SUCH,
                         "cluster %s does not exist (%s); create it with: raftctl -c %s up",
                         call->paths.name, names, call->paths.name);

@@ -24,6 +24,7 @@ teardown() { cluster_down; }
   assert_equal "$(json '["verb"], value["seq"]' <<< "$output")" "('down', None)"
   run -4 raftctl -c nosuch down
   assert_output --partial "cluster nosuch does not exist"
+  refute_output --partial "create"
   run -4 raftctl -c nosuch down --wipe --yes
 }
 
