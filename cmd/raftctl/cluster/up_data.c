@@ -153,6 +153,8 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
     }
     (void)up_change_names(up, spec, false); /* It is written in any case. */
 
+    spec->http_open &= !options_given(&call->options, "no-http-open");
+    spec->disk_faults &= !options_given(&call->options, "no-disk-faults");
     spec->disk_faults |= options_given(&call->options, "disk-faults");
     return disk_faults_check(spec, message, message_bytes);
 }
@@ -423,6 +425,7 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
     bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_HTTP_OPEN) != 0;
     bool is_open = options_given(&call->options, "http-open") ||
                    (is_in_file ? up->file->spec.http_open : spec->http_open);
+    is_open &= !options_given(&call->options, "no-http-open");
     if (is_open == spec->http_open) {
         return;
     }
@@ -450,6 +453,7 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
     bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_DISK_FAULTS) != 0;
     bool is_on = options_given(&call->options, "disk-faults") ||
                  (is_in_file ? up->file->spec.disk_faults : spec->disk_faults);
+    is_on &= !options_given(&call->options, "no-disk-faults");
 
     if (is_on != spec->disk_faults) {
         if (up->runs) {

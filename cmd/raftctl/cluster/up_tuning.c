@@ -14,8 +14,13 @@ enum { SUSPICIOUS_MS = 10 }; /* A shorter timeout without a unit was probably me
 void up_tuning_check(const struct call *call)
 {
     const struct options *options = &call->options;
-    if (options_given(options, "paper") && options_given(options, "no-paper")) {
-        fatal(call, EXIT_USAGE, "--paper and --no-paper cannot be used together");
+    static const char *const opposites[][2] = {
+        {"paper", "no-paper"}, {"disk-faults", "no-disk-faults"}, {"http-open", "no-http-open"}};
+    for (size_t i = 0; i < sizeof opposites / sizeof opposites[0]; i++) {
+        if (options_given(options, opposites[i][0]) && options_given(options, opposites[i][1])) {
+            fatal(call, EXIT_USAGE, "--%s and --%s cannot be used together", opposites[i][0],
+                  opposites[i][1]);
+        }
     }
 
     const char *timing = options_text(options, "timing", NULL);

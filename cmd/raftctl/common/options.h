@@ -63,7 +63,7 @@ struct option_value {
     uint64_t number;  /* count; durations in milliseconds */
 };
 
-enum { OPTIONS_MAX = 40 };
+enum { OPTIONS_MAX = 48 };
 
 struct options {
     uint32_t count;

@@ -59,3 +59,15 @@ ask() {
   run -0 ask -H "Authorization: Bearer sesame" -X PUT -d other
   assert_output " 204"
 }
+
+@test "up --no-http-open closes the port again, and --no-disk-faults overrides a file" {
+  printf 'nodes: 1\ndisk_faults: true\n' > "$BATS_TEST_TMPDIR/c.yaml"
+  raftctl up -d -f "$BATS_TEST_TMPDIR/c.yaml" --http-open --no-disk-faults
+  run ! raftctl disk n1 full
+  assert_output --partial 'disk-faults'
+  raftctl down
+  run -2 raftctl up -d --http-open --no-http-open
+  raftctl up -d --no-http-open
+  run -0 ask
+  assert_regex "$output" ' 403$'
+}
