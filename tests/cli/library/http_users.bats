@@ -61,6 +61,7 @@ ask() {
 }
 
 @test "up --no-http-open closes the port again, and --no-disk-faults overrides a file" {
+  cluster_home
   printf 'nodes: 1\ndisk_faults: true\n' > "$BATS_TEST_TMPDIR/c.yaml"
   raftctl up -d -f "$BATS_TEST_TMPDIR/c.yaml" --http-open --no-disk-faults
   run ! raftctl disk n1 full
