@@ -353,6 +353,7 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
 
     if (probes.recipe.reads_traffic) {
         traffic_status(status);
+        probes_hide_unprepared(status);
         probes_add_applied(status);
         return;
     }

@@ -51,7 +51,8 @@ static struct raft_probe_poller poller = {.caller = &probes.caller, .reading = &
 static struct raft_probe_run *const runs = poller.runs;
 static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
-static uint64_t noted_ms;          /* when the note was last written; 0 makes it due at once */
+static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
+static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
 static void warn(const struct raft_probe_caller *caller, const char *text)
@@ -111,14 +112,25 @@ void probes_add_applied(struct raft_node_status *status)
     }
 }
 
+void probes_hide_unprepared(struct raft_node_status *status)
+{
+    if (!probes.is_set_up && poller.caller != NULL) {
+        raft_probe_hide_unprepared(&poller, status);
+    }
+}
+
 /* The traffic reports all other changes. This makes the server publish the whole status. */
 static void tell_applied(void)
 {
+    static bool was_set_up;
     struct raft_node_status now = {.unknown = RAFT_KNOWN_ALL};
     probes_add_applied(&now);
-    if (now.applied == poller.told.applied && now.unknown == poller.told.unknown) {
+    bool shows_role_anew = probes.recipe.setup.count > 0 && probes.is_set_up != was_set_up;
+    if (now.applied == poller.told.applied && now.unknown == poller.told.unknown &&
+        !shows_role_anew) {
         return;
     }
+    was_set_up = probes.is_set_up;
     poller.told = now;
 
     raft_node_status(&adapter.common.base, &now);
@@ -310,6 +322,8 @@ void probes_write_note(void)
 
         add_probe(&note, i);
     }
+
+    has_noted_setup = probes.is_set_up;
 
     /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
     if (!probes.is_set_up) {
@@ -526,6 +540,11 @@ void probes_poll(void)
         noted_ms = 0;
     }
 
+    /* The other nodes wait for this news, and without a probe nothing wakes this one again. */
+    if (probes.is_set_up && !has_noted_setup) {
+        noted_ms = 0;
+    }
+
     uint64_t interval_ms =
         probes.has_wire_facts && poller.told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
     if (now >= noted_ms + interval_ms) {
@@ -537,7 +556,8 @@ void probes_poll(void)
         stale_check(&poller.told);
     }
 
-    if (probes.recipe.probes_count > 0 || !raft_probe_is_prepared(&probes.caller)) {
+    if (probes.recipe.probes_count > 0 || !raft_probe_is_prepared(&probes.caller) ||
+        !has_noted_setup) {
         raft_probe_wake(probes.asker, (uint32_t)(noted_ms + interval_ms - now));
     }
 

@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "dialect/names.h"
+#include "notes/probed.h"
 #include "traffic/note.h"
 
 static void keep_first(char *kept, const char *text)
@@ -33,6 +34,9 @@ static const struct raft_traffic_note *read_notes(const struct call *call)
         keep_first(all.needs_proto, note.needs_proto);
         keep_first(all.group, note.group);
         keep_first(all.mixed, note.mixed);
+        for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+            keep_first(all.checked.doubts[check], note.checked.doubts[check]);
+        }
 
         all.hints.has_term |= note.hints.has_term;
         all.hints.found |= note.hints.found;
@@ -108,10 +112,36 @@ static bool print_hints(const struct call *call, const struct raft_traffic_hints
     return true;
 }
 
+/* The roles are hidden until `setup` has succeeded. */
+static void explain_setup(const struct call *call)
+{
+    struct raft_note_probed note;
+    if (call->shm == NULL || call->view->nodes_count == 0 ||
+        !raft_note_probed_read(call->shm, call->view->nodes[0].slot, &note) || note.is_set_up) {
+        return;
+    }
+
+    say(call, "the roles are not shown yet: %s", note.cause);
+}
+
+static bool has_doubt(const struct raft_traffic_note *notes)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (notes->checked.doubts[check][0] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void explain_traffic(const struct call *call)
 {
     const struct raft_traffic_note *notes = read_notes(call);
+    explain_setup(call);
 
+    if (has_doubt(notes)) {
+        say(call, "a violation is in doubt; run raftctl check to see it");
+    }
     if (notes->format[0] != 0) {
         bool has_commit = (call->view->unknown & RAFT_KNOWN_COMMIT) == 0;
         say(call, "%s read from the traffic (%s)%s",

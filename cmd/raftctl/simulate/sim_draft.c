@@ -3,6 +3,7 @@
 #include "simulate/sim_draft.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,11 +11,13 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/quote.h"
+#include "base/units.h"
 #include "simulate/sim_outline.h"
 #include "spec/program.h"
 #include "json/bytes.h"
 
 enum { FILES_MAX = 1000, FILE_BYTES = 1 << 16, COMMAND_BYTES = 2 * PATH_MAX };
+enum { SLOW_ELECTION_US = 1500000 }; /* Without this setting, `up` waits 3 s for an election. */
 
 /* A JSON string is also valid YAML. */
 static void write_field(FILE *out, const char *key, const char *value)
@@ -73,6 +76,10 @@ static char *make_recipe(const struct options *options, const struct sim_outline
                 "which\n# tests the server's log.\n",
                 out);
     write_server(out, options, &outline->ports);
+    if (outline->election_timeout != 0) {
+        (void)fprintf(out, "election_timeout_ms: %" PRIu64 " # as measured\n",
+                      outline->election_timeout / US_PER_MS);
+    }
     sim_write_outline(out, outline);
 
     char command[COMMAND_BYTES];
@@ -205,6 +212,9 @@ static void make_outline(const struct sim_search *search, struct sim_outline *ou
                                     .lacks_leader = search->counts.elections == 0 &&
                                                     !sim_is_finding(search->worst.verdict)};
     sim_find_ports(search->server, has_file(search->call), &outline->ports);
+    if (search->plan.election_timeout > SLOW_ELECTION_US) {
+        outline->election_timeout = search->plan.election_timeout;
+    }
 
     struct raft_proto *proto = NULL;
     char why[256];
@@ -220,6 +230,10 @@ static void make_outline(const struct sim_search *search, struct sim_outline *ou
 static bool may_help(const struct sim_search *search)
 {
     const struct sim_run *worst = &search->worst;
+    if (search->lacks_nodes) { /* It would list too few of them. */
+        return false;
+    }
+
     if (worst->verdict == SIM_REFUSED) {
         return worst->subject == RAFT_CHECK_LIVENESS && search->counts.elections == 0;
     }

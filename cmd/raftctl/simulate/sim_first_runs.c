@@ -278,6 +278,12 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         return false;
     }
 
+    char absent[400];
+    if (raft_guest_lacks_nodes(search->guest, absent, sizeof absent)) {
+        call_warn(search->call, "%s", absent);
+        search->lacks_nodes = true;
+    }
+
     sim_note_doubt(search, &run, false);
     if (report->heartbeat >= US_PER_MS) {
         plan->heartbeat = report->heartbeat / US_PER_MS * US_PER_MS;
@@ -321,9 +327,28 @@ static bool works_with(struct sim_search *search, uint32_t nodes, char *why, siz
     return false;
 }
 
+/* A server with a list of its own would run with more nodes too, but they would be no members. */
+static bool is_told_members(const struct raft_spec *spec)
+{
+    static const char *const words[] = {"{peers}", "{all}", "{count}"};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strstr(spec->program, words[i]) != NULL || strstr(spec->recipe, words[i]) != NULL) {
+            return true;
+        }
+    }
+    return spec->is_embedded;
+}
+
 static void try_other_sizes(struct sim_search *search)
 {
     struct raft_hunt_plan *plan = &search->plan;
+    if (search->server != NULL && !is_told_members(search->spec)) {
+        plan->draws_four = plan->draws_five = false;
+        append(search->without_five, sizeof search->without_five,
+               "without {peers} or {all}, the server has its own list of members");
+        return;
+    }
+
     plan->draws_four = works_with(search, 4, search->without_four, sizeof search->without_four);
     plan->draws_five = works_with(search, 5, search->without_five, sizeof search->without_five);
 

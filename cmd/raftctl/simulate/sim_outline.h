@@ -9,12 +9,14 @@
 #include <stdio.h>
 
 #include "grpc/steps.h"
+#include "raft/types.h"
 #include "simulate/sim_ports.h"
 #include "traffic/protocol.h"
 
 struct sim_outline {
     struct raft_traffic_protocol protocol;
     struct sim_ports ports;
+    raft_time election_timeout; /* as measured, if `up` would not wait so long; else 0 */
     bool has_proto;
     struct raft_grpc_draft grpc; /* empty without a .proto file */
     bool lacks_leader;           /* none was seen, so the recipe needs a probe too */

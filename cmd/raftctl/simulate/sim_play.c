@@ -187,6 +187,13 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
         return;
     }
 
+    /* Its majority is larger than the story assumes. */
+    if (run->verdict == SIM_NOT_LIVE &&
+        raft_guest_lacks_nodes(search->guest, run->text, sizeof run->text)) {
+        run->verdict = SIM_REFUSED;
+        return;
+    }
+
     doubt_restarts(search, sim, run);
     if (run->verdict == SIM_NOT_LIVE && raft_guest_is_silent(search->guest)) {
         append(run->text, sizeof run->text, "no node has sent a message to another node; ");

@@ -114,6 +114,7 @@ struct sim_search {
     struct raft_spec *spec;           /* from a file, or for a socket server; else NULL. Owned */
     struct raft_guest_server *server; /* NULL = the program is none; else it owns `program` */
     bool lacks_placeholders; /* the program is no server, but opens a port when it starts */
+    bool lacks_nodes;        /* the servers dial more peers than the search has */
     bool has_timing;         /* the file has an election timeout */
     struct raft_program_names names;
     struct raft_guest *guest; /* of this process; NULL = our Raft */

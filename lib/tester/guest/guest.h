@@ -118,6 +118,9 @@ bool raft_guest_has_synced(const struct raft_guest *guest); /* Has one synced a 
 /* Returns whether the newest world has ended before the setup of its recipe, and says why. */
 bool raft_guest_awaits_setup(const struct raft_guest *guest, char *why, size_t why_bytes);
 
+/* Returns whether the servers of the newest world have dialled peers that it lacks, and says so. */
+bool raft_guest_lacks_nodes(const struct raft_guest *guest, char *why, size_t why_bytes);
+
 /* As raft_virtual_denied(), for the newest world. NULL gives "". */
 const char *raft_guest_denied(const struct raft_guest *guest);
 

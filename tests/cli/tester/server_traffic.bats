@@ -61,6 +61,21 @@ await_text() {
   [[ $status != 10 ]]
 }
 
+@test "traffic: no leader is shown until setup has succeeded" {
+  cat > "$BATS_TEST_TMPDIR/recipe.yaml" << END
+run: python3 -S $CHECKOUT/clusters/own/socket_raft.py {host}:{port} {peers}
+setup: {command: 'cat $BATS_TEST_TMPDIR/done', ok: '^ready'}
+END
+  raftctl up 3 -d -c default -t 1 -f "$BATS_TEST_TMPDIR/recipe.yaml" || true
+  require_pidfd_getfd
+  await_text 'became leader' logs
+  await_text 'setup step 1 is unfinished' status
+  run ! raftctl assert leader
+
+  echo ready > "$BATS_TEST_TMPDIR/done"
+  wait_for leader
+}
+
 @test "traffic: a leader whose votes were refused is quoted, with the cause" {
   up_variant refusals
   await_text 'with 1 vote, its own included' check

@@ -134,6 +134,33 @@ END
   refute_output --partial 'ports of their own'
 }
 
+@test "sim: the saved recipe has a long election timeout, and an unknown name of a vote gets a hint" {
+  sed -i 's/TIMEOUT = 0.05, 0.3/TIMEOUT = 0.5, 4/; s/vote_granted/backs_you/' my.py
+  search 0
+  grep -Eq '^election_timeout_ms: [2-6][0-9]{3} ' my-recipe.yaml
+  [[ $stderr == *'--fields vote_granted='* ]]
+  raftctl config my-recipe.yaml
+}
+
+@test "sim: a server that lists more nodes or fewer than are started is not called not live" {
+  local peers=127.0.0.1:5001,127.0.0.1:5002,127.0.0.1:5003,127.0.0.1:5004,127.0.0.1:5005
+  cat > five.py << END
+import sys, my
+names = "$peers".split(",")
+sys.argv[1:] = [names.pop(int(sys.argv[1])), *names]
+my.main()
+END
+  printf '%s\n' 'nodes 3' 'start all' verify 'kill leader' verify > s.story
+  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 five.py {index}
+  assert_output --regexp '5004.*5005.*run 5 nodes'
+
+  # With a list of three, further nodes would be no members.
+  sed -i 's/,127.0.0.1:5004,127.0.0.1:5005//; s/names.pop(int(sys.argv.1.))/f"127.0.0.1:{5001 + int(sys.argv[1])}"/' five.py
+  sed -i 's/^my.main/sys.argv[2:] = [name for name in names if name != sys.argv[1]]\n&/' five.py
+  run -0 raftctl sim -v --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 five.py {index}
+  assert_line --regexp '^Not checked: five nodes .*own list'
+}
+
 @test "sim: a refused client is told which ports the node has opened" {
   cat > fixed.yaml << 'END'
 run: /usr/bin/python3 my.py 127.0.0.1:500{id} {peers}

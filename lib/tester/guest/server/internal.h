@@ -94,6 +94,9 @@ struct raft_guest_servers {
     enum raft_guest_source source;            /* changes if etcd's messages become unreadable */
     struct raft_carrier *carrier;
     uint64_t count; /* gives ids to calls, datagrams and etcd's messages */
+    /* Addresses that no node had when one was dialled; see raft_guest_lacks_nodes(). */
+    struct raft_frame_address unanswered[RAFT_NODES_MAX];
+    uint32_t unanswered_count;
     bool has_claim; /* a leader was seen with its term */
     bool is_set_up;
     bool has_accepted;  /* the connection of a step */
@@ -178,6 +181,9 @@ void raft_guest_servers_progress(const struct raft_guest *guest,
                                  struct raft_sim_progress *progress);
 /* Returns whether the node has applied less than the leader, and is not seen to lack entries. */
 bool raft_guest_lags_in_applying(const struct raft_guest *guest, raft_id id);
+
+/* absent.c. Takes a frame that no node receives. */
+void raft_guest_note_unanswered(struct raft_guest_servers *servers, const struct raft_frame *frame);
 
 /* checks.c */
 /* Stops the world with this verdict about the node. */

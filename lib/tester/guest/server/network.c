@@ -132,6 +132,7 @@ static raft_id find_receiver(const struct raft_guest_node *node, const struct ra
     uint32_t index;
     bool is_found = raft_virtual_route(node->guest->cluster, node->adapter.id - 1, frame, &index);
     if (!is_found) {
+        raft_guest_note_unanswered(node->guest->servers, frame);
         return 0;
     }
 

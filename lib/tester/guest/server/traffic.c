@@ -132,8 +132,10 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
         &(struct raft_program_message){.meaning = message->meaning, .missing = message->missing});
 
     char why[RAFT_LIVE_WHY_BYTES];
-    if (raft_traffic_explain_unread_vote(reading, message, why, sizeof why)) {
+    bool is_first = node->guest->servers->doubts[RAFT_LIVE_VOTES][0] == '\0';
+    if (is_first && raft_traffic_explain_unread_vote(reading, message, why, sizeof why)) {
         raft_guest_doubt(node->guest->servers, RAFT_LIVE_VOTES, why);
+        raft_text_append(node->guest->report.notices, RAFT_GUEST_TEXT, "%s\n", why);
     }
 }
 
