@@ -44,7 +44,7 @@ static const struct option_row up_options[] = {
              "150-155/75 also sets the heartbeat interval",
      .env = "RAFTCTL_TIMING",
      .completes = "fast|lan|wan"},
-    FLAG_OPTION(0, "fresh", "delete the stored data and start with an empty cluster"),
+    FLAG_OPTION(0, "fresh", "delete the stored data and settings, and start a new cluster"),
     FLAG_OPTION(0, "disk-faults", "enable the disk command and kill --power; slows the nodes down"),
     {.kind = OPTION_FLAG,
      .name = "no-disk-faults",
@@ -222,6 +222,7 @@ static void delete_cluster(struct up *up)
     if (!is_named_by_file(up)) {
         project_protect(call, "delete");
     }
+    up_warn_of_dropped_settings(up);
     call_confirm(call, "Delete all data of cluster %s?", call->paths.name);
 
     if (up->runs) {

@@ -74,12 +74,15 @@ static bool find_file_above(char file[PATH_MAX])
     return false;
 }
 
+bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX])
+{
+    return read_record(paths, "created-from", path) || read_record(paths, "origin", path);
+}
+
 static bool was_created_from(const struct raft_paths *paths, const char *file)
 {
     char path[PATH_MAX];
-    bool is_recorded =
-        read_record(paths, "created-from", path) || read_record(paths, "origin", path);
-    return is_recorded && raft_file_is_same(path, file);
+    return project_find_origin(paths, path) && raft_file_is_same(path, file);
 }
 
 /* A file that is being edited may be invalid. Its cluster must stay protected in that case too. */

@@ -22,6 +22,9 @@ struct project {
 /* Records where the new cluster of the call was created, and from which file (NULL = none). */
 void project_record_creation(const struct call *call, const char *file);
 
+/* Finds the cluster file from which the cluster was created. False: none is recorded. */
+bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX]);
+
 /* Returns whether there is a project whose cluster differs from that of the call. */
 bool project_find_other(const struct call *call, struct project *project);
 

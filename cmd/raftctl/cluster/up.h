@@ -97,6 +97,13 @@ void up_prepare_data(struct up *up);
 /* Returns whether up_prepare_data() would refuse the stored cluster for its settings. */
 bool up_differs(const struct up *up, const struct raft_spec *stored);
 
+/* Describes the cluster that up_prepare_data() would create, without its ports. False: the settings
+ * are invalid. */
+bool up_fill_spec(struct up *up, struct raft_spec *spec);
+
+/* For --fresh: names the settings of the stored cluster that the new one would lack. */
+void up_warn_of_dropped_settings(const struct up *up);
+
 /* Deletes a cluster in which no node has ever started, if the command describes another one. */
 void up_check_unstarted(struct up *up);
 /* Records for that function whether the start has failed. `code` is that of up_start(). */

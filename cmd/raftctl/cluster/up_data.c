@@ -120,6 +120,13 @@ static struct raft_spec_options read_spec_options(struct up *up)
     };
 }
 
+bool up_fill_spec(struct up *up, struct raft_spec *spec)
+{
+    char message[MESSAGE_BYTES];
+    const struct raft_spec_options options = read_spec_options(up);
+    return raft_spec_fill(&options, spec, message, sizeof message) == RAFT_OK;
+}
+
 static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *message,
                                  size_t message_bytes)
 {

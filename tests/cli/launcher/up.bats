@@ -185,6 +185,20 @@ teardown() { cluster_down; }
   run -0 raftctl status n5
 }
 
+@test "up --fresh names the settings that it drops, and its command keeps them" {
+  local wanted=(--timing 300-400/20 --app bank --paper --snapshot-every 7)
+  raftctl up 2 -d "${wanted[@]}"
+  run -5 raftctl up -d --fresh --force < /dev/null
+  assert_line --regexp 'warning: .*--nodes 2 .*--app bank .*--paper; to keep them'
+
+  run -0 eval "${lines[0]##*run: } --yes"
+  refute_output --partial warning
+  run -0 raftctl up 2 -d "${wanted[@]}" # It is refused if the running cluster has other settings.
+
+  run -0 raftctl up 1 -d --fresh --force --yes --no-paper --timing fast --app kv
+  assert_line --partial 'cluster default: --snapshot-every 7;'
+}
+
 @test "up --fresh --force starts anew from every state" {
   run -0 raftctl up 1 --fresh --force --yes -d
   must_put key value
