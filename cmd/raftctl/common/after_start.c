@@ -47,7 +47,10 @@ void after_start_await(const struct call *call, uint64_t end_ms)
 
         while (is_unfinished(call->shm, node->slot, &note)) {
             if (raft_clock_ms() >= end_ms) {
-                test_note(call, "n%u may not accept clients yet: %s", node->id, note.unfinished);
+                test_note(call,
+                          "n%u may not accept clients yet; to wait longer, repeat raftctl wait "
+                          "healthy (%s)",
+                          node->id, note.unfinished);
                 break;
             }
 

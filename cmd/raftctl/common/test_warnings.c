@@ -142,3 +142,9 @@ bool test_has_taken(const char *step)
     char marker[PATH_MAX];
     return find_path(step, marker) && access(marker, F_OK) == 0;
 }
+
+bool test_forget(const char *step)
+{
+    char marker[PATH_MAX];
+    return find_path(step, marker) && unlink(marker) == 0;
+}

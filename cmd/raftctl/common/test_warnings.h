@@ -51,4 +51,7 @@ bool test_repeats(const char *step);
 /* Returns whether test_repeats() has noted this step. */
 bool test_has_taken(const char *step);
 
+/* The same, but also forgets the step. */
+bool test_forget(const char *step);
+
 #endif

@@ -11,9 +11,9 @@
 #include "common/arguments.h"
 #include "common/command.h"
 #include "common/inactive_nodes.h"
-#include "common/test_warnings.h"
 #include "faults/clocks.h"
 #include "inject/fault_make.h"
+#include "inject/lost_faults.h"
 #include "view/fields.h"
 
 static void check_heal(struct call *call);
@@ -78,20 +78,6 @@ static uint64_t find_newest(const struct raft_faults *faults)
     return newest;
 }
 
-/* A test resets connections to lose the data that its fault holds back. Without the fault, that
- * data has arrived, and the test passes whatever its client would have done. */
-static void note_missing_fault(const struct call *call)
-{
-    bool has_had_fault = call->view->faults.next_id > 1;
-    if (!test_is_running() || !options_given(&call->options, "reset") || !has_had_fault) {
-        return;
-    }
-
-    test_note(call, "--reset lost no data, because the fault had already expired or been healed. "
-                    "If the tests run in parallel workers, they heal each other's faults and may "
-                    "pass without testing anything; run them one at a time (raftctl help testing)");
-}
-
 static int run_heal(struct call *call)
 {
     struct heal_targets wanted = {.faults_count = 0};
@@ -128,9 +114,7 @@ static int run_heal(struct call *call)
                      wanted.faults_count > 0 ? "ended before" : "has no fault");
     }
 
-    if (healed == 0) {
-        note_missing_fault(call);
-    }
+    lost_faults_check(call, healed > 0);
 
     if (heals_all || nodes != NULL) {
         say_paused_nodes(call, nodes);

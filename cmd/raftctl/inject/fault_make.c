@@ -17,6 +17,7 @@
 #include "control/control.h"
 #include "faults/split.h"
 #include "inject/effect.h"
+#include "inject/lost_faults.h"
 #include "process/sockets.h"
 #include "shm/clients.h"
 #include "spec/spec_faults.h"
@@ -487,6 +488,9 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     fault.id = (uint64_t)raft_json_integer(answer, "id", 0);
     warn_if_missed(call, &fault);
+    if (line->duration == 0) {
+        lost_faults_expect(call);
+    }
 
     if (line->kind == RAFT_FAULT_PARTITION) {
         /* A client of `exec --drop` applies a cut itself. This command waits for that. */

@@ -148,6 +148,24 @@ END
   assert_line "$(cat after.txt)"
 }
 
+@test "a plain heal notes that another process has healed its worker's fault" {
+  require_pidfd_getfd
+  run -0 run_script 2 << 'END'
+other_worker() { (raftctl heal && true); }
+raftctl link n1-n2 delay=1ms
+raftctl heal
+raftctl heal 2> own.txt
+raftctl link n1-n2 delay=1ms --for 1h
+other_worker
+raftctl heal 2>> own.txt
+raftctl link n1-n2 delay=1ms
+other_worker
+raftctl heal 2> lost.txt
+END
+  assert_equal "$(cat own.txt)" ''
+  assert grep -q '^raftctl: heal: note: .*parallel workers' lost.txt
+}
+
 @test "a fault on a client of a second server is refused, unless the client has a proxy" {
   require_pidfd_getfd
   run -0 run_script 1 << 'END'
