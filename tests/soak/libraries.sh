@@ -51,11 +51,13 @@ find_bug() {
   local tries=${TRIES:-5} found=0 try options=()
   [[ -n ${verdicts[$1]-} ]] || fail "libraries: $1 has no known bug"
 
-  # libraft cannot recover from a crash while it creates its files, which would end the search early.
+  # libraft cannot recover from a crash while it creates its files, and such runs take long.
   [[ $1 != libraft ]] || options=(--faults 'all,-crash')
 
   for ((try = 1; try <= tries; try++)); do
-    "$raftctl" sim -q --seed "${try}000000" --for "${FOR:-120}" "${options[@]}" "${subject[@]}" >output 2>&1 || true
+    # With slow disks, the search finds other bugs of these libraries too.
+    "$raftctl" sim -q --keep-going --shrink 20 --seed "${try}000000" --for "${FOR:-120}" "${options[@]}" \
+      "${subject[@]}" >output 2>&1 || true
     grep -E '^(UNSAFE|NOT LIVE|CRASHED|No finding)' output | sed "s/^/$1: /"
     if grep -qE "${verdicts[$1]}" output && replays "${verdicts[$1]}"; then
       found=$((found + 1))

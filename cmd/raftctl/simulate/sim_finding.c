@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/units.h"
 #include "player/player.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
@@ -231,7 +232,7 @@ static void shrink_and_save(struct sim_search *search, const char *story,
         search->failed_without_faults ? "the run without faults fails"
                                       : "seed %" PRIu64
                                         " fails; shrinking its story for at most %g s",
-        worst->seed, seconds);
+        worst->seed, (double)(uint64_t)(seconds * MS_PER_S + 0.5) / MS_PER_S);
 
     char *seed_story = story == NULL ? sim_write_seed(search, worst->seed) : NULL;
     shrinking.play_seconds = worst->seconds;

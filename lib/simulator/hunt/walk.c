@@ -17,8 +17,7 @@ static void choose_faults(struct raft_hunt_walk *walk)
     walk->may_crash = plan->cuts_power || raft_hunt_allows(writer, RAFT_SIM_FAULT_CRASH);
     walk->may_delay = plan->nodes > 1 && raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER);
 
-    /* A restarted stdio node may use a msg_id again, and cannot tell a late answer from a new one.
-     */
+    /* A restarted stdio node may reuse a msg_id, and take a late answer for a new one. */
     bool is_stdio = !plan->is_builtin_raft && !plan->has_sockets;
     if (is_stdio && walk->may_crash && walk->may_delay) {
         walk->may_crash = raft_hunt_chance(writer, 60);
@@ -29,15 +28,22 @@ static void choose_faults(struct raft_hunt_walk *walk)
     if (raft_hunt_chance(writer, 15)) {
         walk->may_crash = false;
     }
+}
 
-    uint32_t disks = raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW) ? raft_hunt_below(writer, 4) : 3;
-    if (disks == 0) {
-        walk->slow_percent = 80;
-    } else if (disks == 1) {
-        walk->stall_percent = 50;
+/* A quarter of the walks have disks that are slow for whole rounds, and another quarter have single
+ * slow writes. */
+static void choose_disks(struct raft_hunt_walk *walk)
+{
+    if (!raft_hunt_allows(walk->writer, RAFT_SIM_FAULT_SLOW)) {
+        return;
     }
 
-    raft_hunt_choose_moves(walk);
+    uint32_t quarter = raft_hunt_below(walk->writer, 4);
+    if (quarter == 0) {
+        walk->slow_percent = 80;
+    } else if (quarter == 1) {
+        walk->stall_percent = 50;
+    }
 }
 
 /* Sets the state of the links between the faults: fast, slow or unreliable. */
@@ -152,6 +158,8 @@ void raft_hunt_walk(struct story_writer *writer)
 
     raft_hunt_shuffle(writer);
     choose_faults(&walk);
+    choose_disks(&walk);
+    raft_hunt_choose_moves(&walk);
     choose_links(&walk);
     choose_pace(&walk);
 
