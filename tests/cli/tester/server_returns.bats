@@ -32,7 +32,7 @@ await_two_tries() {
   raftctl restart n1
   raftctl wait leader
   raftctl assert healthy
-  (raftctl wait healthy && [[ -e open ]]) > said 2>&1 3>&- &
+  (RAFTCTL_TIMEOUT=0 raftctl wait healthy && [[ -e open ]]) > said 2>&1 3>&- &
   await_two_tries
   touch open
   wait $!
