@@ -10,7 +10,9 @@
 
 #include "advice/advice.h"
 #include "advice/lookup.h"
+#include "base/file.h"
 #include "command_line.h"
+#include "supervisor/spawn.h"
 
 enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be a pipe that nobody writes. */
 
@@ -84,13 +86,19 @@ bool accept_draft(const struct draft *draft)
 
     struct raft_view *view = lookup_nodes(draft);
     signal(SIGCHLD, SIG_DFL); /* If our parent has ignored it, waitpid() would get no status. */
-    pid_t child = fork();
+    int pipe_end = -1;        /* The exit code is all that the child has to say. */
+    pid_t child = raft_spawn_worker(&pipe_end);
     if (child == 0) {
         rehearse(*draft, view);
     }
 
+    if (child < 0) {
+        return false;
+    }
+
+    raft_file_close(&pipe_end);
     int status = -1;
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     return status == 0;
 }

@@ -389,17 +389,20 @@ static void check_advice(const char *line, struct draft *typed, uint64_t seed)
     }
     advice_prepare(&call, typed->count, argv);
 
+    /* A mistake can itself ask for a deletion, as when "held" becomes "deld". */
+    char text[DRAFT_TEXT];
+    draft_text(typed, text);
+    bool may_delete = deletes_data(line) || deletes_data(text);
+
     const struct advice *advice = advice_find();
     for (int i = 0; i < advice->count; i++) {
         const char *objection = find_objection(advice->lines[i]);
-        if (deletes_data(advice->lines[i]) && !deletes_data(line)) {
+        if (deletes_data(advice->lines[i]) && !may_delete) {
             objection = "it deletes data\n";
         }
 
         counts.suggested++;
         if (objection != NULL) {
-            char text[DRAFT_TEXT];
-            draft_text(typed, text);
             print_error("seed %" PRIu64 ": \"%s\" leads to \"%s\": %s", seed, text,
                         advice->lines[i], objection);
             counts.wrong++;
