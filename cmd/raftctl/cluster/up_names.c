@@ -3,10 +3,17 @@
  * stored data depends on them. The check of a recipe's steps needs them, so it is called here. */
 #include "cluster/up.h"
 
+#include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/assert.h"
+#include "base/file.h"
+#include "base/hash.h"
+#include "base/input.h"
 #include "dialect/names.h"
 #include "grpc/steps.h"
 #include "probe/check.h"
@@ -28,6 +35,32 @@ static void check_proto(const struct call *call, const char *path)
     raft_proto_free(&parsed);
 }
 
+/* The nodes read the file at each start, and a recipe that `sim` saves names it. So the text of a
+ * pipe gets a file beside the clusters. Its name is a hash, so a repeated command adds no other. */
+static void save_piped_proto(const struct call *call, const char *pipe, char path[PATH_MAX])
+{
+    enum { BYTES_MAX = 16 * 1024 * 1024 };
+    char why[PATH_MAX + 256];
+    char *text = NULL;
+    size_t bytes = 0;
+    if (raft_input_read(pipe, BYTES_MAX, &text, &bytes, why, sizeof why) != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "--proto: %s", why);
+    }
+
+    /* Only the parents of the cluster's directory are needed. */
+    if (access(call->paths.datas, F_OK) != 0 &&
+        raft_paths_make_data(&call->paths, why, sizeof why) == RAFT_OK) {
+        (void)rmdir(call->paths.data); /* Another command may be using it by now. */
+    }
+
+    raft_text_format(path, PATH_MAX, "%s/.%016" PRIx64 ".proto", call->paths.datas,
+                     raft_hash_bytes(RAFT_HASH_SEED, text, bytes));
+    if (!raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
+        fatal(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
+    }
+    free(text);
+}
+
 void up_read_names(struct up *up)
 {
     const struct call *call = up->call;
@@ -43,7 +76,10 @@ void up_read_names(struct up *up)
         fatal(call, EXIT_USAGE, "--fields: %s", why);
     }
 
-    if (proto != NULL && !raft_spec_find_file(".", proto, up->proto)) {
+    struct stat status;
+    if (proto != NULL && stat(proto, &status) == 0 && S_ISFIFO(status.st_mode)) {
+        save_piped_proto(call, proto, up->proto);
+    } else if (proto != NULL && !raft_spec_find_file(".", proto, up->proto)) {
         fatal(call, EXIT_USAGE, "--proto: cannot find %s", proto);
     }
 

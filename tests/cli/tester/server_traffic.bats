@@ -171,6 +171,8 @@ END
   assert_output --partial 'needs a PROGRAM'
   run -2 raftctl up --proto README.md -- env '{port}'
   assert_output --partial 'README.md has no service with an rpc'
+  run -2 raftctl up --proto <(cat README.md) -- env '{port}'
+  assert_output --partial '.proto has no service with an rpc'
   run -2 raftctl up --proto tests/fuzz/corpus/proto/raft.proto
   assert_output --partial 'a socket server that uses {port} and whose traffic'
   run -2 raftctl up -f - <<< $'run: env\nproto: no.proto'
