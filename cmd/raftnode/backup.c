@@ -23,7 +23,6 @@
 #include "base/quote.h"
 #include "base/random.h"
 #include "base/text.h"
-#include "base/units.h"
 #include "comms/endpoint.h"
 #include "copy.h"
 #include "log/directory.h"
@@ -31,6 +30,7 @@
 #include "node/founding/folders.h"
 #include "parts.h"
 #include "server/errors.h"
+#include "spec/unverified.h"
 
 /* WITH_MESSAGE(copy, error, format, ..) writes copy->message and returns `error`. The message is
  * shown only if that is not RAFT_OK. */
@@ -122,21 +122,6 @@ static const struct raft_spec *find_spec(const struct node_options *options)
     return &parts.spec;
 }
 
-/* Returns when the store was last written; 0 = unknown. Older versions have no last_write. */
-static uint64_t find_written_ns(const char *store)
-{
-    struct raft_last_write_found found;
-    raft_last_write_read(store, &found);
-    if (found.record.time != 0) {
-        return found.record.time;
-    }
-
-    char path[PATH_MAX + 16];
-    struct stat status;
-    (void)snprintf(path, sizeof path, "%s/data.mdb", store);
-    return stat(path, &status) == 0 ? (uint64_t)status.st_mtime * NS_PER_S : 0;
-}
-
 /* Call it before this process opens the store. */
 static struct raft_log_description describe(const struct node_options *options,
                                             const struct raft_spec *spec)
@@ -148,10 +133,8 @@ static struct raft_log_description describe(const struct node_options *options,
         memcpy(description.app, spec->app, sizeof description.app);
     }
 
-    char store[PATH_MAX];
-    copy_find_store(options->data, store);
-    if (!options->offline && !raft_directory_is_in_use(store)) {
-        description.written_ns = find_written_ns(store);
+    if (!options->offline) {
+        description.written_ns = copy_find_stop_ns(options->data);
     }
     return description;
 }
@@ -233,6 +216,45 @@ static enum raft_error copy_to_scratch(const struct node_options *options,
     return error;
 }
 
+/* An embedded node has these files beside its store, or in the parent of "log". The snapshot may
+ * also have come from another node, whose directory is next to this one in a local cluster. */
+static void warn_if_unverified(const char *data, struct copy *copy)
+{
+    static struct raft_unverified found; /* large */
+    const raft_index end = copy->state.snapshot.index;
+    raft_unverified_find(data, end, &found);
+
+    char parent[PATH_MAX];
+    if (realpath(data, parent) == NULL) {
+        return;
+    }
+
+    bool is_log = strcmp(basename(parent), "log") == 0;
+    const char *above = dirname(parent);
+    if (is_log) {
+        raft_unverified_find(above, end, &found);
+    }
+
+    DIR *names = opendir(above);
+    for (const char *name; (name = raft_file_next(&names)) != NULL;) {
+        char sibling[PATH_MAX];
+        raft_text_format(sibling, sizeof sibling, "%s/%s", above, name);
+        if (name[0] == 'n' && raft_text_node(name) != 0) {
+            raft_unverified_find(sibling, end, &found);
+        }
+    }
+
+    copy->unverified = found.index;
+    if (found.index != 0) {
+        (void)fprintf(
+            stderr,
+            "raftnode: backup: warning: the backup may lack data, because the state from the "
+            "snapshot of entry %" PRIu64
+            " was not verified. That snapshot is saved as %s; delete it if no data is missing\n",
+            found.index, found.path);
+    }
+}
+
 static bool is_pipe(const char *file)
 {
     struct stat status;
@@ -285,6 +307,7 @@ static int back_up(const struct node_options *options)
         error = is_stream ? copy_to_scratch(options, spec, &copy) : copy_log(&copy, dirname(path));
     }
     if (error == RAFT_OK) {
+        warn_if_unverified(options->data, &copy);
         error = raft_log_describe(copy.to, &description);
         error = WITH_MESSAGE(&copy, error, "cannot write the backup: %s", raft_error_text(error));
     }

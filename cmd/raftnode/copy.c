@@ -22,6 +22,7 @@
 #include "base/hash.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "former.h"
 #include "log/copy.h"
 #include "log/directory.h"
@@ -135,17 +136,39 @@ static void remove_link_folders(const char *directory)
     (void)closedir(list);
 }
 
-void copy_find_store(const char *folder, char store[PATH_MAX])
+/* A program that embeds a node keeps its store in the subfolder "log". */
+static void find_store(const char *folder, char store[PATH_MAX])
 {
     (void)snprintf(store, PATH_MAX, "%s/log/owner.lock", folder);
     bool is_embedded = access(store, F_OK) == 0;
     (void)snprintf(store, PATH_MAX, is_embedded ? "%s/log" : "%s", folder);
 }
 
+uint64_t copy_find_stop_ns(const char *folder)
+{
+    char store[PATH_MAX];
+    find_store(folder, store);
+    if (raft_directory_is_in_use(store)) {
+        return 0;
+    }
+
+    struct raft_last_write_found found;
+    raft_last_write_read(store, &found);
+    if (found.record.time != 0) {
+        return found.record.time;
+    }
+
+    /* Older versions have no file last_write. */
+    char path[PATH_MAX + 16];
+    struct stat status;
+    (void)snprintf(path, sizeof path, "%s/data.mdb", store);
+    return stat(path, &status) == 0 ? (uint64_t)status.st_mtime * NS_PER_S : 0;
+}
+
 enum raft_error copy_open_folder(struct copy *copy, const char *data)
 {
     char folder[PATH_MAX];
-    copy_find_store(data, folder);
+    find_store(data, folder);
 
     enum raft_error error =
         raft_log_open_fixed(folder, &copy->from, &copy->identity, &copy->is_checked, copy->message,
@@ -464,7 +487,7 @@ static enum raft_error save_backup(struct copy *copy, int folder, const struct c
     }
 
     bool is_saved = fd >= 0 && copy_to_end(copy->fd, fd) && finish_file(fd, target);
-    if (is_saved && !keep_former_file(target->file, copy->fd)) {
+    if (is_saved && !keep_former_file(target->file, copy->fd, copy->unverified)) {
         enum raft_error error = copy_fail(copy, "keep the present", target->file);
         raft_file_close(&fd);
         return error;

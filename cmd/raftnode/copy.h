@@ -28,8 +28,9 @@ struct copy {
     struct raft_config config; /* the newest one that copy_log() found; count 0 = none */
     struct raft_member_place places[RAFT_NODES_MAX]; /* the members' endpoints in `config` */
     uint32_t places_count;
-    struct raft_log *to; /* the new store */
-    int fd;              /* its file; 0 = none */
+    raft_index unverified; /* an earlier snapshot whose data the source may lack; 0 = none */
+    struct raft_log *to;   /* the new store */
+    int fd;                /* its file; 0 = none */
     char message[COPY_MESSAGE_BYTES];
 };
 
@@ -58,9 +59,9 @@ bool copy_is_backup(const char *path);
 /* Returns what messages call a backup or directory. */
 const char *copy_name(const char *path);
 
-/* Writes the directory of the store in a data folder. A program that embeds a node keeps its store
- * in the subfolder "log". */
-void copy_find_store(const char *folder, char store[PATH_MAX]);
+/* Returns when a data folder was last written; 0 = a node is running on it, or it has no store.
+ * Call it before this process opens that store. */
+uint64_t copy_find_stop_ns(const char *folder);
 
 struct copy_entry {
     raft_term term;

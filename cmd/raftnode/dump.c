@@ -196,6 +196,7 @@ static void add_time(struct raft_json *json, const char *key, uint64_t ns)
 static enum raft_error open_for_end(const char *source, struct copy *copy)
 {
     if (!copy_is_backup(source)) {
+        copy->description.written_ns = copy_find_stop_ns(source);
         return copy_open_folder(copy, source);
     }
 

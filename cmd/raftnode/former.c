@@ -22,6 +22,14 @@
 
 #define FORMER ".former."
 
+/* What the file is, compared with the new backup. */
+enum relation { SUPERSEDED, UNRELATED, AHEAD, VERIFIED, RELATIONS };
+
+static const char *const reasons[RELATIONS] = {[UNRELATED] = "is not a backup of the same history",
+                                               [AHEAD] = "has entries that the new backup lacks",
+                                               [VERIFIED] =
+                                                   "is from before a state that was not verified"};
+
 static bool is_same_cluster(const struct copy *old, const struct copy *new)
 {
     if (old->identity.cluster != new->identity.cluster) {
@@ -55,7 +63,7 @@ static bool has_last_entry(struct copy *new, struct copy *old)
     return ours.hash == 0 || theirs.hash == 0 || ours.hash == theirs.hash;
 }
 
-static bool compare_files(const char *file, int backup_fd)
+static enum relation compare_files(const char *file, int backup_fd, raft_index unverified)
 {
     static struct copy old; /* large */
     static struct copy new;
@@ -63,27 +71,40 @@ static bool compare_files(const char *file, int backup_fd)
     raft_text_format(path, sizeof path, "/proc/self/fd/%d", backup_fd);
     if (copy_open_file(&old, file, NULL) != RAFT_OK ||
         copy_open_file(&new, path, NULL) != RAFT_OK) {
-        return false;
+        return UNRELATED;
     }
 
-    return is_same_cluster(&old, &new) &&
-           old.label.founding == new.label.founding &&has_last_entry(&new, &old);
+    if (!is_same_cluster(&old, &new) || old.label.founding != new.label.founding) {
+        return UNRELATED;
+    }
+
+    if (!has_last_entry(&new, &old)) {
+        return AHEAD;
+    }
+    return unverified != 0 && old.state.snapshot.index <= unverified ? VERIFIED : SUPERSEDED;
 }
 
 /* LMDB may crash on a damaged file, which must not prevent every later backup. So a child process
  * reads the file. */
-static bool is_superseded(const char *file, int backup_fd)
+static enum relation find_relation(const char *file, int backup_fd, raft_index unverified)
 {
     int unused = -1;
     pid_t pid = raft_spawn_worker(&unused);
     if (pid == 0) {
         (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO); /* for a crash */
-        _exit(compare_files(file, backup_fd) ? 0 : 1);
+        _exit((int)compare_files(file, backup_fd, unverified));
+    }
+
+    if (pid < 0) {
+        return UNRELATED;
     }
 
     raft_file_close(&unused);
     int status = 0;
-    return pid > 0 && waitpid(pid, &status, 0) == pid && status == 0;
+    if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status) >= RELATIONS) {
+        return UNRELATED;
+    }
+    return (enum relation)WEXITSTATUS(status);
 }
 
 struct former_files {
@@ -121,27 +142,29 @@ static bool add_name(const char *file, const char *kept)
     return link(file, kept) == 0 || (errno != EEXIST && rename(file, kept) == 0);
 }
 
-static void warn_of_kept_file(const char *file, const char *kept)
+static void warn_of_kept_file(const char *file, const char *kept, enum relation relation)
 {
     const struct former_files found = find_former_files(file);
     char text[2 * PATH_MAX + 256];
     raft_text_format(text, sizeof text,
-                     "raftnode: backup: warning: %s was not an earlier backup of this data, so it "
-                     "is kept as %s. Delete such files once you do not need them (%" PRIu64
-                     " file%s, %.2f MB)",
-                     file, kept, found.count, raft_plural(found.count), (double)found.bytes / 1e6);
+                     "raftnode: backup: warning: the former %s %s, so it is kept as %s. Such files "
+                     "stay until you delete them (%" PRIu64 " file%s, %.2f MB)",
+                     file, reasons[relation], kept, found.count, raft_plural(found.count),
+                     (double)found.bytes / 1e6);
     raft_text_print(stderr, text);
     (void)fputc('\n', stderr);
 }
 
-bool keep_former_file(const char *file, int backup_fd)
+bool keep_former_file(const char *file, int backup_fd, raft_index unverified)
 {
     struct stat status;
     if (lstat(file, &status) != 0) {
         return errno == ENOENT;
     }
 
-    if (status.st_size == 0 || is_superseded(file, backup_fd)) {
+    enum relation relation =
+        status.st_size == 0 ? SUPERSEDED : find_relation(file, backup_fd, unverified);
+    if (relation == SUPERSEDED) {
         return true;
     }
 
@@ -160,6 +183,6 @@ bool keep_former_file(const char *file, int backup_fd)
         return false;
     }
 
-    warn_of_kept_file(file, kept);
+    warn_of_kept_file(file, kept, relation);
     return true;
 }

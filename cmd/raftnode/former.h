@@ -8,8 +8,11 @@
 
 #include <stdbool.h>
 
-/* Gives the file that name and warns, unless the closed store in `backup_fd` supersedes it. The
+#include "raft/types.h"
+
+/* Gives the file that name and warns, unless the closed store in `backup_fd` supersedes it. That
+ * store's state may lack data of the snapshot with the index `unverified`; 0 = there is none. The
  * caller holds the lock of the directory. False: errno has the reason. */
-bool keep_former_file(const char *file, int backup_fd);
+bool keep_former_file(const char *file, int backup_fd, raft_index unverified);
 
 #endif

@@ -22,6 +22,7 @@
 #include "cluster/up_tuning.h"
 #include "common/status_table.h"
 #include "spec/running.h"
+#include "status/node_warnings.h"
 #include "status/status_json.h"
 #include "top/top.h"
 
@@ -521,6 +522,7 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
 
     status_print(call, NULL, false, false);
     print_seq(call, was_running ? "runs" : "up", seq);
+    node_warnings_print(call, NULL);
     int code = up_explain_nodes(call);
 
     if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||

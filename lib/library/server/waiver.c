@@ -125,8 +125,9 @@ void raft_waiver_store(struct raft_server *server)
 
 static void explain_shrinkage(const struct raft_shrinkage *shrinkage, char why[WHY_BYTES])
 {
-    static const char advice[] = "Unless restore drops data on purpose, go back to the previous "
-                                 "version of the program";
+    static const char advice[] =
+        "Unless restore drops data on purpose, go back to a version of the "
+        "program that worked";
     if (shrinkage->has_failed) {
         raft_text_format(why, WHY_BYTES, "a new snapshot of it has failed");
     } else if (shrinkage->stored_bytes == 0) {

@@ -49,6 +49,7 @@ write_on() {
   rm -r "$(raftctl path)"/n[23]
   run -11 raftctl -q backup file
   assert_output --partial "may lack acknowledged writes, because the data of n2, n3 is"
+  assert_output --partial "has entries that the new backup lacks"
   run -0 dump file
   refute_output --partial "put colour green"
   run -0 dump file.former.1

@@ -44,6 +44,8 @@ try_shrunk() {
   serve 1 blind "$@"
   raftctl call 'fill 3000'
   store_rows
+  raftctl backup nightly
+  cp nightly good
   switch blind half "$@"
   assert_success
   raftctl call 'put e stored'
@@ -53,8 +55,21 @@ try_shrunk() {
   assert_line --regexp '^n1: .*not verified'
 
   raftctl snapshot n1 --keep 0
-  refute_warnings
+  run -0 raftctl up -d
+  assert_line --regexp '^n1: .*restore .*/unverified-[0-9]+.backup'
+  refute_output --partial 'has shrunk'
+
+  # Only the last backup from before the loss is kept.
+  for _ in 1 2; do
+    run -0 raftctl backup nightly
+    assert_output --partial 'may lack data'
+  done
+  cmp good nightly.former.1
+  assert [ ! -e nightly.former.2 ]
+
   cp "$(find_files 'unverified-*.backup')" saved
+  run -0 raftctl restore saved --yes
+  assert_line --regexp '^n1: .*not verified'
   build blind "$@"
   raftctl restore saved --yes
   assert_rows a b c d e
@@ -144,8 +159,9 @@ try_failing() {
 
   until [[ -z $(find_files digest_waived) ]]; do poll_pause; done
   raftctl restart n1
-  refute_warnings
   assert_equal "$(find_files '*.backup' | wc -l)" 1
+  rm "$(find_files '*.backup')"
+  refute_warnings
 }
 
 @test "embedded: the refusal of an empty state ends a waiver" {
@@ -197,7 +213,7 @@ try_failing() {
   serve 3 sum
   raftctl call 'put a stored'
   raftctl wait converged
-  build sum forgetful
+  build sum clearing
   raftctl restart n3
   raftctl wait healthy converged
   raftctl partition isolate n3
@@ -439,4 +455,20 @@ json.dump(old, open(f"{sys.argv[2]}/cluster.json", "w"))' digests "$folder"
   raftctl up -d
   assert_rows a b c d
   assert [ ! -e "$(raftctl path)/recovered" ]
+}
+
+# The later write has the index of the entry that the restore adds, so the log does not end before it.
+@test "embedded: a state outside the node's directory is not mixed with a restored log" {
+  serve 1 outside
+  raftctl call 'put a stored'
+  raftctl backup file
+  raftctl call 'put b stored'
+  run -1 raftctl restore file --yes
+  assert_output --partial 'from before the restore'
+
+  rm store.index
+  raftctl up -d
+  assert_rows a
+  assert_equal "$(raftctl ask 'get b')" missing
+  raftctl restart n1
 }

@@ -24,6 +24,8 @@ up_with_backup() {
 
   run -0 raftctl restore "$DATA/before-restore.1" --yes --json
   assert_equal "$(json '["previous"]' <<< "$output")" "$DATA/before-restore.2"
+  run -5 raftctl restore "$DATA/before-restore.2"
+  assert_output --partial 'last written: 20'
   assert_equal "$(raftctl get colour)" blue
 
   raftctl down --wipe --yes

@@ -122,7 +122,7 @@ await_stored() {
   raftctl kill n1
   cd "$CLUSTER_HOME/data/default"
   raftnode=$(dirname "$(realpath "$RAFTCTL_BIN")")/raftnode
-  run -0 "$raftnode" --data n1 --backup file
+  run -0 "$raftnode" --data n1 --backup file --offline
   refute_output --partial warning
   rm n1/last_write
   run -0 "$raftnode" --data n1 --backup file

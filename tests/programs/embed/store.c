@@ -12,10 +12,12 @@
  *     lossy      snapshot omits the count
  *     stale      restore keeps the count of a state that is not empty
  *     forgetful  restore loads nothing; with "half" it loads half of the rows
+ *     clearing   restore drops the rows that the state had, and loads none
  *     blank      restore loads each row as zeroes
  *     expiring   restore drops the rows with the value "expired", which the digest ignores
  *     padded     each snapshot ends with up to 15 more bytes, depending on the time
  *     pieces     the snapshot is written row by row
+ *     outside    it claims to keep its state on disk, and saves the index in PROGRAM.index
  *     failing    snapshot writes a part of the state, and reports a failure
  *     sum        the digest covers only the rows, so it is 0 without any
  *     bare       the snapshot has only the rows, so it is empty without any
@@ -58,6 +60,7 @@ static struct row rows[ROWS];
 static size_t rows_count;
 static uint64_t rows_hash; /* the sum of the hashes of all rows */
 static char **traits;
+static char index_file[4096];
 static struct raftctl_node *node;
 static _Atomic bool is_ending;
 
@@ -113,15 +116,49 @@ static void fill(size_t count)
     }
 }
 
+static uint64_t read_index(void *context)
+{
+    char text[32] = "";
+    FILE *file = fopen(index_file, "r");
+    (void)context;
+    if (file == NULL) {
+        return 0;
+    }
+
+    bool is_read = fgets(text, sizeof text, file) != NULL;
+    fclose(file);
+    return is_read ? strtoull(text, NULL, 10) : 0;
+}
+
+static void save_index(uint64_t index)
+{
+    FILE *file = fopen(index_file, "w");
+    fprintf(file, "%llu\n", (unsigned long long)index);
+    fclose(file);
+}
+
+static void recall(void *context, uint64_t index, struct raftctl_output *result)
+{
+    (void)context, (void)index, (void)result;
+}
+
+static void note_stored(void *context, uint64_t index)
+{
+    (void)context, (void)index;
+}
+
 static void apply(void *context, uint64_t index, const void *command, size_t bytes,
                   struct raftctl_output *result)
 {
     char verb[8] = "";
     struct row row;
     size_t at = parse(command, bytes, verb, &row);
-    (void)context, (void)index, (void)result;
+    (void)context, (void)result;
 
     head.count++;
+    if (has("outside")) {
+        save_index(index);
+    }
     if (has("clock")) {
         struct timespec now;
         clock_gettime(CLOCK_REALTIME, &now);
@@ -215,6 +252,9 @@ static int restore(void *context, const void *image, size_t bytes)
     rows_count = bytes / sizeof rows[0];
     if (has("half")) {
         rows_count /= 2;
+    }
+    if (has("clearing")) {
+        rows_count = 0;
     }
 
     if (has("blank")) {
@@ -347,6 +387,7 @@ int main(int argc, char **argv)
         return 2;
     }
     traits = argv + 2;
+    snprintf(index_file, sizeof index_file, "%s.index", argv[0]);
 
     sigset_t signals;
     sigemptyset(&signals);
@@ -365,6 +406,9 @@ int main(int argc, char **argv)
                                           .snapshot = has("pieces") ? NULL : snapshot,
                                           .snapshot_piece = has("pieces") ? snapshot_piece : NULL,
                                           .restore = restore,
+                                          .applied = has("outside") ? read_index : NULL,
+                                          .recall = has("outside") ? recall : NULL,
+                                          .stored = has("outside") ? note_stored : NULL,
                                           .digest = has("blind") ? NULL : digest,
                                           .log = has("loud") || has("quiet") ? log_line : NULL};
     node = raftctl_open(&config, why, sizeof why);

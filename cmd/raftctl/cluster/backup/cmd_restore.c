@@ -16,6 +16,7 @@
 #include "common/arguments.h"
 #include "common/waiting.h"
 #include "spec/data_copy.h"
+#include "status/node_warnings.h"
 
 static int run_restore(struct call *call);
 
@@ -43,8 +44,8 @@ const struct command command_restore = {
                "up-to-date log.\n"
                "\n"
                "`restore` verifies the data before it stops any node. It exits with 5 if the\n"
-               "data is damaged, does not fit on the disk, or is from another app. It accepts the\n"
-               "data of another cluster only with `--other-cluster`, and that cluster may keep\n"
+               "data is damaged, does not fit on the disk, or is from another app. It accepts\n"
+               "the data of another cluster only with `--other-cluster`; that cluster may keep\n"
                "running. In a script, confirm the restore with `--yes`.\n"
                "\n"
                "The previous data moves to a new directory, whose name is printed. To undo the\n"
@@ -273,5 +274,6 @@ static int run_restore(struct call *call)
 
     code = await_members(call, &spec);
     print_restore(call, &source, &swap);
+    node_warnings_print(call, NULL);
     return code;
 }

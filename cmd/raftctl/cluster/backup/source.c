@@ -143,8 +143,7 @@ struct source_text source_describe(const struct restore_source *source)
     raft_text_format(facts.text, sizeof facts.text, "cluster: %s, app: %s, made: %s",
                      or_unknown(about->name), or_unknown(about->app), or_unknown(about->made));
     if (about->stopped[0] != 0) {
-        raft_text_append(facts.text, sizeof facts.text, ", from a node that last wrote at %s",
-                         about->stopped);
+        raft_text_append(facts.text, sizeof facts.text, ", last written: %s", about->stopped);
     }
     return facts;
 }

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: MIT */
+/* Finds the backups of unverified snapshots (unverified.h). */
+#include "spec/unverified.h"
+
+#include <string.h>
+
+#include "base/file.h"
+#include "base/text.h"
+
+/* Returns 0 for the name of any other file. */
+static raft_index parse_name(const char *name)
+{
+    static const char prefix[] = "unverified-";
+    if (!raft_text_starts_with(name, prefix)) {
+        return 0;
+    }
+
+    const char *rest = name + strlen(prefix);
+    uint64_t index = 0;
+    return raft_text_digits(&rest, &index) && strcmp(rest, ".backup") == 0 ? index : 0;
+}
+
+void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *newest)
+{
+    DIR *names = opendir(directory);
+    for (const char *name; (name = raft_file_next(&names)) != NULL;) {
+        raft_index index = parse_name(name);
+        if (index > newest->index && index < end) {
+            newest->index = index;
+            raft_text_format(newest->path, sizeof newest->path, "%s/%s", directory, name);
+        }
+    }
+}
