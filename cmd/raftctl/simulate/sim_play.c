@@ -218,7 +218,8 @@ static void end_story(struct sim_search *search, struct raft_story *story, struc
     *run = (struct sim_run){.seed = story->options.seed,
                             .line = story->line,
                             .tries = story->tries,
-                            .misses = story->misses};
+                            .misses = story->misses,
+                            .election_timeout = story->options.election_timeout};
     append(run->unchecked, sizeof run->unchecked, "%s", story->unchecked);
 
     /* A story has no world until one of its commands needs one. */

@@ -363,6 +363,25 @@ static void demand_election(struct sim_search *search)
     }
 }
 
+/* A story goes on after such a step, so it may pass without having tested anything. */
+static void note_misses(const struct sim_search *search, const struct sim_run *run)
+{
+    if (run->misses == 0 || sim_is_finding(run->verdict)) {
+        return;
+    }
+    say(search->call,
+        "%u until or elect step%s did not succeed, so the story may not have tested what it should",
+        run->misses, raft_plural(run->misses));
+
+    /* The waits of these steps are multiples of T, whose default suits the built-in nodes. */
+    if (search->has_timing && run->election_timeout < search->plan.election_timeout) {
+        say(search->call,
+            "the story assumes a shorter election timeout than the recipe has; put T=%" PRIu64
+            "ms into its nodes line",
+            search->plan.election_timeout / US_PER_MS);
+    }
+}
+
 /* Shrinks and saves a story that has just failed, as a search does with its finding. */
 static int shrink_story(struct sim_search *search, const char *story, const char *name)
 {
@@ -403,6 +422,7 @@ static int run_story(struct sim_search *search, const char *name)
         sim_play(search, story, out, &run);
         (void)fflush(stdout); /* The messages follow the trace that they are about. */
         sim_print_notices(search);
+        note_misses(search, &run);
         sim_count(search, &run);
 
         if (run.verdict == SIM_HELD) {

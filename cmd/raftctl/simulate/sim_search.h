@@ -75,6 +75,7 @@ struct sim_run {
     uint32_t line;                   /* at which the story has ended */
     uint32_t tries;                  /* as in struct raft_story */
     uint32_t misses;                 /* the same */
+    raft_time election_timeout;      /* T= of the story */
     uint64_t signature;              /* of a finding without a rule; see sim_sign() */
     struct raft_hunt_outcome situations;
     struct sim_counts counts;

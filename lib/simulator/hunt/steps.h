@@ -46,8 +46,7 @@ void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_sce
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound);
 bool raft_hunt_chance(struct story_writer *writer, uint32_t percent);
 /* Returns a random element of an array. */
-#define RAFT_HUNT_PICK(writer, array)                                                              \
-    ((array)[raft_hunt_below(writer, sizeof(array) / sizeof((array)[0]))])
+#define RAFT_HUNT_PICK(writer, array) array[raft_hunt_below(writer, sizeof array / sizeof array[0])]
 /* Returns whether the plan allows the fault, and it can affect the nodes. */
 bool raft_hunt_allows(const struct story_writer *writer, enum raft_sim_fault fault);
 void raft_hunt_shuffle(struct story_writer *writer);

@@ -25,6 +25,16 @@ raft_time raft_story_round_trip(const struct raft_story *story)
     return 3 * (story->options.delay_max + story->options.disk_max) + 1;
 }
 
+/* Counts a wait that has timed out. The traces of built-in nodes are kept as tests, so only those
+ * of programs show it. */
+static void note_miss(struct raft_story *story, const char *event)
+{
+    story->misses++;
+    if (story->guest != NULL && raft_sim_failure(story->sim) == NULL) {
+        raft_sim_trace(story->sim, RAFT_SIM_WORLD, 0, "until %s has timed out", event);
+    }
+}
+
 /* Runs until the newest write of `ask` is confirmed, which it may be already. */
 static bool wait_for_answer(struct raft_story *story, raft_time within)
 {
@@ -34,7 +44,7 @@ static bool wait_for_answer(struct raft_story *story, raft_time within)
     }
 
     if (asked->sent_write == 0 || asked->confirmed_write < asked->sent_write) {
-        story->misses++;
+        note_miss(story, "answer");
     }
     return story->why[0] == '\0';
 }
@@ -66,7 +76,7 @@ bool raft_story_until(struct raft_story *story)
 
     raft_id sender = raft_story_wait_for(story, (enum raft_story_event)event, 0, within);
     if (sender == 0) {
-        story->misses++;
+        note_miss(story, event_names[event]);
         return story->why[0] == '\0';
     }
 

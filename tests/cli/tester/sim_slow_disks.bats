@@ -20,6 +20,7 @@ play() {
   local tcp="tcp: '{port}', until: '\\n'"
   cat > r.yaml << END
 run: /usr/bin/python3 -B $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
+election_timeout_ms: 400
 probe: {$tcp, send: "status\n", role: '(leader)'}
 put: {$tcp, send: "put {key} {value}\n", ok: '^ok'}
 get: {$tcp, send: "get {key}\n", value: '^value (.*)', missing: '^missing'}
@@ -41,6 +42,14 @@ confirming_commands() {
     assert_line --regexp '^  causes: .*acknowledged before it is synced'
     refute_line --regexp '^  causes: .*(follower|old leader)'
   done
+}
+
+@test "sim: a story that passes names a wait that has timed out, and a T below the recipe's" {
+  story 'disk n1 delay=2s' 'ask n1 write key=new' 'until answer' 'kill n1 --power' 'verify'
+  play 0 fdatasync
+  assert_line --partial 'until answer has timed out'
+  assert_line --partial '1 until or elect step did not succeed'
+  assert_line --partial 'T=400ms'
 }
 
 @test "sim: a crash before a slow sync comes at its end" {
