@@ -44,6 +44,8 @@ static const char no_images[] =
 static const char no_address[] =
     "raftctl knows the addresses of its nodes; -c NAME selects a cluster";
 static const char until_undone[] = "this lasts until you undo it with resume, start or thaw";
+static const char by_listing[] =
+    "del deletes one key at a time, so first list the keys that have the prefix";
 static const char one_key[] = "a command takes one key";
 static const char by_grep[] = "to filter the lines, pipe them to grep";
 static const char by_settings[] =
@@ -59,8 +61,9 @@ static const char at_once[] = "restart all stops all nodes at once; to keep the 
 static const char by_transfer[] = "transfer hands the leadership over without a contested "
                                   "election; to force one, use kill leader";
 static const char by_campaign[] = "campaign does not depose a working leader; transfer does";
-static const char any_fault[] = "heal removes faults of every kind, and starts no nodes; heal ID "
-                                "removes one of those that faults lists";
+static const char any_fault[] =
+    "heal removes all faults, or with a node every fault that touches it, also for the other "
+    "nodes; to remove only one, run faults and then heal ID";
 static const char one_snapshot[] =
     "a snapshot compacts the log of one node; backup FILE saves the data of the cluster";
 static const char by_cas[] =
@@ -142,6 +145,9 @@ const struct phrase phrases[] = {
     NOTED("down all|everything", "down",
           "down stops all nodes of this cluster; with --all it stops every cluster"),
     NOTED("restart|reboot cluster|raft|raftctl", "restart all", at_once),
+    NOTE("reload|reset|recreate|wipe %node ...",
+         "restart NODE restarts a node with its data; member replace NODE replaces it with a new, "
+         "empty node"),
     NOTE("reload|daemon-reload|reconfigure|configure ...", by_settings),
     NOTE("set timing|timeout|election-timeout|heartbeat|transport|pre-vote|prevote ...",
          by_settings),
@@ -164,14 +170,14 @@ const struct phrase phrases[] = {
     NOTE("generate|convert|manifest ...",
          "export systemd|compose|kubernetes -o DIR writes the files of a deployment"),
     LINE("export %word %word .", "export $1 -o $2"),
-    WITHIN("export", "k8s|kube|kubectl|helm", "kubernetes"),
+    WITHIN("export", "k8s|kube|kubectl", "kubernetes"),
     WITHIN("export", "docker|docker-compose", "compose"),
 
     /* Nodes. */
     LINE("up|enable|revive|respawn|unkill|bringup %node", "start $1"),
     LINE("bring up|back|online %node", "start $1"),
     LINE("wake|wakeup %node", "resume $1 | start $1"),
-    LINE("recover|repair|fix %node", "start $1 | heal $1"),
+    NOTED("recover|repair|fix %node", "start $1 | heal $1", any_fault),
     LINE("down|disable|shutdown|halt|poweroff %node", "stop $1"),
     NOTE("down %number .", "down stops the whole cluster; stop NODE stops one node, such as n2"),
     NOTE("kill|stop|pause|restart %number " NODES " ...", no_count),
@@ -181,7 +187,7 @@ const struct phrase phrases[] = {
     WITHIN("start|stop|restart|kill|pause|resume|logs|status", "all but|except %node", "!$1"),
     LINE("run %node .", "start $1"),
     LINE("killall .", "kill all"),
-    LINE("continue|unpause|unfreeze %node", "resume $1 | thaw $1"),
+    NOTED("continue %node", "resume $1 | thaw $1", "resume undoes pause, and thaw undoes freeze"),
     NOTE("delete|del|rm|remove|erase all|followers|voters ...", what_to_remove),
     LINE("remove %node", "member remove $1"),
     LINE("remove " NODES "|member|peer|voter|learner %node", "member remove $1"),
@@ -240,8 +246,8 @@ const struct phrase phrases[] = {
     NOTED("resign|abdicate|stepdown|step-down %word .", "transfer",
           "only the leader can step down; the argument of transfer is the new leader"),
     NOTE("drain|cordon|uncordon ...",
-         "stop NODE hands over any leadership and stops the node until start; member demote NODE "
-         "keeps it running without a vote"),
+         "transfer moves the leadership to another node, stop NODE also stops the node, and member "
+         "demote NODE keeps it running without a vote"),
     LINE("step down|aside", "transfer"),
     LINE("resign|abdicate|stepdown|step-down .", "transfer"),
     LINE("move-leader|handover|switchover|transfer-leader|transfer-leadership|set-leader|make-"
@@ -353,9 +359,9 @@ const struct phrase phrases[] = {
     /* Data. */
     NOTED("watch|subscribe %word ...", "get $1 | events -f", no_watch),
     NOTE("flushall|flushdb|flush|truncate ...", no_flush),
-    NOTED("del|delete|rm --prefix %word ...", "get --prefix $1 --keys-only", no_flush),
+    NOTED("del|delete|rm --prefix %word ...", "get --prefix $1 --keys-only", by_listing),
     NOTE("del --prefix|--all ...", no_flush),
-    NOTED("del|delete|rm %word --prefix ...", "get --prefix $1 --keys-only", no_flush),
+    NOTED("del|delete|rm %word --prefix ...", "get --prefix $1 --keys-only", by_listing),
     NOTED("setex|psetex %word %number %word", "put $1 $3", no_expiry),
     NOTE("expire|ttl|lease ...", no_expiry),
     NOTED_WITHIN("put", "EX|ex|PX|px|--ttl|--lease|--expire %word", "", no_expiry),
@@ -503,6 +509,9 @@ const struct phrase phrases[] = {
     WITHIN("*", "--context|--namespace|-n|--project-name|--project|-p|--name|--profile %cluster",
            "-c $1"),
     WITHIN("*", "--no-color|--no-colour|--nocolor|--no-ansi", "--color never"),
+    NOTED_WITHIN(
+        "*", "--dry-run|--dryrun ...", "",
+        "there is no dry run; a command that deletes a cluster asks first, unless you add --yes"),
     WITHIN("*", "--colour", "--color"),
     WITHIN("*", "--silent", "--quiet"),
     WITHIN("*", "--debug", "--verbose"),
@@ -511,8 +520,11 @@ const struct phrase phrases[] = {
            "--no-deps|--no-log-prefix",
            ""),
     WITHIN("up", "--name|--project-name|-p|--context|--namespace %word", "-c $1"),
+    NOTED_WITHIN("up", "--scale|--replicas", "--nodes",
+                 "--nodes sets the size of a new cluster; an existing one grows with member add"),
+    WITHIN("sim", "--replicas", "--nodes"),
     WITHIN("up|sim",
-           "--replicas|--size|--count|--scale|--servers|--members|--num|--num-nodes|--instances|"
+           "--size|--count|--servers|--members|--num|--num-nodes|--instances|"
            "--cluster-size|--peers|--workers|-N|-r|-s|-n",
            "--nodes"),
     WITHIN("up|sim",

@@ -300,7 +300,7 @@ static const char *find_objection(const char *line)
 
     /* The advice promises nothing about the state, the kind or the settings of the cluster. */
     if (strstr(text, ": cluster default ") != NULL || strstr(text, "export: default: ") != NULL ||
-        strstr(text, "--disk-faults") != NULL) {
+        strstr(text, "--disk-faults") != NULL || strstr(text, "while time is frozen") != NULL) {
         return NULL;
     }
 
@@ -466,9 +466,10 @@ static void the_witness_rejects_wrong_lines(void **state)
 
 int main(void)
 {
+    /* The variable keeps a suggested `use` from changing the cluster of later lines. */
     static char home[] = "/tmp/raftctl-test-XXXXXX";
     if (mkdtemp(home) == NULL || chdir(home) != 0 || setenv("RAFTCTL_HOME", home, 1) != 0 ||
-        unsetenv("RAFTCTL_CLUSTER") != 0) {
+        setenv("RAFTCTL_CLUSTER", "default", 1) != 0) {
         return 1;
     }
     world_begin();
