@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/reader.h"
 #include "checkout.h"
+#include "traffic/note.h"
 #include "traffic/witness.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);

@@ -81,9 +81,4 @@ const struct raft_traffic_claim *raft_traffic_find_claim(const struct raft_traff
 bool raft_traffic_prove(const struct raft_traffic_claim *one,
                         const struct raft_traffic_claim *other, char *doubt, size_t doubt_bytes);
 
-/* The nodes share their records as JSON, in their notes (note.h). */
-struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *record);
-/* json may be NULL. */
-void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_record *record);
-
 #endif

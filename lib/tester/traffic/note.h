@@ -39,4 +39,9 @@ bool raft_traffic_note_write(const struct raft_shm *shm, uint32_t slot,
 bool raft_traffic_note_read(const struct raft_shm *shm, uint32_t slot,
                             struct raft_traffic_note *note);
 
+/* The nodes share their records as JSON, as a part of this note. */
+struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *record);
+/* json may be NULL. */
+void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_record *record);
+
 #endif

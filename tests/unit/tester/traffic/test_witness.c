@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "rules/causes.h"
+#include "traffic/note.h"
 #include "traffic/witness.h"
 
 enum { NODES = 3 };
