@@ -70,6 +70,7 @@ static pid_t start(const struct child *child, int output)
 
     const struct raft_spawn_self self = {.argv = argv,
                                          .input = child->input,
+                                         .outlives_us = child->outlives_us,
                                          .kept = child->inherited != NULL ? *child->inherited : -1};
     return raft_spawn_self_into(&self, output, child->joins_errors ? output : STDERR_FILENO);
 }

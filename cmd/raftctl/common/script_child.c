@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-/* Runs one command of a script as a child process. process->ready is the pipe with its output. */
+/* Runs one command of a script as a child process. */
 #include "common/script_child.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "base/process.h"
+#include "base/text.h"
+#include "common/child.h"
 #include "common/exit_watcher.h"
 
 enum { READ_BYTES = 4096 };
@@ -36,8 +36,17 @@ void script_child_close(struct script_child *child)
     child->output = NULL;
 }
 
-bool child_collect(struct raft_process *process, FILE *shown, char *output, size_t room,
-                   size_t *bytes, int *code)
+/* Output beyond the room is dropped, but is still read, so that the child does not block. */
+static void keep_output(struct raft_span piece, char *output, size_t room, size_t *bytes)
+{
+    size_t fitting = MIN(piece.bytes, room - 1 - *bytes);
+    memcpy(output + *bytes, piece.data, fitting);
+    *bytes += fitting;
+    output[*bytes] = '\0';
+}
+
+bool child_collect(struct raft_process *process, char *output, size_t room, size_t *bytes,
+                   int *code)
 {
     char piece[READ_BYTES];
     int signal_number = 0;
@@ -47,14 +56,7 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
 
     ssize_t got = 0;
     while (process->ready >= 0 && (got = read(process->ready, piece, sizeof piece)) > 0) {
-        /* Output beyond the room is read and dropped, so that the child does not block. */
-        size_t fitting = (size_t)got < room - 1 - *bytes ? (size_t)got : room - 1 - *bytes;
-        memcpy(output + *bytes, piece, fitting);
-        *bytes += fitting;
-        if (shown != NULL) {
-            fwrite(piece, 1, (size_t)got, shown);
-            fflush(shown);
-        }
+        keep_output((struct raft_span){piece, (size_t)got}, output, room, bytes);
     }
     output[*bytes] = '\0';
 
@@ -74,45 +76,49 @@ bool child_collect(struct raft_process *process, FILE *shown, char *output, size
     return has_ended;
 }
 
-/* The first signal interrupts the command, unless it has a guard; a second one kills it. */
-static void forward_signals(struct script_child *child, int pidfd)
+static void take_output(void *context, struct raft_span piece)
 {
-    struct signalfd_siginfo info;
-    while (read(child->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        if (child->guard == NULL || child->signal != 0) {
-            /* The command may have ended already. */
-            (void)raft_process_signal(pidfd, child->signal == 0 ? SIGINT : SIGKILL);
-        }
-        child->signal = (int)info.ssi_signo;
+    struct script_child *child = context;
+    keep_output(piece, child->output, SCRIPT_OUTPUT_BYTES_MAX + 1, &child->bytes);
+    if (child->shown != NULL) {
+        fwrite(piece.data, 1, piece.bytes, child->shown);
+        fflush(child->shown);
     }
+}
+
+/* The first signal interrupts the command, unless it has a guard; a second one kills it. */
+static int take_signal(void *context, int signal)
+{
+    struct script_child *child = context;
+    bool is_first = child->signal == 0;
+    child->signal = signal;
+    if (!is_first) {
+        return SIGKILL;
+    }
+    return child->guard == NULL ? SIGINT : 0;
 }
 
 int script_child_run(struct script_child *child, char *const *argv, char *message,
                      size_t message_bytes)
 {
-    struct raft_process process;
     child->bytes = 0;
     child->output[0] = 0;
 
+    /* The child inherits the guard's pipe (script_child.h), or the file for its result. */
     bool has_guard = child->guard != NULL;
-    /* The child inherits `kept`: the guard's pipe (script_child.h), or the file for its result. */
-    const struct raft_spawn_self self = {.argv = argv,
-                                         .kept = has_guard ? child->guard->ready : child->result,
-                                         .outlives_us = has_guard};
-    if (raft_spawn_self(&self, &process, message, message_bytes) != RAFT_OK) {
-        return -1;
-    }
+    const struct child command = {.kind = CHILD_SELF,
+                                  .argv = (const char *const *)argv,
+                                  .joins_errors = true,
+                                  .inherited = has_guard ? &child->guard->ready : &child->result,
+                                  .outlives_us = has_guard,
+                                  .take_output = take_output,
+                                  .signals = &child->signals,
+                                  .take_signal = take_signal,
+                                  .context = child};
 
-    int code = 0;
-    do {
-        struct pollfd watched[] = {
-            {.fd = process.pidfd, .events = POLLIN},
-            {.fd = child->signals, .events = POLLIN},
-            {.fd = process.ready, .events = POLLIN},
-        };
-        (void)poll(watched, sizeof watched / sizeof watched[0], -1); /* The loop retries. */
-        forward_signals(child, process.pidfd);
-    } while (!child_collect(&process, child->shown, child->output, SCRIPT_OUTPUT_BYTES_MAX + 1,
-                            &child->bytes, &code));
-    return code;
+    struct child_end end = child_run(&command);
+    if (end.error != 0) {
+        raft_text_format(message, message_bytes, "cannot run raftctl: %s", strerror(end.error));
+    }
+    return end.code;
 }

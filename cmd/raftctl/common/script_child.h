@@ -37,9 +37,9 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
 void script_child_close(struct script_child *child);
 
 /* Reads the new output of a child of raft_spawn_self(), without waiting. Appends what fits to the
- * string `output`, and prints all of it to `shown` unless that is NULL. True: the child has ended
+ * string `output`. True: the child has ended
  * with *code (128 + n after signal n), and its descriptors are closed and -1. */
-bool child_collect(struct raft_process *process, FILE *shown, char *output, size_t room,
-                   size_t *bytes, int *code);
+bool child_collect(struct raft_process *process, char *output, size_t room, size_t *bytes,
+                   int *code);
 
 #endif

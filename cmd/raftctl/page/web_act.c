@@ -228,7 +228,7 @@ void web_act_begin(struct web *web, struct web_connection *connection)
 static bool reap_command(struct web_act *act)
 {
     int code = 0;
-    if (!child_collect(&act->process, NULL, act->output, sizeof act->output, &act->bytes, &code)) {
+    if (!child_collect(&act->process, act->output, sizeof act->output, &act->bytes, &code)) {
         return false;
     }
     while (act->bytes > 0 && act->output[act->bytes - 1] == '\n') {

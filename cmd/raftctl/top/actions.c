@@ -266,7 +266,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
     }
 
     if (actions->child.pidfd >= 0 &&
-        !child_collect(&actions->child, NULL, actions->output, sizeof actions->output,
+        !child_collect(&actions->child, actions->output, sizeof actions->output,
                        &actions->output_length, &actions->exit_code)) {
         return false;
     }

@@ -3,15 +3,12 @@
 #include "cluster/backup/backup.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "common/child.h"
 #include "common/node_program.h"
-#include "supervisor/spawn.h"
 
 enum { READ_TRIES = 5 }; /* A node may compact its log while raftnode opens it. */
 
@@ -141,26 +138,33 @@ raft_id backup_parse_node_name(const char *name)
     return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
+static void discard_output(void *context, struct raft_span piece)
+{
+    (void)context;
+    (void)piece;
+}
+
 int backup_run_raftnode(const struct call *call, char *const *argv, int output)
 {
     char raftnode[PATH_MAX];
-    int discard = open("/dev/null", O_WRONLY | O_CLOEXEC);
-    pid_t pid = -1;
-
-    /* raftnode dies with this process, so it cannot write into the files of the next attempt. */
-    if (discard >= 0 && find_installed("raftnode", raftnode, sizeof raftnode)) {
-        pid = raft_spawn_attached(raftnode, argv, output >= 0 ? output : discard);
-    }
-    raft_file_close(&discard);
-
-    int status = 0;
-    if (pid < 0 || waitpid(pid, &status, 0) != pid) {
+    if (!find_installed("raftnode", raftnode, sizeof raftnode)) {
         return complain(call, EXIT_FALSE, "cannot run raftnode: %s", strerror(errno));
     }
 
-    if (!WIFEXITED(status)) {
-        return complain(call, EXIT_FALSE, "raftnode was killed by signal %d", WTERMSIG(status));
+    /* raftnode dies with this process, so it cannot write into the files of the next attempt. */
+    const struct child child = {.kind = CHILD_ATTACHED,
+                                .program = raftnode,
+                                .argv = (const char *const *)argv,
+                                .output = &output,
+                                .take_output = output < 0 ? discard_output : NULL};
+    struct child_end end = child_run(&child);
+    if (end.error != 0) {
+        return complain(call, EXIT_FALSE, "cannot run raftnode: %s", strerror(end.error));
     }
 
-    return translate_exit_code(WEXITSTATUS(status));
+    if (end.signal != 0) {
+        return complain(call, EXIT_FALSE, "raftnode was killed by signal %d", end.signal);
+    }
+
+    return translate_exit_code(end.code);
 }

@@ -255,7 +255,7 @@ static void collects_the_output_of_a_child_that_has_ended(void **state)
     process.pidfd = raft_process_open(process.pid);
     assert_int_equal(fcntl(process.ready, F_SETFL, O_NONBLOCK), 0);
     assert_int_equal(poll(&(struct pollfd){.fd = process.pidfd, .events = POLLIN}, 1, -1), 1);
-    assert_true(child_collect(&process, NULL, output, sizeof output, &bytes, &code));
+    assert_true(child_collect(&process, output, sizeof output, &bytes, &code));
     assert_string_equal(output, "last ");
     assert_int_equal(code, EXIT_SIGNAL + SIGKILL);
     assert_int_equal(process.ready, -1);
