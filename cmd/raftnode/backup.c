@@ -244,14 +244,14 @@ static void warn_if_unverified(const char *data, struct copy *copy)
         }
     }
 
-    copy->unverified = found.index;
-    if (found.index != 0) {
+    copy->unverified = found.newest;
+    if (found.oldest != 0) {
         (void)fprintf(
             stderr,
             "raftnode: backup: warning: the backup may lack data, because the state from the "
             "snapshot of entry %" PRIu64
             " was not verified. That snapshot is saved as %s; delete it if no data is missing\n",
-            found.index, found.path);
+            found.oldest, found.path);
     }
 }
 

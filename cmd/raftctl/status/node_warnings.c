@@ -40,19 +40,19 @@ static void report_notes(const struct call *call, const struct raft_view_node *n
 static void report_backup(const struct call *call, raft_id node, struct raft_json *list)
 {
     char directory[PATH_MAX];
-    struct raft_unverified found = {.index = 0};
+    struct raft_unverified found = {.oldest = 0};
     raft_paths_node_data(&call->paths, node, directory, sizeof directory);
     raft_unverified_find(directory, RAFT_INDEX_MAX, &found);
-    if (found.index == 0) {
+    if (found.oldest == 0) {
         return;
     }
 
     char text[PATH_MAX + 256];
-    raft_text_format(
-        text, sizeof text,
-        "it has replaced a snapshot that the app may not have loaded completely. If data is "
-        "missing, restore %s with the last version that worked; otherwise delete that file",
-        found.path);
+    raft_text_format(text, sizeof text,
+                     "it has replaced a snapshot that the app may not have loaded completely. If "
+                     "data is missing, restore %s with the last version that worked, which drops "
+                     "the writes after that file; otherwise delete it",
+                     found.path);
     add_warning(call, node, "saved_snapshot", text, list);
 }
 

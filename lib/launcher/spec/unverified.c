@@ -3,6 +3,7 @@
 #include "spec/unverified.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "base/text.h"
@@ -20,14 +21,19 @@ static raft_index parse_name(const char *name)
     return raft_text_digits(&rest, &index) && strcmp(rest, ".backup") == 0 ? index : 0;
 }
 
-void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *newest)
+void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *found)
 {
     DIR *names = opendir(directory);
     for (const char *name; (name = raft_file_next(&names)) != NULL;) {
         raft_index index = parse_name(name);
-        if (index > newest->index && index < end) {
-            newest->index = index;
-            raft_text_format(newest->path, sizeof newest->path, "%s/%s", directory, name);
+        if (index == 0 || index >= end) {
+            continue;
+        }
+
+        found->newest = MAX(found->newest, index);
+        if (found->oldest == 0 || index < found->oldest) {
+            found->oldest = index;
+            raft_text_format(found->path, sizeof found->path, "%s/%s", directory, name);
         }
     }
 }

@@ -11,13 +11,14 @@
 
 #include "raft/types.h"
 
+/* The user needs the oldest file, because the later ones were made from a state with its loss. */
 struct raft_unverified {
-    raft_index index; /* of the snapshot; 0 = there is no such file */
-    char path[PATH_MAX];
+    raft_index oldest; /* the index of a snapshot; 0 = there is no such file */
+    raft_index newest;
+    char path[PATH_MAX]; /* of the oldest */
 };
 
-/* Replaces *newest by the newest such file in a node's directory whose index is below `end`, unless
- * *newest is newer. */
-void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *newest);
+/* Adds the files in a node's directory whose index is below `end` to *found. */
+void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *found);
 
 #endif

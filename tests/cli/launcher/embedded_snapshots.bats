@@ -472,3 +472,21 @@ json.dump(old, open(f"{sys.argv[2]}/cluster.json", "w"))' digests "$folder"
   assert_equal "$(raftctl ask 'get b')" missing
   raftctl restart n1
 }
+
+@test "embedded: after two losses, the warnings name the snapshot from before the first" {
+  serve 1 blind
+  store_rows
+  local first
+  for _ in 1 2; do
+    switch blind half
+    raftctl call tick
+    raftctl snapshot n1
+    first=${first:-$(find_files '*.backup')}
+  done
+
+  assert_equal "$(find_files '*.backup' | wc -l)" 2
+  run -0 raftctl status
+  assert_output --partial "restore $first "
+  run -0 raftctl backup file
+  assert_output --partial "saved as $first;"
+}
