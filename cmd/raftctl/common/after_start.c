@@ -2,8 +2,6 @@
 /* Follows the progress of `after_start` in the notes of the servers' probes. */
 #include "common/after_start.h"
 
-#include <sys/param.h>
-
 #include "base/clock.h"
 #include "common/test_warnings.h"
 #include "notes/probed.h"
@@ -29,7 +27,7 @@ static bool is_unfinished(const struct raft_shm *shm, uint32_t slot, struct raft
     return note->unfinished[0] != 0;
 }
 
-void after_start_await(const struct call *call, uint64_t end_ms)
+void after_start_await(const struct call *call)
 {
     /* A frozen server answers no step. */
     const struct raft_view *view = call->view;
@@ -37,9 +35,7 @@ void after_start_await(const struct call *call, uint64_t end_ms)
         return;
     }
 
-    uint64_t patience_ends_ms = raft_clock_ms() + PATIENCE_MS;
-    end_ms = MIN(end_ms, patience_ends_ms);
-
+    uint64_t end_ms = raft_clock_ms() + PATIENCE_MS;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         struct raft_note_probed note;

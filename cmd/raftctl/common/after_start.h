@@ -9,8 +9,8 @@
 #include "common/command.h"
 
 /* Waits until `after_start` has succeeded at each running server of the view, which it leaves as it
- * is. A recipe's step may never succeed after a restart, so it gives up after some seconds, or when
- * raft_clock_ms() reaches end_ms. A note then names each unfinished step. */
-void after_start_await(const struct call *call, uint64_t end_ms);
+ * is. A recipe's step may never succeed after a restart, so it gives up after 10 s. A note then
+ * names each unfinished step. */
+void after_start_await(const struct call *call);
 
 #endif

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "common/after_start.h"
 #include "common/test_warnings.h"
 #include "common/waiting.h"
@@ -373,14 +372,9 @@ static int run_wait(struct call *call)
 
     /* A death ends the wait with an error, unless the condition waits for one. */
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
-
-    /* A slow restart may use up a default timeout, and must still get its time for `after_start`.
-     */
-    bool is_bounded = options_typed(&call->options, "timeout");
-    uint64_t end_ms = is_bounded ? raft_clock_ms() + waiting.timeout_ms : UINT64_MAX;
     int code = waiting_run(call, &waiting);
     if (code == EXIT_DONE && depends_on(waiting.condition, 1U << RAFT_CONDITION_HEALTHY)) {
-        after_start_await(call, end_ms);
+        after_start_await(call); /* A slow restart may have used up the timeout. */
     }
 
     if (code == EXIT_DONE) {

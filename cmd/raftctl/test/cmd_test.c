@@ -260,7 +260,7 @@ static int set_up(struct call *call, const struct test_home *home, struct client
     unsetenv("RAFTCTL_TIMING");
     must(export_addresses(call, home));
     must(call_open(call, false));
-    after_start_await(call, UINT64_MAX);
+    after_start_await(call);
 
     client->mode = choose_mode(call, client->name);
     if (client->mode == CLIENT_RUNNER) {

@@ -32,18 +32,18 @@ await_two_tries() {
   raftctl restart n1
   raftctl wait leader
   raftctl assert healthy
-  (RAFTCTL_TIMEOUT=0 raftctl wait healthy && [[ -e open ]]) > said 2>&1 3>&- &
+  (raftctl wait healthy -t 0 && [[ -e open ]]) > said 2>&1 3>&- &
   await_two_tries
   touch open
   wait $!
   assert_equal "$(cat said)" ''
 }
 
-@test "wait healthy succeeds within its timeout if after_start never does, and names the step" {
+@test "wait healthy succeeds at last if after_start never does, and names the step" {
   write_late_recipe
   cluster_up 1 -f late.yaml
   await_two_tries
-  run -0 raftctl wait healthy -t 0.5
+  run -0 raftctl wait healthy
   assert_output --regexp '^raftctl: wait: note: n1 .*after_start step 1'
 }
 
