@@ -30,6 +30,22 @@ story() { printf '%s\n' "nodes $1 T=300ms beat=50ms" 'start all' "${@:2}" > s.st
 
 play() { run "-$1" raftctl sim --story s.story -f kv.yaml; }
 
+@test "sim: a send on a closed socket fails as it does on Linux" {
+  cat > closed.py << END
+import errno, runpy, socket, sys
+link = socket.socket()
+link.close()
+try:
+    link.send(b"late")
+except OSError as error:
+    assert error.errno == errno.EBADF
+runpy.run_path("$CHECKOUT/clusters/own/socket_raft.py", run_name="__main__")
+END
+  echo 'run: /usr/bin/python3 closed.py {host}:{port} {peers}' > kv.yaml
+  story 3 'run until leader'
+  play 0
+}
+
 @test "sim: elect wins where followers keep their leader" {
   recipe loyal
   for nodes in 3 5; do
