@@ -52,6 +52,7 @@ static struct raft_probe_run *const runs = poller.runs;
 static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
+static struct raft_note_ports unanswered;
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
@@ -324,6 +325,7 @@ void probes_write_note(void)
     }
 
     has_noted_setup = probes.is_set_up;
+    note.unanswered = unanswered;
 
     /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
     if (!probes.is_set_up) {
@@ -341,6 +343,20 @@ void probes_write_note(void)
 
     raft_note_probed_write(adapter.shm, adapter.slot, &note);
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
+}
+
+void probes_note_unanswered(uint16_t port)
+{
+    for (uint32_t i = 0; i < unanswered.count; i++) {
+        if (unanswered.list[i] == port) {
+            return;
+        }
+    }
+
+    if (unanswered.count < RAFT_NOTE_PORTS_MAX && probes.asker != NULL) {
+        unanswered.list[unanswered.count++] = port;
+        probes_write_note();
+    }
 }
 
 /* Learns from all notes how each node names itself (`self`), and whether `setup` has succeeded. */

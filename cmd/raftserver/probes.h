@@ -61,6 +61,8 @@ void probes_note_unchecked(void);
 void probes_add_unchecked(struct raft_note_checked *note);
 /* Adds the applied index to a status that comes from the traffic. */
 void probes_add_applied(struct raft_node_status *status);
+/* Takes a local port that the server has dialled while no node had it. */
+void probes_note_unanswered(uint16_t port);
 /* Hides the role and the leader until `setup` has succeeded. */
 void probes_hide_unprepared(struct raft_node_status *status);
 

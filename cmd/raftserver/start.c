@@ -99,6 +99,7 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .decoder = probes.recipe.taps_traffic ? traffic_open()
                                                                                : wire_open(),
                                          .report = report_missed,
+                                         .unanswered = probes_note_unanswered,
                                          .stepped = server_rest};
 
     if (raft_recipe_has_own_hosts(&parts->spec)) {

@@ -17,6 +17,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "chaos/absent_peers.h"
 #include "chaos/clients/listed.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/clients/recipe_test.h"
@@ -701,6 +702,7 @@ static int run_chaos(struct call *call)
 
     record_state_before(&chaos);
     refuse_unfit_cluster(&chaos);
+    chaos_refuse_absent_peers(call);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
 
     undo_guard_start(call, &chaos.before, &chaos.guard);

@@ -327,22 +327,13 @@ static bool works_with(struct sim_search *search, uint32_t nodes, char *why, siz
     return false;
 }
 
-/* A server with a list of its own would run with more nodes too, but they would be no members. */
-static bool is_told_members(const struct raft_spec *spec)
-{
-    static const char *const words[] = {"{peers}", "{all}", "{count}"};
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strstr(spec->program, words[i]) != NULL || strstr(spec->recipe, words[i]) != NULL) {
-            return true;
-        }
-    }
-    return spec->is_embedded;
-}
-
 static void try_other_sizes(struct sim_search *search)
 {
     struct raft_hunt_plan *plan = &search->plan;
-    if (search->server != NULL && !is_told_members(search->spec)) {
+
+    /* A server with a list of its own would run with more nodes too, but they would be no members.
+     */
+    if (search->server != NULL && !raft_recipe_passes_members(search->spec)) {
         plan->draws_four = plan->draws_five = false;
         append(search->without_five, sizeof search->without_five,
                "without {peers} or {all}, the server has its own list of members");

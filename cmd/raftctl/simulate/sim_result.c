@@ -77,8 +77,8 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
                       word);
     }
 
-    /* Its nodes would compete for the same ports in real time too. */
-    if (search->lacks_placeholders) {
+    /* Its nodes would compete for the same ports, or be too few, in real time too. */
+    if (search->lacks_placeholders || search->lacks_nodes) {
         return code;
     }
 

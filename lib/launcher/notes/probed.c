@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "notes/note_keys.h"
 
-/* Beside these, the note has "probes", "self" and "http". */
+/* Beside these, the note has "probes", "self", "unanswered" and "http". */
 static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, read_ms, "read_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, is_set_up, "set_up")},
@@ -90,6 +90,11 @@ void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
         raft_json_add(probes, NULL, raft_note_probe_encode(&note->probes[i]));
     }
 
+    struct raft_json *ports = raft_json_add_array(json, "unanswered");
+    for (uint32_t i = 0; i < note->unanswered.count; i++) {
+        raft_json_add_count(ports, NULL, note->unanswered.list[i]);
+    }
+
     struct raft_json *http = raft_json_add_object(json, "http");
     for (uint32_t i = 0; i < note->members_count; i++) {
         char name[16];
@@ -113,6 +118,12 @@ bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot, struct raf
     const struct raft_json *probes = raft_json_get(json, "probes");
     for (size_t i = 0; i < RAFT_NOTE_PROBES_MAX && i < raft_json_count(probes); i++) {
         raft_note_probe_decode(raft_json_at(probes, i), &note->probes[note->probes_count++]);
+    }
+
+    const struct raft_json *ports = raft_json_get(json, "unanswered");
+    for (size_t i = 0; i < RAFT_NOTE_PORTS_MAX && i < raft_json_count(ports); i++) {
+        note->unanswered.list[note->unanswered.count++] =
+            (uint16_t)raft_json_integer_at(ports, i, 0);
     }
 
     const struct raft_json *http = raft_json_get(json, "http");

@@ -13,6 +13,7 @@
 enum {
     RAFT_NOTE_PROBES_MAX = 6,
     RAFT_NOTE_RULES_MAX = 12,
+    RAFT_NOTE_PORTS_MAX = 16,
     RAFT_NOTE_VALUE_BYTES = 400 /* JSON turns a byte that is not UTF-8 into three. */
 };
 
@@ -29,6 +30,11 @@ struct raft_note_probe {
         bool is_found;
         char text[RAFT_NOTE_VALUE_BYTES];
     } values[RAFT_NOTE_RULES_MAX]; /* one for each rule of the probe */
+};
+
+struct raft_note_ports {
+    uint32_t count;
+    uint16_t list[RAFT_NOTE_PORTS_MAX];
 };
 
 struct raft_note_probed {
@@ -49,6 +55,7 @@ struct raft_note_probed {
     /* The progress of `after_start`. A note outlasts the process that has written it. */
     uint64_t process; /* see raft_note_probed_process(); 0 = an older version has written it */
     char unfinished[RAFT_NOTE_VALUE_BYTES]; /* the step that has not succeeded yet, and why */
+    struct raft_note_ports unanswered; /* local ones that it has dialled while no node had them */
 
     /* Whether the right server answers (cmd/raftserver/identity.c). A hash of 0 = none. */
     char answers_as[RAFT_NOTE_VALUE_BYTES];

@@ -220,6 +220,8 @@ uint32_t raft_recipe_base_port(const struct raft_recipe *recipe, uint32_t kind);
 /* Returns whether a command line is that of a server: it has a port, or {all} or {peers} as an
  * argument. Inside an argument these two may be code, as in python3 -c. */
 bool raft_recipe_marks_server(const char *program);
+/* Returns whether raftctl tells the server its members. Otherwise it has a list of its own. */
+bool raft_recipe_passes_members(const struct raft_spec *spec);
 
 /* Returns the first word in a text that stands for a node or all nodes, as "{id}"; NULL = none. */
 const char *raft_recipe_find_node_word(const char *text);

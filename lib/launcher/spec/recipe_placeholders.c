@@ -152,6 +152,18 @@ uint32_t raft_recipe_count_ports(const char *text)
     return count;
 }
 
+bool raft_recipe_passes_members(const struct raft_spec *spec)
+{
+    static const char *const words[] = {"{peers}", "{all}", "{count}"};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strstr(spec->program, words[i]) != NULL || strstr(spec->recipe, words[i]) != NULL) {
+            return true;
+        }
+    }
+
+    return spec->is_embedded;
+}
+
 bool raft_recipe_marks_server(const char *program)
 {
     struct raft_words words;

@@ -172,6 +172,8 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
         result = raft_relay_open_stream(call->relay, call->fd, &target);
     }
 
+    raft_relay_note_unanswered(call->relay, &target);
+
     /* On a socket that is connecting, the kernel ignores the address and waits for the result. */
     bool must_wait = result == -EINPROGRESS && (fcntl(call->fd, F_GETFL) & O_NONBLOCK) == 0;
     return must_wait ? RAFT_SOCKETS_PASS : result;

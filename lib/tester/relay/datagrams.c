@@ -168,6 +168,7 @@ int raft_relay_send_datagram(struct raft_relay *relay, int fd, const struct raft
         return 0;
     }
 
+    raft_relay_note_unanswered(relay, &to);
     int result = send_to(fd, &to.port, *message);
     to = raft_relay_find_owner(relay, port); /* A peer may have opened the port meanwhile. */
     if (raft_relay_is_peer(relay, &to) && raft_relay_is_cut(relay, relay->options.slot, to.slot)) {

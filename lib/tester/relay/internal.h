@@ -182,6 +182,9 @@ int raft_relay_open_socket(const struct raft_shm_port *port);
 bool raft_relay_is_any(const struct raft_shm_port *port);
 bool raft_relay_is_same_port(const struct raft_shm_port *one, const struct raft_shm_port *other);
 bool raft_relay_is_local(const struct raft_shm_port *port);
+/* Passes a local target without an owner to options.unanswered. */
+void raft_relay_note_unanswered(const struct raft_relay *relay,
+                                const struct raft_relay_target *target);
 /* Finds the node of a local port, and the address that it really has. */
 struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
                                                const struct raft_shm_port *port);

@@ -250,6 +250,15 @@ struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
     return target.node != 0 ? target : find_http(relay, port);
 }
 
+void raft_relay_note_unanswered(const struct raft_relay *relay,
+                                const struct raft_relay_target *target)
+{
+    if (target->node == 0 && relay->options.unanswered != NULL &&
+        raft_relay_is_local(&target->port)) {
+        relay->options.unanswered(target->port.port);
+    }
+}
+
 bool raft_relay_has_moved(const struct raft_relay *relay, const struct raft_relay_target *target)
 {
     raft_id owner = raft_relay_find_owner(relay, &target->port).node;

@@ -84,6 +84,8 @@ struct raft_relay_options {
     const struct raft_relay_decoder *decoder; /* NULL = none */
     /* Gets a sentence about traffic that the faults miss, once for each kind. */
     void (*report)(uint32_t kind, const char *text);
+    /* Gets a local port that the program dials while no node has it. May be NULL. */
+    void (*unanswered)(uint16_t port);
     /* The program has got an input through the closed gate. It may call raft_relay_poll(). */
     void (*stepped)(void);
 };

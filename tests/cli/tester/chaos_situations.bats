@@ -37,6 +37,25 @@ refute_accusation() {
   assert_regex "$status" '^(0|11)$'
 }
 
+@test "situations: chaos does not judge three nodes of a server that lists five" {
+  cat > "$BATS_TEST_TMPDIR/five.py" << END
+import sys
+sys.dont_write_bytecode = True
+sys.path.insert(0, "$CHECKOUT/clusters/own")
+import socket_raft
+host, first = sys.argv[1], int(sys.argv[2])
+names = [f"{host}:{port}" for port in range(first, first + 5)]
+sys.argv[1:] = [names.pop(int(sys.argv[3])), *names]
+socket_raft.main()
+END
+  local host=127.$((1 + RANDOM % 250)).$((RANDOM % 250)).1 first=$((10000 + RANDOM % 5000))
+  raftctl up 3 -d -c default --each '{port}' -- python3 -S "$BATS_TEST_TMPDIR/five.py" "$host" "$first" '{index}'
+  require_pidfd_getfd
+  wait_for healthy
+  run -11 raftctl chaos --situations
+  assert_output --partial "port $((first + 3))"
+}
+
 @test "situations: a Raft as in figure 2 has lost nothing in a crash of all nodes" {
   up_family stale-reads
   refute_accusation --faults crash

@@ -159,6 +159,11 @@ END
   sed -i 's/^my.main/sys.argv[2:] = [name for name in names if name != sys.argv[1]]\n&/' five.py
   run -0 raftctl sim -v --seeds 1..1 --for 600 --each {port} -- /usr/bin/python3 five.py {index}
   assert_line --regexp '^Not checked: five nodes .*own list'
+
+  sed -i 's/^my.main/if int(sys.argv[1][-1]) > 3: my.TIMEOUT = 999\n&/' five.py
+  printf '%s\n' 'nodes 5' 'start all' verify 'kill n1,n2' verify > s.story
+  run -11 raftctl sim --story s.story --each {port} -- /usr/bin/python3 five.py {index}
+  assert_output --partial 'dialled n5'
 }
 
 @test "sim: a refused client is told which ports the node has opened" {

@@ -66,6 +66,29 @@ static bool is_absent_peer(const struct raft_guest *guest, struct raft_frame_add
     return is_near;
 }
 
+/* The reverse: the file lists fewer nodes, so nobody dials the last one. That is only a sign after
+ * a standstill, in which all nodes have had reason to dial all their peers. */
+static bool has_stranger(const struct raft_guest *guest, char *why, size_t why_bytes)
+{
+    const struct raft_guest_host *hosts = guest->servers->hosts;
+    uint32_t nodes = raft_sim_nodes(guest->sim);
+    if (raft_sim_failure(guest->sim) == NULL || hosts[nodes - 1].is_dialled ||
+        raft_recipe_passes_members(&guest->server->spec)) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i + 1 < nodes; i++) {
+        if (hosts[i].has_dialled) {
+            raft_text_format(why, why_bytes,
+                             "the cluster stood still, but no node has ever dialled n%u, so it may "
+                             "be no member; run as many nodes as the server's configuration lists",
+                             nodes);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool raft_guest_lacks_nodes(const struct raft_guest *guest, char *why, size_t why_bytes)
 {
     const struct raft_guest_servers *servers = guest->servers;
@@ -100,5 +123,5 @@ bool raft_guest_lacks_nodes(const struct raft_guest *guest, char *why, size_t wh
                          "server's configuration",
                          nodes, raft_plural(count), list, nodes + count);
     }
-    return count > 0;
+    return count > 0 || has_stranger(guest, why, why_bytes);
 }

@@ -68,6 +68,8 @@ struct raft_guest_error {
 struct raft_guest_host {
     struct raft_traffic_record record;
     struct raft_guest_ports ports; /* they last too */
+    bool has_dialled;              /* another node, in any life */
+    bool is_dialled;               /* by another node, in any life */
     bool is_up;
     struct raft_guest_call *calls; /* a list of the open ones */
     struct raft_probe_caller caller;

@@ -136,7 +136,13 @@ static raft_id find_receiver(const struct raft_guest_node *node, const struct ra
         return 0;
     }
 
-    if (index + 1 != node->adapter.id && has_usual_size(node->guest)) {
+    if (index + 1 == node->adapter.id) {
+        return index + 1;
+    }
+
+    raft_guest_host_of(node)->has_dialled = true;
+    node->guest->servers->hosts[index].is_dialled = true;
+    if (has_usual_size(node->guest)) {
         raft_guest_ports_dial(&node->guest->server->ports[index], frame);
     }
     return index + 1;
