@@ -6,7 +6,7 @@
 //	apt-get install golang-go golang-github-hashicorp-raft-boltdb-dev
 //	GO111MODULE=off GOPATH=/usr/share/gocode go build kv.go
 //
-// By default the service avoids the known bugs of version 1.1.2. Its flags expose them.
+// By default the service avoids several known bugs of version 1.1.2. Its flags expose them.
 package main
 
 import (

@@ -53,8 +53,8 @@ static void advise_on_installs(const struct sim_search *search, struct raft_json
 {
     bool lacks_install = search->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] == 0;
     if (search->server != NULL && lacks_install && search->plan.nodes > 1) {
-        add_sentence(list, "Make sure that the server keeps only a few log entries after a "
-                           "snapshot, because no follower was seen to install one.");
+        add_sentence(list, "Make the server keep only a few log entries after a snapshot, unless "
+                           "it already does, because no follower was seen to install one.");
     }
 }
 

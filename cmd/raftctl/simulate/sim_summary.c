@@ -289,7 +289,8 @@ static const char *explain_no_install(const struct sim_search *search)
         return "a follower must fall behind a snapshot: search longer, with all faults";
     }
     if (search->server != NULL) {
-        return "none was seen: the server must discard most of its log at a snapshot";
+        return "none was seen: search longer, with a server that discards most of its log at a "
+               "snapshot";
     }
     return "none was seen: search longer with all faults, or pass your program's names for "
            "last_included_index and success to --fields";
