@@ -415,6 +415,7 @@ const struct phrase phrases[] = {
     NOTED(UNDO " " FAULTS, "heal", any_fault),
     LINE(FAULTS " ls|list|show|status", "faults"),
     LINE("links|fault|network|partitions .", "faults"),
+    NOTE("unpartition|reconnect|rejoin|unisolate|unblock|mend|unsplit %node ...", any_fault),
     NOTED("undo|revert .", "heal --newest",
           "this removes the newest fault of a link, disk or clock; start and resume undo kill and "
           "pause"),
