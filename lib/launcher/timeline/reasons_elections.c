@@ -217,6 +217,11 @@ void raft_reasons_former(const struct raft_candidacy *candidacy, char *text, siz
                        "When this election began, n%u was still seen as the leader of term %" PRIu64
                        ".",
                        former->id, former->term);
+    } else if (former->ending.kind == RAFT_ENDING_PAUSED) {
+        /* Its leadership ends only when it resumes, for a reason that its own election gives. */
+        (void)snprintf(text, bytes,
+                       "When this election began, n%u, the leader of term %" PRIu64 ", was paused.",
+                       former->id, former->term);
     } else {
         (void)snprintf(text, bytes, "n%u had led term %" PRIu64 ". End of its leadership: %s.",
                        former->id, former->term, raft_reasons_end(&former->ending));

@@ -268,26 +268,23 @@ static bool obeys_interrupt;
 
 /* Replaces the start of raftctl. This process gets signals while the child runs. The child exits
  * with 7 after SIGINT, if it obeys it. */
-enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
-                                char *why, size_t why_bytes)
+pid_t raft_spawn_self_into(const struct raft_spawn_self *self, int output, int errors)
 {
     sigset_t interrupt;
-    (void)why, (void)why_bytes;
+    assert_int_equal(errors, output);
     spawned = *self;
-    process->pid = raft_spawn_worker(&process->ready);
-    if (process->pid == 0) { /* It has the blocked signals of its parent. */
+    pid_t pid = fork();
+    if (pid == 0) { /* It has the blocked signals of its parent. */
         sigemptyset(&interrupt);
         sigaddset(&interrupt, obeys_interrupt ? SIGINT : SIGUSR1);
         while (sigwaitinfo(&interrupt, NULL) < 0) {
         }
         _exit(7);
     }
-    process->pidfd = raft_process_open(process->pid);
-    assert_int_equal(fcntl(process->ready, F_SETFL, O_NONBLOCK), 0);
     for (const int *number = sent_signals; *number != 0; number++) {
         assert_int_equal(raise(*number), 0);
     }
-    return RAFT_OK;
+    return pid;
 }
 
 static int passed_signals[4];
