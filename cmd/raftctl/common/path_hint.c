@@ -60,7 +60,7 @@ static bool exists(const char *base, const char *path)
 
     bool has_name = false;
     for (const char *at = path; *at != '\0';) {
-        const struct raft_placeholder word = raft_placeholder_read(path, at);
+        const struct raft_placeholder word = raft_recipe_placeholder_read(path, at);
         if (word.kind == RAFT_WORD_OF_NODE) {
             append(pattern, sizeof pattern, "[0-9]*");
             at += word.bytes;

@@ -79,7 +79,7 @@ static enum raft_word find_word(const char *name)
     return word;
 }
 
-struct raft_placeholder raft_placeholder_read(const char *text, const char *at)
+struct raft_placeholder raft_recipe_placeholder_read(const char *text, const char *at)
 {
     enum raft_word word = *at == '{' ? find_word(at + 1) : RAFT_WORD_NONE;
     if (word == RAFT_WORD_NONE) {
@@ -107,7 +107,7 @@ struct raft_placeholder raft_placeholder_read(const char *text, const char *at)
     return found;
 }
 
-const char *raft_placeholder_spelling(enum raft_word word)
+const char *raft_recipe_placeholder_spelling(enum raft_word word)
 {
     ASSERT(word < RAFT_WORD_NONE);
     return table[word].spelling;
@@ -118,7 +118,7 @@ static enum raft_word find_first(const char *text, enum raft_word_kind one,
                                  enum raft_word_kind other)
 {
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
-        const struct raft_placeholder found = raft_placeholder_read(text, at);
+        const struct raft_placeholder found = raft_recipe_placeholder_read(text, at);
         if (found.kind == one || found.kind == other) {
             return found.word;
         }
@@ -143,7 +143,7 @@ uint32_t raft_recipe_count_ports(const char *text)
 {
     uint32_t count = 0;
     for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
-        enum raft_word word = raft_placeholder_read(text, at).word;
+        enum raft_word word = raft_recipe_placeholder_read(text, at).word;
         bool is_port = word < RAFT_WORD_ID;
         if (is_port && word >= count) {
             count = word + 1; /* {port3} needs 3 ports. */
@@ -197,7 +197,7 @@ bool raft_recipe_has_request_word(const char *text)
 
 bool raft_recipe_begins_with_word(const char *text)
 {
-    enum raft_word word = raft_placeholder_read(text, text).word;
+    enum raft_word word = raft_recipe_placeholder_read(text, text).word;
     return word != RAFT_WORD_NONE && word != RAFT_WORD_KEPT;
 }
 
@@ -230,7 +230,7 @@ static bool check_spelling(const char *text, const char *at, char *why, size_t w
 static bool check_word(const char *text, const char *at, enum raft_recipe_place place, char *why,
                        size_t why_bytes)
 {
-    const struct raft_placeholder found = raft_placeholder_read(text, at);
+    const struct raft_placeholder found = raft_recipe_placeholder_read(text, at);
     if (found.word == RAFT_WORD_NONE) {
         return check_spelling(text, at, why, why_bytes);
     }

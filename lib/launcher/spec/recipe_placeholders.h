@@ -58,9 +58,9 @@ struct raft_placeholder {
 };
 
 /* Reads the word that begins at `at`, which points into `text`. */
-struct raft_placeholder raft_placeholder_read(const char *text, const char *at);
+struct raft_placeholder raft_recipe_placeholder_read(const char *text, const char *at);
 
 /* Returns a word as it is written, such as "{key}". */
-const char *raft_placeholder_spelling(enum raft_word word);
+const char *raft_recipe_placeholder_spelling(enum raft_word word);
 
 #endif

@@ -40,7 +40,7 @@ static const char *find_brace(const char *at)
 /* Returns the index of the client's word at `at`, or WORDS. */
 static size_t read_client_word(const char *at)
 {
-    const struct raft_placeholder found = raft_placeholder_read(at, at);
+    const struct raft_placeholder found = raft_recipe_placeholder_read(at, at);
     return found.kind == RAFT_WORD_OF_CLIENT ? found.word - RAFT_WORD_KEY : WORDS;
 }
 
@@ -51,7 +51,7 @@ static bool is_allowed(const char *at, unsigned allowed)
         return (allowed >> index % TEXTS & 1) != 0;
     }
 
-    enum raft_word_kind kind = raft_placeholder_read(at, at).kind;
+    enum raft_word_kind kind = raft_recipe_placeholder_read(at, at).kind;
     if (kind == RAFT_WORD_OF_SETUP || kind == RAFT_WORD_OF_NODE || kind == RAFT_WORD_OF_CLUSTER) {
         return (allowed & RAFT_RECIPE_RULE_NODE) != 0;
     }
@@ -98,7 +98,7 @@ static bool replace_words(struct raft_buffer *result, const char *rule,
         }
 
         raft_buffer_add(result, rest, (size_t)(at - rest));
-        rest = at + raft_placeholder_read(at, at).bytes;
+        rest = at + raft_recipe_placeholder_read(at, at).bytes;
 
         if (words == NULL) {
             raft_buffer_add(result, "x", 1);

@@ -134,7 +134,8 @@ static bool sends_length(const struct raft_recipe_step *step, enum raft_word wor
         return false;
     }
 
-    const char *length = raft_placeholder_spelling(RAFT_WORD_KEY_BYTES + (word - RAFT_WORD_KEY));
+    const char *length =
+        raft_recipe_placeholder_spelling(RAFT_WORD_KEY_BYTES + (word - RAFT_WORD_KEY));
     return strstr(step->send, length) != NULL || strstr(step->body, length) != NULL;
 }
 
@@ -154,7 +155,7 @@ static void write_client_text(FILE *out, struct expansion *expansion, enum raft_
     }
 
     if (!write_value(out, value, escape, is_in_string)) {
-        expansion->refused = raft_placeholder_spelling(word);
+        expansion->refused = raft_recipe_placeholder_spelling(word);
     }
     free(encoded);
 }
@@ -241,7 +242,7 @@ static void write_node_list(FILE *out, const struct raft_recipe_words *words, bo
         fputs(join, out);
         join = words->recipe->join;
         for (const char *at = each; *at != 0;) {
-            const struct raft_placeholder found = raft_placeholder_read(each, at);
+            const struct raft_placeholder found = raft_recipe_placeholder_read(each, at);
             if (found.kind == RAFT_WORD_OF_NODE) {
                 write_node_word(out, words->spec, node, found.word);
                 at += found.bytes;
@@ -342,7 +343,7 @@ static char *expand(struct expansion *expansion, const char *text, size_t *bytes
         }
         is_escaped = *at == '\\' && !is_escaped;
 
-        const struct raft_placeholder found = raft_placeholder_read(text, at);
+        const struct raft_placeholder found = raft_recipe_placeholder_read(text, at);
         if (write_word(out, expansion, at, &found, is_in_string)) {
             at += found.bytes;
         } else {
@@ -428,7 +429,7 @@ bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct ra
 static enum escape choose_escape(const char *text, bool has_length, bool is_http)
 {
     const char *first = text + strspn(text, " \r\n");
-    const struct raft_placeholder found = raft_placeholder_read(text, text);
+    const struct raft_placeholder found = raft_recipe_placeholder_read(text, text);
     bool is_value = found.word <= RAFT_WORD_RANDOM || found.word == RAFT_WORD_KEPT;
 
     /* A body that is just one value can be sent as it is, but only if its length is sent too. */
