@@ -318,9 +318,29 @@ static void name_value(const struct place *place)
     }
 }
 
+static bool is_own_option(const struct place *place)
+{
+    if (place->command == NULL || !raft_text_starts_with(place->word, "--")) {
+        return false;
+    }
+
+    const struct option_row *row = place->command->options;
+    for (; row != NULL && row->kind != OPTION_END; row++) {
+        if (strcmp(place->word + strlen("--"), row->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An option may be an argument here: "kill --leader", "link all --delay 50ms". */
 static void remove_dashes(const struct place *place)
 {
+    /* The target `all` does not mean what the option of "step --all" does. */
+    if (is_own_option(place)) {
+        return;
+    }
+
     const char *name = place->word + strspn(place->word, "-");
     if (strlen(name) > 1 && !isdigit((unsigned char)name[0])) {
         offer(place, 1, LIKELY, "%s", name);
