@@ -79,7 +79,7 @@ static pid_t start(const struct child *child, int output)
 static void pass_output(const struct child *child, int *output)
 {
     char piece[READ_BYTES];
-    while (*output >= 0) {
+    while (child->take_output != NULL && *output >= 0) {
         ssize_t got = TEMP_FAILURE_RETRY(read(*output, piece, sizeof piece));
         if (got > 0) {
             child->take_output(child->context, (struct raft_span){piece, (size_t)got});

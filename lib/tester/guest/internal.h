@@ -20,7 +20,7 @@ struct raft_guest_crashes {
     struct raft_sim_file_crash due; /* the newest one that was reached .. */
     uint64_t due_life;              /* .. in this life; 0 = none */
     bool has_cut_first_start;       /* one came before its first message, or before any election */
-    bool has_lost_unsynced;             /* a power cut has taken a write that was not durable */
+    bool has_lost_unsynced;         /* a power cut has taken a write that was not durable */
 };
 
 /* The accesses of one life to a slow disk (slow_disk.c). */
