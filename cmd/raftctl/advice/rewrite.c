@@ -318,26 +318,38 @@ static void name_value(const struct place *place)
     }
 }
 
-static bool is_own_option(const struct place *place)
+static bool is_own_option(const struct command *command, const char *word)
 {
-    if (place->command == NULL || !raft_text_starts_with(place->word, "--")) {
+    if (command == NULL || !raft_text_starts_with(word, "--")) {
         return false;
     }
 
-    const struct option_row *row = place->command->options;
+    const struct option_row *row = command->options;
     for (; row != NULL && row->kind != OPTION_END; row++) {
-        if (strcmp(place->word + strlen("--"), row->name) == 0) {
+        if (strcmp(word + strlen("--"), row->name) == 0) {
             return true;
         }
     }
     return false;
 }
 
+/* Are this word and another one both options of the command? */
+static bool may_conflict(const struct place *place)
+{
+    int count = 0;
+    for (int i = 0; i < draft_end(place->draft); i++) {
+        if (is_own_option(place->command, place->draft->words[i])) {
+            count++;
+        }
+    }
+    return count > 1 && is_own_option(place->command, place->word);
+}
+
 /* An option may be an argument here: "kill --leader", "link all --delay 50ms". */
 static void remove_dashes(const struct place *place)
 {
-    /* The target `all` does not mean what the option of "step --all" does. */
-    if (is_own_option(place)) {
+    /* That would hide a conflict by changing its meaning, as in "step --all --until leader". */
+    if (may_conflict(place)) {
         return;
     }
 
