@@ -273,6 +273,8 @@ static void explain_failure(struct call *call, int code)
     }
 
     if (call->view->up == 0) {
+        /* The view may have shown a node's exit before the supervisor published the reason. */
+        call_refresh(call);
         up_hint_at_recipes(call);
     }
 
