@@ -118,8 +118,9 @@ void up_remove_empty(const struct call *call);
 /* Starts the supervisor, which gets the bound ports and starts all nodes, and opens its table. */
 void up_start_supervisor(struct up *up, bool is_frozen);
 
-/* Starts the supervisor or the missing nodes. Waits until there is a leader; in a frozen cluster
- * until the nodes are up. Returns an exit code, and the seq of the start. */
+/* Starts the supervisor or the missing nodes, and waits for a leader. If the cluster was stopped,
+ * it also waits for a built-in leader's first commit. In a frozen cluster it waits only until the
+ * nodes are up. Returns an exit code, and the seq of the start. */
 int up_start(struct up *up, uint64_t *seq);
 
 /* Complains about each node that is down, with the cause that the supervisor found, and returns

@@ -415,6 +415,32 @@ static void finish_handshakes(struct call *call)
     }
 }
 
+/* A leader from a start state commits nothing until it has an entry of the current term. */
+static bool expects_first_commit(const struct raft_view *view)
+{
+    const struct raft_view_node *leader = raft_view_find(view, view->leader);
+    return leader != NULL && leader->node.commit == 0 &&
+           leader->node.last_term == leader->node.term;
+}
+
+/* A leader shows its role before its first entry is on disk, so the next command could find only
+ * empty logs. A fault may prevent the commit, so giving up is no failure. */
+static void wait_for_first_commit(struct call *call)
+{
+    enum { PATIENCE_MS = 5000, RECHECK_NS = 20000000 };
+    uint64_t end = raft_clock_ms() + MIN(call_timeout(call, PATIENCE_MS), (uint32_t)PATIENCE_MS);
+
+    for (;;) {
+        uint32_t bell = raft_shm_bell(call->shm);
+        call_refresh(call);
+        if (!expects_first_commit(call->view) || call->view->frozen || raft_clock_ms() >= end) {
+            return;
+        }
+
+        (void)raft_shm_bell_wait(call->shm, bell, RECHECK_NS);
+    }
+}
+
 /* Does what a cluster needs after it was stopped, when its nodes have started. */
 static void finish_cold_start(struct call *call)
 {
@@ -424,6 +450,9 @@ static void finish_cold_start(struct call *call)
     }
 
     if (!call->view->frozen) {
+        if (raft_view_can(call->view, RAFT_CAN_REPORT)) {
+            wait_for_first_commit(call);
+        }
         return;
     }
 

@@ -13,6 +13,13 @@ teardown() { cluster_down; }
   assert_line --regexp '^up  seq [0-9]+$'
 }
 
+@test "up returns once the leader's first entry is committed, so that a backup can follow" {
+  printf '%s\n' 'timing: wan' 'faults: [{link: all, delay: 150ms}]' > "$RAFTCTL_HOME/far.yaml"
+  run -0 raftctl up -d -f "$RAFTCTL_HOME/far.yaml"
+  assert_line --regexp '^default: .*, commit [1-9]'
+  run -0 raftctl backup "$RAFTCTL_HOME/backup"
+}
+
 @test "up 1 and up 2 work" {
   run -0 raftctl -c one up 1 -d
   run -0 raftctl -c two up 2 -d
