@@ -14,7 +14,7 @@
 #include "command_line.h"
 #include "supervisor/spawn.h"
 
-enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be a pipe that nobody writes. */
+enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be a pipe with no writer. */
 
 static bool accept_cluster(const struct command *command, const char *name)
 {

@@ -16,7 +16,7 @@
  */
 bool accept_form(const struct draft *draft);
 
-/* False also if the command has no `check`. */
+/* The result is also false if the command has no `check`. */
 bool accept_draft(const struct draft *draft);
 
 #endif

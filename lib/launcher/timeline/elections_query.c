@@ -76,6 +76,15 @@ static bool has_taken_vote(const struct raft_candidacy *candidacy,
     return false;
 }
 
+static bool takes_precedence(const struct raft_candidacy *candidacy,
+                             const struct raft_candidacy *other)
+{
+    if (candidacy->has_requested_votes != other->has_requested_votes) {
+        return candidacy->has_requested_votes;
+    }
+    return candidacy->attempt_seq >= other->attempt_seq;
+}
+
 /* Returns the candidacy around which an election takes place: the winner, else the last one that
  * asked for votes, else the last one that asked for pre-votes. */
 static const struct raft_candidacy *find_centre(const struct raft_candidacy *const list[],
@@ -87,10 +96,8 @@ static const struct raft_candidacy *find_centre(const struct raft_candidacy *con
             return list[i];
         }
 
-        if (found == NULL || (list[i]->has_requested_votes && !found->has_requested_votes)) {
+        if (found == NULL || takes_precedence(list[i], found)) {
             found = list[i];
-        } else if (list[i]->has_requested_votes == found->has_requested_votes) {
-            found = list[i]->attempt_seq >= found->attempt_seq ? list[i] : found;
         }
     }
     return found;
