@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -464,12 +465,21 @@ static void the_witness_rejects_wrong_lines(void **state)
     assert_non_null(find_objection("chaos --faults meteor"));
 }
 
+/* `up --like etcd` looks for the server, which may not be installed. No line starts it. */
+static bool provide_etcd(const char *home)
+{
+    char path[PATH_MAX];
+    raft_text_format(path, sizeof path, "%s/bin:/usr/bin:/bin", home);
+    return mkdir("bin", 0700) == 0 && symlink("/bin/true", "bin/etcd") == 0 &&
+           setenv("PATH", path, 1) == 0;
+}
+
 int main(void)
 {
     /* The variable keeps a suggested `use` from changing the cluster of later lines. */
     static char home[] = "/tmp/raftctl-test-XXXXXX";
     if (mkdtemp(home) == NULL || chdir(home) != 0 || setenv("RAFTCTL_HOME", home, 1) != 0 ||
-        setenv("RAFTCTL_CLUSTER", "default", 1) != 0) {
+        setenv("RAFTCTL_CLUSTER", "default", 1) != 0 || !provide_etcd(home)) {
         return 1;
     }
     world_begin();
