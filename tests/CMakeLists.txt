@@ -76,12 +76,18 @@ if(CMOCKA_FOUND)
     endif()
     file(GLOB_RECURSE programs CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
         unit/test_*.c unit/examples/*.c)
+    add_library(no_rerun OBJECT unit/cmd/no_rerun.c)
+    target_compile_definitions(no_rerun PRIVATE _GNU_SOURCE)
+    set(own_helpers test_record_commands test_sim_command) # Their main() plays raftctl if it gets arguments.
     foreach(source ${programs})
         get_filename_component(name ${source} NAME_WE)
         get_filename_component(folder ${source} DIRECTORY)
         list_labels(${folder} labels)
         add_executable(${name} ${source})
         target_link_libraries(${name} PRIVATE raft_all PkgConfig::CMOCKA)
+        if(folder MATCHES "^unit/cmd/" AND NOT name IN_LIST own_helpers)
+            target_link_libraries(${name} PRIVATE no_rerun)
+        endif()
         # Compiling takes longer than running. Without optimisation, gcc knows too little for this warning.
         target_compile_options(${name} PRIVATE -O0 -U_FORTIFY_SOURCE -Wno-format-truncation)
         raft_test(${folder}/${name} "${labels}" ${name})

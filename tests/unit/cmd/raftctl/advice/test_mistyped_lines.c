@@ -25,6 +25,7 @@
 #include "base/words.h"
 #include "cluster/up.h"
 #include "command_line.h"
+#include "inject/undo.h"
 #include "test/home.h"
 #include "unit/cmd/raftctl/transcript_mocks.h"
 #include "unit/files_fixture.h"
@@ -227,7 +228,7 @@ static void note(const char *format, ...)
     (void)format;
 }
 
-/* A command that sends a request, sleeps or creates a cluster has accepted its line. */
+/* A command that sends a request, sleeps, or starts a cluster or a guard has accepted its line. */
 static struct raft_json *take_answer(void)
 {
     _exit(EXIT_DONE);
@@ -247,6 +248,13 @@ void test_home_open(struct call *call, struct test_home *home)
 void up_prepare_data(struct up *up)
 {
     (void)up;
+    _exit(EXIT_DONE);
+}
+
+void undo_guard_start(struct call *call, const struct undo_baseline *before,
+                      struct raft_process *guard)
+{
+    (void)call, (void)before, (void)guard;
     _exit(EXIT_DONE);
 }
 
