@@ -37,6 +37,12 @@ bool accept_form(const struct draft *draft)
     if (!draft_parse(draft, &parsed) || !accept_cluster(parsed.command, draft->cluster)) {
         return false;
     }
+
+    /* A draft does not know a cluster that is named as in -cNAME, so its nodes are unknown too. */
+    if (options_given(&parsed.options, "cluster")) {
+        return false;
+    }
+
     if (options_given(&parsed.options, "help")) {
         return true;
     }

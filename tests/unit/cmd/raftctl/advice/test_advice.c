@@ -112,6 +112,7 @@ static void a_guess_that_would_be_rejected_or_would_do_more_is_not_made(void **s
                                           {"rm -f n1", "kill n1"},
                                           {"frobnicate", ""},
                                           {"stash", ""},
+                                          {"stauts -cmissing", ""},
                                           {"SET a=1", "put a 1"},
                                           {NULL}};
     (void)state;
