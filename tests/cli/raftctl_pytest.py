@@ -1,1 +1,0 @@
-../../clusters/testing/raftctl_pytest.py
