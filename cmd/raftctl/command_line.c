@@ -10,10 +10,10 @@
 #include "base/assert.h"
 #include "cluster/cluster_file.h"
 #include "cluster/project.h"
-#include "cmd_help.h"
 #include "common/arguments.h"
 #include "common/ignored_options.h"
 #include "common/print.h"
+#include "help/cmd_help.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "probe/reading.h"
+#include "probe/status.h"
 #include "raft/known.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);

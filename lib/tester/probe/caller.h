@@ -15,7 +15,7 @@
 
 #include "app/kv.h"
 #include "probe/ask.h"
-#include "probe/reading.h"
+#include "probe/status.h"
 
 /* The time limits for a response. */
 enum { RAFT_PROBE_STATE_MS = 2000, RAFT_PROBE_CLIENT_MS = 10000, RAFT_PROBE_COMMAND_MS = 30000 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Repeats the probes of a recipe, and turns what they read (reading.h) into changes of the role,
+ * Repeats the probes of a recipe, and turns what they read (status.h) into changes of the role,
  * the term and the leader. Like caller.h, it has no I/O and no clock.
  */
 #ifndef RAFT_PROBE_POLLER_H

@@ -10,7 +10,7 @@
 #ifndef RAFT_PROBE_STATES_H
 #define RAFT_PROBE_STATES_H
 
-#include "probe/reading.h"
+#include "probe/status.h"
 
 #define RAFT_PROBE_STATE_CAUSES                                                                    \
     "the nodes have different entries at one index: a deposed leader has appended a command in "   \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns the answers of a server into the status of its node. reading.h explains probes, rules and
+ * Turns the answers of a server into the status of its node. status.h explains probes, rules and
  * `self`. A "source" holds the latest values of one probe, as texts. There are two stages:
  *
  * 1. raft_probe_take() applies the rules of a probe to a text. The text is a whole answer, or one
@@ -12,7 +12,7 @@
  * A role and a term are "paired" if one text gave both. The term of a leader or candidate is shown
  * only then. The exception is a recipe without a rule for the role: see is_term_loose.
  */
-#include "probe/reading.h"
+#include "probe/status.h"
 
 #include <ctype.h>
 #include <stdlib.h>

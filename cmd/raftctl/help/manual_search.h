@@ -12,7 +12,7 @@
 
 #include <stddef.h>
 
-#include "manual_pages.h"
+#include "help/manual_pages.h"
 
 enum { MANUAL_HITS_MAX = 5 };
 

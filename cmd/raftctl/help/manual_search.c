@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "manual_search.h"
+#include "help/manual_search.h"
 
 #include <ctype.h>
 #include <math.h>
@@ -8,7 +8,7 @@
 
 #include "common/command.h"
 #include "common/print.h"
-#include "manual_words.h"
+#include "help/manual_words.h"
 
 enum { SECTIONS_MAX = 1024 };
 enum { NEAR_WORDS_MAX = 2 }; /* between two words of the query that count as a phrase */

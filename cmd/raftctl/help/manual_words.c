@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "manual_words.h"
+#include "help/manual_words.h"
 
 #include <ctype.h>
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 
 #include <stdbool.h>
 
-#include "manual_pages.h"
+#include "help/manual_pages.h"
 
 /* Prints the name and summary of each page, below the heading of its part. */
 void manual_print_index(void);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "pager.h"
+#include "help/pager.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -2,7 +2,7 @@
  *
  * help: prints the overview, the help of one command, or a topic.
  */
-#include "cmd_help.h"
+#include "help/cmd_help.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,9 +16,9 @@
 #include "common/print.h"
 #include "common/recipes.h"
 #include "failover/scratch.h"
-#include "manual.h"
-#include "manual_search.h"
-#include "pager.h"
+#include "help/manual.h"
+#include "help/manual_search.h"
+#include "help/pager.h"
 #include "sim/sim.h"
 #include "spec/program.h"
 #include "top/keys.h"

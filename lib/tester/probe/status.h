@@ -18,8 +18,8 @@
  * probe with the rule `new_group`. A line that matches it discards the earlier values. The other
  * nodes of the new group need not print that line, so a line with a role may also lower a number.
  */
-#ifndef RAFT_PROBE_READING_H
-#define RAFT_PROBE_READING_H
+#ifndef RAFT_PROBE_STATUS_H
+#define RAFT_PROBE_STATUS_H
 
 #include "node/node.h"
 #include "probe/field.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "manual.h"
+#include "help/manual.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "common/print.h"
-#include "pager.h"
+#include "help/pager.h"
 
 enum { NAME_COLUMNS = 23 };
 enum { FOOTER_LINES = 6 }; /* below a section: the related sections, and the shell's prompt */

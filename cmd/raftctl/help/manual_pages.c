@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "manual_pages.h"
+#include "help/manual_pages.h"
 
 #include <ctype.h>
 #include <dirent.h>
