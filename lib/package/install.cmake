@@ -23,6 +23,7 @@ install(FILES lib/library/server/grafana.json DESTINATION ${CMAKE_INSTALL_DATADI
 install(DIRECTORY clusters/own/labrpc/ DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl/lab)
 install(DIRECTORY clusters/exercises clusters/recipes DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl) # for `lab` and `up --like`
 include(${CMAKE_CURRENT_LIST_DIR}/manual.cmake)
+install(FILES CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev RENAME copyright COMPONENT development)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-node1 RENAME copyright COMPONENT node)

@@ -9,7 +9,7 @@ source "$(dirname "$0")/../common.bash"
   find . -mindepth 1 -maxdepth 1 -printf '%P\n' | sort | while read -r name; do
     case $name in
     .ci | .clang-format | .clang-tidy | .devcontainer | .dockerignore | .editorconfig | .git | .gitattributes | .github | .gitignore | build*) ;;
-    CMakeLists.txt | CMakePresets.json | LICENSE | README.md | go.mod) ;;
+    CHANGELOG.md | CMakeLists.txt | CMakePresets.json | LICENSE | README.md | go.mod) ;;
     bin | clusters | cmd | lib | man | tests) ;;
     *) echo "$name:1: does not belong at the top of the tree" ;;
     esac
