@@ -64,6 +64,12 @@ static bool find_node(const struct chaos *chaos, char *text)
     return false;
 }
 
+static bool loses_most(const struct raft_link *link)
+{
+    const uint32_t *quality = link->quality;
+    return quality[RAFT_LINK_LOSS] + quality[RAFT_LINK_CORRUPT] >= RAFT_LINK_SHARE_MAX / 2;
+}
+
 static raft_time longest_delay(const struct raft_link *link)
 {
     return (raft_time)link->quality[RAFT_LINK_DELAY] + link->quality[RAFT_LINK_JITTER];
@@ -73,9 +79,32 @@ static raft_time longest_delay(const struct raft_link *link)
  * may take half an election timeout. */
 static bool is_severe(const struct raft_view *view, const struct raft_link *link)
 {
-    const uint32_t *quality = link->quality;
-    return quality[RAFT_LINK_LOSS] + quality[RAFT_LINK_CORRUPT] >= RAFT_LINK_SHARE_MAX / 2 ||
-           4 * longest_delay(link) > view->cluster.election_timeout;
+    return loses_most(link) || 4 * longest_delay(link) > view->cluster.election_timeout;
+}
+
+/* A correct Raft must work on its normal links, unless they allow no election at all. */
+static bool find_hopeless_link(const struct raft_view *view, char *text)
+{
+    for (uint32_t i = 0; i < view->nodes_count * view->nodes_count; i++) {
+        const struct raft_view_node *from = &view->nodes[i / view->nodes_count];
+        const struct raft_view_node *to = &view->nodes[i % view->nodes_count];
+        const struct raft_link there = raft_topology_between(&view->topology, from->slot, to->slot);
+        const struct raft_link back = raft_topology_between(&view->topology, to->slot, from->slot);
+
+        raft_time round_trip = longest_delay(&there) + longest_delay(&back);
+        bool is_slow = longest_delay(&there) > 0 && round_trip >= view->cluster.election_timeout;
+        if (!is_slow && !loses_most(&there)) {
+            continue;
+        }
+
+        char quality[RAFT_LINK_TEXT];
+        raft_link_text(&there, quality, sizeof quality);
+        append(text, CHAOS_USER_FAULT_BYTES,
+               "the link n%u>n%u has %s in the cluster file's network, which can prevent elections",
+               from->id, to->id, quality);
+        return true;
+    }
+    return false;
 }
 
 static bool find_link(const struct chaos *chaos, enum chaos_fault_filter filter, char *text)
@@ -114,7 +143,7 @@ static bool find_link(const struct chaos *chaos, enum chaos_fault_filter filter,
                can_stall ? ", so the cluster is not healed" : "");
         return true;
     }
-    return false;
+    return find_hopeless_link(view, text);
 }
 
 /* Whether a cluster must work although this breakpoint acts. The delays of the slowest link and of
@@ -128,8 +157,8 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
 
     for (uint32_t i = 0; i < nodes->count * nodes->count; i++) {
         struct raft_link link;
-        bool is_shaped = raft_faults_link(&view->faults, view->now, nodes->ids[i / nodes->count],
-                                          nodes->ids[i % nodes->count], &link);
+        bool is_shaped =
+            raft_view_link(view, nodes->ids[i / nodes->count], nodes->ids[i % nodes->count], &link);
         if (is_shaped && longest_delay(&link) > delay) {
             delay = longest_delay(&link);
         }

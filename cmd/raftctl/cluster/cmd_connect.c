@@ -88,6 +88,7 @@ static void describe_watchers(const struct call *call, const struct raft_spec *e
     spec->lease_reads = false;
     spec->fast_failover = false;
     spec->faults_count = 0;
+    spec->network_count = 0;
     spec->members_index = 0;
 
     for (uint32_t i = 0; i < exported->nodes_count; i++) {

@@ -14,6 +14,7 @@
 
 #include "base/file.h"
 #include "cluster/remove.h"
+#include "cluster/up_links.h"
 #include "cluster/up_tuning.h"
 #include "common/disk_faults.h"
 #include "spec/data_copy.h"
@@ -360,7 +361,7 @@ bool up_differs(const struct up *up, const struct raft_spec *stored)
 {
     char difference[MESSAGE_BYTES] = "";
     struct raft_spec tuned = *stored;
-    return up_tuning_apply(up, &tuned) ||
+    return up_tuning_apply(up, &tuned) || up_links_apply(up, &tuned) ||
            find_difference(up, stored, difference, sizeof difference);
 }
 
@@ -695,9 +696,17 @@ void up_prepare_data(struct up *up)
 
     const struct raft_spec former = spec;
     bool is_retuned = up_tuning_apply(up, &spec);
+    bool has_new_links = up_links_apply(up, &spec);
+    if (has_new_links && !up->runs) { /* The next step may store them with an edited recipe. */
+        up_links_require(up, &spec);
+    }
+
     refuse_difference(up, &spec);
     if (is_retuned) {
         up_tuning_require(up, &former, &spec);
+    }
+    if (has_new_links) {
+        up_links_require(up, &spec);
     }
 
     update_names(up, &spec, is_file_new);
@@ -709,8 +718,12 @@ void up_prepare_data(struct up *up)
     update_write(up, &spec);
 
     /* This is stored last, because the updates above compare the digest of the former file. */
-    if (is_retuned) {
+    if (is_retuned || has_new_links) {
         store_tuning(up, &spec);
+    }
+    if (has_new_links) {
+        say(call, "cluster %s keeps its data, and now has the network and the faults of %s",
+            call->paths.name, up->path);
     }
     up_tuning_report(up, &spec, is_retuned);
 

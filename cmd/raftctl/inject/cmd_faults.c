@@ -18,8 +18,8 @@ const struct command command_faults = {
     .group = GROUP_FAULTS,
     .summary = "list the active faults",
     .usage = "",
-    .details = "Lists the active faults. `-v` and `--json` include the command that created each\n"
-               "one. For the kinds of faults, see `raftctl help raftctl-faults`.",
+    .details = "Lists the active faults, and the cluster file's `network`. `-v` and `--json`\n"
+               "include the command that created each fault. See `raftctl help raftctl-faults`.",
     .check = check_nothing_more,
     .run = run_faults,
 };
@@ -102,6 +102,46 @@ static void print_faults(const struct call *call)
     table_free(&table);
 }
 
+static struct raft_json *list_network(const struct raft_view *view)
+{
+    struct raft_json *list = raft_json_array();
+    for (uint32_t i = 0; i < view->topology.count; i++) {
+        const struct raft_topology_rule *rule = &view->topology.rules[i];
+        char links[RAFT_TOPOLOGY_LINKS_TEXT];
+        raft_topology_links_text(rule, view->faults.ids, links);
+
+        struct raft_json *item = raft_json_add_object(list, NULL);
+        raft_json_add_string(item, "target", links);
+        status_json_add_link(raft_json_add_object(item, "link"), &rule->link);
+    }
+    return list;
+}
+
+static void print_network(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    if (view->topology.count == 0) {
+        return;
+    }
+
+    struct table table;
+    table_begin(&table, (const char *const[]){"NETWORK", "NORMAL QUALITY", NULL});
+    for (uint32_t i = 0; i < view->topology.count; i++) {
+        const struct raft_topology_rule *rule = &view->topology.rules[i];
+        char text[RAFT_TOPOLOGY_LINKS_TEXT];
+        raft_topology_links_text(rule, view->faults.ids, text);
+        table_add(&table, PLAIN, "%s", text);
+        raft_link_text(&rule->link, text, sizeof text);
+        table_add(&table, PLAIN, "%s", text[0] != '\0' ? text : "delay=0");
+    }
+
+    if (view->faults.used != 0) {
+        putchar('\n');
+    }
+    table_print(&table, stdout, call->colour);
+    table_free(&table);
+}
+
 static int run_faults(struct call *call)
 {
     must(call_open(call, false));
@@ -109,10 +149,12 @@ static int run_faults(struct call *call)
         struct raft_json *json = new_object("raftctl.faults/1", call->view->name);
         raft_json_add(json, "faults", status_json_faults(call->view));
         raft_json_add(json, "links", status_json_links(call->view));
+        raft_json_add(json, "network", list_network(call->view));
         status_json_add_clients(json, call->view);
         print_object(json);
     } else {
         print_faults(call);
+        print_network(call);
         say_paused_nodes(call, NULL);
         say_stopped_nodes(call, NULL);
     }

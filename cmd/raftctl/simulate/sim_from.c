@@ -37,6 +37,7 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
 static void write_node(const struct raft_view_node *node, const struct node_logs *logs,
                        uint32_t node_index, FILE *out);
 static void write_peers(const struct raft_shm_node *leader, FILE *out);
+static void write_network(const struct raft_view *view, FILE *out);
 static void write_timeouts(const struct raft_view *view, FILE *out);
 static void write_starts(const struct raft_view *view, FILE *out);
 static void write_faults(const struct raft_view *view, FILE *out);
@@ -255,6 +256,7 @@ static void write_story(const struct call *call, const struct node_logs *logs, F
         write_node(&view->nodes[i], logs, i, out);
     }
 
+    write_network(view, out);
     write_timeouts(view, out);
     write_starts(view, out);
     write_faults(view, out);
@@ -387,6 +389,21 @@ static void write_faults(const struct raft_view *view, FILE *out)
         if (cut[node->slot] != 0) {
             (void)fprintf(out, "cut n%u>%s\n", node->id,
                           raft_fault_nodes(ids, cut[node->slot]).text);
+        }
+    }
+}
+
+static void write_network(const struct raft_view *view, FILE *out)
+{
+    for (uint32_t i = 0; i < view->topology.count; i++) {
+        const struct raft_topology_rule *rule = &view->topology.rules[i];
+        char links[RAFT_TOPOLOGY_LINKS_TEXT];
+        char quality[RAFT_LINK_TEXT];
+        raft_topology_links_text(rule, view->faults.ids, links);
+        raft_link_text(&rule->link, quality, sizeof quality);
+
+        if (raft_link_is_shaped(&rule->link)) {
+            (void)fprintf(out, "network %s %s\n", links, quality);
         }
     }
 }

@@ -15,10 +15,13 @@ enum { STORIES_PER_SEED_MAX = 1000 };
 
 struct raft_guest *sim_open_guest(const struct sim_search *search, struct raft_virtual_end *end)
 {
-    if (search->server != NULL) {
-        return raft_guest_open_server(search->server, &search->names, end);
+    struct raft_guest *guest = search->server != NULL
+                                   ? raft_guest_open_server(search->server, &search->names, end)
+                                   : raft_guest_open(search->program, &search->names, end);
+    if (guest != NULL) {
+        raft_guest_set_topology(guest, &search->topology);
     }
-    return raft_guest_open(search->program, &search->names, end);
+    return guest;
 }
 
 static struct raft_story *begin_story(const struct sim_search *search, FILE *out)

@@ -113,6 +113,7 @@ struct sim_search {
     struct call *call;
     struct raft_virtual_program *program; /* NULL = our Raft */
     struct raft_spec *spec;           /* from a file, or for a socket server; else NULL. Owned */
+    struct raft_topology topology;    /* of that description */
     struct raft_guest_server *server; /* NULL = the program is none; else it owns `program` */
     bool lacks_placeholders; /* the program is no server, but opens a port when it starts */
     bool lacks_nodes;        /* the servers dial more peers than the search has */

@@ -11,6 +11,7 @@
 #include "cluster/up.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
+#include "spec/spec_faults.h"
 
 enum { NODES_MAX = 16 }; /* as for --nodes */
 
@@ -108,6 +109,12 @@ static void complete_plan(struct sim_search *search, uint32_t given)
     }
     plan->nodes = spec->nodes_count;
     if ((given & (RAFT_SPEC_GIVEN_COUNT | RAFT_SPEC_GIVEN_NODES)) != 0) {
+        plan->draws_four = plan->draws_five = false;
+    }
+
+    /* A node that the file does not have would have perfect links. */
+    raft_spec_topology(spec, &search->topology);
+    if (search->topology.count > 0) {
         plan->draws_four = plan->draws_five = false;
     }
 

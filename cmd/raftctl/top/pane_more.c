@@ -2,7 +2,27 @@
  *
  * Draws two panes of the dashboard: the links between the nodes, and the safety checks.
  */
+#include <stdio.h>
+
+#include "base/units.h"
 #include "top/panes.h"
+
+/* Shows the normal delay in milliseconds, or a mark if there is none or it does not fit. */
+static void draw_normal_link(const struct raft_link *link, int width, struct top_pen *pen)
+{
+    char text[16];
+    uint32_t ms = (link->quality[RAFT_LINK_DELAY] + US_PER_MS / 2) / US_PER_MS;
+    bool fits = snprintf(text, sizeof text, "%u", ms) < width;
+    top_pen_field(pen, TOP_DIM, fits && link->quality[RAFT_LINK_DELAY] != 0 ? text : "~", width);
+}
+
+static const char *describe_marks(const struct raft_view *view)
+{
+    if (view->faults.used != 0) {
+        return "X = cut, ~ = slow or lossy";
+    }
+    return view->topology.count > 0 ? "normal delays in ms" : "";
+}
 
 static void draw_link(const struct raft_view *view, raft_id from, raft_id to, int width,
                       struct top_pen *pen)
@@ -14,6 +34,8 @@ static void draw_link(const struct raft_view *view, raft_id from, raft_id to, in
         top_pen_field(pen, TOP_RED | TOP_BOLD, "X", width);
     } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) { /* slow or lossy */
         top_pen_field(pen, TOP_YELLOW | TOP_BOLD, "~", width);
+    } else if (raft_view_link(view, from, to, &link)) {
+        draw_normal_link(&link, width, pen);
     } else {
         bool are_up = raft_view_is_up(raft_view_find(view, from)) &&
                       raft_view_is_up(raft_view_find(view, to));
@@ -32,7 +54,7 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     int width = top_pane_name_width(model);
 
     top_pane_border(frame, box, "Links", false);
-    top_pane_note(frame, box, true, view->faults.used != 0 ? "X = cut, ~ = slow or lossy" : "");
+    top_pane_note(frame, box, true, describe_marks(view));
 
     struct top_pen titles = top_pane_row(frame, box, -1); /* in the upper border */
     titles.x += key_width + TITLE_WIDTH;

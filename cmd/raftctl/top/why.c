@@ -162,8 +162,8 @@ static const char *find_obstacle(const struct raft_view *view, const struct raft
     }
 
     struct raft_link link;
-    if (!raft_faults_link(&view->faults, view->now, view->leader, node->id, &link) &&
-        !raft_faults_link(&view->faults, view->now, node->id, view->leader, &link)) {
+    if (!raft_view_link(view, view->leader, node->id, &link) &&
+        !raft_view_link(view, node->id, view->leader, &link)) {
         return NULL;
     }
     if (link.quality[RAFT_LINK_LOSS] != 0 || link.quality[RAFT_LINK_CORRUPT] != 0) {
@@ -316,8 +316,8 @@ static void advise(const struct top_model *model, enum raft_reason_kind kind, st
         kind == RAFT_REASON_SPLIT || kind == RAFT_REASON_VOTES || kind == RAFT_REASON_TIMEOUT;
     if (kind == RAFT_REASON_DOWN) {
         advise_start(model, why->advice, sizeof why->advice);
-    } else if ((kind == RAFT_REASON_CUT && view->faults.used != 0) || kind == RAFT_REASON_SLOW ||
-               (is_election && view->faults.shaping != 0)) {
+    } else if ((kind == RAFT_REASON_CUT && view->faults.used != 0) ||
+               ((is_election || kind == RAFT_REASON_SLOW) && view->faults.shaping != 0)) {
         snprintf(why->advice, sizeof why->advice, "Press H to heal the links.");
     } else if (kind == RAFT_REASON_CUT && top_model_is_frozen(model)) {
         snprintf(why->advice, sizeof why->advice, "Type :thaw to release the frozen nodes.");

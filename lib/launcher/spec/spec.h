@@ -16,6 +16,7 @@
 #include "comms/comms.h"
 #include "faults/link.h"
 #include "faults/targets.h"
+#include "faults/topology.h"
 #include "raft/config.h"
 #include "raft/raft.h"
 #include "shm/node_kinds.h"
@@ -63,7 +64,7 @@ enum { RAFT_SPEC_WRITE_BYTES = 1024 };
 #define RAFT_SPEC_APP_EMBEDDED "embedded" /* stands for the app of a user's program */
 #define RAFT_TIMING_CUSTOM     "custom"   /* the name of a timing that was given as two times */
 
-/* Links with faults from the start of the cluster (spec_faults.h). */
+/* Links with a fault from the start of the cluster, or with a normal quality (spec_faults.h). */
 enum { RAFT_SPEC_FAULTS_MAX = 16, RAFT_SPEC_LINKS_BYTES = 64 };
 struct raft_spec_fault {
     char links[RAFT_SPEC_LINKS_BYTES]; /* "*", "n1>n2", "n2", "n1,n2-n3" */
@@ -116,6 +117,8 @@ struct raft_spec {
     struct raft_spec_node nodes[RAFT_NODES_MAX];
     uint32_t faults_count;
     struct raft_spec_fault faults[RAFT_SPEC_FAULTS_MAX];
+    uint32_t network_count;
+    struct raft_spec_fault network[RAFT_TOPOLOGY_RULES_MAX]; /* the normal qualities of links */
 };
 
 /* Looks up a timing: fast 150/15, lan 500/50, wan 2000/200 ms. False if there is no such name. */

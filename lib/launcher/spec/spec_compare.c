@@ -283,6 +283,12 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
 bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft_spec *stored,
                             char *text, size_t bytes)
 {
+    /* The digest leaves the network out. */
+    if (file->spec.network_count > 0 && !raft_spec_networks_are_equal(&file->spec, stored)) {
+        snprintf(text, bytes, "a different network");
+        return true;
+    }
+
     if (stored->file == file->digest) { /* The same file, except for two unhashed values. */
         return differs_in_settings(file, stored, RAFT_SPEC_GIVEN_FOUNDING | RAFT_SPEC_GIVEN_COPIES,
                                    text, bytes);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads, checks and compares the link faults of a cluster's description. */
+/* Reads, checks and compares the link faults and the network of a cluster's description. */
 #include "spec/spec_faults.h"
 
 #include <stdio.h>
@@ -7,11 +7,13 @@
 
 #include "base/text.h"
 #include "faults/line.h"
+#include "spec/recipe.h"
 
 struct link_reading {
     const struct raft_spec *spec;
     uint32_t sides; /* that were well formed */
     char missing[RAFT_SPEC_LINKS_BYTES];
+    struct raft_link_ends ends;
 };
 
 static raft_id find_name(const void *spec, const char *name)
@@ -61,7 +63,10 @@ static bool read_links(struct link_reading *reading, const char *text, struct ra
     for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
         site.ids[reading->spec->nodes[i].slot] = reading->spec->nodes[i].id;
     }
-    return raft_fault_line_links(&site, text, fault);
+
+    bool has_link = raft_fault_line_links(&site, text, fault);
+    reading->ends = site.ends;
+    return has_link;
 }
 
 bool raft_spec_links_are_fine(const char *text)
@@ -83,38 +88,94 @@ bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_
     return has_link;
 }
 
+void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topology)
+{
+    topology->count = 0;
+    for (uint32_t i = 0; i < spec->network_count; i++) {
+        const struct raft_spec_fault *item = &spec->network[i];
+        struct link_reading reading = {.spec = spec};
+
+        /* An item has no link if its nodes have left the cluster. */
+        if (read_links(&reading, item->links, &(struct raft_fault){.id = 0})) {
+            (void)raft_topology_add(topology, &reading.ends, &item->link); /* There is room. */
+        }
+    }
+}
+
+/* Writes what is wrong with an item of `faults` or `network`, after its name. False: nothing is. */
+static bool find_problem(const struct raft_spec *spec, const struct raft_spec_fault *item,
+                         char *text, size_t bytes)
+{
+    const char *why =
+        raft_link_refusal(&item->link, raft_spec_fault_place(raft_recipe_lacks(spec)));
+    if (why != NULL) {
+        raft_text_format(text, bytes, ": %s", why);
+        return true;
+    }
+
+    char unknown_name[RAFT_SPEC_LINKS_BYTES];
+    bool has_link = raft_spec_fault_links(spec, item, &(struct raft_fault){.id = 0}, unknown_name);
+    if (unknown_name[0] != 0) {
+        raft_text_format(text, bytes, ".link: there is no node %s in this cluster (it has n1..n%u)",
+                         unknown_name, spec->nodes_count);
+        return true;
+    }
+
+    if (!has_link) {
+        raft_text_format(text, bytes, ".link: there is no link between two nodes in %s",
+                         item->links);
+    }
+    return !has_link;
+}
+
 enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *message,
                                        size_t message_bytes)
 {
+    char problem[512];
     for (uint32_t i = 0; i < spec->faults_count; i++) {
-        struct raft_fault fault = {.id = 0};
-        char unknown_name[RAFT_SPEC_LINKS_BYTES];
-        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, unknown_name);
-
-        if (unknown_name[0] != 0) {
-            return raft_text_fail(
-                message, message_bytes, RAFT_INVALID,
-                "faults[%u].link: there is no node %s in this cluster (it has n1..n%u)", i,
-                unknown_name, spec->nodes_count);
+        if (find_problem(spec, &spec->faults[i], problem, sizeof problem)) {
+            return raft_text_fail(message, message_bytes, RAFT_INVALID, "faults[%u]%s", i, problem);
         }
+    }
 
-        if (!has_link) {
-            return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                                  "faults[%u].link: there is no link between two nodes in %s", i,
-                                  spec->faults[i].links);
+    for (uint32_t i = 0; i < spec->network_count; i++) {
+        if (find_problem(spec, &spec->network[i], problem, sizeof problem)) {
+            return raft_text_fail(message, message_bytes, RAFT_INVALID, "network[%u]%s", i,
+                                  problem);
         }
     }
     return RAFT_OK;
 }
 
+static bool are_equal(const struct raft_spec_fault *a, const struct raft_spec_fault *b,
+                      uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (strcmp(a[i].links, b[i].links) != 0 ||
+            memcmp(&a[i].link, &b[i].link, sizeof a[i].link) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b)
 {
-    bool equal = a->faults_count == b->faults_count;
-    for (uint32_t i = 0; equal && i < a->faults_count; i++) {
-        equal = strcmp(a->faults[i].links, b->faults[i].links) == 0 &&
-                memcmp(&a->faults[i].link, &b->faults[i].link, sizeof a->faults[i].link) == 0;
-    }
-    return equal;
+    return a->faults_count == b->faults_count && are_equal(a->faults, b->faults, a->faults_count);
+}
+
+bool raft_spec_networks_are_equal(const struct raft_spec *a, const struct raft_spec *b)
+{
+    return a->network_count == b->network_count &&
+           are_equal(a->network, b->network, a->network_count);
+}
+
+void raft_spec_copy_links(struct raft_spec *to, const struct raft_spec *from)
+{
+    to->faults_count = from->faults_count;
+    to->network_count = from->network_count;
+    memcpy(to->faults, from->faults, sizeof to->faults);
+    memcpy(to->network, from->network, sizeof to->network);
 }
 
 enum raft_fault_place raft_spec_fault_place(uint32_t lacks)

@@ -6,6 +6,8 @@
  * whenever it starts the cluster, before the first node runs. Afterwards they are like all other
  * faults: they have ids, and heal removes them until the next start. Nodes are given by id or name;
  * "leader" is not possible, because there is no leader yet.
+ *
+ * The field `network` has the same form, and describes the normal links (faults/topology.h).
  */
 #ifndef RAFT_CLUSTER_SPEC_FAULTS_H
 #define RAFT_CLUSTER_SPEC_FAULTS_H
@@ -22,12 +24,20 @@ bool raft_spec_links_are_fine(const char *text);
 bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_fault *fault,
                            struct raft_fault *made, char missing[RAFT_SPEC_LINKS_BYTES]);
 
-/* Checks that every fault has a link in this cluster. */
+/* Makes the topology of the present nodes. */
+void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topology);
+
+/* Checks that each item of both lists has a link in this cluster, and that the nodes support its
+ * qualities: TCP streams, for example, have no loss. */
 enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *message,
                                        size_t message_bytes) RAFT_MUST_USE;
 
 /* Do both have the same faults in the same order? */
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b);
+bool raft_spec_networks_are_equal(const struct raft_spec *a, const struct raft_spec *b);
+
+/* Copies both lists. */
+void raft_spec_copy_links(struct raft_spec *to, const struct raft_spec *from);
 
 /* lacks is the mask of the nodes' missing abilities (shm/node_kinds.h). */
 enum raft_fault_place raft_spec_fault_place(uint32_t lacks);

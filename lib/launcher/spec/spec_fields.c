@@ -261,6 +261,10 @@ static const struct raft_fields_row rows[] = {
      .rows = &raft_spec_fault_fields, .wanted = "at most 16 faults"},
     {"faults", .forms = IN_FILE, .take = raft_spec_take_faults, .shape = &raft_spec_faults_shape,
      .about = "The link faults to inject at every start."},
+    {"network", RAFT_FIELD_LIST, IN_STORE, LIST(network), RANGE(0, RAFT_TOPOLOGY_RULES_MAX),
+     .rows = &raft_spec_fault_fields, .wanted = "at most 128 links"},
+    {"network", .forms = IN_FILE, .take = raft_spec_take_network, .shape = &raft_spec_network_shape,
+     .about = "The normal delay and loss of the links, which are not faults."},
     {"addresses", .forms = IN_COURSE, .needed = IN_COURSE, .take = raft_spec_take_addresses,
      .wanted = "a list of addresses"},
     {"addresses", .forms = IN_FILE, .is_hint = true}, /* A file with this key is IN_COURSE. */

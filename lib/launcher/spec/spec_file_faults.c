@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Reads the network faults of a cluster file: the links, and what goes wrong on them.
+ * Reads the fields `faults` and `network` of a cluster file: lists of links and their qualities.
  */
 #include <stdio.h>
 #include <string.h>
@@ -90,26 +90,42 @@ const struct raft_fields_shape raft_spec_faults_shape = {
     .max = RAFT_SPEC_FAULTS_MAX,
 };
 
-void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *value)
+const struct raft_fields_shape raft_spec_network_shape = {
+    .types = RAFT_TYPE_LIST,
+    .items = RAFT_TYPE_MAP,
+    .name = "link",
+    .rows = {fault_rows, sizeof fault_rows / sizeof fault_rows[0]},
+    .form = IN_FILE,
+    .max = RAFT_TOPOLOGY_RULES_MAX,
+};
+
+/* Reads a list of this shape into `list`, and returns the number of its items. */
+static uint32_t read_list(struct raft_fields *fields, const struct raft_tree *value,
+                          const struct raft_fields_shape *shape, struct raft_spec_fault *list)
 {
-    struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
     if (value->kind != RAFT_TREE_LIST) {
-        raft_fields_expect(fields, value, "a list of faults");
-        return;
+        raft_fields_expect(fields, value, "a list of %ss", shape->name);
+        return 0;
     }
 
-    if (value->count > RAFT_SPEC_FAULTS_MAX) {
-        raft_fields_complain(fields, value, "expected at most %d faults, got %u",
-                             RAFT_SPEC_FAULTS_MAX, value->count);
-        return;
+    if (value->count > shape->max) {
+        raft_fields_complain(fields, value, "expected at most %u %ss, got %u", (unsigned)shape->max,
+                             shape->name, value->count);
+        return 0;
     }
 
-    raft_spec_reading_of(fields)->faults = value;
+    void *spec = fields->into;
+    uint32_t count = 0;
     for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
-        struct raft_spec_fault *fault = &spec->faults[spec->faults_count++];
-        fields->into = fault; /* The rows write into this struct. */
-        if (raft_fields_read(fields, at, raft_spec_fault_fields) &&
-            !raft_link_is_shaped(&fault->link)) {
+        struct raft_spec_fault *item = &list[count++];
+        *item = (struct raft_spec_fault){.links = ""};
+        fields->into = item; /* The rows write into this struct. */
+        if (!raft_fields_read(fields, at, raft_spec_fault_fields)) {
+            break;
+        }
+
+        /* A table of measured delays may contain a 0, but a fault must do something. */
+        if (shape == &raft_spec_faults_shape && !raft_link_is_shaped(&item->link)) {
             raft_fields_complain(
                 fields, at,
                 "this fault has no effect; add a field such as loss: 20%% or delay: 80ms");
@@ -117,20 +133,35 @@ void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *v
     }
 
     fields->into = spec;
+    return count;
+}
+
+void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
+    raft_spec_reading_of(fields)->faults = value;
+    spec->faults_count = read_list(fields, value, &raft_spec_faults_shape, spec->faults);
     fields->given |= RAFT_SPEC_GIVEN_FAULTS;
 }
 
-/* Checks that the links of each fault exist. It runs later, when the nodes are known. */
-void raft_spec_check_file_faults(struct raft_fields *fields)
+/* It sets no bit of `given`, because the network is not part of the file's digest. */
+void raft_spec_take_network(struct raft_fields *fields, const struct raft_tree *value)
 {
-    const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
-    const struct raft_spec *spec = &reading->file->spec;
-    const struct raft_tree *at = reading->faults != NULL ? reading->faults->first : NULL;
+    struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
+    raft_spec_reading_of(fields)->network = value;
+    spec->network_count = read_list(fields, value, &raft_spec_network_shape, spec->network);
+}
+
+static void check_list(struct raft_fields *fields, const struct raft_tree *value,
+                       const struct raft_spec_fault *list)
+{
+    const struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
+    const struct raft_tree *at = value != NULL ? value->first : NULL;
     for (uint32_t i = 0; !fields->failed && spec->nodes_count > 0 && at != NULL;
          i++, at = at->next) {
         struct raft_fault fault = {.id = 0};
         char missing[RAFT_SPEC_LINKS_BYTES];
-        bool has_link = raft_spec_fault_links(spec, &spec->faults[i], &fault, missing);
+        bool has_link = raft_spec_fault_links(spec, &list[i], &fault, missing);
         if (missing[0] != 0) {
             raft_fields_complain(fields, raft_tree_find(at, "link"), "there is no node %s",
                                  missing);
@@ -139,4 +170,12 @@ void raft_spec_check_file_faults(struct raft_fields *fields)
                                  "this does not select any link between two nodes");
         }
     }
+}
+
+/* Checks that the links of both lists exist. It runs later, when the nodes are known. */
+void raft_spec_check_file_faults(struct raft_fields *fields)
+{
+    const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
+    check_list(fields, reading->faults, reading->file->spec.faults);
+    check_list(fields, reading->network, reading->file->spec.network);
 }

@@ -173,20 +173,6 @@ static void choose_settings(const struct raft_spec_options *options, struct raft
     }
 }
 
-/* Refuses a fault of the file that this kind of node cannot have, such as loss on TCP streams. */
-static enum raft_error check_link_qualities(const struct raft_spec *spec, char *message,
-                                            size_t message_bytes)
-{
-    for (uint32_t i = 0; i < spec->faults_count; i++) {
-        const char *why = raft_link_refusal(&spec->faults[i].link,
-                                            raft_spec_fault_place(raft_recipe_lacks(spec)));
-        if (why != NULL) {
-            return raft_text_fail(message, message_bytes, RAFT_INVALID, "faults[%u]: %s", i, why);
-        }
-    }
-    return RAFT_OK;
-}
-
 enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
                                char *message, size_t message_bytes)
 {
@@ -218,8 +204,7 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     choose_settings(options, spec);
 
     /* The faults come last: options may have changed the number and the kind of the nodes. */
-    error = check_link_qualities(spec, message, message_bytes);
-    return error == RAFT_OK ? raft_spec_check_faults(spec, message, message_bytes) : error;
+    return raft_spec_check_faults(spec, message, message_bytes);
 }
 
 enum raft_error raft_spec_make(const struct raft_spec_options *options, struct raft_spec *spec,

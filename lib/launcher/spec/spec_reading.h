@@ -34,6 +34,7 @@ extern const struct raft_fields_rows raft_start_fields;
 /* For the schema: the values of `nodes`, `faults` and `start`, and a text or a number. */
 extern const struct raft_fields_shape raft_spec_nodes_shape;
 extern const struct raft_fields_shape raft_spec_faults_shape;
+extern const struct raft_fields_shape raft_spec_network_shape;
 extern const struct raft_fields_shape raft_start_shape;
 extern const struct raft_fields_shape raft_spec_word_shape;
 
@@ -50,6 +51,7 @@ struct raft_spec_reading {
     struct raft_spec_node *node;                    /* the present one */
     struct raft_start_state *start;                 /* of that node; NULL while nodes are read */
     const struct raft_tree *faults;                 /* the list; NULL = none */
+    const struct raft_tree *network;                /* the same */
     const struct raft_tree *nodes[RAFT_NODES_MAX];  /* the value of each node */
     const struct raft_tree *starts[RAFT_NODES_MAX]; /* its start state; NULL = none */
 };
@@ -74,8 +76,9 @@ enum { RAFT_SPEC_COMMAND_BYTES_MAX = 2052 << 10 };
 size_t raft_spec_take_command(struct raft_fields *fields, const struct raft_tree *value,
                               uint8_t *command);
 
-/* Reads the list of faults; later, when all nodes are known, checks that the links exist. */
+/* Read `faults` and `network`; later, when all nodes are known, check that the links exist. */
 void raft_spec_take_faults(struct raft_fields *fields, const struct raft_tree *value);
+void raft_spec_take_network(struct raft_fields *fields, const struct raft_tree *value);
 void raft_spec_check_file_faults(struct raft_fields *fields);
 
 /* Stores the keys of a recipe in the spec, and reads them. */

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "spec/program.h"
+#include "spec/spec_faults.h"
 #include "spec/spec_reading.h"
 #include "spec/timing.h"
 
@@ -33,6 +34,7 @@ static const struct {
     {"_comment", NO_NODES},
     {"nodes", ALL_NODES},
     {"faults", ALL_NODES},
+    {"network", ALL_NODES},
     {"restart", ALL_NODES},
     {"disk_faults", ALL_NODES},
     {"timing", OWN | PROGRAMS},
@@ -211,11 +213,7 @@ static enum raft_error read_field(struct raft_spec *spec, const struct raft_tree
 
     file->spec = *spec;
 
-    /* A new list replaces the old one. The readers would append to it. */
-    if (raft_tree_find(root, "faults") != NULL) {
-        memset(file->spec.faults, 0, sizeof file->spec.faults);
-        file->spec.faults_count = 0;
-    }
+    /* A new list replaces the old one. The reader would append to it. */
     if (raft_tree_find(root, "nodes") != NULL) {
         memset(file->spec.nodes, 0, sizeof file->spec.nodes);
         file->spec.nodes_count = 0;
@@ -309,7 +307,7 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
         return;
     }
 
-    /* The server brings its own settings. The nodes, the faults and the two options that do not
+    /* The server brings its own settings. The nodes, the links and the two options that do not
      * depend on the kind of node stay. */
     struct raft_spec *former = raft_malloc(sizeof *former);
     *former = *spec;
@@ -317,9 +315,8 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->restart_crash = former->restart_crash;
     spec->disk_faults = former->disk_faults;
     spec->nodes_count = former->nodes_count;
-    spec->faults_count = former->faults_count;
     memcpy(spec->nodes, former->nodes, sizeof spec->nodes);
-    memcpy(spec->faults, former->faults, sizeof spec->faults);
+    raft_spec_copy_links(spec, former);
 
     raft_variant_begin(spec);
     free(former);
@@ -395,6 +392,17 @@ static void add_server(struct raft_json *settings, const struct raft_spec *spec)
     raft_json_free(&recipe);
 }
 
+static void add_network(struct raft_json *settings, const struct raft_spec *spec)
+{
+    char text[RAFT_TOPOLOGY_RULES_MAX * (RAFT_SPEC_LINKS_BYTES + RAFT_LINK_TEXT)] = "";
+    for (uint32_t i = 0; i < spec->network_count; i++) {
+        char quality[RAFT_LINK_TEXT];
+        raft_link_text(&spec->network[i].link, quality, sizeof quality);
+        raft_text_join(text, sizeof text, "; ", "%s %s", spec->network[i].links, quality);
+    }
+    raft_json_add_string(settings, "network", text);
+}
+
 struct raft_json *raft_variant_settings(const struct raft_spec *spec)
 {
     struct raft_json *settings = raft_json_object();
@@ -425,6 +433,10 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
         if (text[0] != 0) {
             raft_json_add_string(settings, row->name, text);
         }
+    }
+
+    if (spec->network_count > 0) {
+        add_network(settings, spec);
     }
     return settings;
 }

@@ -15,6 +15,7 @@
 #include "faults/line.h"
 #include "shm/clients.h"
 #include "shm/event_text.h"
+#include "shm/topology.h"
 #include "spec/spec_faults.h"
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
@@ -120,6 +121,13 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
     raft_shm_faults_write(supervisor->shm, &supervisor->faults);
 }
 
+bool raft_fault_publish_topology(const struct raft_supervisor *supervisor)
+{
+    struct raft_topology topology;
+    raft_spec_topology(&supervisor->spec, &topology);
+    return raft_shm_topology_write(supervisor->shm, &topology) || topology.count == 0;
+}
+
 static bool holds_for_node(const struct raft_faults *faults, const struct raft_fault *fault,
                            uint32_t slot)
 {
@@ -159,6 +167,7 @@ void raft_supervisor_fault_slot(struct raft_supervisor *supervisor, uint32_t slo
         }
     }
 
+    (void)raft_fault_publish_topology(supervisor); /* The start has allocated its space. */
     raft_shm_faults_write(supervisor->shm, faults);
 }
 

@@ -77,6 +77,10 @@ bool raft_time_awaits_parking(const struct raft_supervisor *supervisor,
 /* Marks the cluster as edited, in cluster.json and the table, if a user has changed a node. */
 void raft_time_note_edits(struct raft_supervisor *supervisor);
 
+/* Publishes the normal links of the present nodes. Publish the faults afterwards. False: the note
+ * cannot be written. */
+bool raft_fault_publish_topology(const struct raft_supervisor *supervisor);
+
 /* Applies the faults that the cluster's description begins with. */
 void raft_fault_begin(struct raft_supervisor *supervisor);
 

@@ -172,11 +172,11 @@ bool raft_flows_may_be_lost(const struct raft_flows_wait *wait, const struct raf
                             const struct raft_view *view)
 {
     struct raft_link link;
-    bool is_lossy =
-        raft_faults_is_cut(&view->faults, view->now, message->from, message->to) ||
-        (raft_faults_link(&view->faults, view->now, message->from, message->to, &link) &&
-         link.quality[RAFT_LINK_LOSS] + link.quality[RAFT_LINK_CORRUPT] > 0);
-    return wait->may_be_lost || (wait->had_faults && is_lossy && !can_stall(view));
+    bool is_lossy = raft_faults_is_cut(&view->faults, view->now, message->from, message->to) ||
+                    (raft_view_link(view, message->from, message->to, &link) &&
+                     link.quality[RAFT_LINK_LOSS] + link.quality[RAFT_LINK_CORRUPT] > 0);
+    bool had_bad_links = wait->had_faults || view->topology.count > 0;
+    return wait->may_be_lost || (had_bad_links && is_lossy && !can_stall(view));
 }
 
 bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_message *message,
@@ -198,7 +198,7 @@ bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_m
         return false;
     }
 
-    bool is_delayed = raft_faults_link(&view->faults, view->now, from->id, to->id, &link) &&
+    bool is_delayed = raft_view_link(view, from->id, to->id, &link) &&
                       view->now < wait->sent_time + link.quality[RAFT_LINK_DELAY] +
                                       link.quality[RAFT_LINK_JITTER];
 
@@ -216,8 +216,7 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
 
     /* The delay of a link is in cluster time, and `now` is real time. The rate converts between
      * them. */
-    if (raft_faults_link(&view->faults, view->now, message->from, message->to, &link) &&
-        view->rate != 0) {
+    if (raft_view_link(view, message->from, message->to, &link) && view->rate != 0) {
         uint64_t us = (uint64_t)link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
         uint64_t delay = us * NS_PER_US * REAL_RATE / view->rate;
         wait->delay = MAX(wait->delay, delay);

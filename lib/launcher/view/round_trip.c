@@ -9,8 +9,8 @@
 static raft_time find_delay(const struct raft_view *view, raft_id from, raft_id to)
 {
     struct raft_link link;
-    bool has_fault = from != to && raft_faults_link(&view->faults, view->now, from, to, &link);
-    return has_fault ? link.quality[RAFT_LINK_DELAY] : 0;
+    bool is_shaped = from != to && raft_view_link(view, from, to, &link);
+    return is_shaped ? link.quality[RAFT_LINK_DELAY] : 0;
 }
 
 raft_time raft_round_trip_between(const struct raft_view *view, raft_id one, raft_id other)
@@ -54,7 +54,7 @@ static raft_time find_majority_trip(const struct raft_view *view, struct raft_re
 
 raft_time raft_round_trip_to_majority(const struct raft_view *view)
 {
-    if (view->faults.shaping == 0) {
+    if (view->faults.shaping == 0 && view->topology.count == 0) {
         return 0;
     }
 

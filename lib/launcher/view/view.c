@@ -25,6 +25,7 @@
 #include "notes/checked.h"
 #include "raft/config.h"
 #include "shm/clients.h"
+#include "shm/topology.h"
 #include "view/checks.h"
 #include "view/contact.h"
 #include "view/members.h"
@@ -156,6 +157,11 @@ void raft_view_judge(struct raft_view *view)
     raft_view_judge_quorum(view);
     judge_nodes(view);
     view->health = judge_health(view);
+}
+
+bool raft_view_link(const struct raft_view *view, raft_id from, raft_id to, struct raft_link *link)
+{
+    return raft_topology_link(&view->topology, &view->faults, view->now, from, to, link);
 }
 
 const struct raft_view_node *raft_view_find(const struct raft_view *view, raft_id id)
@@ -516,6 +522,9 @@ static void read_faults(const struct raft_shm *shm, struct raft_view *view)
     if (!raft_shm_faults_read(shm, &epoch, &view->faults)) {
         raft_faults_init(&view->faults);
     }
+
+    view->topology.count = 0;
+    raft_shm_topology_read(shm, &view->topology);
 
     raft_shm_clients_read(shm, &view->clients);
     (void)raft_faults_expire(&view->faults, view->now); /* the count is not needed */

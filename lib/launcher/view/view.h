@@ -20,6 +20,7 @@
 
 #include "faults/clients.h"
 #include "faults/faults.h"
+#include "faults/topology.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "shm/reach.h"
@@ -87,6 +88,7 @@ struct raft_view {
     uint32_t nodes_count;
     struct raft_view_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_faults faults;                   /* expired ones left out */
+    struct raft_topology topology;               /* the normal links */
     struct raft_fault_clients clients;           /* that `exec` has named */
     uint64_t rate; /* speed of the cluster's clock in parts per million of real time */
     struct raft_breaks breaks;
@@ -102,6 +104,9 @@ void raft_view_probe(const struct raft_paths *paths, struct raft_view *view);
 
 /* Fills what follows from the nodes' records, the clock and the faults: members, leader, health. */
 void raft_view_judge(struct raft_view *view);
+
+/* Finds the present quality of a link: the normal one, with the faults. False: it is perfect. */
+bool raft_view_link(const struct raft_view *view, raft_id from, raft_id to, struct raft_link *link);
 
 /* Returns NULL if there is no such node. */
 const struct raft_view_node *raft_view_find(const struct raft_view *view, raft_id id);

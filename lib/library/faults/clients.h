@@ -34,6 +34,9 @@ bool raft_fault_is_of_clients(const struct raft_fault *fault, const raft_id ids[
 /* Returns `used` without the faults that affect only clients. */
 uint64_t raft_faults_of_nodes(const struct raft_faults *faults);
 
+/* Returns the slot of a node; RAFT_NODES_MAX = it has none. */
+uint32_t raft_faults_slot(const struct raft_faults *faults, raft_id id);
+
 /* Returns the active faults on the link between two slots, as bits like those of `used`. */
 uint64_t raft_faults_on_link(const struct raft_faults *faults, raft_time now, uint32_t from,
                              uint32_t to);

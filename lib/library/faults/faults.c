@@ -17,8 +17,7 @@ static bool is_active(const struct raft_fault *fault, raft_time now)
     return fault->id != 0 && (fault->until == 0 || now < fault->until);
 }
 
-/* Returns RAFT_NODES_MAX if the id has no slot. */
-static uint32_t find_slot(const struct raft_faults *faults, raft_id id)
+uint32_t raft_faults_slot(const struct raft_faults *faults, raft_id id)
 {
     for (uint32_t slot = 0; id != 0 && slot < RAFT_NODES_MAX; slot++) {
         if (faults->ids[slot] == id) {
@@ -59,8 +58,8 @@ static const struct raft_fault *find_on_link(const struct raft_faults *faults, r
 static bool find_slots(const struct raft_faults *faults, raft_id from, raft_id to,
                        uint32_t slots[2])
 {
-    slots[0] = find_slot(faults, from);
-    slots[1] = find_slot(faults, to);
+    slots[0] = raft_faults_slot(faults, from);
+    slots[1] = raft_faults_slot(faults, to);
     return slots[0] != RAFT_NODES_MAX && slots[1] != RAFT_NODES_MAX && slots[0] != slots[1];
 }
 

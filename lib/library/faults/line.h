@@ -41,7 +41,8 @@ struct raft_fault_site {
     void *context;
     struct raft_fault_clients clients; /* `find` may return their slots too */
     uint64_t inner; /* result: a story includes the links among these slots, a command would not */
-    char why[600];  /* after a function has returned false: any other error */
+    struct raft_link_ends ends; /* of the link that was read last */
+    char why[600];              /* after a function has returned false: any other error */
 };
 
 /* Reads the arguments of the command "partition", "link", "disk" or "clock" into a line. */

@@ -145,6 +145,7 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
                                         .from = from.slots == all ? RAFT_LINK_OTHERS : from.slots,
                                         .to = to.slots == all ? RAFT_LINK_OTHERS : to.slots,
                                         .both = lists.both};
+    site->ends = ends;
     if (!raft_fault_add_ends(fault, &ends) && !is_story(site)) {
         return raft_fault_site_fail(site, "%s: this does not select any link between two nodes",
                                     word);

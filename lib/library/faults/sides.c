@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "faults/split.h"
+#include "faults/topology.h"
 
 static bool copy_side(char side[RAFT_LINK_LIST_BYTES], const char *text, size_t length)
 {
@@ -73,25 +74,28 @@ bool raft_fault_add_links(struct raft_fault *fault, uint64_t from, uint64_t to)
     return has_link;
 }
 
-/* As raft_fault_add_links(), but an end may be RAFT_LINK_OTHERS: the nodes not at the other end. */
+/* An end may be RAFT_LINK_OTHERS: the nodes that are not at the other end. */
+struct raft_link_ends raft_link_ends_resolve(const struct raft_link_ends *ends)
+{
+    struct raft_link_ends sets = *ends;
+    if (sets.from == RAFT_LINK_OTHERS) {
+        sets.from = find_others(ends->all, sets.to);
+    }
+    if (sets.to == RAFT_LINK_OTHERS) {
+        sets.to = find_others(ends->all, sets.from);
+    }
+
+    sets.from &= ends->all;
+    sets.to &= ends->all;
+    return sets;
+}
+
 bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *ends)
 {
-    uint64_t from = ends->from;
-    uint64_t to = ends->to;
-
-    if (from == RAFT_LINK_OTHERS) {
-        from = find_others(ends->all, to);
-    }
-    if (to == RAFT_LINK_OTHERS) {
-        to = find_others(ends->all, from);
-    }
-
-    from &= ends->all;
-    to &= ends->all;
-
-    bool has_link = raft_fault_add_links(fault, from, to);
-    if (ends->both) {
-        has_link = raft_fault_add_links(fault, to, from) || has_link;
+    const struct raft_link_ends sets = raft_link_ends_resolve(ends);
+    bool has_link = raft_fault_add_links(fault, sets.from, sets.to);
+    if (sets.both) {
+        has_link = raft_fault_add_links(fault, sets.to, sets.from) || has_link;
     }
     return has_link;
 }

@@ -8,7 +8,7 @@
  * one that is being written. A private table has no notes.
  *
  * This file knows only the place of each kind. Its content has one struct, one reader and one
- * writer, in node_notes.h or in lib/launcher/notes, and no other file may call the functions below.
+ * writer, in the header that is named below, and no other file may call these functions.
  */
 #ifndef RAFT_SHM_NOTES_H
 #define RAFT_SHM_NOTES_H
@@ -44,6 +44,7 @@ enum raft_shm_note_kind {
     RAFT_SHM_NOTE_CAMPAIGN,     /* a node's slot; notes/program.h */
     RAFT_SHM_NOTE_UNVERIFIED,   /* a node's slot; node_notes.h */
     RAFT_SHM_NOTE_NO_SNAPSHOT,  /* a node's slot; node_notes.h */
+    RAFT_SHM_NOTE_TOPOLOGY,     /* there is only one; topology.h */
     RAFT_SHM_NOTE_PORT_CLAIMS,  /* plain bytes of owners.h, up to the end of the file */
     RAFT_SHM_NOTE_KINDS
 };

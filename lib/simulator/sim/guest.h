@@ -10,6 +10,7 @@
 
 #include "faults/file_calls.h"
 #include "faults/kinds.h"
+#include "faults/topology.h"
 #include "node/kind.h"
 
 struct raft_sim;
@@ -71,6 +72,7 @@ struct raft_sim_guest {
     /* For socket servers: why the recipe's step of this name cannot run; "" = it can. */
     const char *no_snapshot;
     const char *no_transfer;
+    const struct raft_topology *topology; /* of the cluster file; NULL = perfect links */
 };
 
 /* Call it before the first node starts. The guest must outlive the world. */

@@ -9,6 +9,7 @@
 #ifndef RAFT_SIM_INTERNAL_H
 #define RAFT_SIM_INTERNAL_H
 
+#include "faults/topology.h"
 #include "gate/gate.h"
 #include "sim/guest.h"
 #include "sim/pause.h"
@@ -53,6 +54,7 @@ struct raft_sim {
     struct raft_sim_choices *choices; /* owned, unless they are options.choices */
     struct raft_sim_queue queue;
     struct raft_faults faults;
+    struct raft_topology topology;
     struct raft_link quality;                            /* of all links, besides the faults */
     struct raft_sim_process *processes;                  /* by id - 1 */
     struct raft_sim_link *links;                         /* from * (nodes + 1) + to; 0 = clients */

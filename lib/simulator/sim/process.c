@@ -11,6 +11,7 @@
 #include "app/kv.h"
 #include "base/assert.h"
 #include "base/hash.h"
+#include "comms/fault_host.h"
 #include "sim/hints.h"
 #include "sim/internal.h"
 #include "sim/pause.h"
@@ -472,6 +473,8 @@ static void build_node(struct raft_sim_process *process)
                                                     .carry = raft_sim_network_carry,
                                                     .context = process};
     process->comms = raft_comms_fault_create(process->wire, &faults);
+    raft_comms_fault_set_host(process->comms,
+                              &(struct raft_comms_fault_host){.topology = &process->sim->topology});
 
     struct raft_app *app =
         from->app != NULL ? from->app(from->app_context, process->id) : raft_app_kv_create();

@@ -86,6 +86,10 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
 void raft_sim_host(struct raft_sim *sim, const struct raft_sim_guest *guest)
 {
     sim->guest = guest;
+    if (guest->topology != NULL) {
+        sim->topology = *guest->topology;
+    }
+
     sim->audit->without = RAFT_SIM_UNCHECKED; /* The guest has its own checks. */
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         sim->processes[i].maker = guest->maker;

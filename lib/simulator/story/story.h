@@ -167,7 +167,8 @@ bool raft_story_timer(struct raft_story *story);
 /* story_faults.c */
 enum raft_fault_place raft_story_place(const struct raft_story *story);
 bool raft_story_fault(struct raft_story *story); /* partition, link */
-bool raft_story_cut(struct raft_story *story);   /* cut, isolate */
+bool raft_story_network(struct raft_story *story);
+bool raft_story_cut(struct raft_story *story); /* cut, isolate */
 bool raft_story_disk(struct raft_story *story);
 bool raft_story_heal(struct raft_story *story);
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The commands of a story for faults of links and disks: partition, link, disk, cut, isolate and
- * heal. The first three are those of a real cluster (faults/line.h). The slot of a node is id - 1.
+ * heal, and network for the normal links. The first three are those of a real cluster
+ * (faults/line.h). The slot of a node is id - 1.
  */
 #include <stdio.h>
 #include <string.h>
@@ -190,6 +191,32 @@ bool raft_story_fault(struct raft_story *story)
     }
 
     return add_fault(story, &fault);
+}
+
+/* "network n1-n2 delay=40ms": takes the words of `link`, but describes normal links. */
+bool raft_story_network(struct raft_story *story)
+{
+    struct raft_fault_site site = make_site(story);
+    struct raft_fault_line line = {.seed = 0};
+    const char *arguments[RAFT_STORY_WORDS_MAX];
+    for (unsigned i = 1; i < story->words_count; i++) {
+        arguments[i - 1] = story->words[i];
+    }
+
+    if (!raft_fault_line_read(&site, "link", story->words_count - 1, arguments, &line)) {
+        return raft_story_fail(story, "network: %s", site.why);
+    }
+
+    for (uint32_t i = 0; i < line.count; i++) {
+        if (!raft_fault_line_links(&site, line.words[i], &(struct raft_fault){.id = 0})) {
+            return raft_story_fail(story, "network: %s", site.why);
+        }
+        if (!raft_topology_add(&story->sim->topology, &site.ends, &line.link)) {
+            return raft_story_fail(story, "more than %d links", RAFT_TOPOLOGY_RULES_MAX);
+        }
+    }
+
+    return line.count > 0 || raft_story_fail(story, "no link was specified");
 }
 
 bool raft_story_cut(struct raft_story *story)

@@ -138,6 +138,7 @@ void raft_story_view(struct raft_sim *sim, struct raft_view *view)
     }
 
     view->faults = sim->faults;
+    view->topology = sim->topology;
     (void)raft_faults_expire(&view->faults, view->now); /* The count is not needed. */
 
     raft_view_judge(view);

@@ -126,6 +126,11 @@ const struct raft_sim_guest *raft_guest_nodes(const struct raft_guest *guest)
     return guest != NULL ? &guest->nodes : NULL;
 }
 
+void raft_guest_set_topology(struct raft_guest *guest, const struct raft_topology *topology)
+{
+    guest->nodes.topology = topology;
+}
+
 const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest)
 {
     return &guest->report;

@@ -47,6 +47,9 @@ extern volatile sig_atomic_t raft_guest_is_interrupted;
 /* For raft_sim_host(). NULL gives NULL. */
 const struct raft_sim_guest *raft_guest_nodes(const struct raft_guest *guest);
 
+/* Gives each later world these normal links. The topology is borrowed. */
+void raft_guest_set_topology(struct raft_guest *guest, const struct raft_topology *topology);
+
 /* Why the guest has stopped a world. raft_sim_failure() has the sentence. */
 enum raft_guest_stop {
     RAFT_GUEST_RUNS,       /* it has not */

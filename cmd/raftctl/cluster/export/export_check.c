@@ -47,6 +47,13 @@ void export_take_file(struct export_plan *plan, const struct raft_spec_file *fil
               plan->source);
     }
 
+    if (file->spec.network_count != 0) {
+        fatal(plan->call, EXIT_USAGE,
+              "%s: network cannot be exported, because the hosts have real links; remove it from "
+              "the file",
+              plan->source);
+    }
+
     if (file->has_starts || file->spec.faults_count != 0) {
         fatal(plan->call, EXIT_USAGE,
               "%s: start states and faults cannot be exported; remove them from the file",

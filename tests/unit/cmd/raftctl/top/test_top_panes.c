@@ -483,10 +483,23 @@ static void clients_and_their_faults_have_a_row_below_the_nodes(void **state)
     check_shown(180, "  link job", false); /* in the row of a node */
 }
 
+static void the_links_pane_shows_normal_delays(void **state)
+{
+    const struct raft_link_ends ends = {.all = UINT64_MAX, .from = 2, .to = 4};
+    const struct raft_link link = {.quality[RAFT_LINK_DELAY] = 37000};
+    (void)state;
+    check_shown(180, " 37 ", false);
+    assert_true(raft_topology_add(&tf_model.view.topology, &ends, &link));
+    tf_update();
+    check_shown(180, " 37 ", true);
+    check_shown(180, "normal delays in ms", true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(each_value_is_in_the_row_of_its_node, set_up),
+        cmocka_unit_test_setup(the_links_pane_shows_normal_delays, set_up),
         cmocka_unit_test_setup(clients_and_their_faults_have_a_row_below_the_nodes, set_up),
         cmocka_unit_test_setup(what_is_unknown_is_a_dash, set_up),
         cmocka_unit_test_setup(only_entries_that_a_node_knows_to_be_committed_are_filled, set_up),
