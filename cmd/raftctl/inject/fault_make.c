@@ -289,7 +289,7 @@ static void check_clients(const struct call *call, const struct raft_fault *faul
         if (!raft_shm_client_has_proxy(call->shm, slot) &&
             !fault_test_links(call, why, sizeof why)) {
             fatal(call, EXIT_REFUSED,
-                  "faults cannot reach client %s. %s\n  They do reach a client that connects "
+                  "faults cannot reach client %s. %s Faults do reach a client that connects "
                   "through raftctl proxy %s, so start that first.",
                   clients->names[slot], why, clients->names[slot]);
         }

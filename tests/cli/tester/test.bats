@@ -264,6 +264,7 @@ END
   assert_output --partial 'warning: cannot intercept'
   assert_line --regexp '^raftctl: partition: .*pidfd_getfd'
   assert_line --regexp '^raftctl: link: .*pidfd_getfd'
+  refute_output --partial '\n'
 }
 
 @test "with --drop, a partition lets the TCP timeouts of the command of test fire" {
