@@ -22,6 +22,7 @@ enter_home() {
 
 install_libraries() {
   local prefix=${MANUAL_PACKAGE:-$HOME/prefix}
+  [[ -d $prefix || -r ${RAFTCTL_BIN%/bin/*}/cmake_install.cmake ]] || skip "no build folder around $RAFTCTL_BIN"
   [[ -d $prefix ]] || cmake --install "${RAFTCTL_BIN%/bin/*}" --prefix "$prefix" > install.log
   PKG_CONFIG_PATH=$(find "$prefix" -name pkgconfig)
   export PKG_CONFIG_PATH LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*}

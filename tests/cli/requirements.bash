@@ -7,6 +7,9 @@ require_root() { ((EUID == 0)) || skip "only root can switch to another user"; }
 # Disk faults, virtual time and the clocks of users' programs depend on the processor.
 require_processor() { [[ $HOSTTYPE =~ ^(x86_64|aarch64)$ ]] || skip "this feature requires x86-64 or arm64"; }
 
+# LD_PRELOAD has no effect on the programs of the tarball.
+require_preload() { ldd "$RAFTCTL_BIN" 2> /dev/null | grep -q "libc[.]so" || skip "a static program cannot preload a library"; }
+
 require_tmpfs() { unshare -rm mount -t tmpfs tmpfs /tmp 2> /dev/null || skip "this user may not mount a tmpfs"; }
 
 # `exec` and the network faults of socket servers copy the descriptors of another process. The number of pidfd_getfd

@@ -11,7 +11,7 @@ list_processes() {
   local process exe
   find /proc/[0-9]*/exe -maxdepth 0 -printf '%h %l\n' 2>/dev/null | while read -r process exe; do
     case $exe in
-    "$build"/bin/* | "$build"/sanitize/bin/*)
+    "$build"/bin/* | "$build"/sanitize/bin/* | "${RAFTCTL_BIN%/*}"/*)
       grep -qsF "$work/" "$process/environ" "$process/cmdline" || continue
       echo "${process#/proc/} $(tr '\0' ' ' <"$process/cmdline" 2>/dev/null || true)"
       ;;
@@ -73,7 +73,7 @@ prepare_run() {
   [[ ! -x /usr/bin/python3 ]] || ln -s /usr/bin/python3 "$work/bin/python3"
   export PATH=$work/bin:$PATH
   export PARALLEL_HOME=$work/parallel
-  export RAFTCTL_BIN=${trees[$main]}/bin/raftctl
+  export RAFTCTL_BIN=${RAFTCTL_PROGRAMS:-${trees[$main]}/bin}/raftctl
   export ASAN_OPTIONS=log_path=$work/sanitizers/asan:detect_leaks=1:abort_on_error=1
   cp "$root/tests/lsan.supp" "$work/lsan.supp" # this path has no space, which the options do not allow
   export LSAN_OPTIONS=suppressions=$work/lsan.supp:print_suppressions=0
@@ -81,5 +81,5 @@ prepare_run() {
   export UBSAN_OPTIONS=log_path=$work/sanitizers/ubsan:print_stacktrace=1:print_summary=1:report_error_type=1
   export BATS_TEST_TIMEOUT=${BATS_TEST_TIMEOUT:-360}
   export LC_ALL=C.UTF-8
-  unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED XDG_RUNTIME_DIR XDG_STATE_HOME
+  unset RAFTCTL_PROGRAMS RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED XDG_RUNTIME_DIR XDG_STATE_HOME
 }

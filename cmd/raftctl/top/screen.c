@@ -22,6 +22,7 @@
 #include "base/assert.h"
 #include "common/palette.h"
 #include "serializer/base64.h"
+#include "top/bundled.h"
 
 /* Modes of xterm: put brackets around pasted text. */
 static const char paste_on[] = "\033[?2004h";
@@ -197,7 +198,9 @@ static bool open_terminal(struct top_screen *screen, char *message, size_t messa
         return false;
     }
 
+    struct top_bundled entries = top_bundled_add("TERMINFO_DIRS", "terminfo");
     screen->terminal = start_curses(type, screen->input);
+    top_bundled_remove(&entries);
     if (!screen->terminal) {
         snprintf(message, message_bytes,
                  "no terminfo entry for '%.64s' or xterm-256color; install the terminfo database, "

@@ -23,6 +23,7 @@
 #include "base/process.h"
 #include "common/print.h"
 #include "control/exits.h"
+#include "top/bundled.h"
 #include "top/input.h"
 #include "top/keyboard.h"
 #include "top/live.h"
@@ -64,15 +65,31 @@ static int open_source(struct top *top);
 static int run_screen(struct top *top);
 static uint64_t choose_interval_ms(const struct top *top);
 
+/* Returns whether the terminal uses UTF-8. */
+static bool set_locale(void)
+{
+    /* ssh may pass on a locale that this machine lacks. */
+    if (!setlocale(LC_CTYPE, "")) {
+        struct top_bundled locales = top_bundled_add("LOCPATH", "locale");
+        setlocale(LC_CTYPE, "C.UTF-8");
+        top_bundled_remove(&locales);
+    }
+
+    if (strcmp(nl_langinfo(CODESET), "UTF-8") == 0) {
+        return true;
+    }
+
+    /* The frames will contain only ASCII. For any other character set, a static program would load
+     * a converter that was built for the host's glibc. */
+    setlocale(LC_CTYPE, "C");
+    return false;
+}
+
 int raft_top_run(const struct raft_top_options *options)
 {
     struct top *top = raft_calloc(1, sizeof *top);
-    if (!setlocale(LC_CTYPE, "")) {
-        setlocale(LC_CTYPE, "C.UTF-8"); /* ssh may pass on a locale that this machine lacks. */
-    }
-
     top->options = options;
-    top->frame.utf8 = !options->ascii && strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+    top->frame.utf8 = set_locale() && !options->ascii;
 
     int exit_code = open_source(top);
     if (exit_code == EXIT_DONE) {

@@ -37,6 +37,12 @@ configure() { cmake -S "$root" -B "$build" -G Ninja -DRAFT_TESTS=OFF "$@"; }
   assert_output --partial "raftctl-install(7)"
 }
 
+@test "build: a C library that is too old is refused, with the version that is required" {
+  run ! configure -DCMAKE_EXE_LINKER_FLAGS=-Wl,--wrap=posix_spawn_file_actions_addclosefrom_np
+  assert_output --partial "glibc 2.34"
+  run -0 configure -DCMAKE_EXE_LINKER_FLAGS=
+}
+
 @test "build: msgpack is found under both of its names, also with a relative include folder" {
   local name
   mkdir "$BATS_TEST_TMPDIR/modules"

@@ -30,6 +30,7 @@ EOF
 
 setup() {
   cluster_home
+  require_preload
   export BACK=$CLUSTER_HOME/back
 }
 

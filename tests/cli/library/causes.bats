@@ -250,6 +250,7 @@ lose_a_write() {
 }
 
 @test "a node that gets no thread says so" {
+  require_preload
   cat > "$CLUSTER_HOME/threads.c" << 'END'
 #include <errno.h>
 int pthread_create(void) { return EAGAIN; }

@@ -52,6 +52,7 @@ ROWS
 }
 
 @test "a data folder that cannot be made is wrong usage, unless the disk fails" {
+  require_preload
   ln -s loop loop
   local data
   for data in none/d spec/d loop/d; do

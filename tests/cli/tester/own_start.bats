@@ -51,6 +51,7 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
 }
 
 @test "own nodes: a disk that fails to make the data folder is a storage error" {
+  require_preload
   write_node "" ""
   raftctl up 1 -d -- sh node.sh
   raftctl down

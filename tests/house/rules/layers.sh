@@ -52,6 +52,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/tester/relay"] = "base faults gate shm http process"
     may["lib/tester/etcd"] = "base http rules"
     may["lib/tester/traffic"] = "base json http live dialect rules notes"
+    may["lib/package/static"] = ""
     may["cmd/raftnode"] = "base disk raft log serializer comms app faults node shm json tree control spec supervisor server"
     may["cmd/raftadapter"] = "base disk raft log serializer comms app faults node shm json spec supervisor server live process dialect rules adapter client probe notes"
     may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec live process dialect rules adapter relay probe etcd traffic grpc view notes"
