@@ -218,15 +218,16 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   pytest-3 test_app.py
 }
 
-# Lays raftctl out as a submodule, as far as Go and the workflow can see it.
-add_submodule() {
-  mkdir -p raftctl/bin && ln -s "$RAFTCTL_BIN" raftctl/bin/raftctl
-  (cd "$CHECKOUT" && find . -path './build*' -prune -o \( -name '*.go' -o -name go.mod \) -print | tar -c -T -) | tar -x -C raftctl
+# Prints the address of a stand-in for the tarball. `bin/soak tarball` tests the real one.
+serve_tarball() {
+  mkdir -p ~/raftctl-1.0.0-linux/bin && ln -s "$RAFTCTL_BIN" ~/raftctl-1.0.0-linux/bin/raftctl
+  tar -C ~ -czf ~/raftctl.tar.gz raftctl-1.0.0-linux
+  echo "file://$HOME/raftctl.tar.gz"
 }
 
-@test "the workflow in raftctl-testing(7) passes the page's tests in bats and Go" {
+@test "the workflow in raftctl-testing(7) passes the page's tests in bats and Go, and adds nothing to the project" {
   require_pidfd_getfd
-  mkdir -p shop/test && cd shop && add_submodule
+  mkdir -p runner shop/test && cd shop
   printf '%s\n' 'module example.com/shop' 'go 1.19' > go.mod
   local section="Go, Node.js and other languages"
   read_program raftctl-testing.7 "The bats library" > rolling.bats
@@ -238,15 +239,33 @@ add_submodule() {
   mv rolling.bats test
 
   # The packages are installed already, except for the one that runs bats in parallel.
-  read_program raftctl-testing.7 "Tests in CI" | sed -n '/sudo/d; s/^ *- run: //p' > steps
-  type -P parallel > /dev/null || sed -i 's/ --jobs 2//' steps
-  export RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=2m GITHUB_PATH=$PWD/path GOPROXY=off
-  echo "$BATS_ROOT/bin" > path
+  read_program raftctl-testing.7 "Tests in CI" > ~/workflow
+  refute grep submodule ~/workflow
+  sed -n "/sudo/d; s|\${{ vars.RAFTCTL_URL }}|$(serve_tarball)|; s/^ *- run: //p" ~/workflow > ~/steps
+  type -P parallel > /dev/null || sed -i 's/ --jobs 2//' ~/steps
+
+  export RAFTCTL_TEST_TIMING=wan RAFTCTL_TEST_TIMEOUT=2m GITHUB_PATH=~/path RUNNER_TEMP=~/runner GOPROXY=off
+  echo "$BATS_ROOT/bin" > ~/path
+  local files
+  files=$(find . | sort)
   while read -r -u 4 step; do
-    env -u RAFTCTL_HOME -u BATS_TEST_NAME PATH="$(tac path | paste -sd :):$PATH" bash -ec "$step" 3>&- >> said
-  done 4< steps
-  assert grep -q '^ok 2 a rolling restart' said
-  assert grep -qP '^ok\s+example.com/shop\s+\d' said
+    env -u RAFTCTL_HOME -u BATS_TEST_NAME PATH="$(tac ~/path | paste -sd :):$PATH" bash -ec "$step" 3>&- >> ~/said
+  done 4< ~/steps
+
+  assert grep -q '^ok 2 a rolling restart' ~/said
+  assert grep -qP '^ok\s+example.com/shop\s+\d' ~/said
+  assert [ -x "$(tail -n 1 ~/path)/raftctl" ]
+  assert_equal "$(find . | sort)" "$files"
+}
+
+@test "no PATH of the README or the manual lets a script of the checkout hide a program of the system" {
+  local setting settings
+  mapfile -t settings < <(grep -ohE '\bPATH=[^ `]+' "$ROOT"/README.md "$ROOT"/man/*.md)
+  assert [ "${#settings[@]}" -ge 2 ]
+  cd "$ROOT"
+  for setting in "${settings[@]}"; do
+    assert_equal "$setting: $(bash -c "$setting; type -P test")" "$setting: $(type -P test)"
+  done
 }
 
 @test "page: raftctl-troubleshooting(7)" {
