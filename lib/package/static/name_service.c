@@ -11,6 +11,7 @@ __attribute__((constructor)) static void use_built_in_services(void)
 {
     __nss_configure_lookup("passwd", "files");
     __nss_configure_lookup("group", "files");
+    __nss_configure_lookup("protocols", "files");
     __nss_configure_lookup("services", "files");
     __nss_configure_lookup("hosts", "files dns");
 }
