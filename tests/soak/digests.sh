@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # digests LIBRARY_DIR
-#     upgrades a service from the libraftctl-node of 0.9 or later in that directory, and then changes its digest. Both
+#     upgrades a service from the libraftctl-node of the last release in that directory, and then changes its digest. Both
 #     versions send each other snapshots, and all nodes restart after each step
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
-[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of 0.9 or later"
+[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of the last release"
 former=$(realpath "$1")
 make_work_folder
 build_store
