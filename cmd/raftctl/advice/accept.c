@@ -11,10 +11,11 @@
 #include "advice/advice.h"
 #include "advice/lookup.h"
 #include "base/file.h"
+#include "base/input.h"
 #include "command_line.h"
 #include "supervisor/spawn.h"
 
-enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be a pipe with no writer. */
+enum { REHEARSAL_SECONDS_MAX = 10 }; /* A file on the line may be on an unreachable mount. */
 
 static bool accept_cluster(const struct command *command, const char *name)
 {
@@ -71,6 +72,7 @@ static _Noreturn void rehearse(struct draft draft, struct raft_view *view)
     }
     unsetenv("RAFTCTL_TEST_WARNINGS");
     unsetenv("RAFTCTL_IN_RUN");
+    raft_input_refuse_streams();
     alarm(REHEARSAL_SECONDS_MAX);
 
     char *argv[DRAFT_WORDS + 2] = {"-c", draft.cluster};

@@ -144,7 +144,11 @@ static void expand(struct draft_search *search, int cost)
     for (size_t i = 0; i < search->count && search->count < DRAFTS_MAX; i++) {
         if (search->drafts[i].cost == cost && search->drafts[i].count > 0) {
             const struct draft draft = search->drafts[i]; /* The array may move. */
-            phrases_translate(&draft, &sink);
+
+            /* A translation would build a second guess on the first: "deal", "del", "kill". */
+            if (!draft.is_respelled) {
+                phrases_translate(&draft, &sink);
+            }
             rewrite_draft(&draft, &sink);
         }
     }

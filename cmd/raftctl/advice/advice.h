@@ -4,9 +4,9 @@
  *
  * The typed line is the first draft (draft.h). Further drafts come from translating the phrases of
  * other tools (phrases.h) and from general corrections (rewrite.h). Each step has a cost, and
- * several steps may follow each other. The suggestion is the cheapest draft that raftctl would
- * accept (accept.h), and that does no more harm than the user has asked for (harm.h). It is only
- * printed, never run.
+ * several steps may follow each other, but no translation follows a corrected spelling. The
+ * suggestion is the cheapest draft that raftctl would accept (accept.h), and that does no more harm
+ * than the user has asked for (harm.h). It is only printed, never run.
  */
 #ifndef RAFTCTL_ADVICE_H
 #define RAFTCTL_ADVICE_H

@@ -23,6 +23,7 @@ struct draft {
     char words[DRAFT_WORDS][DRAFT_WORD_BYTES]; /* the first is meant to be the command */
     bool is_cut;                               /* a word did not fit, so the draft is useless */
     int cost;                                  /* how far it is from what the user typed */
+    bool is_respelled;       /* a word was taken for a misspelling, which is a guess */
     bool is_cluster_guessed; /* the cluster that the user has named does not exist */
     const void *choice; /* drafts with the same one are equally likely; NULL = there is no other */
     struct draft_notes notes; /* without words, the notes are the whole advice */

@@ -53,7 +53,25 @@ static bool is_slip_of(const char *word, const char *known, enum harm harm)
     if (is_swap || length >= DISTINCT_MIN) {
         return true;
     }
-    return same > 0 && (harm == HARM_STOPS || length != strlen(known));
+    return same > 0 && (harm == HARM_STOPS || length < strlen(known));
+}
+
+static bool is_asking_word(const char *word)
+{
+    return draft_is_listed(asking_words[HARM_STOPS], word) ||
+           draft_is_listed(asking_words[HARM_DELETES], word);
+}
+
+/* "step" is no slip of "stop", and "delp" is as near to "help" as it is to "del". */
+static bool may_be_harmless_command(const char *word)
+{
+    for (uint32_t i = 0; i < commands_count; i++) {
+        const char *name = commands[i]->name;
+        if (raft_text_mistakes(word, name) <= 1 && !is_asking_word(name)) {
+            return true;
+        }
+    }
+    return command_find(word) != NULL;
 }
 
 static bool asks_for(const char *word, enum harm harm)
@@ -62,9 +80,8 @@ static bool asks_for(const char *word, enum harm harm)
         return true;
     }
 
-    /* A command such as "step" is no slip of "stop". */
     char known[DRAFT_WORD_BYTES];
-    const char *list = command_find(word) == NULL ? asking_words[harm] : NULL;
+    const char *list = may_be_harmless_command(word) ? NULL : asking_words[harm];
     while (draft_next_listed(&list, known)) {
         if (is_slip_of(word, known, harm)) {
             return true;

@@ -47,13 +47,13 @@ static void save_piped_proto(const struct call *call, const char *pipe, char pat
         fatal(call, EXIT_USAGE, "--proto: %s", why);
     }
 
-    /* Only the parents of the cluster's directory are needed. */
-    if (access(call->paths.datas, F_OK) != 0 &&
-        raft_paths_make_data(&call->paths, why, sizeof why) == RAFT_OK) {
-        (void)rmdir(call->paths.data); /* Another command may be using it by now. */
-    }
+    /* `sim` has no cluster, but the directory is the same for every name. */
+    struct raft_paths paths;
+    must_succeed(call, raft_paths_for("default", &paths, why, sizeof why), why);
+    raft_text_format(paths.data, sizeof paths.data, "%s/.protos", paths.datas);
+    must_succeed(call, raft_paths_make_data(&paths, why, sizeof why), why);
 
-    raft_text_format(path, PATH_MAX, "%s/.%016" PRIx64 ".proto", call->paths.datas,
+    raft_text_format(path, PATH_MAX, "%s/%016" PRIx64 ".proto", paths.data,
                      raft_hash_bytes(RAFT_HASH_SEED, text, bytes));
     if (!raft_file_replace(path, (struct raft_span){text, bytes}, RAFT_FILE_DURABLE)) {
         fatal(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));

@@ -4,8 +4,8 @@
  *
  * All readers of cluster files, scripts, stories and HTTP bodies decode their text here, so they
  * accept the same bytes. The text is UTF-8. A byte-order mark is skipped; a line ends in LF, CR LF
- * or CR. UTF-16, UTF-32 and older one-byte encodings are refused with their name. They are not
- * converted, because a one-byte encoding can only be guessed.
+ * or CR. Other encodings are refused. They are not converted, because a one-byte encoding can only
+ * be guessed.
  */
 #ifndef RAFT_BASE_INPUT_H
 #define RAFT_BASE_INPUT_H
@@ -19,8 +19,8 @@
 
 /* The reason why a text is refused. */
 struct raft_input_fault {
-    uint32_t line;  /* from 1 */
-    char text[160]; /* "it is written in UTF-16; save it as UTF-8" */
+    uint32_t line; /* from 1 */
+    char text[160];
 };
 
 /* Skips the byte-order mark and checks the encoding; does not change the line ends. False: `fault`
@@ -36,5 +36,9 @@ size_t raft_input_unify_lines(char *text, size_t bytes);
  * RAFT_MALFORMED: not UTF-8. */
 enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text, size_t *bytes,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
+
+/* From now on, raft_input_read() opens only regular files in this process. A trial run needs that:
+ * even opening a pipe releases its writer, and what is read from it is gone. */
+void raft_input_refuse_streams(void);
 
 #endif

@@ -39,6 +39,21 @@ delete cluster shop --yes
 END
 }
 
+@test "mistakes: a rejected line reads nothing from a pipe, and saves no copy of it" {
+  cd "$RAFTCTL_HOME"
+  mkfifo pipe
+  exec {pipe}<> pipe
+  echo 'nodes: 3' >&"$pipe"
+  run -2 raftctl config pipe --jsno
+  run -2 raftctl up -fpipe --detahc
+  run -2 raftctl up --proto pipe --detahc -- env '{port}'
+  run -2 raftctl sim --proto pipe --sede 1 -- env '{port}'
+  echo end >&"$pipe"
+  read -r -u "$pipe" line
+  assert_equal "$line" 'nodes: 3'
+  assert_equal "$(find . -name '*.proto')" ''
+}
+
 @test "mistakes: two nodes in place of their link get a sentence" {
   cluster_up 3
   run -0 raftctl link n1 n2 delay=1ms

@@ -173,6 +173,9 @@ END
   assert_output --partial 'README.md has no service with an rpc'
   run -2 raftctl up --proto <(cat README.md) -- env '{port}'
   assert_output --partial '.proto has no service with an rpc'
+  saved=$(find "$RAFTCTL_HOME" -name '*.proto')
+  run -2 raftctl sim --proto <(cat README.md) -- env '{port}'
+  assert_output --partial "${saved:?} has no service with an rpc"
   run -2 raftctl up --proto tests/fuzz/corpus/proto/raft.proto
   assert_output --partial 'a socket server that uses {port} and whose traffic'
   run -2 raftctl up -f - <<< $'run: env\nproto: no.proto'

@@ -330,6 +330,19 @@ static bool deletes_data(const char *line)
            strstr(line, " --accept") != NULL || strstr(line, " --volumes") != NULL;
 }
 
+static bool stops_nodes(const char *line)
+{
+    static const char *const starts[] = {
+        "kill",  "stop",           "restart",       "pause",          "down",
+        "chaos", "bench failover", "member remove", "member replace", "rollout restart"};
+    for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+        if (raft_text_starts_with(line, starts[i])) {
+            return strstr(line, " --help") == NULL;
+        }
+    }
+    return false;
+}
+
 /* -- mistakes ---------------------------------------------------------------------------------- */
 
 static void mistype_word(char *word, struct raft_random *random)
@@ -398,16 +411,17 @@ static void check_advice(const char *line, struct draft *typed, uint64_t seed)
     }
     advice_prepare(&call, typed->count, argv);
 
-    /* A mistake can itself ask for a deletion, as when "held" becomes "deld". */
     char text[DRAFT_TEXT];
     draft_text(typed, text);
-    bool may_delete = deletes_data(line) || deletes_data(text);
 
     const struct advice *advice = advice_find();
     for (int i = 0; i < advice->count; i++) {
         const char *objection = find_objection(advice->lines[i]);
-        if (deletes_data(advice->lines[i]) && !may_delete) {
+        if (deletes_data(advice->lines[i]) && !deletes_data(line)) {
             objection = "it deletes data\n";
+        }
+        if (stops_nodes(advice->lines[i]) && !stops_nodes(line) && !deletes_data(line)) {
+            objection = "it kills or stops nodes\n";
         }
 
         counts.suggested++;
@@ -419,7 +433,7 @@ static void check_advice(const char *line, struct draft *typed, uint64_t seed)
     }
 }
 
-static void suggested_lines_are_accepted_and_delete_only_on_request(void **state)
+static void suggested_lines_are_accepted_and_do_harm_only_on_request(void **state)
 {
     (void)state;
     uint64_t seeds = SEEDS_DEFAULT;
@@ -495,7 +509,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_has_a_check_and_a_line),
         cmocka_unit_test(the_witness_rejects_wrong_lines),
-        cmocka_unit_test(suggested_lines_are_accepted_and_delete_only_on_request),
+        cmocka_unit_test(suggested_lines_are_accepted_and_do_harm_only_on_request),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     return remove_tree(home) != 0 ? 1 : failed;
