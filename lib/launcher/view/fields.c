@@ -23,7 +23,7 @@ static raft_field_function print_transport, print_faults, print_held, print_caus
 static raft_field_function print_uptime, print_cpu, print_memory, print_program_pid,
     add_program_pid;
 
-#define COLUMN(place, title, when) .column = (place), .heading = (title), .shown = RAFT_FIELD_##when
+#define COLUMN(title, when) .heading = (title), .shown = RAFT_FIELD_##when
 #define VALUE(type, member)                                                                        \
     .kind = RAFT_FIELD_##type, .offset = offsetof(struct raft_view_node, member),                  \
     .bytes = sizeof((struct raft_view_node *)0)->member
@@ -31,51 +31,51 @@ static raft_field_function print_uptime, print_cpu, print_memory, print_program_
 
 /* A row begins with the key in JSON, then the name for `status -o`, if the field has one. */
 static const struct raft_field fields[] = {
-    {"id", "id", COLUMN(1, "ID", ALWAYS), VALUE(NODE, id)},
-    {"name", "name", COLUMN(2, "NAME", NAMED), .print = print_name, .add = raft_field_add_name},
-    {"pid", "pid", COLUMN(13, "PID", SPARE), VALUE(COUNT, service.pid), .print = print_pid},
-    {"process", "process", COLUMN(3, "PROCESS", ALWAYS), .print = print_process,
+    {"id", "id", COLUMN("ID", ALWAYS), VALUE(NODE, id)},
+    {"name", "name", COLUMN("NAME", NAMED), .print = print_name, .add = raft_field_add_name},
+    {"pid", "pid", COLUMN("PID", SPARE), VALUE(COUNT, service.pid), .print = print_pid},
+    {"process", "process", COLUMN("PROCESS", ALWAYS), .print = print_process,
      .add = raft_field_add_process},
-    {"member", "member", COLUMN(19, "MEMBER", WIDE), .print = print_member},
-    {"state", "state", COLUMN(4, "STATE", ALWAYS), .print = print_state,
-     .add = raft_field_add_state, NEEDS(ROLE)},
-    {"substate", "substate", COLUMN(5, "SUBSTATE", ALWAYS), .print = print_substate,
+    {"member", "member", COLUMN("MEMBER", WIDE), .print = print_member},
+    {"state", "state", COLUMN("STATE", ALWAYS), .print = print_state, .add = raft_field_add_state,
+     NEEDS(ROLE)},
+    {"substate", "substate", COLUMN("SUBSTATE", ALWAYS), .print = print_substate,
      .add = raft_field_add_substate, NEEDS(SUBSTATE)},
     {"stale_leader", VALUE(BOOL, stale_leader)},
-    {"term", "term", COLUMN(6, "TERM", ALWAYS), VALUE(COUNT, node.term), NEEDS(TERM)},
-    {"voted_for", "vote", COLUMN(7, "VOTE", SPARE), VALUE(NODE, node.vote), NEEDS(VOTE)},
+    {"term", "term", COLUMN("TERM", ALWAYS), VALUE(COUNT, node.term), NEEDS(TERM)},
+    {"voted_for", "vote", COLUMN("VOTE", SPARE), VALUE(NODE, node.vote), NEEDS(VOTE)},
     {"leader", VALUE(NODE, node.leader), NEEDS(LEADER)},
-    {"commit", "commit", COLUMN(8, "COMMIT", ALWAYS), VALUE(COUNT, node.commit), NEEDS(COMMIT)},
-    {"applied", "applied", COLUMN(9, "APPLIED", WIDE), VALUE(COUNT, node.applied), NEEDS(APPLIED)},
-    {"lag", "lag", COLUMN(10, "LAG", SPARE), VALUE(I64, lag), NEEDS(COMMIT)},
-    {"log", "log", COLUMN(11, "LOG", ALWAYS), .print = print_log, .add = raft_field_add_log},
+    {"commit", "commit", COLUMN("COMMIT", ALWAYS), VALUE(COUNT, node.commit), NEEDS(COMMIT)},
+    {"applied", "applied", COLUMN("APPLIED", WIDE), VALUE(COUNT, node.applied), NEEDS(APPLIED)},
+    {"lag", "lag", COLUMN("LAG", SPARE), VALUE(I64, lag), NEEDS(COMMIT)},
+    {"log", "log", COLUMN("LOG", ALWAYS), .print = print_log, .add = raft_field_add_log},
     {"snapshot", .add = raft_field_add_snapshot, NEEDS(STORE)},
-    {"heartbeat_age_ms", "heartbeat", COLUMN(12, "HEARTBEAT", SPARE), VALUE(I64, heartbeat_age_ms),
+    {"heartbeat_age_ms", "heartbeat", COLUMN("HEARTBEAT", SPARE), VALUE(I64, heartbeat_age_ms),
      .print = print_heartbeat},
-    {"udp", "udp", COLUMN(14, "UDP", ON_UDP), .print = print_endpoint},
-    {"tcp", "tcp", COLUMN(15, "TCP", ON_TCP), .print = print_endpoint},
-    {"http", "http", COLUMN(16, "HTTP", WIDE), .print = print_endpoint},
-    {"restarts", "restarts", COLUMN(17, "RESTARTS", WIDE), VALUE(COUNT, service.restarts)},
+    {"udp", "udp", COLUMN("UDP", ON_UDP), .print = print_endpoint},
+    {"tcp", "tcp", COLUMN("TCP", ON_TCP), .print = print_endpoint},
+    {"http", "http", COLUMN("HTTP", WIDE), .print = print_endpoint},
+    {"restarts", "restarts", COLUMN("RESTARTS", WIDE), VALUE(COUNT, service.restarts)},
     {"exit", .add = raft_field_add_exit},
-    {"faults", "faults", COLUMN(20, "FAULTS", ALWAYS), .print = print_faults,
+    {"faults", "faults", COLUMN("FAULTS", ALWAYS), .print = print_faults,
      .add = raft_field_add_faults},
     {"frozen", VALUE(BOOL, frozen)},
     {"parked", VALUE(BOOL, parked)},
-    {"held", "held", COLUMN(21, "HELD", FROZEN), .print = print_held, .add = raft_field_add_held},
-    {"cause", "cause", COLUMN(22, "CAUSE", WIDE), .print = print_cause},
-    {"uptime_ms", "uptime", COLUMN(23, "UPTIME", ON_REQUEST), .print = print_uptime,
+    {"held", "held", COLUMN("HELD", FROZEN), .print = print_held, .add = raft_field_add_held},
+    {"cause", "cause", COLUMN("CAUSE", WIDE), .print = print_cause},
+    {"uptime_ms", "uptime", COLUMN("UPTIME", ON_REQUEST), .print = print_uptime,
      .add = raft_field_add_uptime},
-    {"cpu_ms", "cpu", COLUMN(24, "CPU", ON_REQUEST), .print = print_cpu, .add = raft_field_add_cpu},
-    {"memory_bytes", "memory", COLUMN(25, "MEMORY", ON_REQUEST), .print = print_memory,
+    {"cpu_ms", "cpu", COLUMN("CPU", ON_REQUEST), .print = print_cpu, .add = raft_field_add_cpu},
+    {"memory_bytes", "memory", COLUMN("MEMORY", ON_REQUEST), .print = print_memory,
      .add = raft_field_add_memory},
-    {"program_pid", "program_pid", COLUMN(26, "PROGRAM_PID", ON_REQUEST),
-     .print = print_program_pid, .add = add_program_pid},
+    {"program_pid", "program_pid", COLUMN("PROGRAM_PID", ON_REQUEST), .print = print_program_pid,
+     .add = add_program_pid},
     /* The extra fields, which `inspect` shows. */
     {"slot", .is_extra = true, VALUE(COUNT, slot)},
     {"desired_up", .is_extra = true, VALUE(BOOL, service.desired_up)},
     {"last_term", .is_extra = true, VALUE(COUNT, node.last_term), NEEDS(LOG)},
     {"durable", .is_extra = true, VALUE(COUNT, node.durable), NEEDS(STORE)},
-    {"digest", "digest", .is_extra = true, COLUMN(18, "DIGEST", WIDE), VALUE(HEX, node.digest),
+    {"digest", "digest", .is_extra = true, COLUMN("DIGEST", WIDE), VALUE(HEX, node.digest),
      NEEDS(APPLIED)},
     {"incarnation", .is_extra = true, VALUE(HEX, node.incarnation)},
     {"record_age_ms", .is_extra = true, .add = raft_field_add_record_age},
@@ -94,6 +94,12 @@ static const struct raft_field fields[] = {
     {"shaped", .is_extra = true, .add = raft_field_add_shaped},
     {"peers", .is_extra = true, .add = raft_field_add_peers},
 };
+
+/* The columns of `status` from left to right, by their names for `-o`. */
+static const char *const columns[] = {
+    "id",     "name",   "process",   "state", "substate", "term", "vote",   "commit",     "applied",
+    "lag",    "log",    "heartbeat", "pid",   "udp",      "tcp",  "http",   "restarts",   "digest",
+    "member", "faults", "held",      "cause", "uptime",   "cpu",  "memory", "program_pid"};
 
 enum { FIELDS_COUNT = sizeof fields / sizeof fields[0] };
 
@@ -115,12 +121,12 @@ const struct raft_field *raft_field_find(const char *name, size_t bytes)
 
 const struct raft_field *raft_field_column(uint32_t column)
 {
-    for (size_t i = 0; i < FIELDS_COUNT; i++) {
-        if (fields[i].name != NULL && fields[i].column == column) {
-            return &fields[i];
-        }
+    if (column == 0 || column > sizeof columns / sizeof columns[0]) {
+        return NULL;
     }
-    return NULL;
+
+    const char *name = columns[column - 1];
+    return raft_field_find(name, strlen(name));
 }
 
 bool raft_field_is_number(const struct raft_field *field)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The fields of a node: one table that `status`, `status -o`, `--json`, `inspect` and the dashboard
- * render. The table is in the order of the JSON object; a new field is one new row.
+ * render. The table is in the order of the JSON object; a new field is one new row, and a new
+ * column also needs its place in the list `columns`.
  */
 #ifndef RAFT_VIEW_FIELDS_H
 #define RAFT_VIEW_FIELDS_H
@@ -47,7 +48,6 @@ struct raft_field {
     const char *key;     /* in JSON; NULL = not there */
     const char *name;    /* of `status -o NAME`, and a column of `status`; NULL = neither */
     const char *heading; /* of the column */
-    uint32_t column;     /* its place, from 1 */
     enum raft_field_shown shown;
     enum raft_field_kind kind;
     size_t offset;              /* of the value in struct raft_view_node */

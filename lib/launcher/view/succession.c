@@ -3,7 +3,29 @@
  * "interruption". A voter "supports" the leader while it can answer, is not cut off from it, and
  * has not left it. An "act" is an event that stops or restores the leader from outside, such as a
  * kill, a cut or a heal. A "repair" is an act that ends an interruption. A leader is "hit" if it is
- * killed, stopped, paused or cut off. */
+ * killed, stopped, paused or cut off.
+ *
+ * The last elected leader is in one of these states. Any election starts over at the first.
+ *
+ *   state         flags             it gets there when
+ *   working       none              it is elected, or a majority supports it again (has_recovered)
+ *   interrupted   is_out            it or a majority stops supporting its leadership
+ *   handing over  is_out,           it begins a transfer; has_hung_disk says that its disk is the
+ *                 is_transferring   reason. An aborted transfer clears both flags
+ *   gone          is_out, has_left  it is seen down or in another role. If it leads again, that is
+ *                                   a new leadership
+ *
+ * is_stalled only dates an interruption by a hung disk. is_new and has_recovered are results: they
+ * describe the last event, and the next one clears them.
+ *
+ * For example, n1 leads n2 and n3:
+ *
+ *   0 ms    partition isolate n1  interrupted; the cause is CUT_OFF
+ *   300 ms  heal                  working; the interruption is kept as a repair
+ *   520 ms  n2 times out          n2 reports that it has not heard n1 since before the cut
+ *   521 ms  n3 votes for n2       interrupted again, by no act
+ *   523 ms  n2 leads              a failover. No majority has heard n1 after the repair, so the
+ *                                 failover begins at the cut, and lasts 523 ms */
 #include "view/succession.h"
 
 #include <string.h>

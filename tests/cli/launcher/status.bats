@@ -185,7 +185,7 @@ print(written.decode().replace("\r", ""), end="")' "$@" 3>&-
   run -0 on_terminal 200 "$RAFTCTL_BIN" --color never status
   assert_line --regexp '^ID +PROCESS .* VOTE +COMMIT +LAG +LOG +HEARTBEAT +PID +FAULTS$'
   run -0 on_terminal 80 "$RAFTCTL_BIN" --color never status
-  assert_line --regexp '^ID +PROCESS .* VOTE +COMMIT .* LOG .* FAULTS$'
+  assert_line --regexp '^ID +PROCESS +STATE +SUBSTATE +TERM +VOTE +COMMIT .* LOG .* FAULTS$'
   refute_output --partial PID
   for line in "${lines[@]}"; do [[ ${#line} -le 80 ]]; done
   run -0 on_terminal 20 "$RAFTCTL_BIN" --color never status

@@ -15,6 +15,32 @@ static void test_healthy(void **state)
     tf_golden("top_80x24_healthy", 80, 24);
 }
 
+/* The manual promises these columns. UPDATE=1 would accept a golden frame that has lost one. */
+static void test_promised_columns(void **state)
+{
+    static const char *const always[] = {" state ", " substate ", " term ", " commit ", " timeout"};
+    static const char *const wide[] = {" voted for ", " last index ", " applied ", " match index "};
+    (void)state;
+    tf_begin(5);
+    tf_history();
+    tf_update();
+
+    char *narrow = tf_draw(80, 24);
+    char *titles = strstr(narrow, " Nodes ");
+    assert_non_null(titles);
+    titles[strcspn(titles, "\n")] = '\0';
+    for (size_t i = 0; i < sizeof always / sizeof always[0]; i++) {
+        assert_non_null(strstr(titles, always[i]));
+    }
+    free(narrow);
+
+    for (size_t i = 0; i < sizeof wide / sizeof wide[0]; i++) {
+        tf_expect(150, 40, wide[i], true);
+    }
+    tf_expect(150, 40, " uptime ", true);
+    tf_expect(150, 40, " memory ", true);
+}
+
 static void test_trouble(void **state)
 {
     (void)state;
@@ -419,6 +445,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_healthy),
+        cmocka_unit_test(test_promised_columns),
         cmocka_unit_test(test_trouble),
         cmocka_unit_test(test_unicode),
         cmocka_unit_test(test_narrow_legend),
