@@ -49,7 +49,6 @@ static struct {
     int connection;                    /* to the node; -1 = none */
     int socket;                        /* of the transport, until the node has it; 0 = none */
     struct raft_wrapper_report report; /* the node's latest; event 0 = none */
-    bool can_yield;                    /* the node knows that order */
     bool is_signalled;                 /* `raftctl kill` has sent the program a deadly signal */
     bool is_stopping;                  /* the supervisor has asked for the end */
     bool is_terminated;                /* the program has got our SIGTERM */
@@ -90,7 +89,7 @@ static void read_signals(void)
         } else if (info.ssi_signo != SIGHUP) { /* The program gets SIGHUP itself. */
             wrapper.is_stopping = true;
             raft_process_signal_below(getpid(), SIGCONT); /* A paused node cannot hand over. */
-            send_order(wrapper.can_yield ? RAFT_WRAPPER_YIELD : RAFT_WRAPPER_STOP);
+            send_order(RAFT_WRAPPER_YIELD);
         }
     }
 }
@@ -267,6 +266,12 @@ static enum raft_error explain_start(struct parts *parts)
                               (enum raft_error)wrapper.report.code, "%s", wrapper.report.text);
     }
 
+    if (wrapper.report.event == RAFT_WRAPPER_STARTED) {
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_VERSION,
+                              "the program uses libraftctl-node 0.9, which is no longer supported; "
+                              "link it with the current library");
+    }
+
     if (wrapper.listener >= 0 && lacks_variable()) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "the program cannot find raftctl without the environment "
@@ -274,11 +279,10 @@ static enum raft_error explain_start(struct parts *parts)
     }
 
     if (!wrapper.has_ended) {
-        return raft_text_fail(
-            parts->message, sizeof parts->message, RAFT_INVALID,
-            "the program was idle for %d s without opening a node: call "
-            "raftctl_open (libraftctl-node 0.9 or later) before any long wait, or omit --embedded",
-            IDLE_MS / 1000);
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
+                              "the program was idle for %d s without opening a node: call "
+                              "raftctl_open before any long wait, or omit --embedded",
+                              IDLE_MS / 1000);
     }
 
     if (wrapper.signal == 0 && wrapper.code == 0) {
@@ -321,8 +325,8 @@ static enum raft_error await_node(struct parts *parts)
         }
     }
 
-    if (wrapper.report.event == RAFT_WRAPPER_STARTED) {
-        wrapper.can_yield = (wrapper.report.code & RAFT_WRAPPER_CAN_YIELD) != 0;
+    if (wrapper.report.event == RAFT_WRAPPER_STARTED &&
+        (wrapper.report.code & RAFT_WRAPPER_CAN_YIELD) != 0) {
         return RAFT_OK;
     }
 

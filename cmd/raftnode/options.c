@@ -159,7 +159,7 @@ static bool is_query_job(const struct node_options *options)
 }
 
 /* raftnode runs a node or does one job, such as --dump. *job gets the option of that job, or NULL.
- * Of two jobs, the first in this table counts. Only --backup and --recover refuse a second one. */
+ */
 static bool find_job(const struct node_options *options, const char **job, char *message,
                      size_t bytes)
 {
@@ -181,13 +181,10 @@ static bool find_job(const struct node_options *options, const char **job, char 
             continue;
         }
 
-        if (*job == NULL) {
-            *job = jobs[i].name;
-        } else if (!is_copy_job(options)) {
-            (void)fprintf(stderr, "raftnode: warning: %s is ignored with %s\n", jobs[i].name, *job);
-        } else {
+        if (*job != NULL) {
             return REFUSE("%s cannot be used with %s (see --help)", *job, jobs[i].name);
         }
+        *job = jobs[i].name;
     }
 
     return true;

@@ -79,7 +79,7 @@ foreach(header ${published} ${published_for_tests})
 endforeach()
 
 include(CMakePackageConfigHelpers)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/raftctl-config-version.cmake COMPATIBILITY AnyNewerVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/raftctl-config-version.cmake COMPATIBILITY SameMinorVersion)
 install(FILES lib/package/raftctl-config.cmake lib/package/dependencies.cmake ${PROJECT_BINARY_DIR}/raftctl-config-version.cmake
     DESTINATION ${config_dir} COMPONENT development)
 install(EXPORT raftctl-targets NAMESPACE raftctl:: DESTINATION ${config_dir} COMPONENT development)

@@ -83,11 +83,8 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
              raft_json_string(json, "error", answer.said[0] != 0 ? answer.said : answer.why));
     told->index = raft_json_integer(json, "index", 0);
 
-    const char *refusal = raft_json_string(json, "refusal", NULL);
-    /* A node of a former release sends only the text of the refusal; its wording is frozen. */
-    told->is_no_voter = refusal != NULL
-                            ? strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_SUCH_PEER)) == 0
-                            : strcmp(why, "no such voter") == 0;
+    told->is_no_voter = strcmp(raft_json_string(json, "refusal", ""),
+                               raft_refusal_name(RAFT_REFUSAL_NO_SUCH_PEER)) == 0;
 
     raft_json_free(&json);
     raft_client_close(&client);

@@ -35,8 +35,7 @@ static struct raft_target find_down(const struct raft_view *view)
     return down;
 }
 
-/* Asks the supervisor why these nodes are down. Returns "" if it has no reason, or is of an
- * older version that cannot tell. */
+/* Asks the supervisor why these nodes are down. Returns "" if it has no reason. */
 static const char *ask_why(struct call *call, const struct raft_target *down)
 {
     struct raft_json *request = request_new(call, "why");

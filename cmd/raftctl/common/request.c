@@ -37,8 +37,7 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
 
 /* Returns whether the supervisor died before it acted on the request, so that a retry is safe. That
  * is so if nothing listened (RAFT_NOT_FOUND), or if the connection was closed and the command has
- * no event. The supervisor writes this event first, with the sender's pid. An older supervisor
- * writes 0 as the pid, so any such event may be that of this command. */
+ * no event. The supervisor writes this event first, with the sender's pid. */
 static bool was_not_received(struct call *call, enum raft_error error, uint64_t seq_before)
 {
     struct raft_shm_cursor cursor = {.next = seq_before + 1};
@@ -48,7 +47,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
         await_supervisor_end(call);
         while (raft_shm_event_next(call->shm, &cursor, &event)) {
             if (event.type == RAFT_SHM_EVENT_COMMAND && event.node == 0 &&
-                (event.command.pid == 0 || event.command.pid == (uint64_t)getpid())) {
+                event.command.pid == (uint64_t)getpid()) {
                 return false;
             }
         }

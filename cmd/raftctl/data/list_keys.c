@@ -52,8 +52,7 @@ static void read_pages(struct call *call, struct asking *asking, struct listing 
 
         struct raft_kv_page page;
         if (!raft_kv_page_decode(answer.result, &page)) {
-            fatal(call, EXIT_REFUSED, "n%u cannot list keys; upgrade it to version 0.8 or later",
-                  answer.node);
+            fatal(call, EXIT_REFUSED, "n%u has sent an invalid list of keys", answer.node);
         }
 
         if (page.pairs.bytes > 0) {

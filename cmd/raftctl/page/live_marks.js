@@ -4,7 +4,7 @@
    themselves list what waits, so the picture agrees with `raftctl held`. */
 /* global abs, bar, colour, drawLoad, escaped, frame, look, max, middle, min, path, pill, soft, words */
 
-// The same words and kinds as in a recording. A node of an older version tells only the type.
+// The same words and kinds as in a recording. Other messages than Raft's have only a type.
 function loadOf({ type, pre, ok, index, entries }) {
   if (entries > 0) return { from: index + 1, terms: Array(entries) };
   if (ok !== undefined) return { text: !ok ? "no" : type === "append_reply" ? (index > 0 ? `has ${index}` : "ok") : pre ? "would" : "yes",

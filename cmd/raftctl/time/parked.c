@@ -105,6 +105,14 @@ static void print_lines(const char *prefix, const struct raft_json *lines)
     }
 }
 
+void parked_refuse_version(const struct call *call, raft_id id)
+{
+    fatal(call, EXIT_REFUSED,
+          "n%u runs a version before 0.12; to upgrade it and keep its data, run raftctl down, then "
+          "raftctl up",
+          id);
+}
+
 static void print_compact(raft_id id, const struct raft_json *answer)
 {
     printf("n%u %s\n", id,
@@ -129,13 +137,12 @@ void parked_print(const struct call *call, raft_id id, struct raft_json *answer)
         return;
     }
 
-    /* A node of an older version sends no sentences. */
-    const struct raft_json *words = raft_json_get(answer, "words");
-    if (words == NULL || parked_is_scripted()) {
+    if (parked_is_scripted()) {
         print_compact(id, answer);
         return;
     }
 
+    const struct raft_json *words = raft_json_get(answer, "words");
     const char *cause = raft_json_string(words, "cause", "");
     printf("n%u %s\n", id, raft_json_string(words, "sentence", ""));
     if (cause[0] != '\0') {

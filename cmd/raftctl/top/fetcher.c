@@ -249,7 +249,7 @@ static void store_message(struct remote *remote, const struct raft_json *row)
     held->message.peer = raft_text_node(raft_json_string(row, "peer", ""));
     held->message.type = find_type(raft_json_string(row, "type", ""));
 
-    /* Only Raft's own messages have a summary, and older nodes send none. */
+    /* Only Raft's own messages have a summary. */
     const char *summary = raft_json_string(row, "summary", NULL);
     if (summary != NULL) {
         snprintf(held->title, sizeof held->title, "%s", raft_json_string(row, "title", ""));

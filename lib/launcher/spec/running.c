@@ -212,8 +212,8 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
         return error;
     }
 
-    /* Processes may remain without the lock: a supervisor that is ending, one of an older version,
-     * or the keeper of a killed node (process/keeper.h). Waits for them. */
+    /* Processes may remain without the lock: a supervisor that is ending, or the keeper of a killed
+     * node (process/keeper.h). Waits for them. */
     uint64_t deadline = raft_clock_ms() + END_MS;
     for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
         int pidfd = raft_process_find((pid_t)list[left - 1].pid, list[left - 1].start_ticks);
@@ -374,7 +374,7 @@ static bool find_recorded_table(const struct raft_paths *paths, struct raft_runn
 }
 
 /* Sets running->table to the --table path on the command line of a process. If that file is gone or
- * was replaced, uses the process's descriptor. Nodes of version 0.1 keep no descriptor open. */
+ * was replaced, uses the process's descriptor. A process that is starting has none yet. */
 static bool find_table_of_process(struct raft_running *running, uint32_t pid)
 {
     char option_path[PATH_MAX];
@@ -424,23 +424,19 @@ static bool find_default_table(struct raft_running *running, uint32_t pid)
 static bool find_by_processes(const struct raft_paths *paths, struct raft_running *running)
 {
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
-    char control[PATH_MAX];
     uint32_t count = raft_processes_find(paths, list);
     bool is_found = false;
     for (uint32_t i = 0; i < count && !is_found; i++) {
         is_found = find_table_of_process(running, list[i].pid);
     }
 
-    /* The nodes of a supervisor of version 0.1 may all be down. */
+    /* The nodes may all be down. */
     if (!is_found && count > 0 && list[0].pid != (uint32_t)getpid()) {
         is_found = find_default_table(running, list[0].pid);
     }
 
-    /* Version 0.1 wrote no record, and has its sockets in the run folder. */
     if (is_found && running->pid == 0) {
-        snprintf(control, sizeof control, "%.*s/ctl", PATH_MAX - 8, paths->data);
-        snprintf(running->sockets, sizeof running->sockets, "%s",
-                 access(control, F_OK) == 0 ? paths->data : running->run);
+        snprintf(running->sockets, sizeof running->sockets, "%s", paths->data);
     }
     return is_found;
 }

@@ -11,8 +11,8 @@
  * runs. The sockets are in the data folder and stay. The status table is then opened through a
  * descriptor that the supervisor and each node keep open, /proc/PID/fd/N.
  *
- * data/running is ignored if it was copied from another folder. Version 0.1 wrote no such file: its
- * clusters are found by the command lines of their processes (processes.h). A table alone never
+ * data/running is ignored if it was copied from another folder. Without that file, a
+ * cluster is found by the command lines of its processes (processes.h). A table alone never
  * shows that a cluster runs: it may have been copied too.
  */
 #ifndef RAFT_CLUSTER_RUNNING_H

@@ -29,9 +29,8 @@
 #define RAFT_WRAPPER_VARIABLE "RAFTCTL_WRAPPER"
 
 enum raft_wrapper_order {
-    RAFT_WRAPPER_WAKE = 'w',  /* read the table again, as for SIGUSR1 */
-    RAFT_WRAPPER_YIELD = 'y', /* hand over, but keep running */
-    RAFT_WRAPPER_STOP = 's'   /* drain, hand over and stop, as for SIGTERM */
+    RAFT_WRAPPER_WAKE = 'w', /* read the table again, as for SIGUSR1 */
+    RAFT_WRAPPER_YIELD = 'y' /* hand over, but keep running */
 };
 
 enum raft_wrapper_event {
@@ -42,7 +41,7 @@ enum raft_wrapper_event {
     RAFT_WRAPPER_LINE
 };
 
-/* The code of STARTED. The library of 0.9 sends 0, and knows only WAKE and STOP. */
+/* The code of STARTED. A library that sends 0 is too old, and is refused. */
 enum { RAFT_WRAPPER_CAN_YIELD = 1 };
 
 struct raft_wrapper_report {

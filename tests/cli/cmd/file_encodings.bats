@@ -42,13 +42,13 @@ read_file() {
   done
 }
 
-@test "another encoding is named by every reader" {
+@test "another encoding is refused by every reader" {
   for file in a.*; do
     cp "$file" clean
     for encoding in UTF-16 UTF-16LE UTF-32; do
       iconv -f UTF-8 -t "$encoding" clean >"$file"
       run read_file "$file"
-      assert_output --partial "$file:1: it is written in ${encoding%LE}; save it as UTF-8"
+      assert_output --regexp "$file:1: byte [12] .* is not UTF-8"
     done
     { cat clean && printf '# caf\xe9\n'; } >"$file"
     run read_file "$file"

@@ -196,7 +196,7 @@ write_history() {
   assert_line "  lines 4 to 5: get a -> not_found"
   iconv -f UTF-8 -t UTF-16 history > saved
   run -2 raftctl check --history saved
-  assert_output --partial "saved, line 1: it is written in UTF-16"
+  assert_output --partial "saved, line 1: byte 1 of the line (ff) is not UTF-8"
   sed '4s/^/\x00\x00\x00\x00/' history > saved
   run -2 raftctl check --history saved
   assert_output --partial "saved, line 4: byte 1 of the line is zero"

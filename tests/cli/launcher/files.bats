@@ -46,7 +46,7 @@ file() { printf '%s\n' "${@:2}" > "$RAFTCTL_HOME/$1"; }
   assert_output "raftctl: up: $RAFTCTL_HOME/pipe.yaml: it is a pipe without a writer"
   printf '\xff\xfen\0' > "$RAFTCTL_HOME/c.yaml"
   run -2 raftctl up -f "$RAFTCTL_HOME/c.yaml"
-  assert_output "raftctl: up: $RAFTCTL_HOME/c.yaml:1: it is written in UTF-16; save it as UTF-8"
+  assert_output --regexp "c.yaml:1: .* is not UTF-8 text"
   head -c 4096 "$RAFTCTL_BIN" > "$RAFTCTL_HOME/c.yaml"
   run -2 raftctl up -f "$RAFTCTL_HOME/c.yaml"
   assert_output --partial "c.yaml:"

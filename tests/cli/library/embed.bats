@@ -63,7 +63,7 @@ build_project() {
 
 @test "embed: a CMake project finds the installed library" {
   export CMAKE_PREFIX_PATH=$prefix
-  expected="balance 42" build_project "find_package(raftctl 0.1 REQUIRED)" # programs for older versions keep working
+  expected="balance 42" build_project "find_package(raftctl 0.13 REQUIRED)"
 }
 
 @test "embed: a CMake project fetches the sources with git, or adds their folder" {
@@ -167,7 +167,7 @@ kill_after() {
   cd "$RAFTCTL_HOME/program" || return
   read_program raftctl-test.3 EXAMPLES > five.c
   assert [ "$(grep -c raft_sim_ five.c)" -ge 5 ]
-  printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(five C)" "find_package(raftctl 0.9 REQUIRED)" \
+  printf '%s\n' "cmake_minimum_required(VERSION 3.21)" "project(five C)" "find_package(raftctl REQUIRED)" \
     "add_executable(five five.c)" "target_link_libraries(five PRIVATE raftctl::test)" > CMakeLists.txt
   run -0 env "CMAKE_PREFIX_PATH=$prefix" cmake -S . -B build -G Ninja -DCMAKE_C_COMPILER="$compiler"
   CCACHE_BASEDIR=$PWD run -0 cmake --build build

@@ -104,7 +104,7 @@ end() {
   run -64 "$RAFTNODE" --dump "$DIR" --accept-loss
   assert_line "raftnode: --accept-loss needs --data (see --help)"
   for job in --status --check; do
-    run -64 "$RAFTNODE" --dump "$DIR" "$job"
+    run -64 "$RAFTNODE" "$job"
     assert_line "raftnode: --spec is missing (see --help)"
   done
   run -64 "$RAFTNODE" config.json 0 --status
@@ -115,12 +115,9 @@ end() {
   run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" --check --lost
   assert_line "raftnode: warning: --lost is ignored without --dump"
   for job in --accept-loss --status --dump=.; do
-    run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" "$job" --check
-    assert_output "raftnode: warning: ${job%=*} is ignored with --check"$'\nok'
+    run -64 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR" "$job" --check
+    assert_output --partial "--check cannot be used with ${job%=*}"
   done
-  mkdir "$DIR/n1"
-  run -0 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --dump "$DIR/n1" --accept-loss
-  assert_line "raftnode: warning: --dump is ignored with --accept-loss"
 }
 
 # Each start of a lone node appends one entry.

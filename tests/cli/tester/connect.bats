@@ -258,7 +258,7 @@ END
 
 @test "connect: transfer says why a node cannot take over, and a foreign log does not count" {
   serve_members learner
-  echo 'echo "{\"error\": \"no such voter\"}"; false' > on_put
+  echo 'echo "{\"error\": \"no such voter\", \"refusal\": \"no_such_peer\"}"; false' > on_put
   until_true far_does "n2 cannot become the leader because it is not a voter; .*member promote n2.*exit 5" transfer n2
   echo 'echo "{\"error\": \"other words\", \"refusal\": \"no_such_peer\"}"; false' > on_put
   until_true far_does "there is no other voter.*member add.*exit 5" transfer

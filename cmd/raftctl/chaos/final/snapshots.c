@@ -136,10 +136,7 @@ const char *chaos_explain_uncompared(const struct chaos *chaos)
         }
 
         enum raft_shm_digest digest = raft_shm_digest_read(chaos->call->shm, node->slot);
-        if (digest == RAFT_SHM_DIGEST_UNKNOWN) {
-            return "the program's library is older than 0.10, and does not verify snapshots";
-        }
-        if (digest == RAFT_SHM_DIGEST_ABSENT) {
+        if (digest != RAFT_SHM_DIGEST_PRESENT) {
             return "only the results of apply were compared; add a digest callback to compare the "
                    "states and to verify snapshots";
         }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
- * Upgrades a cluster that an earlier version has made: the leader appends a configuration with the
- * ids of the cluster and of the voters' data folders (the "founding" of folders.h). Until then a
- * lost disk can lose writes. Afterwards nodes of an earlier version are ignored.
+ * Founds a cluster that runs without folder ids, because its data is from before 0.3 or its nodes
+ * began without them: the leader appends a configuration with the ids of the cluster and of the
+ * voters' data folders (the "founding" of folders.h). Until then a lost disk can lose writes.
+ * Afterwards nodes without a folder id are ignored.
  *
  * So the leader waits until each member sends its folder id (stamps.c) and has caught up. It does
  * not wait for a silent learner, which may never have run. It reports a silent voter.

@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "live/live.h"
@@ -227,6 +228,10 @@ static inline bool world_change(char *word)
     const struct world_field *field = world_fields;
     char *base = (char *)&world;
     const char *name = strsep(&word, "=");
+    if (strcmp(name, "own") == 0) { /* The next event is that of the running command. */
+        world.event.command.pid = (uint64_t)getpid();
+        return true;
+    }
     if (strcmp(name, "event") == 0 || strcmp(name, "flood") == 0) {
         for (int i = 0; i <= (name[0] == 'f' ? RAFT_SHM_RING_EVENTS : 0); i++) {
             world.view.seq =

@@ -208,8 +208,8 @@ static void without_a_record_a_node_names_the_table(void **state)
     (void)state;
     shell("mkdir far && touch far/table");
     const struct raft_process *node = start_node("1", paths.data, "log", WAIT);
-    expect_found(&paths, "/far/table", "/far");
-    shell("rm far/table && touch far/table data/demo/ctl");
+    expect_found(&paths, "/far/table", "/data/demo");
+    shell("rm far/table && touch far/table");
     snprintf(by_descriptor, sizeof by_descriptor, "/proc/%d/fd/5", (int)node->pid);
     expect_found(&paths, by_descriptor, "/data/demo");
 }

@@ -163,8 +163,6 @@ static const struct {
     {"a: @b\n", false,
      "x:1: found character that cannot start any token while scanning for "
      "the next token (line 1)"},
-    {"\xff\xfe{", true, "x:1: it is written in UTF-16; save it as UTF-8"},
-    {"\xfe\xff", false, "x:1: it is written in UTF-16; save it as UTF-8"},
     {"\xef\xbb\xbf{", true, "x:1: string or '}' expected near end of file"},
     {"```\na: 1\n", false,
      "x:1: found character that cannot start any token while scanning for the next token (line "
@@ -174,8 +172,8 @@ static const struct {
     {"a: 1\n# \u00e9\nb: c\x07\n", false,
      "x:3: byte 5 of the line (07): control characters are not allowed"},
     {"a: \xff\xfe\n", false,
-     "x:1: byte 4 of the line (ff) is not UTF-8 but Latin-1, Windows-1252 or the like; save "
-     "the text as UTF-8"},
+     "x:1: byte 4 of the line (ff) is not UTF-8 text, but perhaps UTF-16 or Latin-1; save it as "
+     "UTF-8"},
     {"{\"a\": 1,\n\"a\": 2}", true, "x:2: duplicate object key near '\"a\"'"},
     {"{\"a\": 1,\n", true, "x:2: string or '}' expected near end of file"},
     {"{\"a\": \"\\u0000\"}", true, "x:1: a text with a NUL byte in it"},

@@ -58,6 +58,8 @@ static void line_ends_and_byte_order_marks_do_not_matter(void **state)
     }
 }
 
+#define NOT_UTF8 " is not UTF-8 text, but perhaps UTF-16 or Latin-1; save it as UTF-8"
+
 static void other_encodings_are_refused_with_their_position(void **state)
 {
     static const struct {
@@ -65,23 +67,13 @@ static void other_encodings_are_refused_with_their_position(void **state)
         size_t bytes;
         const char *message;
     } cases[] = {
-        {BYTES("\xff\xfe"
-               "a\0"),
-         ":1: it is written in UTF-16; save it as UTF-8"},
-        {BYTES("\xfe\xff\0a"), ":1: it is written in UTF-16; save it as UTF-8"},
-        {BYTES("a\0b\0"), ":1: it is written in UTF-16; save it as UTF-8"},
-        {BYTES("\0a\0b"), ":1: it is written in UTF-16; save it as UTF-8"},
-        {BYTES("\xff\xfe\0\0a\0\0\0"), ":1: it is written in UTF-32; save it as UTF-8"},
-        {BYTES("\0\0\xfe\xff\0\0\0a"), ":1: it is written in UTF-32; save it as UTF-8"},
-        {BYTES("a\0\0\0b\0\0\0"), ":1: it is written in UTF-32; save it as UTF-8"},
-        {BYTES("\0\0\0a\0\0\0b"), ":1: it is written in UTF-32; save it as UTF-8"},
-        {BYTES("a\r\nb\rcaf\xe9\n"), ":3: byte 4 of the line (e9) is not UTF-8 but Latin-1, "
-                                     "Windows-1252 or the like; save the text as UTF-8"},
-        {BYTES("\xef\xbb\xbf\xc3\xa9\xe9"), ":1: byte 3 of the line (e9) is not UTF-8 but Latin-1, "
-                                            "Windows-1252 or the like; save the text as UTF-8"},
-        {BYTES("ab\nc\0"), ":2: byte 2 of the line is zero: this is not text"},
-        {BYTES("\xed\xa0\x80"), ":1: byte 1 of the line (ed) is not UTF-8 but Latin-1, "
-                                "Windows-1252 or the like; save the text as UTF-8"},
+        {BYTES("\xff\xfe\n\0"), ":1: byte 1 of the line (ff)" NOT_UTF8},
+        {BYTES("a\0b\0"), ":1: byte 2 of the line (00)" NOT_UTF8},
+        {BYTES("\0\0\0a\0\0\0b"), ":1: byte 1 of the line (00)" NOT_UTF8},
+        {BYTES("a\r\nb\rcaf\xe9\n"), ":3: byte 4 of the line (e9)" NOT_UTF8},
+        {BYTES("\xef\xbb\xbf\xc3\xa9\xe9"), ":1: byte 3 of the line (e9)" NOT_UTF8},
+        {BYTES("ab\nc\0"), ":2: byte 2 of the line (00)" NOT_UTF8},
+        {BYTES("\xed\xa0\x80"), ":1: byte 1 of the line (ed)" NOT_UTF8},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

@@ -124,7 +124,7 @@ static void test_an_error_in_json_has_its_position(void **state)
         {"amount=5", 8, "the body is not JSON: line 1, column 6: "},
         {"{\r\n\"amount\": 5,\r\n}", 18, "the body is not JSON: line 3, column "},
         {"{\"amount\": \"5\n\"}", 16, "the body is not JSON: line 1, column "},
-        {"\xff\xfe{\0}\0", 6, "the body is not JSON: line 1: it is written in UTF-16; "},
+        {"\xff\xfe{\0}\0", 6, "the body is not JSON: line 1: byte 1 of the line (ff) is not UTF-8"},
         {"{\"amount\": \"\xe4\"}", 15, "the body is not JSON: line 1: byte 13 of the line (e4) "},
         {"{\"amount\": 9223372036854775808}", 31, "a number in the body is too large: "},
         {"{\"amount\": \"5\"}", 15, "\"amount\" must be an integer without quotes"},
