@@ -101,7 +101,7 @@ end() {
 
 @test "a command does one job, and names the options that it ignores" {
   local job
-  run -64 "$RAFTNODE" --dump "$DIR" --accept-loss
+  run -64 "$RAFTNODE" --accept-loss
   assert_line "raftnode: --accept-loss needs --data (see --help)"
   for job in --status --check; do
     run -64 "$RAFTNODE" "$job"
