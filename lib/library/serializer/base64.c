@@ -36,3 +36,13 @@ bool raft_base64_get(struct raft_span text, void *to, size_t *bytes)
     return sodium_base642bin(to, text.bytes / 4 * 3, text.data, text.bytes, NULL, bytes, NULL,
                              sodium_base64_VARIANT_ORIGINAL) == 0;
 }
+
+void raft_base16_put(struct raft_span from, char *to)
+{
+    (void)sodium_bin2hex(to, 2 * from.bytes + 1, from.data, from.bytes); /* It returns `to`. */
+}
+
+bool raft_base16_get(struct raft_span text, void *to)
+{
+    return sodium_hex2bin(to, text.bytes / 2, text.data, text.bytes, NULL, NULL, NULL) == 0;
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Base64 (RFC 4648, section 4) with padding. Each sequence of bytes has exactly one valid text.
+ * The last two functions are for base16, or hex (section 8).
  */
 #ifndef RAFT_SERIALIZER_BASE64_H
 #define RAFT_SERIALIZER_BASE64_H
@@ -20,5 +21,11 @@ char *raft_base64_text(struct raft_span from);
 
 /* Decodes a text into at most three quarters of its length. False: the text is malformed. */
 bool raft_base64_get(struct raft_span text, void *to, size_t *bytes);
+
+/* Writes two lower-case digits for each byte, and a NUL byte. */
+void raft_base16_put(struct raft_span from, char *to);
+
+/* Decodes a text into half of its length. False: it does not consist of pairs of digits. */
+bool raft_base16_get(struct raft_span text, void *to);
 
 #endif

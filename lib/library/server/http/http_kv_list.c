@@ -29,9 +29,7 @@ static void add_key(struct raft_json *keys, struct raft_span key)
 static void add_cursor(struct raft_json *json, struct raft_span cursor)
 {
     char digits[CURSOR_DIGITS_MAX + 1];
-    for (size_t i = 0; i < cursor.bytes; i++) {
-        (void)snprintf(digits + 2 * i, 3, "%02x", ((const uint8_t *)cursor.data)[i]);
-    }
+    raft_base16_put(cursor, digits);
     raft_json_add_string(json, "cursor", cursor.bytes > 0 ? digits : NULL);
 }
 
@@ -61,16 +59,8 @@ static bool read_cursor(const struct raft_http_call *call, uint8_t cursor[RAFT_K
 {
     char digits[CURSOR_DIGITS_MAX + 1] = "";
     size_t count = raft_http_parameter(call, "cursor", digits, CURSOR_DIGITS_MAX);
-    if (count % 2 != 0 || strspn(digits, "0123456789abcdef") != count) {
-        return false;
-    }
-
     *bytes = count / 2;
-    for (size_t i = 0; i < *bytes; i++) {
-        const char pair[] = {digits[2 * i], digits[2 * i + 1], '\0'};
-        cursor[i] = (uint8_t)strtoul(pair, NULL, 16);
-    }
-    return true;
+    return count <= CURSOR_DIGITS_MAX && raft_base16_get((struct raft_span){digits, count}, cursor);
 }
 
 /* Refuses the call and returns false unless the node runs the built-in key-value app. */
