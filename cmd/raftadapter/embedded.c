@@ -31,6 +31,7 @@
 #include "shm/limits.h"
 #include "spec/program.h"
 #include "spec/recipe.h"
+#include "supervisor/clean_end.h"
 #include "traced.h"
 
 enum {
@@ -484,7 +485,7 @@ static int report_end(void)
     raft_text_format(record.exit_text, sizeof record.exit_text, "%s",
                      has_closed ? "its program closed the node, and was stopped" : end);
     raft_shm_node_write(parts->shm, parts->self->slot, &record);
-    return RAFT_SHM_EXIT_PROGRAM;
+    return raft_exit_after_program(wrapper.code, wrapper.signal);
 }
 
 static int run(void)

@@ -8,6 +8,7 @@
 #include "adapter.h"
 #include "base/text.h"
 #include "shm/event_text.h"
+#include "supervisor/clean_end.h"
 
 void adapter_tell(struct raft_adapter *common, uint32_t kind, const char *text)
 {
@@ -38,6 +39,14 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
 
 _Noreturn void adapter_end(enum raft_shm_exit reason)
 {
+    int exit_code = (int)reason;
+    int code;
+    int signal;
+    if (reason == RAFT_SHM_EXIT_PROGRAM && adapter.lines.program != NULL &&
+        raft_program_has_ended(adapter.lines.program, &code, &signal)) {
+        exit_code = raft_exit_after_program(code, signal);
+    }
+
     adapter_end_program();
-    _exit((int)reason);
+    _exit(exit_code);
 }

@@ -19,6 +19,7 @@
 #include "parts.h"
 #include "server/differences.h"
 #include "spec/paths.h"
+#include "supervisor/owner.h"
 #include "supervisor/process_log.h"
 #include "supervisor/spawn.h"
 #include "traced.h"
@@ -98,6 +99,14 @@ static void report_ready(struct node_options *options, enum raft_error error)
         (void)close(options->ready_fd);
     }
     options->ready_fd = -1;
+}
+
+static void report_start(struct node_options *options)
+{
+    if (options->table != NULL) {
+        raft_owner_watch_as_node(parts.shm);
+    }
+    report_ready(options, RAFT_OK);
 }
 
 /* Asks cluster.json, because the members in the refused data may be out of date. */
@@ -233,7 +242,7 @@ static int serve(struct node_options *options, prepare_node prepare)
     }
 
     if (error == RAFT_OK) {
-        report_ready(options, error);
+        report_start(options);
     }
     int code = error == RAFT_OK ? raft_server_run(parts.server) : report_failure(options, error);
 
@@ -253,7 +262,7 @@ static int serve_as_wrapper(struct node_options *options, const struct node_wrap
     }
 
     if (error == RAFT_OK) {
-        report_ready(options, error);
+        report_start(options);
     }
     int code = error == RAFT_OK ? wrapper->run() : report_failure(options, error);
 

@@ -116,8 +116,9 @@ static int stop_cluster(struct call *call)
         return code;
     }
 
+    /* Without a readable table or the supervisor's socket, signals may have to do the work. */
     uint32_t grace = choose_grace(call);
-    if (call->view != NULL && call->view->is_probed) { /* The table cannot be read. */
+    if (call->view != NULL && (call->view->is_probed || supervisor_lacks_socket(call))) {
         code = down_end_processes(call, grace);
         if (code == EXIT_DONE) {
             print_change(call, call->answer, NULL, "%s is down", call->paths.name);

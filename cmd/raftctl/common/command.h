@@ -278,6 +278,9 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
 /* Returns whether the supervisor still accepts requests. If it is exiting, waits for its end. */
 bool supervisor_serves(struct call *call);
 
+/* Returns whether the supervisor of the view runs, but its socket has been removed. */
+bool supervisor_lacks_socket(const struct call *call);
+
 /* Waits until the supervisor that the view shows has ended, for 10 seconds at most. */
 void await_supervisor_end(const struct call *call);
 

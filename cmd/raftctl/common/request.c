@@ -3,6 +3,7 @@
  * Sends requests to the control sockets of the supervisor and the nodes, and prints the result of a
  * change. Starts a new supervisor if the old one is gone.
  */
+#include <errno.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <string.h>
@@ -102,6 +103,13 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
         error = raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
     }
 
+    if (code == EXIT_DONE && error == RAFT_NOT_FOUND && supervisor_lacks_socket(call)) {
+        code = complain(call, EXIT_SUPERVISOR_LOST,
+                        "the supervisor of cluster %s runs, but its socket %s has been removed; "
+                        "run raftctl down, and then raftctl up",
+                        call->paths.name, path);
+    }
+
     /* The supervisor may have died after the view was read. */
     if (code == EXIT_DONE && seems_alive && was_not_received(call, error, seq_before)) {
         code = restart_supervisor(call);
@@ -176,6 +184,20 @@ void await_supervisor_end(const struct call *call)
         (void)poll(&end, 1, END_MS); /* A caller checks again whether it has ended. */
         close(fd);
     }
+}
+
+bool supervisor_lacks_socket(const struct call *call)
+{
+    char path[PATH_MAX];
+    raft_paths_control(&call->paths, path, sizeof path);
+    if (call->shm == NULL || access(path, F_OK) == 0 || errno != ENOENT) {
+        return false;
+    }
+
+    /* A supervisor that is ending removes its socket itself. */
+    struct raft_shm_cluster cluster;
+    return raft_shm_cluster_read(call->shm, &cluster) && cluster.going_down == 0 &&
+           raft_process_state(cluster.supervisor_pid, cluster.supervisor_start_ticks) != 0;
 }
 
 bool supervisor_serves(struct call *call)

@@ -139,9 +139,17 @@ bool raft_running_is_hidden(const struct raft_paths *paths)
     char path[PATH_MAX];
     struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
+
     /* Opened for writing, so that closing it wakes await_unlock(). */
-    return is_locked(path, O_RDWR) && raft_processes_find(paths, list) == 0 &&
-           !is_shared_with_original(paths, path);
+    if (!is_locked(path, O_RDWR) || raft_processes_find(paths, list) != 0) {
+        return false;
+    }
+
+    /* A command that deletes or restores the data holds the lock too, but only a supervisor has a
+     * record. That is read last, because the supervisor may just have ended. */
+    char record[PATH_MAX];
+    snprintf(record, sizeof record, "%.*s/running", PATH_MAX - 16, paths->data);
+    return access(record, F_OK) == 0 && !is_shared_with_original(paths, path);
 }
 
 static void discard_events(int inotify)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "supervisor/children.h"
+#include "supervisor/clean_end.h"
 
 void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes)
 {
@@ -58,12 +59,20 @@ void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_ch
 
 void raft_child_check_late_end(struct raft_child *child)
 {
+    bool is_clean = child->exit_code == RAFT_EXIT_CLEAN_END;
+    if (is_clean) {
+        child->exit_code = RAFT_SHM_EXIT_PROGRAM;
+    }
+
+    /* Any signal can mean "shut down" to a program, as SIGUSR2 does to NATS. */
+    bool has_shut_down = is_clean && child->is_signalled;
+
     /* The exit code of an adapter does not tell how its program has ended. */
     bool is_unknown = child->exit_code < 0 || child->exit_code == RAFT_SHM_EXIT_PROGRAM;
     bool may_have_obeyed = child->exit_signal != 0 ? child->exit_signal == child->survived_signal
                                                    : child->exit_code == 0 || is_unknown;
 
-    if (child->survived_signal != 0 && may_have_obeyed) {
+    if (has_shut_down || (child->survived_signal != 0 && may_have_obeyed)) {
         child->desired_up = false;
         child->end_asked = true;
     }

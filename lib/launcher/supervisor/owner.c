@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the owner of a run, and remembers that it has exited. */
+/* Finds and watches the owner of a run, and remembers that it has exited. */
 #include "supervisor/owner.h"
 
+#include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/lock.h"
 #include "base/process.h"
 #include "base/text.h"
 
@@ -51,4 +54,53 @@ bool raft_owner_has_exited(const struct raft_paths *paths)
 {
     char path[PATH_MAX];
     return access(find_exit_file(paths, path), F_OK) == 0;
+}
+
+enum { GRACE_MS = 10000 };
+
+/* pidfds for the thread of raft_owner_watch_as_node(). */
+static int watched_owner = -1;
+static int watched_supervisor = -1;
+
+static void await_exit(int pidfd)
+{
+    struct pollfd end = {.fd = pidfd, .events = POLLIN};
+    while (pidfd >= 0 && poll(&end, 1, -1) < 0 && errno == EINTR) {
+    }
+}
+
+static void *end_with_owner(void *context)
+{
+    (void)context;
+    await_exit(watched_owner);
+
+    /* As long as the supervisor lives, it stops the nodes, and records that. */
+    await_exit(watched_supervisor);
+
+    kill(getpid(), SIGTERM);
+    (void)poll(NULL, 0, GRACE_MS); /* An early return only shortens the grace period. */
+    kill(getpid(), SIGKILL);
+    return NULL;
+}
+
+void raft_owner_watch_as_node(const struct raft_shm *shm)
+{
+    const struct raft_owner owner = raft_note_owner_read(shm);
+    struct raft_shm_cluster cluster;
+    if (owner.pid == 0 || !raft_shm_cluster_read(shm, &cluster)) {
+        return;
+    }
+
+    /* If the owner has exited already, the supervisor that starts this node also stops it. */
+    watched_owner = raft_process_find(owner.pid, owner.start_ticks);
+    if (watched_owner < 0) {
+        return;
+    }
+    watched_supervisor = raft_process_find(cluster.supervisor_pid, cluster.supervisor_start_ticks);
+
+    /* Without the thread, the supervisor still watches the owner. */
+    pthread_t thread;
+    if (raft_start_thread(&thread, end_with_owner, NULL) == 0) {
+        pthread_detach(thread);
+    }
 }

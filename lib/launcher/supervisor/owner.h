@@ -23,4 +23,8 @@ void raft_owner_note_exit(const struct raft_paths *paths);
 void raft_owner_forget_exit(const struct raft_paths *paths);
 bool raft_owner_has_exited(const struct raft_paths *paths);
 
+/* For the process of a node: starts a thread that ends this process when both the owner and the
+ * present supervisor have exited. It does nothing if the run has no owner. */
+void raft_owner_watch_as_node(const struct raft_shm *shm);
+
 #endif

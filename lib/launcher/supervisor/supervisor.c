@@ -88,6 +88,11 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
         raft_fault_begin(&supervisor);
     }
 
+    /* The nodes read the owner when they start. */
+    if (is_new_run && !raft_note_owner_write(supervisor.shm, options->owner)) {
+        fprintf(stderr, "supervisor: cannot store the owner of the cluster\n");
+    }
+
     bool is_newly_frozen = options->frozen && !raft_shm_is_frozen(supervisor.shm);
     if (options->frozen) {
         (void)raft_shm_freeze(supervisor.shm); /* It may be frozen already. */
@@ -196,8 +201,6 @@ static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run)
     struct raft_owner owner = supervisor->options->owner;
     if (!is_new_run) {
         owner = raft_note_owner_read(supervisor->shm);
-    } else if (!raft_note_owner_write(supervisor->shm, owner)) {
-        fprintf(stderr, "supervisor: cannot store the owner of the cluster\n");
     }
 
     supervisor->owner = raft_process_find(owner.pid, owner.start_ticks);

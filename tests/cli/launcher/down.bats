@@ -69,3 +69,18 @@ teardown() { cluster_down; }
   run -0 raftctl down --wipe --yes
   assert_equal "$(ls "$RAFTCTL_HOME/data")" ""
 }
+
+@test "down stops a cluster whose socket was removed" {
+  rm "$(raftctl path)/ctl"
+  run ! raftctl kill n1
+  assert_output --partial 'has been removed'
+  raftctl down
+  assert_equal "$(cluster_processes)" ""
+}
+
+# down --wipe holds this lock while it deletes the data.
+@test "a command that holds the supervisor's lock is not taken for a cluster in a container" {
+  raftctl down
+  run -3 flock "$(raftctl path)/lock" "$RAFTCTL_BIN" status
+  assert_output --partial 'is not running'
+}

@@ -46,6 +46,14 @@ teardown() {
   assert_equal "$(cluster_processes)" ''
 }
 
+@test "the nodes stop with their owner even if the supervisor was killed" {
+  cluster_up 2 --owner "$owner"
+  nodes=$(raftctl status all -o pid)
+  slay "$(supervisor_pid)"
+  end_started "$owner"
+  for pid in $nodes; do await_exit "$pid"; done
+}
+
 @test "--owner refuses a process that has ended, and does not take over a running cluster" {
   cluster_up 1 --owner "$owner"
   raftctl up -d --owner "$owner"

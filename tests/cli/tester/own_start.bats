@@ -150,6 +150,17 @@ for line in map(json.loads, open("inits")):
   assert_equal "$(raftctl status --json | json '["nodes"][0]["exit"]["asked"]')" True
 }
 
+@test "own nodes: a program that exits with 0 after a signal of kill has not crashed" {
+  write_node "trap 'exit 0' USR2; trap 'exit 3' USR1" ""
+  raftctl up 1 -d --restart never -- sh "$PWD/node.sh"
+  for row in USR2:True USR1:False; do
+    raftctl start all
+    raftctl kill -s "${row%:*}" n1
+    raftctl wait down n1 -t 60
+    assert_equal "$(raftctl status --json | json '["nodes"][0]["exit"]["asked"]')" "${row#*:}"
+  done
+}
+
 @test "own nodes: signals reach the program, and stop gives it a grace period" {
   write_node "trap 'echo usr2 >&2' USR2; trap 'sleep 0.05 && echo clean >> $PWD/ends; exit' TERM" ""
   raftctl up 1 -d -- sh -c "trap : USR2; sh $PWD/node.sh; :"

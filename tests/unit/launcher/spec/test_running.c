@@ -255,6 +255,8 @@ static void a_lock_shows_a_supervisor_that_proc_does_not(void **state)
     assert_int_equal(raft_running_exclude(&paths, &lock, message, sizeof message), RAFT_OK);
     assert_int_equal(raft_lock_take("data/demo/lock", &second, message, 256), RAFT_BUSY);
     assert_int_equal(second, -1);
+    assert_false(raft_running_is_hidden(&paths)); /* Only a supervisor also has a record. */
+    shell("touch data/demo/running");
     assert_true(raft_running_is_hidden(&paths));
 
     shell("rm -r data/other && cp -al data/demo data/other");
