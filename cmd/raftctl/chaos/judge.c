@@ -23,7 +23,7 @@ static struct chaos_check_result judge_safety(const struct chaos *chaos, int cod
     if (code == EXIT_VIOLATED) {
         return failed(code);
     }
-    if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN) {
+    if (check_worst(&chaos->checks) == RAFT_LIVE_UNKNOWN || check_has_doubt(&chaos->checks)) {
         return inconclusive;
     }
     return check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED ? not_tried : passed;

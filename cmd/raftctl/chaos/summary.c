@@ -219,7 +219,6 @@ static void print_how_to_test_log(const struct raft_recipe *recipe, const char *
 /* Continues the line of the verdict. */
 static void print_limits(const struct chaos *chaos)
 {
-    check_name_doubts(&chaos->checks);
     if (chaos->clients != NULL && !judges_reads(chaos)) {
         printf("; reads were not judged");
     }
@@ -372,6 +371,8 @@ static void print_unknown_safety(const struct chaos *chaos)
         printf("INCONCLUSIVE: a node was edited by hand, so safety was not checked (to start over, "
                "delete the data with raftctl -c %s down --wipe)\n",
                chaos->call->paths.name);
+    } else if (check_has_doubt(&chaos->checks)) {
+        printf("INCONCLUSIVE: a violation is in doubt; settle it as the line DOUBT says\n");
     } else {
         printf("INCONCLUSIVE: the result of a check is unknown; see the table above\n");
     }

@@ -8,7 +8,6 @@
 
 #include "cluster/cluster_file.h"
 #include "common/ignored_options.h"
-#include "common/test_warnings.h"
 #include "spec/recipe.h"
 
 /* Returns whether the command line says what to test, and then notes that -c is ignored. */
@@ -55,16 +54,12 @@ static void take_spec(struct call *call, const struct raft_spec *spec, const cha
         break;
     }
 
-    if (why == NULL) {
-        say(call, "testing the program of %s", source);
-        options_set(&call->options, "file", path);
-        return;
-    }
-
-    if (options_typed(&call->options, "cluster")) {
+    if (why != NULL) {
         fatal(call, EXIT_USAGE, "cannot simulate %s: %s", source, why);
     }
-    test_warn(call, "testing raftctl's own Raft instead of %s: %s", source, why);
+
+    say(call, "testing the program of %s", source);
+    options_set(&call->options, "file", path);
 }
 
 static void take_stored(struct call *call)
@@ -104,7 +99,7 @@ static bool take_local_file(struct call *call, const char *asked)
 }
 
 /* Every other command would act on the cluster of RAFTCTL_CLUSTER. */
-static void warn_of_environment(const struct call *call)
+static void refuse_environment(const struct call *call)
 {
     static struct raft_spec spec; /* too large for a stack */
     const char *name = getenv("RAFTCTL_CLUSTER");
@@ -118,10 +113,10 @@ static void warn_of_environment(const struct call *call)
     raft_paths_spec(&paths, path, sizeof path);
     if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
         raft_spec_kind(&spec) != RAFT_KIND_BUILT_IN) {
-        call_warn(call,
-                  "testing raftctl's own Raft, because sim ignores RAFTCTL_CLUSTER; to test that "
-                  "cluster, add -c %s",
-                  paths.name);
+        fatal(call, EXIT_USAGE,
+              "RAFTCTL_CLUSTER does not choose what sim tests; add -c %s to test the program of "
+              "that cluster, or unset the variable to test raftctl's own Raft",
+              paths.name);
     }
 }
 
@@ -133,7 +128,7 @@ void sim_choose_cluster(struct call *call)
 
     if (!options_typed(&call->options, "cluster")) {
         if (!take_local_file(call, NULL)) { /* Without one, the built-in Raft is tested. */
-            warn_of_environment(call);
+            refuse_environment(call);
         }
         return;
     }

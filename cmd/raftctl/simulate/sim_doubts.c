@@ -2,7 +2,7 @@
  *
  * A "doubt" is a violation that the traffic of a server shows, but does not prove: its two leaders
  * may be of two Raft groups, for example. Only the user can settle that, so every result names its
- * doubts. They change no exit code.
+ * doubts. A run with a doubt has not passed.
  */
 #include <inttypes.h>
 #include <string.h>

@@ -44,6 +44,21 @@ bool sim_is_opened(const struct call *call)
            options_given(&call->options, "report");
 }
 
+bool sim_is_saved(const struct call *call)
+{
+    return options_given(&call->options, "svg") || options_given(&call->options, "report");
+}
+
+int sim_conclude_saved(const struct call *call, int verdict_code, int saving_code)
+{
+    if (verdict_code == EXIT_DONE) {
+        return saving_code;
+    }
+
+    say(call, "the run has not passed; to see why, repeat it without --report and --svg");
+    return verdict_code;
+}
+
 int sim_check_opened(const struct call *call)
 {
     const struct options *options = &call->options;

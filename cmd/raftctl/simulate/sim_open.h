@@ -25,6 +25,11 @@ int sim_open_replay(const struct call *call, const char *path);
 int sim_open_story(const struct call *call, const char *story, const char *name,
                    const struct raft_guest *guest);
 
+/* Returns whether --svg or --report is given. Unlike with --top, the run then keeps its verdict. */
+bool sim_is_saved(const struct call *call);
+/* Returns the exit code of a run that was saved, from those of its verdict and of the saving. */
+int sim_conclude_saved(const struct call *call, int verdict_code, int saving_code);
+
 /* -- three ways to show a player; each returns an exit code -------------------------------------*/
 
 /* sim_top.c: shows it in the dashboard until the user leaves. */

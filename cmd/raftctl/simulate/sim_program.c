@@ -407,30 +407,47 @@ static int shrink_story(struct sim_search *search, const char *story, const char
     return code;
 }
 
-static int run_story(struct sim_search *search, const char *name)
+/* Plays a story, and leaves its verdict in search->worst. out gets the trace; it may be NULL. */
+static void judge_story(struct sim_search *search, const char *story, FILE *out)
 {
     struct sim_run run;
+    sim_play(search, story, out, &run);
+    (void)fflush(stdout); /* The messages follow the trace that they are about. */
+    sim_print_notices(search);
+    note_misses(search, &run);
+    sim_count(search, &run);
+
+    if (run.verdict == SIM_HELD) {
+        try_other_seeds(search, story, out);
+    }
+    if (search->worst.verdict == SIM_HELD && search->counts.elections == 0) {
+        demand_election(search);
+    }
+}
+
+/* Shows a run that has been judged. */
+static int open_judged(struct sim_search *search, const char *story, const char *name)
+{
+    const struct call *call = search->call;
+    int code = sim_open_story(call, story, name, search->guest);
+    return sim_is_saved(call) ? sim_conclude_saved(call, sim_exit_code(search), code) : code;
+}
+
+static int run_story(struct sim_search *search, const char *name)
+{
     char *story = NULL;
     search->is_examined = true;
 
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
-        code = sim_open_story(search->call, story, name, search->guest);
+        if (sim_is_saved(search->call)) {
+            judge_story(search, story, NULL);
+        }
+        code = open_judged(search, story, name);
     } else if (code == EXIT_DONE) {
         bool shrinks = options_given(&search->call->options, "shrink");
         FILE *out = search->call->json || search->call->quiet || shrinks ? NULL : stdout;
-        sim_play(search, story, out, &run);
-        (void)fflush(stdout); /* The messages follow the trace that they are about. */
-        sim_print_notices(search);
-        note_misses(search, &run);
-        sim_count(search, &run);
-
-        if (run.verdict == SIM_HELD) {
-            try_other_seeds(search, story, out);
-        }
-        if (search->worst.verdict == SIM_HELD && search->counts.elections == 0) {
-            demand_election(search);
-        }
+        judge_story(search, story, out);
 
         sim_warn_unchecked(search);
         if (shrinks && sim_is_finding(search->worst.verdict)) {
@@ -509,8 +526,7 @@ static int run_seed(struct sim_search *search, uint64_t seed)
     /* The trace was printed above, so the shrunk story does not print another one. */
     search->is_traced = true;
 
-    int code = sim_is_opened(call) ? sim_open_story(call, story, name, search->guest)
-                                   : sim_conclude(search, story);
+    int code = sim_is_opened(call) ? open_judged(search, story, name) : sim_conclude(search, story);
     free(story);
     return code;
 }

@@ -367,6 +367,20 @@ static void print_no_verdict(const struct sim_search *search, const struct sim_f
     say(search->call, "Again: %s", command);
 }
 
+int sim_exit_code(const struct sim_search *search)
+{
+    if (search->is_interrupted) {
+        return EXIT_SIGNAL + SIGINT;
+    }
+
+    char doubts[200] = "";
+    sim_name_doubts(search, doubts, sizeof doubts);
+    if (search->worst.verdict == SIM_HELD && doubts[0] != '\0') {
+        return EXIT_INCONCLUSIVE;
+    }
+    return verdicts[search->worst.verdict].code;
+}
+
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding)
 {
     enum sim_verdict verdict = search->worst.verdict;
@@ -386,7 +400,7 @@ int sim_print_result(const struct sim_search *search, const struct sim_finding *
         sim_print_subject(search);
     }
 
-    return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[verdict].code;
+    return sim_exit_code(search);
 }
 
 struct raft_json *sim_report_finding(const struct sim_search *search,
@@ -420,7 +434,7 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
         sim_print_doubts(search);
         sim_print_summary(search);
     }
-    return search->is_interrupted ? EXIT_SIGNAL + SIGINT : verdicts[search->worst.verdict].code;
+    return sim_exit_code(search);
 }
 
 int sim_print_story_result(const struct sim_search *search, const char *name,
@@ -442,8 +456,10 @@ int sim_print_story_result(const struct sim_search *search, const char *name,
         sim_print_subject(search);
     } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s before wipe", name);
+    } else if (run->verdict == SIM_HELD && doubts[0] != '\0') {
+        say(search->call, "inconclusive: no finding in %s%s", name, doubts);
     } else if (run->verdict == SIM_HELD) {
-        say(search->call, "no finding in %s%s", name, doubts);
+        say(search->call, "no finding in %s", name);
         say(search->call,
             "it passed with %" PRIu64
             " seed%s, but different timing can hide a bug; search again: raftctl sim%s",
@@ -455,6 +471,6 @@ int sim_print_story_result(const struct sim_search *search, const char *name,
     }
 
     return run->verdict == SIM_HELD || sim_is_finding(run->verdict)
-               ? verdicts[run->verdict].code
+               ? sim_exit_code(search)
                : sim_refuse(search, run->verdict, run->text);
 }

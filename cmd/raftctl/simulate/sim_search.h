@@ -328,6 +328,8 @@ struct raft_json *sim_report_finding(const struct sim_search *search,
  * search->worst in it. Returns the exit code. */
 int sim_print_findings(const struct sim_search *search, struct raft_json *findings, size_t worst);
 
+/* Returns the exit code for the runs that were counted. */
+int sim_exit_code(const struct sim_search *search);
 /* Prints the result of a search that sim_settle() has ended. Returns the exit code. */
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding);
 /* Prints the result of a user's story, which must be the last one played. `finding` is NULL unless

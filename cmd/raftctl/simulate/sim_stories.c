@@ -16,6 +16,7 @@
 #include "base/process.h"
 #include "record/record_sim.h"
 #include "record/report.h"
+#include "story/play.h"
 
 enum { STORY_BYTES_MAX = 4 * 1024 * 1024, LINE_BYTES = 400, NAME_COLUMNS = 36, TEXT_COLUMNS = 90 };
 
@@ -182,8 +183,16 @@ int sim_stories_list(const struct call *call, bool is_for_shell)
 
 /* -- several in one page ------------------------------------------------------------------------*/
 
+int sim_judge_story(const char *text)
+{
+    char message[1024];
+    return raft_story_play(text, NULL, message, sizeof message) ? EXIT_DONE : EXIT_FALSE;
+}
+
+/* Returns whether the story could be recorded, as an exit code. A story that fails sets *verdict.
+ */
 static int record_story(const struct call *call, const char *name, size_t bytes_max,
-                        struct raft_json *recordings)
+                        struct raft_json *recordings, int *verdict)
 {
     char message[1024] = "";
     char *text = NULL;
@@ -194,6 +203,10 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     }
 
     struct raft_player *player = raft_player_open(text, message, sizeof message);
+    if (player != NULL && *verdict == EXIT_DONE) {
+        *verdict = sim_judge_story(text);
+    }
+
     free(text);
     if (player == NULL) {
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
@@ -228,12 +241,13 @@ int sim_stories_report(struct call *call, const char *page)
     }
 
     struct raft_json *recordings = raft_json_array();
+    int verdict = EXIT_DONE;
     size_t count = (size_t)call->argc + (story_option != NULL ? 1 : 0);
     int code = story_option != NULL
-                   ? record_story(call, story_option, RECORDING_BYTES / count, recordings)
+                   ? record_story(call, story_option, RECORDING_BYTES / count, recordings, &verdict)
                    : EXIT_DONE;
     for (int i = 0; i < call->argc && code == EXIT_DONE; i++) {
-        code = record_story(call, call->argv[i], RECORDING_BYTES / count, recordings);
+        code = record_story(call, call->argv[i], RECORDING_BYTES / count, recordings, &verdict);
     }
 
     if (code != EXIT_DONE) {
@@ -241,5 +255,6 @@ int sim_stories_report(struct call *call, const char *page)
         return code;
     }
 
-    return report_save_recordings(call, recordings, "Raft, played", page);
+    code = report_save_recordings(call, recordings, "Raft, played", page);
+    return verdict != EXIT_DONE ? verdict : code;
 }

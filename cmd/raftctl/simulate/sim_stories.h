@@ -30,4 +30,7 @@ int sim_stories_report(struct call *call, const char *page);
 /* Returns the story, which the caller frees. An error ends the program. */
 char *sim_from(struct call *call, const char *cluster);
 
+/* Plays a story on our Raft without any output, and returns its exit code. */
+int sim_judge_story(const char *text);
+
 #endif

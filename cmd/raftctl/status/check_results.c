@@ -125,18 +125,26 @@ void check_print_unchecked(const struct raft_view_checks *checks)
     }
 }
 
+bool check_has_doubt(const struct raft_view_checks *checks)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (checks->doubts[check][0] != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void check_print_doubts(const struct raft_view_checks *checks)
 {
-    bool has_doubt = false;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         if (checks->doubts[check][0] != 0) {
             printf("DOUBT: %s: ", raft_live_name(check));
             print_labelled("", checks->doubts[check]);
-            has_doubt = true;
         }
     }
 
-    if (has_doubt) {
+    if (check_has_doubt(checks)) {
         printf("  --fields is an option of up: run raftctl down, then raftctl up -d --fields ... "
                "(the data is kept)\n");
     }

@@ -25,8 +25,9 @@ void check_print_broken(const struct raft_view_checks *checks);
 /* Prints a line for each check that could not be made. */
 void check_print_unchecked(const struct raft_view_checks *checks);
 
-/* A "doubt" is a violation that was seen, but is not proved. It changes no exit code. Prints a line
- * for each one, which says how to settle it. */
+/* A "doubt" is a violation that was seen, but is not proved. */
+bool check_has_doubt(const struct raft_view_checks *checks);
+/* Prints a line for each. */
 void check_print_doubts(const struct raft_view_checks *checks);
 /* Continues the line of a verdict with the checks that have one. */
 void check_name_doubts(const struct raft_view_checks *checks);

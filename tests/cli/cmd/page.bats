@@ -48,7 +48,7 @@ browse() {
 # fails LINES [ARGUMENT..]: writes the page of a story with these lines, and opens it.
 fails() {
   printf 'nodes 3\nstart all\n%b\n' "$1" > "$RAFTCTL_HOME/failed.story"
-  raftctl sim --story "$RAFTCTL_HOME/failed.story" --report "$RAFTCTL_HOME/failed.html" "${@:2}"
+  run ! raftctl sim --story "$RAFTCTL_HOME/failed.story" --report "$RAFTCTL_HOME/failed.html" "${@:2}"
   run -0 browse failed.html
   assert_output --partial '<section id="tell" aria-live="polite" aria-atomic="true" class="broken"'
   assert_output --regexp 'id="player".*id="summary"'
@@ -74,7 +74,7 @@ fails() {
   cd "$RAFTCTL_HOME"
   sed 's/if os.path.exists(file)/if False/' "$CHECKOUT/clusters/own/socket_raft.py" > my.py
   printf '%s\n' 'nodes 3 T=1s' 'start all' 'elect n1' 'elect n2' 'isolate n2' 'restart n2' 'restart n1' 'run for 2s' > s.story
-  raftctl sim --story s.story --report lost.html -- python3 my.py '{host}:{port}' '{peers}'
+  run -10 raftctl sim --story s.story --report lost.html -- python3 my.py '{host}:{port}' '{peers}'
   run -0 browse lost.html
   assert_output --regexp '<p class="say">[^<]*start[^<]*</p>[^<]*<p class="why">This restart leads to the failure in step [0-9]+: n[12] had'
 }

@@ -227,7 +227,7 @@ teardown() { cluster_down; }
   assert_line "raftctl: sim: note: --nodes has no effect with a story"
   assert_line "raftctl: sim: note: --churn has no effect with a story"
   echo $'nodes 1\nexpect leader' > false.story
-  run -0 raftctl sim false.story --report a.html
+  run -1 raftctl sim false.story --report a.html
   assert_output --partial 'false.story:2: not true: leader'
   run -0 raftctl sim a.story --report a.html --seed 3
   assert_line "raftctl: sim: note: --seed has no effect with a story"
@@ -305,7 +305,7 @@ teardown() { cluster_down; }
     LINES=50 COLUMNS=140 run -0 "$buggy" "${words[@]::${#words[@]}-1}" $((at + 1))
     assert_output --partial "$broken"
   done
-  run "$buggy" sim --replay small --report failed.html
+  run -10 "$buggy" sim --replay small --report failed.html
   grep -q '"fact", *"broken".*"Broken rule: commitment."' failed.html
 }
 
@@ -372,7 +372,7 @@ teardown() { cluster_down; }
   assert_output --partial "cannot write nosuch/picture.svg: No such file or directory"
   buggy=${RAFTCTL_BIN%/*}/raftctl_m36
   if [[ -x $buggy ]]; then
-    run -0 "$buggy" sim --seed 4 --nodes 3 --time 12 --svg failed.svg -n 3
+    run -10 "$buggy" sim --seed 4 --nodes 3 --time 12 --svg failed.svg -n 3
     assert_equal "$(grep -c 'class="arrow' failed.svg)" 3
     run -10 "$buggy" sim --seed 4 --nodes 3 --time 12
     broken=$(sed -n 's/^  broken:  \[[^]]*\] \([a-z ]*: n[0-9]\).*/\1/p' <<<"$output")

@@ -58,7 +58,7 @@ await_text() {
   raftctl heal
   run raftctl chaos --for 1 --faults pause --seed 1
   assert_line --regexp '^DOUBT: election_safety: .* --fields ignore=route$'
-  [[ $status != 10 ]]
+  [[ $status != 0 && $status != 10 ]]
 }
 
 @test "traffic: no leader is shown until setup has succeeded" {

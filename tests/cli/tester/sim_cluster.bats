@@ -28,10 +28,8 @@ assert_mine() {
 
   raftctl use mine
   assert_built_in
-  RAFTCTL_CLUSTER=mine assert_built_in
+  RAFTCTL_CLUSTER=mine run -2 raftctl sim --seeds 1..1
   assert_line --partial 'add -c mine'
-  RAFTCTL_CLUSTER=mine run -0 --separate-stderr raftctl sim --seeds 1..1 --nodes 1 --time 10
-  assert_output --partial 'own Raft'
   run -4 raftctl sim -c other
 
   echo 'name: mine' > raftctl.yaml
@@ -51,13 +49,13 @@ assert_mine() {
   assert_output --partial -- '--cluster has no effect with --story'
 }
 
-@test "sim says so if it does not run the nodes of the cluster" {
+@test "sim refuses if it cannot run the nodes of the cluster" {
   printf '%s\n' 'name: mine' 'nodes: 3' > raftctl.yaml
   assert_built_in
 
   printf '%s\n' 'embedded: true' 'run: cat' >> raftctl.yaml
   run -2 raftctl sim -c mine
   assert_output --partial 'embedded nodes'
-  assert_built_in
-  grep 'embedded nodes' "$RAFTCTL_TEST_WARNINGS"
+  run -2 raftctl sim --seed 1
+  assert_output --partial 'embedded nodes'
 }

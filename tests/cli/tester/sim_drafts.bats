@@ -86,7 +86,7 @@ search() {
   assert_line --regexp "^    run: .* data $PWD/conf "
 }
 
-@test "sim: a violation that is in doubt is printed, and named by the verdict" {
+@test "sim: a violation that is in doubt is printed, and is no pass" {
   cat > routed.py << 'END'
 import my
 class Node(my.Node):
@@ -103,13 +103,18 @@ my.Node = Deaf
 my.main()
 END
   printf '%s\n' 'nodes 3' 'start all' 'run for 3s' > s.story
-  run -0 raftctl sim --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -11 raftctl sim --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
   assert_line --regexp '^DOUBT: election_safety.* --fields ignore=route$'
   assert_line --regexp 'no finding .*in doubt: election_safety'
 
-  run -0 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -11 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
   jq -e '.doubts[0] | contains("ignore=route")' <<< "$output"
   run -10 raftctl sim --story s.story --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
+
+  # Saving the run does not change its verdict.
+  run -11 raftctl sim --story s.story --svg s.svg -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  run -10 raftctl sim --story s.story --report s.html --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
+  assert [ -s s.svg -a -s s.html ]
 }
 
 @test "sim: a placeholder in the command of a stdio node gets a hint" {

@@ -162,7 +162,7 @@ fails_until_fixed() {
   assert_line --regexp '^  message: n. responds .*no space'
   assert_line --regexp '^  causes: .*error'
 
-  play 0 --report page.html
+  play 12 --report page.html
   grep -q 'no space' page.html
 }
 

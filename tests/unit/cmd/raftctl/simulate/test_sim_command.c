@@ -312,7 +312,7 @@ static void several_stories_share_a_page(void **state)
     write_file("a.story", "nodes 1\nstart all\nrun for 200ms\n");
     write_file("b.story", "nodes 1\nstart all\nrun for 200ms\nexpect no-leader\n");
     write_file("c.story", "nodes 0\n");
-    assert_int_equal(run_sim("--story a.story ./b.story --report two.html"), 0);
+    assert_int_equal(run_sim("--story a.story ./b.story --report two.html"), 1);
     expect_output("./b.story:4: not true: no-leader");
     raft_file_read("two.html", page, sizeof page);
     assert_non_null(strstr(page, "\"a.story\""));
