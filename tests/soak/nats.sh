@@ -29,4 +29,18 @@ start_and_write 3
 address=$("$raftctl" port n1 --format '{host}/{port2}')
 read -r greeting < "/dev/tcp/$address"
 [[ $greeting == INFO* && $greeting != *connect_urls* ]] || fail "nats: a client could bypass the proxy: $greeting"
+
+# The metadata has a leader of its own, which the probes do not show. Each round kills it.
+for round in 1 2 3 4 5; do
+  monitor=$("$raftctl" port n1 --format 'http://{host}:{port3}/jsz')
+  "$raftctl" -q kill "$(curl -sf --noproxy '*' "$monitor" | jq -r .meta_cluster.leader)" >/dev/null
+  "$raftctl" -q start all >/dev/null
+  "$raftctl" wait healthy -t 120
+  exec 4<> "/dev/tcp/$address"
+  # shellcheck disable=SC2016 # $JS is part of the subject.
+  printf 'CONNECT {}\r\nSUB r 1\r\nPUB $JS.API.STREAM.CREATE.s%d r 13\r\n{"name":"s%d"}\r\n' "$round" "$round" >&4
+  timeout 5 grep -q '"created"' <&4 || fail "nats: no stream could be created right after wait healthy"
+  exec 4<&-
+done
+
 python3 "$root/tests/programs/servers/nats_outages.py" "$raftctl" || fail "nats: an outage differs from the client's"

@@ -2,11 +2,14 @@
 /* Follows the progress of `after_start` in the notes of the servers' probes. */
 #include "common/after_start.h"
 
+#include <poll.h>
+#include <sys/signalfd.h>
+#include <unistd.h>
+
 #include "base/clock.h"
-#include "common/test_warnings.h"
 #include "notes/probed.h"
 
-enum { PATIENCE_MS = 10000, RECHECK_NS = 100000000 };
+enum { RECHECK_MS = 20 };
 
 /* Returns whether the node runs and is not ready yet. note->unfinished then says why. */
 static bool is_unfinished(const struct raft_shm *shm, uint32_t slot, struct raft_note_probed *note)
@@ -27,31 +30,40 @@ static bool is_unfinished(const struct raft_shm *shm, uint32_t slot, struct raft
     return note->unfinished[0] != 0;
 }
 
-void after_start_await(const struct call *call)
+const char *after_start_find_unfinished(const struct call *call)
 {
+    static char text[512];
+
     /* A frozen server answers no step. */
     const struct raft_view *view = call->view;
     if (raft_view_kind(view) != RAFT_KIND_SERVER || view->frozen) {
-        return;
+        return NULL;
     }
 
-    uint64_t end_ms = raft_clock_ms() + PATIENCE_MS;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
         struct raft_note_probed note;
-        uint32_t bell = raft_shm_bell(call->shm);
-
-        while (is_unfinished(call->shm, node->slot, &note)) {
-            if (raft_clock_ms() >= end_ms) {
-                test_note(call,
-                          "n%u may not accept clients yet; to wait longer, repeat raftctl wait "
-                          "healthy (%s)",
-                          node->id, note.unfinished);
-                break;
-            }
-
-            (void)raft_shm_bell_wait(call->shm, bell, RECHECK_NS); /* The loop reads the clock. */
-            bell = raft_shm_bell(call->shm);
+        if (is_unfinished(call->shm, view->nodes[i].slot, &note)) {
+            raft_text_format(text, sizeof text, "n%u does not accept clients yet (%s)",
+                             view->nodes[i].id, note.unfinished);
+            return text;
         }
     }
+    return NULL;
+}
+
+int after_start_await(const struct call *call, uint64_t timeout_ms, int signals)
+{
+    uint64_t end_ms = raft_clock_ms() + timeout_ms;
+    for (const char *why; (why = after_start_find_unfinished(call)) != NULL;) {
+        if (raft_clock_ms() >= end_ms) {
+            return complain(call, EXIT_TIMEOUT, "%s; to wait longer, pass --timeout", why);
+        }
+
+        struct signalfd_siginfo caught;
+        if (poll(&(struct pollfd){.fd = signals, .events = POLLIN}, 1, RECHECK_MS) > 0 &&
+            read(signals, &caught, sizeof caught) == sizeof caught) {
+            return EXIT_SIGNAL + (int)caught.ssi_signo;
+        }
+    }
+    return EXIT_DONE;
 }

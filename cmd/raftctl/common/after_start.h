@@ -8,9 +8,11 @@
 
 #include "common/command.h"
 
-/* Waits until `after_start` has succeeded at each running server of the view, which it leaves as it
- * is. A recipe's step may never succeed after a restart, so it gives up after 10 s. A note then
- * names each unfinished step. */
-void after_start_await(const struct call *call);
+/* Describes a running server at which `after_start` has not succeeded yet. Returns NULL if there is
+ * none. The text is valid until the next call. */
+const char *after_start_find_unfinished(const struct call *call);
+
+/* Waits until there is none. Returns an exit code. A signal on the descriptor ends the wait. */
+int after_start_await(const struct call *call, uint64_t timeout_ms, int signals);
 
 #endif

@@ -37,6 +37,7 @@ struct wait_run {
     bool has_awaited_event;        /* waiting->is_awaited was true for an event */
     bool has_node_ended;           /* waiting->node has ended, also by a command */
     uint64_t tested_at;            /* when the condition was last tested, in ns */
+    const char *obstacle;          /* of waiting->find_obstacle at that test; NULL = none */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
 
@@ -621,17 +622,33 @@ static int check_time(struct wait_run *run)
         return complain(run->call, EXIT_TIMEOUT, "%s", waiting->late);
     }
 
+    if (run->obstacle != NULL) {
+        return complain(run->call, EXIT_TIMEOUT, "timed out after %.1f s, because %s",
+                        (double)waiting->timeout_ms / 1000, run->obstacle);
+    }
+
     char text[64];
     snprintf(text, sizeof text, "the condition was not true within %.1f s",
              (double)waiting->timeout_ms / 1000);
     return explain(run, EXIT_TIMEOUT, text);
 }
 
+static const char *find_obstacle(const struct wait_run *run)
+{
+    if (run->waiting->find_obstacle == NULL) {
+        return NULL;
+    }
+    return run->waiting->find_obstacle(run->call, run->waiting, run->obstacle == NULL);
+}
+
 static int decide(struct wait_run *run)
 {
-    /* Success wins over a reason to fail that has come at the same time. */
     bool holds = test_goal(run);
-    if (holds && has_held_long_enough(run)) {
+    bool is_reached = holds && has_held_long_enough(run);
+    run->obstacle = is_reached ? find_obstacle(run) : NULL;
+
+    /* Success wins over a reason to fail that has come at the same time. */
+    if (is_reached && run->obstacle == NULL) {
         return conclude(run);
     }
 
@@ -692,6 +709,11 @@ static uint64_t sleep_ns(const struct wait_run *run)
     }
     if (deadline != UINT64_MAX) {
         ns = min_of(ns, raft_shm_real_until(shm, deadline));
+    }
+
+    /* The end of an obstacle may not ring the bell. */
+    if (run->obstacle != NULL) {
+        ns = min_of(ns, RECHECK_NS);
     }
 
     uint64_t hold_end = run->true_since + run->waiting->hold_ms * 1000000;

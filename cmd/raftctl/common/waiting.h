@@ -31,6 +31,9 @@ struct waiting {
     bool needs_vote;  /* also waits until `node` has its vote */
     uint32_t voters;  /* also waits until a committed configuration has this many; 0 = any */
     const char *late; /* what to print after the timeout; NULL = that the condition is not true */
+    /* If set, it is asked whenever the condition would end the wait. It returns why the wait must
+     * go on, or NULL. is_new: the condition has become true since the last call. */
+    const char *(*find_obstacle)(struct call *call, const struct waiting *waiting, bool is_new);
 };
 
 /* Returns EXIT_DONE if the condition became true. Any other exit code is explained on stderr. The

@@ -11,7 +11,7 @@
 #include "common/test_warnings.h"
 #include "common/waiting.h"
 #include "scripts/offending_rows.h"
-#include "scripts/open_outage.h"
+#include "scripts/open_bound.h"
 #include "view/condition_term.h"
 
 static void check_condition(struct call *call);
@@ -51,8 +51,8 @@ const struct command command_wait = {
                "  Cluster    `healthy`, `quorum`, `healed`, `frozen`, `break`, `break=b1`\n"
                "  History    `outage<2s`, `failovers=0`, `event REGEX`\n"
                "\n"
-               "Give `--hold` a unit, as in `--hold 5s`, because a bare number means\n"
-               "milliseconds.\n"
+               "Give `--hold` a unit, as in `--hold 5s`. A bare number below 100 is refused, and\n"
+               "a larger one means milliseconds.\n"
                "\n"
                "Exit codes:\n"
                "  11   raftctl cannot tell whether the `--or-fail` condition became true.\n"
@@ -107,17 +107,17 @@ const struct command command_assert = {
 };
 
 enum { TIMEOUT_MS = 30000 };
+enum { RECHECK_NS = 10000000 };   /* A commit does not ring the bell. */
 enum { LIKELY_SECONDS_MAX = 99 }; /* A --hold up to this number was probably meant as seconds. */
 
 /* A bare number is milliseconds for --hold, and seconds for all other options. */
-static void warn_of_unit(const struct call *call)
+static void check_hold(const struct call *call)
 {
     const char *text = options_text(&call->options, "hold", "");
     bool has_unit = text[strspn(text, "0123456789.")] != 0;
     double number = strtod(text, NULL);
     if (!has_unit && number > 0 && number <= LIKELY_SECONDS_MAX) {
-        test_warn(call, "--hold %s means %s milliseconds: write %ss or %sms", text, text, text,
-                  text);
+        fatal(call, EXIT_USAGE, "--hold %s needs a unit: write %ss or %sms", text, text, text);
     }
 }
 
@@ -134,6 +134,8 @@ static void parse_condition(const struct call *call, int argc, const char *const
 /* Checks the syntax of the condition. A real call checks its nodes once the cluster is open. */
 static void check_condition(struct call *call)
 {
+    check_hold(call);
+
     struct raft_condition *condition = NULL;
     parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
@@ -148,8 +150,6 @@ static void check_condition(struct call *call)
 
 static void open_cluster(struct call *call)
 {
-    warn_of_unit(call);
-
     must(call_open(call, true));
     if (call->view == NULL) {
         end_program(call_stopped(call));
@@ -206,48 +206,10 @@ static void warn_of_lost_majority(const struct call *call, const struct raft_con
     }
 }
 
-/* A failover is counted at its election, so a limit still holds right after the leader is lost. */
-static void warn_of_pending_failover(const struct call *call,
-                                     const struct raft_condition *condition)
+/* A command that asks for `no-leader` expects the outage, so its bounds are about the past. */
+static bool expects_outage(const struct raft_condition *condition)
 {
-    static struct raft_condition later; /* static because it is large */
-    if (!condition->figures.awaits_successor || !raft_view_knows_voters(call->view)) {
-        return;
-    }
-
-    later = *condition;
-    for (uint32_t i = 0; i < later.terms_count; i++) {
-        struct raft_condition_term *term = &later.terms[i];
-        if (term->kind == RAFT_CONDITION_FAILOVERS && term->holds) {
-            uint64_t count = condition->figures.failovers.least + 1;
-            term->holds = raft_compare(count, term->test, term->number) != term->negated;
-        }
-    }
-
-    if (!raft_condition_is_holding(&later) &&
-        !depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER)) {
-        test_warn_on_terminal(call, "\"failovers\" does not count the failover that is under way; "
-                                    "wait for \"new-leader\" or \"healthy\" first");
-    }
-}
-
-static void warn_of_open_outage(struct call *call, const struct raft_condition *condition)
-{
-    bool expects_outage = depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER);
-    if (!expects_outage && raft_view_knows_voters(call->view)) {
-        open_outage_warn(call, condition);
-    }
-}
-
-/* Nothing has happened after a future event, so every upper bound holds. */
-static void warn_of_future_event(const struct call *call, const struct raft_condition *condition)
-{
-    if (raft_condition_asks_about_run(condition) && condition->figures_after > call->view->seq) {
-        test_warn_on_terminal(call,
-                              "--after %" PRIu64 " excludes the whole run, whose last event is "
-                              "%" PRIu64 "; pass a seq that a command has printed",
-                              condition->figures_after, call->view->seq);
-    }
+    return depends_on(condition, 1U << RAFT_CONDITION_NO_LEADER);
 }
 
 /* A shell's arithmetic turns an unset variable into 0, as in "commit>=$((count))". */
@@ -309,7 +271,6 @@ static void warn_of_earlier_failover(const struct call *call,
  * is no error, but it may be a typing mistake. */
 static void print_result(struct call *call, const struct raft_condition *condition, int code)
 {
-    uint64_t seq = call->view->seq; /* warn_of_open_outage() may refresh the view. */
     char message[512];
     if (code == EXIT_DONE &&
         raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
@@ -318,11 +279,8 @@ static void print_result(struct call *call, const struct raft_condition *conditi
 
     if (code == EXIT_DONE) {
         warn_of_lost_majority(call, condition);
-        warn_of_pending_failover(call, condition);
         warn_of_frozen_health(call, condition);
-        warn_of_future_event(call, condition);
         note_empty_bounds(call, condition);
-        warn_of_open_outage(call, condition);
     }
 
     if (!call->json) {
@@ -335,7 +293,7 @@ static void print_result(struct call *call, const struct raft_condition *conditi
     } else {
         raft_json_add_bool(json, "holds", code == EXIT_DONE);
     }
-    raft_json_add_count(json, "seq", seq);
+    raft_json_add_count(json, "seq", call->view->seq);
     print_object(json);
 }
 
@@ -350,9 +308,33 @@ static void warn_of_freeze(struct call *call, const struct raft_condition *condi
     }
 }
 
+/* The bounds in the condition of `wait`, and those in --or-fail. */
+static struct open_bound goal_bound;
+static struct open_bound or_fail_bound;
+
+static const char *find_obstacle(struct call *call, const struct waiting *waiting, bool is_new)
+{
+    if (is_new) {
+        open_bound_begin(&goal_bound);
+        open_bound_begin(&or_fail_bound);
+    }
+
+    const char *obstacle = NULL;
+    if (depends_on(waiting->condition, 1U << RAFT_CONDITION_HEALTHY)) {
+        obstacle = after_start_find_unfinished(call);
+    }
+    if (obstacle != NULL || expects_outage(waiting->condition)) {
+        return obstacle;
+    }
+
+    obstacle = open_bound_find(&goal_bound);
+    return obstacle != NULL ? obstacle : open_bound_find(&or_fail_bound);
+}
+
 static int run_wait(struct call *call)
 {
     struct waiting waiting = {.timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
+                              .find_obstacle = find_obstacle,
                               .hold_ms = options_number(&call->options, "hold", 0)};
     const char *or_fail = options_text(&call->options, "or-fail", NULL);
 
@@ -372,13 +354,13 @@ static int run_wait(struct call *call)
 
     /* A death ends the wait with an error, unless the condition waits for one. */
     waiting.deaths_matter = !raft_condition_expects_death(waiting.condition);
+    goal_bound = (struct open_bound){.call = call, .condition = waiting.condition, .is_kept = true};
+    or_fail_bound = (struct open_bound){.call = call, .condition = waiting.or_fail};
     int code = waiting_run(call, &waiting);
-    if (code == EXIT_DONE && depends_on(waiting.condition, 1U << RAFT_CONDITION_HEALTHY)) {
-        after_start_await(call); /* A slow restart may have used up the timeout. */
-    }
 
     if (code == EXIT_DONE) {
         warn_of_earlier_failover(call, waiting.condition);
+        open_bound_warn_of_idle_disk(&goal_bound);
     } else if (code == EXIT_FALSE && waiting.or_fail != NULL) {
         offending_rows_print(call, waiting.or_fail, true);
     } else if (code == EXIT_TIMEOUT) {
@@ -390,6 +372,8 @@ static int run_wait(struct call *call)
     }
     print_result(call, waiting.condition, code);
 
+    open_bound_finish(&goal_bound);
+    open_bound_finish(&or_fail_bound);
     raft_condition_free(&waiting.condition);
     raft_condition_free(&waiting.or_fail);
     return code;
@@ -415,12 +399,19 @@ static void warn_of_past(const struct call *call, const struct raft_condition *c
 
 /* Says why `assert` has failed, and prints the last value of each term. */
 static void explain_failure(const struct call *call, const struct raft_condition *condition,
-                            const struct raft_shm_cursor *cursor, int code)
+                            const struct raft_shm_cursor *cursor, int code, const char *open_bound)
 {
     if (code == EXIT_FALSE) {
         (void)complain(call, code, "the condition is not true");
     } else if (code == EXIT_NOT_RUNNING) {
         (void)complain(call, code, "the cluster went down");
+    } else if (open_bound != NULL) {
+        (void)complain(call, code, "not known: %s", open_bound);
+        if (condition->figures_after <= call->view->seq) {
+            fputs("wait for \"new-leader\" or \"healthy\" first, or add \"no-leader\" if you "
+                  "expect none\n",
+                  stderr);
+        }
     } else if (raft_condition_is_holding(condition) && !raft_condition_may_hold(condition)) {
         (void)complain(call, code, "not known during part of the --hold period");
     } else {
@@ -432,6 +423,27 @@ static void explain_failure(const struct call *call, const struct raft_condition
     }
     raft_condition_explain(condition, call->view, stderr);
     offending_rows_print(call, condition, false);
+}
+
+/* Returns why a bound in a true condition is open, or NULL. A correct test may assert its bound a
+ * moment before a new leader commits, so this may wait for a few seconds, and refresh the view. */
+static const char *find_open_bound(struct call *call, struct raft_condition *condition)
+{
+    struct open_bound bound = {.call = call, .condition = condition, .is_kept = true};
+    open_bound_begin(&bound);
+
+    const char *why = open_bound_find(&bound);
+    while (bound.is_settling) {
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
+        call_refresh(call);
+        why = open_bound_find(&bound);
+    }
+
+    if (why == NULL) {
+        open_bound_warn_of_idle_disk(&bound);
+    }
+    open_bound_finish(&bound);
+    return why;
 }
 
 static int run_assert(struct call *call)
@@ -453,13 +465,25 @@ static int run_assert(struct call *call)
     struct raft_shm_cursor cursor = {.next = 1};
     int code = waiting_watch(call, condition, &cursor, watch_ms);
 
+    const char *open_bound = NULL;
+    if (code == EXIT_DONE && !expects_outage(condition)) {
+        open_bound = find_open_bound(call, condition);
+    }
+
+    /* The bound may have been broken meanwhile. */
+    if (open_bound != NULL) {
+        bool may_hold =
+            raft_condition_holds(condition, call->view) || raft_condition_may_hold(condition);
+        code = may_hold ? EXIT_INCONCLUSIVE : EXIT_FALSE;
+    }
+
     bool is_decided = code == EXIT_DONE || code == EXIT_FALSE;
     if (is_decided && !options_given(&call->options, "after")) {
         warn_of_past(call, condition, code == EXIT_DONE);
     }
     print_result(call, condition, code);
     if (code != EXIT_DONE) {
-        explain_failure(call, condition, &cursor, code);
+        explain_failure(call, condition, &cursor, code, open_bound);
     }
 
     raft_condition_free(&condition);

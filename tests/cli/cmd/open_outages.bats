@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# An upper bound on `outage` records a warning while it may still be exceeded, and not in a correct test.
+# An upper bound on `outage` does not hold while it may still be exceeded, but does in a correct test.
 # bats file_tags=cmd
 load ../cli.bash
 
@@ -15,12 +15,18 @@ assert_warning() {
   rm "$RAFTCTL_TEST_WARNINGS"
 }
 
+# assert_open TEXT COND..: the condition is unknown, for a reason with this text.
+assert_open() {
+  RAFTCTL_TEST_WARNINGS='' run -11 raftctl assert "${@:2}"
+  assert_output --partial "$1"
+}
+
 refute_warning() {
   raftctl assert "$@"
   [[ ! -e $RAFTCTL_TEST_WARNINGS ]] || fail "$(< "$RAFTCTL_TEST_WARNINGS")"
 }
 
-@test "outage: a bound warns on a dead cluster, but not after a finished failover" {
+@test "outage: a bound is unknown on a dead cluster, but holds after a finished failover" {
   cluster_up 3 --timing wan
   raftctl put a 1
   raftctl kill leader --wait
@@ -29,25 +35,33 @@ refute_warning() {
   raftctl put a 2
   raftctl wait converged
   seq=$(seq_of kill followers)
-  assert_warning 'still open' 'outage<1h'
-  assert_warning 'still open' 'not outage>1h'
-  assert_warning 'the failover that is under way' failovers=0 --after "$seq"
-  assert_warning 'excludes the whole run' 'failovers<100' --after 1000000
+  assert_open 'still open' 'outage<1h'
+  assert_open 'still open' 'not outage>1h'
+  assert_open 'a failover is under way' failovers=0 --after "$seq"
+  assert_open 'excludes the whole run' 'failovers<100' --after 1000000
   refute_warning 'outage>1ms' 'failovers<100' 'outage<1h | not quorum'
 
   raftctl wait no-leader
   refute_warning 'outage<1h' no-leader
+  raftctl wait 'outage<1h' no-leader
+
+  run -124 raftctl wait 'outage<1h' -t 0.2
+  assert_output --partial 'still open'
+  run -124 raftctl wait not quorum --or-fail 'outage>1h' -t 0.2
+  raftctl wait 'outage<1h' -t 5m 3>&- &
+  raftctl start all
+  wait $!
 }
 
 # No link is cut, so only time shows that the nodes have lost contact.
-@test "outage: a bound warns right after a delay that stops the cluster, but not after a harmless one" {
+@test "outage: a bound is unknown right after a delay that stops the cluster, but holds after a harmless one" {
   cluster_up 3
   raftctl link all delay=1ms
   raftctl put a 1
   refute_warning 'outage<1h'
 
   raftctl link all delay=50s
-  assert_warning 'still open' 'outage<1h'
+  assert_open 'still open' 'outage<1h'
 }
 
 @test "outage: a bound warns if nothing wrote during a disk fault" {
@@ -66,12 +80,12 @@ refute_warning() {
   refute_warning 'outage<1h' --after "$seq"
 }
 
-@test "outage: a bound warns while a write waits for a disk" {
+@test "outage: a bound is unknown while a write waits for a disk" {
   cluster_up 1 --disk-faults
   raftctl put a 1
   raftctl disk n1 hold
   until raftctl assert 'last n1>=3' 2> /dev/null; do run ! raftctl put a 2 -t 0.1; done
-  assert_warning 'still open' 'outage<1h'
+  assert_open 'still open' 'outage<1h'
   raftctl heal
   refute_warning 'outage<1h'
 }

@@ -32,24 +32,28 @@ await_two_tries() {
   raftctl restart n1
   raftctl wait leader
   raftctl assert healthy
-  (raftctl wait healthy -t 0 && [[ -e open ]]) > said 2>&1 3>&- &
+  (raftctl wait healthy -t 5m && [[ -e open ]]) > said 2>&1 3>&- &
   await_two_tries
   touch open
   wait $!
   assert_equal "$(cat said)" ''
 }
 
-@test "wait healthy succeeds at last if after_start never does, and names the step" {
+@test "wait healthy and test time out if after_start never succeeds, and name the step" {
   write_late_recipe
   cluster_up 1 -f late.yaml
   await_two_tries
-  run -0 raftctl wait healthy
-  assert_output --regexp '^raftctl: wait: note: n1 .*after_start step 1'
+  raftctl assert healthy
+  run -124 raftctl wait healthy -t 0.2
+  assert_output --regexp 'n1 .*after_start step 1'
+
+  RAFTCTL_TEST_ARTIFACTS=$PWD/failures run -124 raftctl test 1 -f late.yaml -t 3 -- touch ran
+  assert [ ! -e ran ]
 }
 
 @test "test starts its command after after_start" {
   write_late_recipe
-  raftctl test 1 -f late.yaml -- test -e open 3>&- &
+  raftctl test 1 -f late.yaml -t 5m -- test -e open 3>&- &
   await_two_tries
   touch open
   wait $!
