@@ -7,7 +7,7 @@ setup() {
   cluster_up 3 --like etcd
   app=(python3 "$BATS_TEST_DIRNAME/app.py" "$(raftctl port)")
 }
-teardown() { cluster_down --strict; }
+teardown() { cluster_down; }
 
 @test "a lock has one holder" {
   coproc raftctl exec a -- "${app[@]}" work 3>&-

@@ -3,7 +3,7 @@
 load "$("${RAFTCTL_BIN:-raftctl}" help bats-library)"
 
 setup() { cluster_up 3; }
-teardown() { cluster_down --strict; }
+teardown() { cluster_down; }
 
 @test "a value outlives its leader" {
   raftctl put colour blue

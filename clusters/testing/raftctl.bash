@@ -8,13 +8,10 @@
 # `bats --jobs`. Its clusters stop even if the test is killed. The library requires bats 1.2.1 or later.
 #
 #   cluster_home              creates an empty home; cluster_up calls it if necessary
-#   cluster_up [N] [OPTION..] starts N nodes (3) and waits for a leader
-#   cluster_down [--strict]   stops the test's commands and clusters and removes its home; fails if a process,
-#                             a socket or a lock is left. After a failed test it shows the status and the last
-#                             events, and keeps the logs and a report. It also reports violated invariants,
-#                             crashed nodes, and warnings that the test may not have tested anything. --strict
-#                             fails the test on all three, and --fail-on-crash only on a crash. Commands that
-#                             raftctl has rejected are listed too, but do not fail the test
+#   cluster_up [N] [OPTION..] runs `raftctl up`, which also reads ./raftctl.yaml, and waits for a leader
+#   cluster_down              stops the test's commands and clusters, and removes its home. It fails the test after
+#                             a violated invariant, a crash or a warning (see `raftctl help allow`), and if a
+#                             process, a socket or a lock is left. It keeps the logs of a failed test
 #   cluster_proxy NAME        starts `raftctl proxy NAME` until cluster_down, and prints its addresses
 #   leader, followers         print the name of the leader, or the names of the followers
 #   node_pid NODE             the pid of a node
@@ -61,7 +58,7 @@ cluster_home() {
 cluster_up() {
   [[ -n ${CLUSTER_HOME:-} && $CLUSTER_HOME == "${RAFTCTL_HOME:-}" ]] || cluster_home || return 1
   # The timing is for this command only: a later `up` refuses one that the cluster does not have.
-  RAFTCTL_TIMING=${RAFTCTL_TIMING:-${RAFTCTL_TEST_TIMING:-}} raftctl up --detach "${@:-3}" > /dev/null
+  RAFTCTL_TIMING=${RAFTCTL_TIMING:-${RAFTCTL_TEST_TIMING:-}} raftctl up --detach "$@" > /dev/null
 }
 
 # The proxy keeps none of the caller's output streams, because $(...), `run` and bats wait until those are closed.
@@ -102,7 +99,7 @@ _raftctl_end_commands() {
 
     if [[ ${words#*raftctl } =~ ^(-q |-c [^ ]+ )*(wait|assert)\  ]]; then
       echo "cluster_down: raftctl ${words#*raftctl }was still running, so it has checked nothing; add: wait \$!" \
-        >> "$CLUSTER_HOME/.test-warnings.notes"
+        >> "$CLUSTER_HOME/.test-warnings"
     fi
 
     { kill "$pid" && kill -CONT "$pid"; } 2> /dev/null || continue
@@ -159,63 +156,14 @@ _raftctl_notice() {
   fi
 }
 
-# Prints a line for each crash of a node, in the last run of each cluster.
-_raftctl_list_crashes() {
-  raftctl review crashes 2> /dev/null | sed 's/^/cluster_down: /'
-}
-
 # Is this the teardown of a failed test, or the teardown_file or teardown_suite after one?
 _raftctl_has_failed() {
   [[ -n ${BATS_TEARDOWN_STARTED:-} && -z ${BATS_TEST_COMPLETED:-} || ${bats_exec_file_status:-0} != 0 ]] ||
     [[ ${bats_exec_suite_status:-0} != 0 ]]
 }
 
-# _raftctl_list SUFFIX: prints each line of a file that raftctl has recorded for this test, but only once.
-_raftctl_list() {
-  [[ ! -e $CLUSTER_HOME/.test-warnings$1 ]] || awk '!seen[$0]++' "$CLUSTER_HOME/.test-warnings$1"
-}
-
-_raftctl_list_warnings() { _raftctl_list ''; }
-_raftctl_list_notes() { _raftctl_list .notes; }
-
-# Prints the violated invariants that the test has not expected. The expected ones become notes.
-_raftctl_list_violations() {
-  local error
-  error=$(RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review 2>&1) ||
-    echo "cluster_down: the invariants were not checked: $error" >> "$CLUSTER_HOME/.test-warnings.notes"
-  _raftctl_list .violations
-}
-
-# _raftctl_review [OPTION..]: reports what went wrong in the test, and fails if the options of cluster_down forbid it.
-_raftctl_review() {
-  local status=0 option violations crashes warnings notes text remarks=()
-  violations=$(_raftctl_list_violations) || true
-  crashes=$(RAFTCTL_TEST_WARNINGS='' _raftctl_list_crashes) || true
-  warnings=$(_raftctl_list_warnings) || true
-  notes=$(_raftctl_list_notes) || true
-  for text in "$violations" "$crashes" "$warnings" "$notes"; do
-    [[ -z $text ]] || remarks+=("$text")
-  done
-
-  for option; do
-    case $option in
-    --strict) [[ -z $violations$crashes$warnings ]] || status=1 ;;
-    --fail-on-crash) [[ -z $crashes ]] || status=1 ;;
-    -*) remarks+=("cluster_down: ignoring unknown option $option; expected --strict or --fail-on-crash") ;;
-    esac
-  done
-
-  if ((${#remarks[@]} > 0)); then
-    printf '%s\n' "${remarks[@]}" | _raftctl_notice
-  fi
-  if [[ -n $violations$crashes || $status != 0 ]] || _raftctl_has_failed; then
-    _raftctl_keep | _raftctl_notice
-  fi
-  if ((status != 0)); then
-    echo "cluster_down $*: the test fails because of the problems above" >&2
-  fi
-  return $status
-}
+# _raftctl_review [verdict]: records the problems of the test's clusters, or prints them and fails for them.
+_raftctl_review() { RAFTCTL_HOME=$CLUSTER_HOME RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review "$@"; }
 
 # bats uses only the status of a teardown's last command. This makes it report a failure whatever follows.
 _raftctl_fail_teardown() {
@@ -230,7 +178,11 @@ _raftctl_fail_teardown() {
 
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
-  local status=0 left pid warnings
+  local status=0 option left pid verdict is_kept=
+  for option; do
+    [[ $option != -* || $option == --strict || $option == --fail-on-crash ]] ||
+      { echo "cluster_down: unknown option $option; to expect a problem, see: raftctl help allow" >&2 && status=1; }
+  done
   if [[ -n ${BATS_TEST_NAME:-} && -z ${BATS_RUN_TMPDIR:-} && -e /dev/fd/3 ]]; then
     echo "# cluster_down: bats 1.2.1 or later is required to show warnings and keep the logs of failed tests" >&3
   fi
@@ -240,18 +192,24 @@ cluster_down() {
 
   # A background command may record a warning when it exits.
   _raftctl_end_commands
-  _raftctl_review "$@" || status=1
-  rm -f "$CLUSTER_HOME/.test-warnings"
+  _raftctl_review || { echo "cluster_down: the test fails because the invariants could not be checked" >&2 && status=1; }
+
+  # The status of a cluster is worth saving only while it runs.
+  if _raftctl_has_failed || ! _raftctl_review verdict > /dev/null; then
+    _raftctl_keep | _raftctl_notice
+    is_kept=1
+  fi
+
   cluster_await_guards
   # A server that is cut off waits for its peers, which is of no use for data that is deleted.
   raftctl down --all --timeout 2 > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
 
   # `down` warns of faults that expired or were never healed, if they missed their client.
-  warnings=$(_raftctl_list_warnings)
-  if [[ -n $warnings ]]; then
-    _raftctl_notice <<< "$warnings"
-    [[ " $* " != *' --strict '* ]] || status=1
+  if ! verdict=$(_raftctl_review verdict); then
+    status=1
+    [[ -n $is_kept ]] || _raftctl_keep | _raftctl_notice
   fi
+  [[ -z $verdict ]] || _raftctl_notice <<< "$verdict"
 
   left=$(cluster_processes)
   if [[ -n $left ]]; then
@@ -268,9 +226,7 @@ cluster_down() {
   rm -rf "$CLUSTER_HOME"
   unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS RAFTCTL_OWNER
 
-  if ((status != 0)) && [[ " $* " == *' --strict '* || " $* " == *' --fail-on-crash '* ]]; then
-    _raftctl_fail_teardown
-  fi
+  ((status == 0)) || _raftctl_fail_teardown
   return $status
 }
 

@@ -2,7 +2,6 @@
 """Raft clusters in pytest. Copy this file beside your tests as conftest.py, and write
 
     def test_a_value_outlives_its_leader(cluster):
-        cluster.strict = True
         cluster.up(3, "--like", "etcd")
         cluster("put", "colour", "blue")
         cluster.kill_leader()
@@ -11,10 +10,8 @@
 Each test has a home of its own, so tests may run side by side. Its clusters are deleted when it
 ends. A failed test shows the status and the last events, and keeps the logs and a report.
 
-pytest's summary lists violated invariants, crashed nodes, raftctl's warnings and the commands that
-it has rejected. With `cluster.strict = True`, a violation or a crash is an error, and so is a
-warning that the test may not have tested anything, such as for a fault without effect. With
-`cluster.fail_on_crash = True`, only a crash is an error.
+A violated invariant, a crashed node, or a warning that the test may not have tested anything is an
+error. A test that expects one says so, as in `cluster("allow", "crash")`.
 
 The fixture `session_cluster` is the same, but all tests share its home.
 
@@ -69,10 +66,7 @@ class Cluster:
             self.env["RAFTCTL_TIMEOUT"] = timeout
         self._warnings_file = home / ".test-warnings"
         self.env["RAFTCTL_TEST_WARNINGS"] = str(self._warnings_file)
-        self.shown_warnings: set[str] = set()
-        self.strict = False
-        self.fail_on_crash = False
-        self._started: list[subprocess.Popen[Any]] = []
+        self._started: list[tuple[subprocess.Popen[Any], tuple[object, ...]]] = []
 
     def _command(self, words: tuple[object, ...]) -> list[str]:
         return [self.env.get("RAFTCTL_BIN") or "raftctl", *map(str, words)]
@@ -88,7 +82,7 @@ class Cluster:
             self.run(*own, "--", "true")  # After an error the real command fails too, and says why.
         options = {"env": self.env, "stdin": subprocess.DEVNULL, **options}
         process = subprocess.Popen(self._command(words), **options)
-        self._started.append(process)
+        self._started.append((process, words))
         return process
 
     def proxy(self, name: str, *words: object) -> list[str]:
@@ -116,10 +110,9 @@ class Cluster:
             pytest.fail(f"{' '.join(result.args)}: exit code {result.returncode}\n"
                         f"{result.stdout}{result.stderr}")
 
-        # pytest hides the output of a test that passes, and it may pass because of this warning.
+        # pytest hides the output of a test that passes, and not every warning fails a test.
         for line in re.findall(r"(?m)^raftctl: [^:]+: warning: .*", result.stderr):
             _warn(line, stacklevel=2)
-            self.shown_warnings.add(line)
         return result.stdout.removesuffix("\n")
 
     def up(self, *words: object) -> None:
@@ -150,32 +143,6 @@ class Cluster:
         self("wait", f"leader!={old}")
         return old
 
-    def crashes(self) -> list[str]:
-        """Describes each crash of a node, in the last run of each cluster."""
-        return self.run("review", "crashes").stdout.splitlines()
-
-    def _read_recorded(self, suffix: str) -> list[str]:
-        """Returns the lines of a file that raftctl has recorded for this test, each only once."""
-        path = Path(f"{self._warnings_file}{suffix}")
-        if not path.exists():
-            return []
-        return list(dict.fromkeys(path.read_text("utf-8", "surrogateescape").splitlines()))
-
-    def recorded_warnings(self) -> list[str]:
-        """Returns the warnings that the test may not have tested anything."""
-        return self._read_recorded("")
-
-    def recorded_notes(self) -> list[str]:
-        """Returns the remarks that never fail a test, such as the commands that were rejected."""
-        return self._read_recorded(".notes")
-
-    def violations(self) -> list[str]:
-        """Describes each violated invariant that the test's check or chaos has not reported."""
-        result = self.run("review")
-        if result.returncode != 0:
-            _warn(f"The invariants were not checked: {result.stderr}", stacklevel=1)
-        return self._read_recorded(".violations")
-
     def keep(self, folder: Path) -> None:
         """Saves the logs and a report of each cluster, but neither its data nor its key."""
         folder.mkdir(parents=True, exist_ok=True)
@@ -183,8 +150,13 @@ class Cluster:
 
     def stop_commands(self) -> None:
         """Stops the commands that start() has started."""
-        for process in self._started:
+        for process, words in self._started:
             _await_start(process)  # Otherwise, a mistyped command could end without a complaint.
+            line = " ".join(map(str, words))
+            if process.poll() is None and re.match(r"(-q |-c \S+ )*(wait|assert) ", line):
+                with self._warnings_file.open("a", encoding="utf-8") as file:
+                    print(f"raftctl {line} was still running, so it has checked nothing", file=file)
+
             process.terminate()
             process.send_signal(signal.SIGCONT)  # A paused client gets SIGTERM only when it runs.
             try:
@@ -213,23 +185,27 @@ def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> str:
     return f"The logs and a report are in {folder}"
 
 
-def _review(made: Cluster, request: pytest.FixtureRequest, has_failed: bool) -> None:
-    """Reports what went wrong in the test, and fails it if its settings forbid that."""
-    violations = made.violations()
-    recorded = made.recorded_warnings()
-    for line in recorded + made.recorded_notes():
-        if line not in made.shown_warnings:
-            _warn(line, stacklevel=1)
+def _finish(made: Cluster, request: pytest.FixtureRequest, has_failed: bool) -> None:
+    """Deletes the test's clusters, and fails it for the problems that it has not allowed."""
+    kept = ""
+    try:
+        made.stop_commands()  # A background command may record a warning when it exits.
+        review = made.run("review")
+        if has_failed or review.returncode != 0 or made.run("review", "verdict").returncode != 0:
+            kept = _report_failure(made, request)
+    finally:
+        made.close()
 
-    crashes = made.crashes()
-    problems = violations + crashes + (recorded if made.strict else [])
+    # `down` warns of faults that expired or were never healed, if they missed their client.
+    verdict = made.run("review", "verdict")
+    message = f"{review.stderr}{verdict.stdout}{kept}"
     if has_failed:
-        print(*violations, *crashes, _report_failure(made, request), sep="\n")
-    elif problems:
-        message = "\n".join([*problems, _report_failure(made, request)])
-        if made.strict or (made.fail_on_crash and crashes):
-            pytest.fail(message, pytrace=False)
-        _warn(message, stacklevel=1)
+        print(message)
+    elif review.returncode != 0 or verdict.returncode != 0:
+        pytest.fail(message, pytrace=False)
+    else:
+        for line in verdict.stdout.splitlines():
+            _warn(line, stacklevel=1)
 
 
 def _provide_home(request: pytest.FixtureRequest,
@@ -239,17 +215,7 @@ def _provide_home(request: pytest.FixtureRequest,
     made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports")
     failures_before = request.session.testsfailed
     yield made
-    try:
-        made.stop_commands()  # A background command may record a warning when it exits.
-        _review(made, request, has_failed=request.session.testsfailed > failures_before)
-        reviewed = len(made.recorded_warnings())
-    finally:
-        made.close()
-
-    # `down` warns of faults that expired or were never healed, if they missed their client.
-    missed = made.recorded_warnings()[reviewed:]
-    if missed and made.strict and request.session.testsfailed == failures_before:
-        pytest.fail("\n".join(missed), pytrace=False)
+    _finish(made, request, has_failed=request.session.testsfailed > failures_before)
 
 
 @pytest.fixture

@@ -14,6 +14,7 @@
 #include "common/ignored_options.h"
 #include "common/print.h"
 #include "help/cmd_help.h"
+#include "test/home.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);
 static void check_json(const struct call *call);
@@ -53,6 +54,11 @@ int command_line_run(struct call *call, int argc, char **argv)
     check_arguments(call, argc, argv);
     choose_cluster(call);
     ignored_options_note(call);
+
+    /* `raftctl test` does not see the connections of raftctl's own clients. */
+    if (call->command->group == GROUP_DATA || call->command == &command_chaos) {
+        test_home_note_use();
+    }
     return call->command->run(call);
 }
 

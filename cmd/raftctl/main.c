@@ -13,6 +13,7 @@
 #include "base/standard_fds.h"
 #include "command_line.h"
 #include "supervisor/spawn.h"
+#include "test/home.h"
 
 static void end_by_assert(const char *file, int line, const char *text);
 
@@ -22,6 +23,7 @@ int main(int argc, char **argv)
     raft_standard_fds_open();
     (void)raft_assert_set_hook(end_by_assert);
     raft_spawn_below_init(); /* As PID 1 of a container, goes on in a child process. */
+    test_home_rejoin();
     call.starts_test = argc > 0 && strcmp(argv[0], PROGRAM_OF_TEST) == 0;
     ending_prepare(&call, argc - 1, argv + 1, &advice_advisor);
 

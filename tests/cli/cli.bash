@@ -24,10 +24,9 @@ unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
 # shellcheck source=clusters/testing/raftctl.bash
 source "$CHECKOUT/clusters/testing/raftctl.bash"
 _raftctl_end_commands() { :; } # A command that is left fails our tests.
-_raftctl_list_crashes() { :; } # Many of our tests let a node crash.
-_raftctl_list_warnings() { :; } # Many also provoke a warning.
-_raftctl_list_notes() { :; } # Or a usage error.
-_raftctl_list_violations() { :; } # Or run a Raft with a planted bug.
+# Many of our tests provoke a crash, a warning or a violation, and some damage their cluster. They check the outcome
+# themselves. The tests of the verdict load the library as a user does.
+_raftctl_review() { :; }
 
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.

@@ -365,7 +365,8 @@ void chaos_report(struct chaos *chaos)
 {
     /* A test does not see the verdict of a run in the background. */
     if (chaos->verdict.code > EXIT_SIGNAL && chaos_count_faults(chaos) == 0) {
-        test_record(TEST_NOTES, "raftctl: chaos: note: it was stopped before its first fault");
+        test_record(TEST_WARNINGS,
+                    "raftctl: chaos: warning: it was stopped before its first fault");
     }
 
     int code = chaos->verdict.code;

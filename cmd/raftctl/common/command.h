@@ -334,6 +334,6 @@ extern const struct command command_put, command_get, command_del, command_cas, 
     command_queue, command_call, command_ask, command_load, command_bench, command_failover;
 extern const struct command command_wait, command_assert, command_check, command_trace, command_run,
     command_sim, command_lab, command_completion, command_version, command_help, command_supervise,
-    command_names, command_chaos_guard, command_review;
+    command_names, command_chaos_guard, command_review, command_allow;
 
 #endif

@@ -8,7 +8,6 @@
 
 #include "base/quote.h"
 #include "common/command.h"
-#include "common/test_review.h"
 #include "common/test_warnings.h"
 
 /* The running command and its arguments, from ending_prepare(). */
@@ -115,7 +114,10 @@ static void record_mistake(int code)
         append(line, sizeof line, " %s", raft_quote_word(program.argv[i]).text);
     }
     raft_text_mark_cut(line, sizeof line);
-    test_record(TEST_NOTES, "%s: rejected with exit code %d: %s", line, code, complaint.text);
+
+    /* A correct test may try a name until it exists. */
+    enum test_file file = code == EXIT_NO_SUCH ? TEST_NOTES : TEST_WARNINGS;
+    test_record(file, "%s: rejected with exit code %d: %s", line, code, complaint.text);
 }
 
 /* Is the reader of stdout gone, as after `| head`? */
@@ -142,9 +144,6 @@ void end_program(int code)
     }
     if (code == EXIT_NO_COMMAND || code == EXIT_NOT_PERMITTED) {
         record_mistake(code); /* For example, `exec` could not start its command. */
-    }
-    if (code == EXIT_VIOLATED && program.call != NULL) {
-        test_review_expect(program.call);
     }
     if (code == EXIT_USAGE && program.call != NULL) {
         explain_client_fault(program.call->command, program.argc, program.argv);

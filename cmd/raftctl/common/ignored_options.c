@@ -14,6 +14,7 @@ static const struct ignored_option {
     const char *with;    /* it is ignored if this option is given */
     const char *without; /* it is ignored unless this option is given */
 } rows[] = {
+    {&command_allow, .name = "cluster"},
     {&command_check, .name = "cluster", .with = "history"},
     {&command_completion, .name = "cluster"},
     {&command_continue, .name = "timeout", .without = "wait"},

@@ -10,6 +10,7 @@
 #include "archive/segments.h"
 #include "common/run.h"
 #include "common/test_warnings.h"
+#include "shm/event_text.h"
 #include "shm/run.h"
 #include "view/idle_faults.h"
 
@@ -17,39 +18,56 @@ struct step_name {
     char text[48];
 };
 
-static struct step_name name_report(uint64_t run)
+static struct step_name name_skip(uint64_t run)
 {
     struct step_name name;
-    raft_text_format(name.text, sizeof name.text, "reported-%" PRIu64, run);
+    raft_text_format(name.text, sizeof name.text, "skips-%" PRIu64, run);
     return name;
 }
 
-void test_review_expect(const struct call *call)
+void test_review_skip(const struct call *call)
 {
     if (call->shm != NULL) {
-        (void)test_repeats(name_report(raft_shm_run(call->shm)).text); /* It only takes a note. */
+        (void)test_repeats(name_skip(raft_shm_run(call->shm)).text); /* It only takes a note. */
     }
 }
 
-static void review_result(const struct call *call, uint64_t run, enum raft_live_check check,
+static void review_result(const struct call *call, enum raft_live_check check,
                           const struct raft_live_result *result)
 {
-    if (result->state != RAFT_LIVE_BROKEN) {
-        return;
+    if (result->state == RAFT_LIVE_BROKEN) {
+        test_record(TEST_VIOLATIONS, "cluster %s is UNSAFE: %s: %.*s", call->paths.name,
+                    raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
     }
+}
 
-    bool is_expected = test_has_taken(name_report(run).text);
-    test_record(is_expected ? TEST_NOTES : TEST_VIOLATIONS, "cluster %s is UNSAFE%s: %s: %.*s",
-                call->paths.name, is_expected ? ", as the test has found" : "",
-                raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
+static void review_crashes(const struct call *call, const struct raft_archive_source *source)
+{
+    struct raft_archive *archive = raft_archive_open(source);
+    struct raft_archive_item item;
+    while (raft_archive_next(archive, &item)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT && run_is_crash(&item.event)) {
+            char text[RAFT_SHM_SENTENCE];
+            raft_shm_event_text(&item.event, text, sizeof text);
+            test_record(TEST_CRASHES, "n%u of cluster %s crashed: %s", item.event.node,
+                        call->paths.name, text);
+        }
+    }
+    raft_archive_close(&archive);
 }
 
 static void review_finished_run(const struct call *call, uint64_t run)
 {
+    if (test_has_taken(name_skip(run).text)) {
+        return;
+    }
+
     const struct raft_archive_source source = {.data = call->paths.data, .run = run};
+    review_crashes(call, &source);
+
     struct raft_archive_end *end = raft_archive_read_end(&source);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        review_result(call, run, check, &end->checks[check].result);
+        review_result(call, check, &end->checks[check].result);
     }
     free(end);
 }
@@ -109,6 +127,8 @@ void test_review_effects(const struct call *call)
 void test_review_present_run(const struct call *call)
 {
     const struct raft_archive_source source = run_present(call);
+    review_crashes(call, &source);
+
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);
@@ -117,7 +137,12 @@ void test_review_present_run(const struct call *call)
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks.live, check, &result);
-        review_result(call, raft_shm_run(call->shm), check, &result);
+        review_result(call, check, &result);
+
+        if (checks.doubts[check][0] != '\0') {
+            test_record(TEST_NOTES, "raftctl: note: cluster %s is in DOUBT: %s: %s",
+                        call->paths.name, raft_live_name(check), checks.doubts[check]);
+        }
     }
     raft_view_checks_finish(&checks);
 }

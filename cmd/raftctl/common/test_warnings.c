@@ -32,10 +32,20 @@ bool test_is_running(void)
     return find_path("", path);
 }
 
+static const char *const suffixes[] = {[TEST_VIOLATIONS] = "violations",
+                                       [TEST_CRASHES] = "crashes",
+                                       [TEST_WARNINGS] = "",
+                                       [TEST_UNUSED] = "unused",
+                                       [TEST_NOTES] = "notes"};
+
+FILE *test_open(enum test_file file)
+{
+    char path[PATH_MAX];
+    return find_path(suffixes[file], path) ? fopen(path, "re") : NULL;
+}
+
 void test_record(enum test_file file, const char *format, ...)
 {
-    static const char *const suffixes[] = {
-        [TEST_WARNINGS] = "", [TEST_VIOLATIONS] = "violations", [TEST_NOTES] = "notes"};
     char path[PATH_MAX];
     if (!find_path(suffixes[file], path)) {
         return;

@@ -4,21 +4,30 @@
  *
  * Test runners hide the output of a passing test, so these warnings are also appended to the file
  * named by RAFTCTL_TEST_WARNINGS, one per line and even with --quiet. The libraries in
- * clusters/testing set that variable and report the file when the test ends. In strict mode any
- * line fails the test, so use test_note() for anything that a correct test can cause.
+ * clusters/testing set that variable. Any line fails the test (test_verdict.h), so use test_note()
+ * for anything that a correct test can cause.
  *
- * Two more files have the same path with a suffix. The libraries print both after the test.
+ * The test's other files have the same path with a suffix.
  */
 #ifndef RAFTCTL_TEST_WARNINGS_H
 #define RAFTCTL_TEST_WARNINGS_H
 
 #include "common/command.h"
 
+/* The name that `raftctl test` has put into RAFTCTL_CLUSTER, so that it is not the user's choice.
+ */
+#define TEST_CLUSTER_VARIABLE "RAFTCTL_TEST_CLUSTER"
+
 enum test_file {
+    TEST_VIOLATIONS,
+    TEST_CRASHES,
     TEST_WARNINGS,
-    TEST_VIOLATIONS, /* .violations: violated invariants, which fail a strict test */
-    TEST_NOTES       /* .notes: likely mistakes that a correct test may make on purpose */
+    TEST_UNUSED, /* under `raftctl test`, nothing has used the cluster */
+    TEST_NOTES   /* likely mistakes that a correct test may make on purpose */
 };
+
+/* Opens one of the test's files for reading. NULL: it does not exist, or there is no test. */
+FILE *test_open(enum test_file file);
 
 /* Returns whether this command is part of a test. */
 bool test_is_running(void);

@@ -89,7 +89,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
         return EXIT_DONE;
     }
 
-    test_review_expect(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
+    test_review_skip(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
     call_close(&scratch->call);
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */

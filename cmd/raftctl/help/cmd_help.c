@@ -328,7 +328,7 @@ static const char sim_faults_help[] =
 
 static const char bats_example[] =
     "setup() { cluster_up 3; }\n"
-    "teardown() { cluster_down --strict; }\n\n"
+    "teardown() { cluster_down; }\n\n"
     "@test \"a value outlives its leader\" {\n"
     "  raftctl put colour blue\n"
     "  raftctl kill leader\n"

@@ -9,9 +9,10 @@
 #include "common/test_warnings.h"
 #include "shm/run.h"
 
+/* A worker is recognized only by its process id, so the cause is a guess. */
 #define ADVICE                                                                                     \
-    "If the tests run in parallel workers, they heal each other's faults and may pass without "    \
-    "testing anything; run them one at a time (raftctl help testing)"
+    "One possible cause is that the tests run in parallel workers, which heal each other's "       \
+    "faults; if so, run them one at a time (raftctl help testing)"
 
 struct worker_step {
     char name[80];
@@ -48,6 +49,6 @@ void lost_faults_check(const struct call *call, bool has_healed)
             call,
             "--reset lost no data, because the fault had already expired or been healed. " ADVICE);
     } else if (has_made_fault && call->view->faults.used == 0) {
-        test_note(call, "another process had already healed the fault that this one made. " ADVICE);
+        test_note(call, "the fault that this process made had already been healed. " ADVICE);
     }
 }

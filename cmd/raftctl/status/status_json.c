@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/print.h"
+#include "common/run.h"
 #include "common/status_table.h"
 #include "faults/kinds.h"
 #include "faults/split.h"
@@ -252,17 +253,6 @@ static void add_side(struct raft_json *to, const char *key, const struct raft_si
     }
 }
 
-/* Has the process ended by a fault of its own? Users and breakpoints send SIGKILL and SIGTERM. */
-static bool is_crash(const struct raft_shm_event *event)
-{
-    uint64_t signal = event->process.exit_signal;
-    if (signal != 0) {
-        return signal != SIGKILL && signal != SIGTERM && signal != SIGINT;
-    }
-    return event->data.down == RAFT_SHM_DOWN_UNASKED && event->process.exit_code > 0 &&
-           event->process.exit_code != RAFT_SHM_EXIT_REMOVED;
-}
-
 /* Adds the keys that only some events have. */
 static void add_event_data(struct raft_json *json, const struct raft_shm_event *event)
 {
@@ -278,7 +268,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
         }
     } else if (event->type == RAFT_SHM_EVENT_PROCESS &&
                event->process.state == RAFT_SHM_PROCESS_DOWN) {
-        raft_json_add_bool(json, "crashed", is_crash(event));
+        raft_json_add_bool(json, "crashed", run_is_crash(event));
     } else if (event->type == RAFT_SHM_EVENT_FREEZE && data->change != 0) {
         add_side(json, "nodes", &data->nodes, 0);
     } else if (data->change == RAFT_SHM_CHANGE_HIT) {

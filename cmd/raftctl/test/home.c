@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -19,9 +20,14 @@
 #include "base/random.h"
 #include "base/remove.h"
 #include "common/self_command.h"
+#include "common/test_warnings.h"
 #include "supervisor/spawn.h"
 
 enum { REMOVE_TRIES = 50, RETRY_MS = 100 };
+
+#define HOME_PREFIX      "/raftctl-test."
+#define ENVIRONMENT_FILE ".test-environment" /* entries as in environ, each ended by a NUL byte */
+#define UNUSED_FILE      ".test-unused"      /* exists until a command has used the cluster */
 
 struct test_path test_home_file(const struct test_home *home, const char *name)
 {
@@ -117,7 +123,7 @@ static void make_folder(const struct call *call, struct test_home *home)
 
     /* The path must be absolute, because the command may change its directory. */
     if (realpath(parent, home->path) != NULL) {
-        append(home->path, sizeof home->path, "/raftctl-test.XXXXXX");
+        append(home->path, sizeof home->path, HOME_PREFIX "XXXXXX");
         if (mkdtemp(home->path) != NULL) {
             return;
         }
@@ -149,6 +155,7 @@ static void export_home(struct call *call, const struct test_home *home)
 
     raft_text_format(text, sizeof text, "test-%08" PRIx32, (uint32_t)raft_random_system());
     test_home_export(call, "RAFTCTL_CLUSTER", text);
+    test_home_export(call, TEST_CLUSTER_VARIABLE, text);
 
     unsetenv("RAFTCTL_SEED");
     unsetenv("RAFTCTL_APP");
@@ -184,6 +191,105 @@ void test_home_open(struct call *call, struct test_home *home)
     export_home(call, home);
     start_guard(call, home);
 
+    const struct test_path unused = test_home_file(home, UNUSED_FILE);
+    if (mknod(unused.text, S_IFREG | 0600, 0) != 0) {
+        fatal(call, exit_of_errno(errno), "cannot create %s: %s", unused.text, strerror(errno));
+    }
+
     export_program(call, home);
     must(call_choose(call, getenv("RAFTCTL_CLUSTER")));
+}
+
+void test_home_note_use(void)
+{
+    const char *home = getenv("RAFTCTL_HOME");
+    char path[PATH_MAX];
+    if (home != NULL) {
+        raft_text_format(path, sizeof path, "%s/" UNUSED_FILE, home);
+        (void)unlink(path); /* Usually there is none. */
+    }
+}
+
+bool test_home_was_used(const struct test_home *home)
+{
+    return access(test_home_file(home, UNUSED_FILE).text, F_OK) != 0;
+}
+
+void test_home_save_environment(const struct call *call)
+{
+    char path[PATH_MAX];
+    raft_text_format(path, sizeof path, "%s/" ENVIRONMENT_FILE, getenv("RAFTCTL_HOME"));
+
+    FILE *file = fopen(path, "we");
+    for (char **entry = environ; file != NULL && *entry != NULL; entry++) {
+        if (raft_text_starts_with(*entry, "RAFTCTL_")) {
+            fprintf(file, "%s%c", *entry, '\0'); /* fclose() reports an error. */
+        }
+    }
+
+    if (file == NULL || fclose(file) != 0) {
+        fatal(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
+    }
+}
+
+/* Finds the home of the innermost test. A runner may have put its own directories before it. */
+static bool find_in_path(struct test_home *home)
+{
+    for (const char *at = getenv("PATH"); at != NULL && *at != '\0'; at += strspn(at, ":")) {
+        int bytes = (int)strcspn(at, ":");
+        raft_text_format(home->path, sizeof home->path, "%.*s", bytes, at);
+        if (fnmatch("*" HOME_PREFIX "?????\?/bin", home->path, 0) == 0) {
+            *strrchr(home->path, '/') = '\0';
+            return true;
+        }
+        at += bytes;
+    }
+    return false;
+}
+
+/* Sets the saved variables that are missing. */
+static void restore_environment(const struct test_home *home)
+{
+    /* After the test has ended, another user may create a directory of the same name. */
+    struct stat status;
+    if (lstat(home->path, &status) != 0 || status.st_uid != geteuid()) {
+        return;
+    }
+
+    FILE *file = fopen(test_home_file(home, ENVIRONMENT_FILE).text, "re");
+    if (file == NULL) {
+        return;
+    }
+
+    char *entry = NULL;
+    size_t room = 0;
+    while (getdelim(&entry, &room, '\0', file) > 0) {
+        char *value = entry;
+        const char *name = strsep(&value, "=");
+        int result = value != NULL ? setenv(name, value, 0) : 0;
+        ASSERT(result == 0);
+    }
+
+    free(entry);
+    (void)fclose(file); /* It was only read. */
+}
+
+void test_home_rejoin(void)
+{
+    static struct test_home home;
+    if (!find_in_path(&home)) {
+        return;
+    }
+
+    /* A test may choose another home, or change variables while it keeps these two. */
+    const char *chosen = getenv("RAFTCTL_HOME");
+    bool has_home = chosen != NULL && chosen[0] != '\0';
+    if (has_home && (strcmp(chosen, home.path) != 0 || getenv("RAFTCTL_TEST_WARNINGS") != NULL)) {
+        return;
+    }
+
+    /* Even a command that outlives its test must not reach the user's clusters. */
+    int result = setenv("RAFTCTL_HOME", home.path, 1);
+    ASSERT(result == 0);
+    restore_environment(&home);
 }

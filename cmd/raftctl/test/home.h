@@ -32,6 +32,18 @@ struct test_path test_home_file(const struct test_home *home, const char *name);
 /* Sets a variable for all later commands. An error is fatal. */
 void test_home_export(const struct call *call, const char *name, const char *value);
 
+/* Saves raftctl's variables in the home, for test_home_rejoin(). An error is fatal. */
+void test_home_save_environment(const struct call *call);
+
+/* Restores those variables if a test runner has dropped them. The home is then found through PATH,
+ * which runners pass on. Every command calls this first. */
+void test_home_rejoin(void);
+
+/* Notes that this command is a client of the cluster, if it runs in such a home. */
+void test_home_note_use(void);
+
+bool test_home_was_used(const struct test_home *home);
+
 /* Stops all clusters of the home. Returns an exit code. */
 int test_home_stop(const struct call *call);
 

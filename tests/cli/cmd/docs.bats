@@ -268,6 +268,16 @@ serve_tarball() {
   done
 }
 
+@test "the commands that end a test in raftctl-testing(7) restore a killed and a paused node" {
+  cluster_up 3
+  raftctl kill n1
+  raftctl pause n2
+  # shellcheck disable=SC2016 # The backquotes are Markdown.
+  steps=$(grep '^End each test with' "$CHECKOUT/man/raftctl-testing.7.md" | grep -oP '`\Kraftctl [^`]*')
+  while read -r -u 4 -a words; do "${words[@]}"; done 4<<< "$steps"
+  raftctl assert up all
+}
+
 @test "page: raftctl-troubleshooting(7)" {
   if is_whole; then cluster_up 3; else cluster_up 3 --timing wan; fi
   run_on_cluster raftctl-troubleshooting.7

@@ -51,7 +51,8 @@ selects prints  kv    sim --seed 1 --time 10s
 noted   prints  kv    sim --replay one.choices
 selects prints  bank  transfer n1
 selects prints  kv    campaign follower
-noted   refused kv    test 1 -- true
+noted   refused kv    test 1 -- raftctl allow unused
+noted   refused kv    allow crash
 selects refused kv    exec app -- true
 selects refused kv    proxy app
 selects prints  kv    partition n1

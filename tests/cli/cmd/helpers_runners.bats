@@ -24,6 +24,7 @@ def test_failover(cluster):
     cluster.start("load")
     cluster.start("exec", "app", "--", "sleep", 600)
     cluster("partition", "isolate", "app")
+    cluster("allow", "warning")  # sleep connects to no node
     cluster("put", "colour", "blue")
     assert cluster.kill_leader() not in cluster.followers()
     assert cluster("get", "colour") == "blue" and "127.0.0.1" in cluster.address("n1")
@@ -53,6 +54,7 @@ def test_idle(cluster):
     client = cluster.start("exec", "app", "--", "sh", "-c", "echo > started; exec sleep 600")
     cluster("partition", "isolate", "app")
     cluster("heal")
+    cluster("allow", "warning")
     pathlib.Path("started").read_text()
     client.send_signal(signal.SIGTSTP)
     os.waitpid(client.pid, os.WUNTRACED)
@@ -63,66 +65,49 @@ END
   mkfifo -m 666 started
   run -0 as_user /usr/bin/python3 -m pytest -q -W error --basetemp homes
   assert_output --partial 'test_app.py:8: UserWarning: raftctl: heal: warning: client app has never tried'
-  assert_output --partial '2 passed, 1 warning'
+  assert_output --partial '2 passed, 2 warnings'
 }
 
-@test "the fixture for pytest warns of a crash, or fails the test" {
+@test "the fixture for pytest fails a test after a crash, unless the test allows it" {
   cp "$testing/raftctl_pytest.py" conftest.py
   cat > test_app.py << 'END'
 import os, signal, pytest
 
-@pytest.mark.parametrize("fails", [False, True])
-def test_crash(cluster, fails):
-    cluster.fail_on_crash = fails
+@pytest.mark.parametrize("problem", ["crash", "warning"])
+def test_crash(cluster, problem):
+    cluster.strict = cluster.fail_on_crash = True
+    cluster("allow", problem)
     cluster.up(1)
     os.kill(int(cluster("status", "n1", "-o", "pid")), signal.SIGSEGV)
     cluster("wait", "down", "n1")
 END
   run -1 as_user /usr/bin/python3 -m pytest -q -W error::UserWarning --basetemp homes
   assert_output --partial '2 passed, 1 warning, 1 error'
-  assert_output --partial 'UserWarning: n1 of cluster default crashed: killed by signal 11'
+  assert_line --regexp '^ERROR .*test_crash.warning'
+  assert_output --partial 'UserWarning: allowed: n1 of cluster default crashed: killed by signal 11'
 }
 
-@test "the fixture for pytest shows a recorded warning, and fails a strict test" {
-  cp "$testing/raftctl_pytest.py" conftest.py
-  cat > test_app.py << 'END'
-import pytest
-
-@pytest.mark.parametrize("strict, hold", [(False, "10"), (True, "20"), (True, "10ms")])
-def test_hold(cluster, strict, hold):
-    cluster.strict = strict
-    cluster.up(1)
-    cluster.run("assert", "up", "n1", "--hold", hold)
-END
-  run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
-  assert_output --partial '3 passed, 2 warnings, 1 error'
-  assert_output --partial 'UserWarning: raftctl: assert: warning: --hold 10 means'
-  assert_output --partial 'ERROR at teardown of test_hold[True-20]'
-}
-
-@test "the fixture for pytest fails a strict test on an unexpected violation, and shows a rejected command" {
+@test "the fixture for pytest fails a test after a violation, a rejected command or a forgotten wait" {
   cp "$testing/raftctl_pytest.py" conftest.py
   write_unsafe_node
   cat > test_app.py << 'END'
-import pytest
-
-@pytest.mark.parametrize("expects", [False, True])
-def test_unsafe(cluster, expects):
-    cluster.strict = True
+def test_unsafe(cluster):
     cluster.up(3, "--", "python3", "unsafe.py")
-    while "UNSAFE" not in cluster.run("status").stdout:
+    while cluster.run("check").returncode != 10:
         cluster.run("put", "colour", "blue")
-    assert not expects or cluster.run("check").returncode == 10
 
 def test_typo(cluster):
-    cluster.strict = True
-    cluster.start("load", "--rte", 50)
+    cluster.start("load", "--rte", 50).wait()
+
+def test_forgotten(cluster):
+    cluster.up(1)
+    cluster.start("wait", "term>=1000", "--timeout", "10m")
 END
   run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
-  assert_output --regexp '3 passed, [0-9]+ warnings, 1 error'
-  assert_line --regexp '^ERROR .*test_unsafe.False'
-  assert_output --partial 'UserWarning: cluster default is UNSAFE, as the test has found'
-  assert_output --partial 'UserWarning: raftctl load --rte 50: rejected'
+  assert_output --partial '3 passed, 3 errors'
+  assert_output --partial 'cluster default is UNSAFE'
+  assert_output --partial 'raftctl load --rte 50: rejected'
+  assert_output --partial 'was still running'
 }
 
 @test "the clusters of pytest's fixtures stop when it is killed" {

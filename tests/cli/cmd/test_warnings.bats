@@ -51,13 +51,15 @@ assert_recorded() {
   assert_recorded 'no node can reach a running majority' wait converged
 }
 
-@test "a limit on failovers records a warning while a failover is under way" {
+@test "a limit on failovers does not hold while a failover is under way" {
   raftctl assert 'failovers<100'
   count=$(raftctl timeline --json | json '["failover_summary"]["count"]')
   raftctl kill "$old"
   raftctl assert 'failovers<100' "failovers=$count | down $old"
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
-  assert_recorded 'the failover that is under way' assert "failovers=$count"
+  run -11 raftctl assert "failovers=$count"
+  assert_output --partial 'a failover is under way'
+  run -124 raftctl wait "failovers=$count" -t 0.1
 }
 
 @test "healthy records a warning in a frozen cluster, unless the condition expects the freeze" {
@@ -110,11 +112,11 @@ assert_recorded() {
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS.notes" ]
 }
 
-@test "chaos that is stopped before its first fault is noted" {
+@test "chaos that is stopped before its first fault records a warning" {
   raftctl thaw
   "$RAFTCTL_BIN" chaos --faults none --for 2m &> "$RAFTCTL_HOME/out" 3>&- &
   until grep -qs seed "$RAFTCTL_HOME/out"; do kill -0 $!; poll_pause; done
   kill $!
   wait $! || true
-  grep 'before its first fault' "$RAFTCTL_TEST_WARNINGS.notes"
+  grep 'before its first fault' "$RAFTCTL_TEST_WARNINGS"
 }

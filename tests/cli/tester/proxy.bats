@@ -229,11 +229,11 @@ END
   refute_output --regexp 'warning|note:'
 }
 
-@test "cluster_proxy ends with its test, and --strict fails a test whose fault missed the client" {
+@test "cluster_proxy ends with its test, and cluster_down fails a test whose fault missed the client" {
   sed 's/^test/@test/' > inner.bats << END
 load $testing/load.bash
 setup() { cluster_up 2 && address=\$(cluster_proxy app n1); }
-teardown() { cluster_down --strict; }
+teardown() { cluster_down; }
 test "hit" { raftctl link app-n1 delay=1ms; curl -s "\$address/health"; }
 test "missed" { raftctl link app-n2 delay=1ms; curl -s "\$address/health"; }
 test "invalid" { run cluster_proxy app n3; [[ \$status == 4 && \$output == *n3* ]]; }

@@ -118,10 +118,14 @@ END
   assert grep -q 'never tried to connect' own.txt
 }
 
-@test "test notes, without failing, that no client has ever connected to a node" {
+@test "test fails if nothing has used the cluster, unless the nodes run the user's program" {
   require_pidfd_getfd
-  run -0 raftctl test 1 -- raftctl put colour blue
-  assert_line --regexp '^raftctl: test: note: app never connected.*RAFTCTL_ADDRESSES'
+  run -11 raftctl test 1 -- raftctl status
+  assert_line --regexp '^raftctl: test: app never connected.*RAFTCTL_ADDRESSES'
+  run -11 raftctl test 1 --like etcd -- true
+  run -0 raftctl test 1 -- raftctl allow unused
+  run -0 raftctl test 1 -- env RAFTCTL_TEST_WARNINGS= raftctl put colour blue
+  run -0 raftctl test -f - -- true <<< "{nodes: 1, program: python3 $CHECKOUT/clusters/own/raft.py}"
 
   for client in '' 'raftctl exec worker --'; do
     run -0 run_script 1 << END
@@ -129,8 +133,20 @@ $client curl -sf "http://\$RAFTCTL_ADDRESSES/health"
 raftctl down
 raftctl up -d
 END
-    refute_output --partial note:
+    refute_output --partial 'never connected'
   done
+}
+
+@test "the commands of a runner that filters variables reach the cluster of the test" {
+  require_pidfd_getfd
+  run -11 run_script 1 << 'END'
+filtered() { env -i PATH="/nowhere:$PATH" HOME="$PWD" XDG_RUNTIME_DIR="$PWD" "$@"; }
+filtered raftctl put colour blue
+[[ $(filtered RAFTCTL_HOME="$RAFTCTL_HOME" raftctl get colour) == blue ]]
+filtered raftctl exec worker -- curl -sf "http://$RAFTCTL_ADDRESSES/health"
+filtered raftctl partition isolate app
+END
+  assert_output --partial 'app has never tried to connect'
 }
 
 @test "heal --reset notes that another worker has removed its fault, and a note keeps its label" {
@@ -151,6 +167,7 @@ END
 @test "a plain heal notes that another process has healed its worker's fault" {
   require_pidfd_getfd
   run -0 run_script 2 << 'END'
+raftctl allow unused
 other_worker() { (raftctl heal && true); }
 raftctl link n1-n2 delay=1ms
 raftctl heal
@@ -169,6 +186,7 @@ END
 @test "a fault on a client of a second server is refused, unless the client has a proxy" {
   require_pidfd_getfd
   run -0 run_script 1 << 'END'
+raftctl allow unused
 export RAFTCTL_CLUSTER=db
 raftctl up 1 -d --like etcd
 raftctl exec worker -- true
@@ -223,9 +241,9 @@ END
 }
 
 @test "test reads a cluster file from a pipe" {
-  run -0 --separate-stderr raftctl test -f - -- raftctl status -o id <<< 'nodes: 2'
+  run -0 --separate-stderr raftctl test -f - -- sh -c 'raftctl allow unused && raftctl status -o id' <<< 'nodes: 2'
   assert_output $'n1\nn2'
-  run -0 --separate-stderr raftctl test -f <(echo 'nodes: 1') -- raftctl status -o id
+  run -0 --separate-stderr raftctl test -f <(echo 'nodes: 1') -- sh -c 'raftctl allow unused && raftctl status -o id'
   assert_output n1
 }
 
@@ -350,8 +368,8 @@ END
   assert [ ! -e started ]
 
   # An empty entry of PATH is the current directory.
-  ln -s /bin/true runner
-  PATH=$PATH: run -0 raftctl test 1 -- runner
+  ln -s /bin/sh runner
+  PATH=$PATH: run -0 raftctl test 1 -- runner -c 'raftctl allow unused'
 }
 
 @test "under test, a naive retry writes twice to etcd, and a correct one does not" {

@@ -15,7 +15,6 @@ def send_put(client, value):
 
 
 def test_etcd_client_sees_faults(cluster):
-    cluster.strict = True
     cluster.up(1, "--like", "etcd")
     cluster("put", "k", "first")
     [address] = cluster.proxy("app")
@@ -45,7 +44,6 @@ def test_etcd_client_sees_faults(cluster):
 
 
 def test_strict_mode_rejects_a_missed_fault(cluster):
-    cluster.strict = True
     cluster.up(1)
     cluster.proxy("app")
     cluster("partition", "isolate", "app")

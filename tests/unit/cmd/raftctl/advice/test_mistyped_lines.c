@@ -200,6 +200,7 @@ static const char *const lines[] = {
     "exec n2 -- true",
     "proxy app n2",
     "proxy leader",
+    "allow crash",
     /* The words of other tools. */
     "get pods",
     "delete colour",

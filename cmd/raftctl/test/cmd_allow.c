@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MIT */
+/* allow: names the problems that must not fail the present test (common/test_verdict.h). */
+#include <errno.h>
+#include <string.h>
+
+#include "common/test_verdict.h"
+
+static void check_allow(struct call *call);
+static int run_allow(struct call *call);
+
+const struct command command_allow = {
+    .name = "allow",
+    .group = GROUP_TOOLS,
+    .summary = "name the problems that a test expects",
+    .usage = "PROBLEM...",
+    .details = "Keeps these problems from failing the present test, in bats, in pytest or under\n"
+               "`raftctl test`. Tests that share a cluster also share what they allow.\n"
+               "  `violation`  An invariant of Raft is violated.\n"
+               "  `crash`      A node crashes.\n"
+               "  `warning`    The test may not have tested anything.\n"
+               "  `unused`     Nothing uses the cluster of `raftctl test`.\n"
+               "\n"
+               "Examples:\n"
+               "  raftctl allow crash",
+    .completes = "violation|crash|warning|unused",
+    .completes_rest = "violation|crash|warning|unused",
+    .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
+    .args_min = 1,
+    .args_max = -1,
+    .check = check_allow,
+    .run = run_allow,
+};
+
+static void check_allow(struct call *call)
+{
+    for (int i = 0; i < call->argc; i++) {
+        if (!test_verdict_is_kind(call->argv[i])) {
+            fatal(call, EXIT_USAGE,
+                  "unknown problem \"%s\": expected violation, crash, warning or unused",
+                  call->argv[i]);
+        }
+    }
+}
+
+static int run_allow(struct call *call)
+{
+    if (!test_is_running()) {
+        fatal(call, EXIT_REFUSED,
+              "no test is running; run this after cluster_up in bats, through the cluster fixture "
+              "in pytest, or under raftctl test");
+    }
+
+    for (int i = 0; i < call->argc; i++) {
+        if (!test_verdict_allow(call->argv[i])) {
+            fatal(call, exit_of_errno(errno), "cannot write beside $RAFTCTL_TEST_WARNINGS: %s",
+                  strerror(errno));
+        }
+    }
+    return EXIT_DONE;
+}
