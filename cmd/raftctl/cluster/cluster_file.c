@@ -113,7 +113,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
     return code;
 }
 
-void cluster_file_warn_unused(const struct call *call, uint32_t nodes)
+void cluster_file_warn_unused(const struct call *call)
 {
     const char *path = find_default();
     if (path == NULL || load(call, path, true) != EXIT_DONE) {
@@ -123,10 +123,10 @@ void cluster_file_warn_unused(const struct call *call, uint32_t nodes)
     /* `up N` replaces the number of nodes on purpose, so that setting needs no warning. */
     const uint32_t used = RAFT_SPEC_GIVEN_NAME | RAFT_SPEC_GIVEN_COUNT;
     if ((last_file.given & ~used) != 0) {
-        call_warn(
-            call,
-            "up %u ignores the settings in %s, except its name; omit the node count to use them",
-            nodes, path);
+        call_warn(call,
+                  "cluster %s was not created from %s, and keeps its own settings; to delete its "
+                  "data and use the file, add --fresh",
+                  call->paths.name, path);
     }
 }
 

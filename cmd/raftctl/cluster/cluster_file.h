@@ -24,9 +24,8 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
  * no file or no name in it. Returns an exit code. */
 int cluster_file_name(const struct call *call, char *name, size_t bytes);
 
-/* For `up N`, which takes only the name from ./raftctl.yaml: warns if the file has more settings.
- */
-void cluster_file_warn_unused(const struct call *call, uint32_t nodes);
+/* For `up N` on a cluster that ./raftctl.yaml has not created: warns if the file has settings. */
+void cluster_file_warn_unused(const struct call *call);
 
 /* Projects in two folders may mean the same cluster, such as "default". This remembers that the
  * file in the working directory has made the cluster, if `path` is that file. */

@@ -79,7 +79,7 @@ bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX])
     return read_record(paths, "created-from", path) || read_record(paths, "origin", path);
 }
 
-static bool was_created_from(const struct raft_paths *paths, const char *file)
+bool project_was_created_from(const struct raft_paths *paths, const char *file)
 {
     char path[PATH_MAX];
     return project_find_origin(paths, path) && raft_file_is_same(path, file);
@@ -121,7 +121,7 @@ static bool find_project(const struct call *call, struct project *project)
     for (uint32_t i = 0; i < clusters.count && !is_found; i++) {
         must(clusters_call(call, clusters.names[i], &other));
         memcpy(project->cluster, other.paths.name, sizeof project->cluster);
-        is_found = was_created_from(&other.paths, project->file) &&
+        is_found = project_was_created_from(&other.paths, project->file) &&
                    may_name(project->file, project->cluster);
     }
 
@@ -227,7 +227,7 @@ static bool was_created_outside(const struct call *call, const char *file)
     char directory[PATH_MAX];
     raft_text_format(directory, sizeof directory, "%.*s", (int)(strrchr(file, '/') - file), file);
     return read_record(&call->paths, "created-in", there) && !is_within(there, directory) &&
-           !was_created_from(&call->paths, file);
+           !project_was_created_from(&call->paths, file);
 }
 
 /* A parent directory such as /tmp may contain the files of other users. */

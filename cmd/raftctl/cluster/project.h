@@ -25,6 +25,8 @@ void project_record_creation(const struct call *call, const char *file);
 /* Finds the cluster file from which the cluster was created. False: none is recorded. */
 bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX]);
 
+bool project_was_created_from(const struct raft_paths *paths, const char *file);
+
 /* Returns whether there is a project whose cluster differs from that of the call. */
 bool project_find_other(const struct call *call, struct project *project);
 

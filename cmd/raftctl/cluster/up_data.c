@@ -262,7 +262,14 @@ static bool file_differs(const struct up *up, const struct raft_spec *spec, char
     if (up_tuning_is_open(up, spec)) {
         up_tuning_copy(&named, &up->file->spec);
     }
-    return raft_spec_file_differs(up->file, &named, text, bytes);
+
+    /* A node count replaces `nodes: N`, and find_difference() has compared it. */
+    static struct raft_spec_file wanted; /* too large for a stack */
+    wanted = *up->file;
+    if (up->nodes != 0 && (wanted.given & RAFT_SPEC_GIVEN_NODES) == 0) {
+        wanted.spec.nodes_count = 0;
+    }
+    return raft_spec_file_differs(&wanted, &named, text, bytes);
 }
 
 /* Compares the options whose value is a word. */

@@ -213,7 +213,7 @@ static void write_command(const struct up *up, const struct dropped *dropped, ch
         }
     }
 
-    /* With a number of nodes, `up` reads ./raftctl.yaml only if -f names it. */
+    /* With -c and a number of nodes, `up` reads ./raftctl.yaml only if -f names it. */
     if (up->file != NULL && !options_given(options, "file") && !options_given(options, "like")) {
         append(text, TEXT_BYTES, " -f %s", raft_quote_word(up->path).text);
     }

@@ -178,18 +178,35 @@ n4	n4"
   assert_equal "$(raftctl status --json | json '["voters"]')" 3
 }
 
-@test "up N warns that it ignores the settings of ./raftctl.yaml" {
+@test "up N takes everything but the number of nodes from ./raftctl.yaml" {
   cd "$RAFTCTL_HOME"
-  file raftctl.yaml 'name: shop' 'nodes: 1' 'app: bank'
+  file raftctl.yaml 'name: shop' 'nodes: 2' 'app: bank'
+  raftctl up 1 -d
+  assert_equal "$(raftctl status -o id)" n1
+  raftctl bank credit 5
+
+  raftctl down
+  file raftctl.yaml 'name: shop' 'nodes: 2' 'app: bank' 'timing: wan'
+  raftctl up 1 -d
+  assert grep -q '"timing": "wan"' data/shop/cluster.json
+
+  file raftctl.yaml 'name: list' 'nodes: [{id: 1}, {id: 2}]'
+  run -2 raftctl up 1 -d
+  assert_output --partial 'omit the node count'
+}
+
+@test "up N ignores ./raftctl.yaml with a name or a program, and for a cluster that it has not created" {
+  cd "$RAFTCTL_HOME"
+  raftctl up 1 -d
+  raftctl down
+  file raftctl.yaml 'program: sh -c "exit 1"'
   run -0 raftctl up 1 -d
-  assert_line --partial 'warning: up 1 ignores the settings in raftctl.yaml, except its name'
-  run -0 raftctl up 1 -d # The cluster exists.
-  refute_output --partial ignores
-  run -0 raftctl -c other up 1 -d
-  refute_output --partial ignores
-  file raftctl.yaml 'name: blog' 'nodes: 1'
-  run -0 raftctl up 1 -d
-  refute_output --partial ignores
+  assert_line --partial 'was not created from raftctl.yaml'
+
+  raftctl -c named up 1 -d
+  RAFTCTL_CLUSTER=variable raftctl up 1 -d
+  file raftctl.yaml 'name: own' 'nodes: [{id: 1}, {id: 2}]'
+  raftctl up 1 -d -- python3 "$CHECKOUT/clusters/own/raft.py"
 }
 
 @test "options of up override the environment, which overrides ./raftctl.yaml" {
