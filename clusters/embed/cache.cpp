@@ -5,6 +5,9 @@
 //     cache ID DIRECTORY PORT MEMBERS
 //
 // It serves lines over TCP on this port, on any node: set KEY VALUE, get KEY, del KEY.
+// All nodes need the same file `key` in their working directory:
+//
+//     (set -C; umask 077; head -c 32 /dev/urandom > key)
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -141,6 +144,7 @@ int main(int argc, char **argv)
     raftctl_config config = {};
     config.size = sizeof config, config.cluster = "cache", config.id = uint32_t(std::atoi(argv[1]));
     config.directory = argv[2], config.members = argv[4], config.context = &cache;
+    config.key_file = "key";
     config.apply = apply, config.query = query, config.snapshot = snapshot, config.restore = restore;
     node = raftctl_open(&config, why, sizeof why);
     if (node == nullptr)

@@ -5,9 +5,10 @@ import ctypes
 import json
 import os
 import sys
+import tempfile
 import traceback
 
-lib = ctypes.CDLL("libraftctl-node.so.1")
+lib = ctypes.CDLL("libraftctl-node.so.2")
 pointer, size = ctypes.c_void_p, ctypes.c_size_t
 for name in "raftctl_config_new", "raftctl_open":
     getattr(lib, name).restype = pointer
@@ -171,8 +172,11 @@ class Dict:
 if __name__ == "__main__":
     folder, port = sys.argv[1], int(sys.argv[2])
     places = " ".join(f"{i}=127.0.0.1:{port + i}" for i in (1, 2, 3))
-    nodes = [Dict(cluster="dict", id=i, members=places, directory=f"{folder}/n{i}")
-             for i in (1, 2, 3)]
+    # Only this user can read the file. Nodes in separate processes need a key that lasts.
+    with tempfile.NamedTemporaryFile(buffering=0) as key:
+        key.write(os.urandom(32))
+        nodes = [Dict(cluster="dict", id=i, members=places, directory=f"{folder}/n{i}",
+                      key_file=key.name) for i in (1, 2, 3)]
     for node, colour in zip(nodes, ("green", "red", "blue")):
         print("put", colour, "after", node.put("colour", colour))
     print("get", [node.get("colour") for node in nodes])

@@ -27,14 +27,16 @@
 #include "copy.h"
 #include "log/directory.h"
 #include "log/origin.h"
+#include "log/unverified.h"
 #include "node/founding/folders.h"
 #include "parts.h"
 #include "server/errors.h"
-#include "spec/unverified.h"
 
 /* WITH_MESSAGE(copy, error, format, ..) writes copy->message and returns `error`. The message is
  * shown only if that is not RAFT_OK. */
 #define WITH_MESSAGE(copy, ...) raft_text_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
+
+enum { EXIT_UNHEALTHY = 11 }; /* as raftctl's code for an inconclusive result */
 
 static int finish_job(struct copy *copy, const char *name, enum raft_error error)
 {
@@ -216,13 +218,21 @@ static enum raft_error copy_to_scratch(const struct node_options *options,
     return error;
 }
 
+static void find_unverified(const char *directory, struct copy *copy, struct raft_unverified *found)
+{
+    raft_unverified_find(directory, copy->state.snapshot.index, found);
+    if (found->newest > copy->doubts.unverified) {
+        copy->doubts.unverified = found->newest;
+        raft_text_format(copy->doubts.directory, sizeof copy->doubts.directory, "%s", directory);
+    }
+}
+
 /* An embedded node has these files beside its store, or in the parent of "log". The snapshot may
  * also have come from another node, whose directory is next to this one in a local cluster. */
 static void warn_if_unverified(const char *data, struct copy *copy)
 {
     static struct raft_unverified found; /* large */
-    const raft_index end = copy->state.snapshot.index;
-    raft_unverified_find(data, end, &found);
+    find_unverified(data, copy, &found);
 
     char parent[PATH_MAX];
     if (realpath(data, parent) == NULL) {
@@ -232,7 +242,7 @@ static void warn_if_unverified(const char *data, struct copy *copy)
     bool is_log = strcmp(basename(parent), "log") == 0;
     const char *above = dirname(parent);
     if (is_log) {
-        raft_unverified_find(above, end, &found);
+        find_unverified(above, copy, &found);
     }
 
     DIR *names = opendir(above);
@@ -240,11 +250,10 @@ static void warn_if_unverified(const char *data, struct copy *copy)
         char sibling[PATH_MAX];
         raft_text_format(sibling, sizeof sibling, "%s/%s", above, name);
         if (name[0] == 'n' && raft_text_node(name) != 0) {
-            raft_unverified_find(sibling, end, &found);
+            find_unverified(sibling, copy, &found);
         }
     }
 
-    copy->unverified = found.newest;
     if (found.oldest != 0) {
         (void)fprintf(
             stderr,
@@ -287,6 +296,33 @@ static enum raft_error send_backup(struct copy *copy, const char *file)
     return error;
 }
 
+/* A node that is cut off, or was removed, still runs on data that gets older. */
+static void check_health(const struct raft_spec *spec, struct copy *copy)
+{
+    char reason[HEALTH_REASON_BYTES];
+    copy->doubts.is_unhealthy = reports_unhealthy(spec, copy->identity.node, reason);
+    if (!copy->doubts.is_unhealthy) {
+        return;
+    }
+
+    (void)fprintf(stderr,
+                  "raftnode: backup: warning: the backup may lack later writes, so back up another "
+                  "node too. n%u is unhealthy: ",
+                  copy->identity.node);
+    raft_text_print(stderr, reason);
+    (void)fputc('\n', stderr);
+}
+
+static enum raft_error write_description(struct copy *copy,
+                                         const struct raft_log_description *description)
+{
+    enum raft_error error = raft_log_describe(copy->to, description);
+    if (error == RAFT_OK && copy->doubts.is_unhealthy) {
+        error = raft_log_mark_unhealthy(copy->to);
+    }
+    return WITH_MESSAGE(copy, error, "cannot write the backup: %s", raft_error_text(error));
+}
+
 static int back_up(const struct node_options *options)
 {
     static struct copy copy;
@@ -303,13 +339,17 @@ static int back_up(const struct node_options *options)
     (void)snprintf(path, sizeof path, "%s", file);
 
     error = open_data(options, spec, &copy);
+    bool is_running = !options->offline && description.written_ns == 0;
+    if (error == RAFT_OK && is_running && spec != NULL) {
+        check_health(spec, &copy);
+    }
+
     if (error == RAFT_OK) {
         error = is_stream ? copy_to_scratch(options, spec, &copy) : copy_log(&copy, dirname(path));
     }
     if (error == RAFT_OK) {
         warn_if_unverified(options->data, &copy);
-        error = raft_log_describe(copy.to, &description);
-        error = WITH_MESSAGE(&copy, error, "cannot write the backup: %s", raft_error_text(error));
+        error = write_description(&copy, &description);
     }
     if (error == RAFT_OK) {
         error = is_stream ? send_backup(&copy, file)
@@ -322,7 +362,8 @@ static int back_up(const struct node_options *options)
                       copy.identity.node, copy.state.last);
     }
 
-    return finish_job(&copy, "backup", error);
+    int code = finish_job(&copy, "backup", error);
+    return code == 0 && copy.doubts.is_unhealthy ? EXIT_UNHEALTHY : code;
 }
 
 /* Finds the owner for data that root creates: the first owner other than root of the folder, its
@@ -592,6 +633,8 @@ static int recover(struct node_options *options)
     }
     if (options->spec != NULL) {
         use_members_of_file(&copy, &parts.spec);
+    } else {
+        copy.places_count = 0; /* The original cluster may still run at the stored addresses. */
     }
     if (error == RAFT_OK) {
         error = append_new_config(&copy);

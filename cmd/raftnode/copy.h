@@ -13,6 +13,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
+#include "former.h"
 #include "log/description.h"
 #include "node/metadata.h"
 
@@ -28,9 +29,9 @@ struct copy {
     struct raft_config config; /* the newest one that copy_log() found; count 0 = none */
     struct raft_member_place places[RAFT_NODES_MAX]; /* the members' endpoints in `config` */
     uint32_t places_count;
-    raft_index unverified; /* an earlier snapshot whose data the source may lack; 0 = none */
-    struct raft_log *to;   /* the new store */
-    int fd;                /* its file; 0 = none */
+    struct doubts doubts; /* about the data of `from` */
+    struct raft_log *to;  /* the new store */
+    int fd;               /* its file; 0 = none */
     char message[COPY_MESSAGE_BYTES];
 };
 

@@ -123,6 +123,9 @@ static enum raft_error open_backup(const struct node_options *options, struct co
                       copy->identity.node, copy->state.last, copy->identity.cluster,
                       copy->label.founding);
         print_description(&copy->description);
+        if (copy->doubts.is_unhealthy) {
+            (void)fputs("warning: its node was unhealthy, so it may lack later writes\n", stderr);
+        }
     }
 
     return error;

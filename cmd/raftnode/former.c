@@ -18,9 +18,11 @@
 #include "base/text.h"
 #include "copy.h"
 #include "log/directory.h"
+#include "log/unverified.h"
 #include "supervisor/spawn.h"
 
-#define FORMER ".former."
+#define FORMER  ".former."
+#define HEALTHY ".healthy"
 
 /* What the file is, compared with the new backup. */
 enum relation { SUPERSEDED, UNRELATED, AHEAD, VERIFIED, RELATIONS };
@@ -29,6 +31,12 @@ static const char *const reasons[RELATIONS] = {[UNRELATED] = "is not a backup of
                                                [AHEAD] = "has entries that the new backup lacks",
                                                [VERIFIED] =
                                                    "is from before a state that was not verified"};
+
+struct comparison {
+    enum relation relation;
+    bool is_unhealthy;   /* the file is the backup of such a node */
+    raft_index snapshot; /* of the file */
+};
 
 static bool is_same_cluster(const struct copy *old, const struct copy *new)
 {
@@ -63,7 +71,19 @@ static bool has_last_entry(struct copy *new, struct copy *old)
     return ours.hash == 0 || theirs.hash == 0 || ours.hash == theirs.hash;
 }
 
-static enum relation compare_files(const char *file, int backup_fd, raft_index unverified)
+static enum relation find_relation(struct copy *old, struct copy *new, raft_index unverified)
+{
+    if (!is_same_cluster(old, new) || old->label.founding != new->label.founding) {
+        return UNRELATED;
+    }
+
+    if (!has_last_entry(new, old)) {
+        return AHEAD;
+    }
+    return unverified != 0 && old->state.snapshot.index <= unverified ? VERIFIED : SUPERSEDED;
+}
+
+static struct comparison compare_files(const char *file, int backup_fd, raft_index unverified)
 {
     static struct copy old; /* large */
     static struct copy new;
@@ -71,40 +91,38 @@ static enum relation compare_files(const char *file, int backup_fd, raft_index u
     raft_text_format(path, sizeof path, "/proc/self/fd/%d", backup_fd);
     if (copy_open_file(&old, file, NULL) != RAFT_OK ||
         copy_open_file(&new, path, NULL) != RAFT_OK) {
-        return UNRELATED;
+        return (struct comparison){.relation = UNRELATED};
     }
 
-    if (!is_same_cluster(&old, &new) || old.label.founding != new.label.founding) {
-        return UNRELATED;
-    }
-
-    if (!has_last_entry(&new, &old)) {
-        return AHEAD;
-    }
-    return unverified != 0 && old.state.snapshot.index <= unverified ? VERIFIED : SUPERSEDED;
+    return (struct comparison){.relation = find_relation(&old, &new, unverified),
+                               .is_unhealthy = old.doubts.is_unhealthy,
+                               .snapshot = old.state.snapshot.index};
 }
 
 /* LMDB may crash on a damaged file, which must not prevent every later backup. So a child process
  * reads the file. */
-static enum relation find_relation(const char *file, int backup_fd, raft_index unverified)
+static struct comparison compare_safely(const char *file, int backup_fd, raft_index unverified)
 {
-    int unused = -1;
-    pid_t pid = raft_spawn_worker(&unused);
+    struct comparison found = {.relation = UNRELATED};
+    int fd = -1;
+    pid_t pid = raft_spawn_worker(&fd);
+    if (pid < 0) {
+        return found;
+    }
+
     if (pid == 0) {
         (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO); /* for a crash */
-        _exit((int)compare_files(file, backup_fd, unverified));
+        found = compare_files(file, backup_fd, unverified);
+        _exit(write(fd, &found, sizeof found) == (ssize_t)sizeof found ? 0 : 1);
     }
 
-    if (pid < 0) {
-        return UNRELATED;
+    (void)waitpid(pid, NULL, 0); /* Only a child that has succeeded writes to the pipe. */
+    if (read(fd, &found, sizeof found) != (ssize_t)sizeof found) {
+        found = (struct comparison){.relation = UNRELATED};
     }
 
-    raft_file_close(&unused);
-    int status = 0;
-    if (waitpid(pid, &status, 0) != pid || !WIFEXITED(status) || WEXITSTATUS(status) >= RELATIONS) {
-        return UNRELATED;
-    }
-    return (enum relation)WEXITSTATUS(status);
+    raft_file_close(&fd);
+    return found;
 }
 
 struct former_files {
@@ -142,47 +160,133 @@ static bool add_name(const char *file, const char *kept)
     return link(file, kept) == 0 || (errno != EEXIST && rename(file, kept) == 0);
 }
 
-static void warn_of_kept_file(const char *file, const char *kept, enum relation relation)
+/* A new name must be durable before the old one goes. */
+static bool sync_directory_of(const char *file)
 {
-    const struct former_files found = find_former_files(file);
-    char text[2 * PATH_MAX + 256];
-    raft_text_format(text, sizeof text,
-                     "raftnode: backup: warning: the former %s %s, so it is kept as %s. Such files "
-                     "stay until you delete them (%" PRIu64 " file%s, %.2f MB)",
-                     file, reasons[relation], kept, found.count, raft_plural(found.count),
-                     (double)found.bytes / 1e6);
-    raft_text_print(stderr, text);
-    (void)fputc('\n', stderr);
-}
-
-bool keep_former_file(const char *file, int backup_fd, raft_index unverified)
-{
-    struct stat status;
-    if (lstat(file, &status) != 0) {
-        return errno == ENOENT;
-    }
-
-    enum relation relation =
-        status.st_size == 0 ? SUPERSEDED : find_relation(file, backup_fd, unverified);
-    if (relation == SUPERSEDED) {
-        return true;
-    }
-
-    char kept[PATH_MAX + 32];
-    raft_text_format(kept, sizeof kept, "%s" FORMER "%" PRIu64, file,
-                     find_former_files(file).last_number + 1);
-    if (!add_name(file, kept)) {
-        return false;
-    }
-
-    /* The new name must be durable before the old one goes. */
     char path[PATH_MAX];
     raft_text_format(path, sizeof path, "%s", file);
     if (raft_directory_sync(dirname(path)) != RAFT_OK) {
         errno = EIO;
         return false;
     }
+    return true;
+}
 
-    warn_of_kept_file(file, kept, relation);
+static void print_warning(const char *text)
+{
+    (void)fputs("raftnode: backup: warning: ", stderr);
+    raft_text_print(stderr, text);
+    (void)fputc('\n', stderr);
+}
+
+static void warn_of_kept_file(const char *file, const char *source, const char *kept,
+                              enum relation relation)
+{
+    const struct former_files found = find_former_files(file);
+    const char *rule = relation == VERIFIED ? "Later backups keep only three such files"
+                                            : "Such files stay until you delete them";
+    char text[2 * PATH_MAX + 256];
+    raft_text_format(text, sizeof text,
+                     "the former %s %s, so it is kept as %s. %s (%" PRIu64 " file%s, %.2f MB)",
+                     source, reasons[relation], kept, rule, found.count, raft_plural(found.count),
+                     (double)found.bytes / 1e6);
+    print_warning(text);
+}
+
+/* Adds FILE.former.NUMBER to the files that are kept because of an unverified state, and deletes
+ * those that need not stay. Its loss is the largest that the node has seen since its snapshot. */
+static void limit_verified_files(const char *file, uint64_t number, raft_index snapshot,
+                                 const struct doubts *doubts)
+{
+    struct raft_retention retention;
+    raft_unverified_retention(doubts->directory, &retention);
+    uint64_t lost_bytes = raft_retention_find_loss(&retention, snapshot, doubts->unverified + 1);
+
+    const char *slash = strrchr(file, '/');
+    const char *name = slash != NULL ? slash + 1 : file;
+    raft_text_format(retention.list, sizeof retention.list, "%.*s.%s.unverified",
+                     (int)(name - file), file, name);
+    raft_text_format(retention.prefix, sizeof retention.prefix, "%s" FORMER, file);
+    retention.suffix = "";
+
+    /* A file that is not listed just stays. */
+    if (raft_retention_add(&retention, number, lost_bytes)) {
+        raft_retention_prune(&retention);
+    }
+}
+
+/* Keeps `source`, which is the file itself or its FILE.healthy, as FILE.former.N. */
+static bool keep_numbered(const char *file, const char *source, const struct comparison *found,
+                          const struct doubts *doubts)
+{
+    uint64_t number = find_former_files(file).last_number + 1;
+    char kept[PATH_MAX + 32];
+    raft_text_format(kept, sizeof kept, "%s" FORMER "%" PRIu64, file, number);
+    if (!add_name(source, kept) || !sync_directory_of(file)) {
+        return false;
+    }
+
+    if (found->relation == VERIFIED) {
+        limit_verified_files(file, number, found->snapshot, doubts);
+    }
+
+    warn_of_kept_file(file, source, kept, found->relation);
+    return true;
+}
+
+/* Removes FILE.healthy, which the file is about to replace. Unless the new backup supersedes it,
+ * it gets a number. */
+static bool clear_healthy(const char *file, const char *healthy, int backup_fd,
+                          const struct doubts *doubts)
+{
+    struct stat status;
+    if (lstat(healthy, &status) != 0) {
+        return errno == ENOENT;
+    }
+
+    const struct comparison found = compare_safely(healthy, backup_fd, doubts->unverified);
+    if (found.relation != SUPERSEDED && !keep_numbered(file, healthy, &found, doubts)) {
+        return false;
+    }
+    return unlink(healthy) == 0 || errno == ENOENT;
+}
+
+static bool keep_healthy(const char *file, int backup_fd, const struct doubts *doubts)
+{
+    char healthy[PATH_MAX + sizeof HEALTHY];
+    raft_text_format(healthy, sizeof healthy, "%s" HEALTHY, file);
+    if (!clear_healthy(file, healthy, backup_fd, doubts)) {
+        return false;
+    }
+
+    if (!add_name(file, healthy) || !sync_directory_of(file)) {
+        return false;
+    }
+
+    char text[2 * PATH_MAX + 64];
+    raft_text_format(text, sizeof text, "the former %s is kept as %s", file, healthy);
+    print_warning(text);
+    return true;
+}
+
+bool keep_former_file(const char *file, int backup_fd, const struct doubts *doubts)
+{
+    struct stat status;
+    if (lstat(file, &status) != 0) {
+        return errno == ENOENT;
+    }
+
+    if (status.st_size == 0) {
+        return true;
+    }
+
+    const struct comparison found = compare_safely(file, backup_fd, doubts->unverified);
+    if (found.relation != SUPERSEDED) {
+        return keep_numbered(file, file, &found, doubts);
+    }
+
+    if (doubts->is_unhealthy && !found.is_unhealthy) {
+        return keep_healthy(file, backup_fd, doubts);
+    }
     return true;
 }

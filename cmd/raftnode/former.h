@@ -2,17 +2,29 @@
  *
  * Protects the file that --backup is about to replace. Only an earlier backup of the same history
  * may go. Any other file may be the last copy of its data, so it is kept as FILE.former.N.
+ *
+ * An earlier backup stays too if the new one is in doubt:
+ * - If it is from before a state that was not verified, it becomes FILE.former.N. Three such files
+ *   are kept (log/retention.h), and .FILE.unverified lists them.
+ * - If only the new backup is from an unhealthy node, it becomes FILE.healthy.
  */
 #ifndef RAFTNODE_FORMER_H
 #define RAFTNODE_FORMER_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 #include "raft/types.h"
 
-/* Gives the file that name and warns, unless the closed store in `backup_fd` supersedes it. That
- * store's state may lack data of the snapshot with the index `unverified`; 0 = there is none. The
+/* Why a new backup may lack data. */
+struct doubts {
+    raft_index unverified;    /* an earlier snapshot whose data it may lack; 0 = none */
+    char directory[PATH_MAX]; /* of the node that has saved that snapshot */
+    bool is_unhealthy;        /* its node */
+};
+
+/* Gives the file another name and warns, unless the closed store in `backup_fd` supersedes it. The
  * caller holds the lock of the directory. False: errno has the reason. */
-bool keep_former_file(const char *file, int backup_fd, raft_index unverified);
+bool keep_former_file(const char *file, int backup_fd, const struct doubts *doubts);
 
 #endif

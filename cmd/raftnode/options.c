@@ -37,7 +37,7 @@ static const struct option_line rows[] = {
     {"ready-fd", "N", KIND_FD, AT(ready_fd),
      "write \"ok\" or \"error MESSAGE\" to this descriptor after startup"},
     {"udp-fd", "N", KIND_FD, AT(udp_fd), "an already bound UDP socket (default: bind one)"},
-    {"key", "FILE", KIND_TEXT, AT(key), "the cluster's shared key (default: none)"},
+    {"key", "FILE", KIND_TEXT, AT(key), "the cluster's shared key, or none; required with --spec"},
     {"fresh", NULL, KIND_FLAG, AT(fresh), "the cluster is new: hold an election immediately"},
     {"start", "FILE", KIND_TEXT, AT(start),
      "the initial state of a fresh, empty node (start.json)"},
@@ -59,7 +59,7 @@ static const struct option_line rows[] = {
      "with --dump: print only where the log ends, even while the node runs"},
     {"backup", "FILE", KIND_TEXT, AT(backup),
      "back up --data, even while its node runs, and exit; - is stdout"},
-    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: do not warn if the node is stopped"},
+    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: accept a stopped or unhealthy node"},
     {"recover", "COPY", KIND_TEXT, AT(recover),
      "bootstrap a cluster in --data from a backup or directory, and exit; - is stdin"},
     {"other-cluster", NULL, KIND_FLAG, AT(other_cluster),
@@ -365,7 +365,7 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
 
 void print_help(void)
 {
-    puts("usage: raftnode --spec FILE --id ID --data DIR [OPTION]...\n"
+    puts("usage: raftnode --spec FILE --id ID --data DIR --key FILE [OPTION]...\n"
          "       raftnode CONFIG INDEX [--data DIR] [OPTION]...\n"
          "       raftnode --dump DIR|BACKUP [--first A] [--last B] [--json]\n"
          "       raftnode [--spec FILE] --data DIR --backup FILE\n"

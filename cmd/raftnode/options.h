@@ -15,7 +15,7 @@ struct node_options {
     const char *table;    /* NULL: a private one */
     const char *data;     /* the node's directory; NULL, with a config: in memory */
     const char *socket;   /* NULL: none */
-    const char *key;      /* file; NULL: no key */
+    const char *key;      /* a file, or "none"; NULL: not given */
     const char *start;    /* file of start states; NULL = none */
     const char *config;   /* config.json instead of spec and id; NULL = none */
     const char *dump;     /* directory to print instead of serving; NULL = serve */

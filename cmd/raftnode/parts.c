@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/random.h"
+#include "base/stderr.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
 #include "log/directory.h"
@@ -72,17 +73,17 @@ static void print_config_summary(const struct node_options *options, const struc
 {
     const struct raft_spec_node *self = raft_spec_find(spec, options->id);
     ASSERT(self != NULL);
-    (void)fprintf(stderr,
-                  "raftnode: %s: n%u of %u, app %s, HTTP at %s:%u, UDP at %s:%u; the paper's Raft: "
-                  "no pre-vote, no check-quorum, election timeout %" PRIu64 " to %" PRIu64 " ms\n",
-                  options->config, options->id, spec->nodes_count, spec->app, self->http.host,
-                  self->http.port, self->endpoint.host, self->endpoint.port,
-                  spec->election_timeout / 1000, 2 * spec->election_timeout / 1000);
+    raft_stderr_print(
+        "raftnode: %s: n%u of %u, app %s, HTTP at %s:%u, UDP at %s:%u; the paper's Raft: "
+        "no pre-vote, no check-quorum, election timeout %" PRIu64 " to %" PRIu64 " ms\n",
+        options->config, options->id, spec->nodes_count, spec->app, self->http.host,
+        self->http.port, self->endpoint.host, self->endpoint.port, spec->election_timeout / 1000,
+        2 * spec->election_timeout / 1000);
 
     if (options->data == NULL) {
-        (void)fprintf(stderr,
-                      "raftnode: running in memory: after a restart the node forgets its log, term "
-                      "and vote, and may vote twice in a term (use --data DIR to keep them)\n");
+        raft_stderr_print(
+            "raftnode: running in memory: after a restart the node forgets its log, term "
+            "and vote, and may vote twice in a term (use --data DIR to keep them)\n");
     }
 }
 
@@ -90,7 +91,7 @@ static void print_notices(const char *notices)
 {
     while (notices[0] != '\0') {
         size_t bytes = strcspn(notices, "\n");
-        (void)fprintf(stderr, "raftnode: %.*s\n", (int)bytes, notices);
+        raft_stderr_print("raftnode: %.*s\n", (int)bytes, notices);
         notices += notices[bytes] == '\n' ? bytes + 1 : bytes;
     }
 }
@@ -226,15 +227,15 @@ static void check_founding(const struct node_options *options, struct parts *par
     char text[PATH_MAX + RAFT_FOUNDERS_TEXT];
     if (options->data != NULL && raft_directory_is_recovering(options->data, text, sizeof text)) {
         settings->awaits_recovery = true;
-        (void)fprintf(stderr, "raftnode: %s\n", text);
+        raft_stderr_print("raftnode: %s\n", text);
     } else if (settings->founding == RAFT_FOUNDING_MAJORITY && settings->config.count > 0 &&
                settings->others.count > 0 && raft_founders_can_split(spec)) {
         raft_founders_explain_all(spec, text);
-        (void)fprintf(stderr,
-                      "raftnode: warning: %s: n%u is not an initial member, and founding is "
-                      "majority, so members that lose their data could bootstrap a second cluster. "
-                      "Set founding to all%s\n",
-                      options->spec, settings->others.members[0].id, text);
+        raft_stderr_print(
+            "raftnode: warning: %s: n%u is not an initial member, and founding is "
+            "majority, so members that lose their data could bootstrap a second cluster. "
+            "Set founding to all%s\n",
+            options->spec, settings->others.members[0].id, text);
     }
 }
 
@@ -249,6 +250,7 @@ static bool is_founded_by_supervisor(const struct node_options *options,
 static void found_by_config(const struct node_options *options, const struct parts *parts,
                             struct raft_settings *settings)
 {
+    settings->founding = RAFT_FOUNDING_MAJORITY; /* The exercise starts only some of the nodes. */
     settings->copies = RAFT_COPIES_TRUST; /* A config has no field to end the wait of copies. */
     settings->founds_late = true;
 
@@ -419,6 +421,19 @@ void fill_settings(const struct node_options *options, struct parts *parts)
     fill_places(options, parts, settings);
 }
 
+/* A founder that has left the cluster never answers, so `founding: all` must not wait for it. If
+ * the others are too few to elect a leader, the node still names it as missing. */
+static void excuse_removed_founders(const struct node_options *options, const struct parts *parts)
+{
+    struct raft_config removed;
+    raft_founders_list_removed(&parts->spec, &removed);
+
+    bool is_deployed = options->table == NULL && !raft_spec_is_foreign(&parts->spec);
+    if (is_deployed && 2 * removed.count < parts->spec.founders_count) {
+        raft_server_excuse_founders(parts->server, &removed);
+    }
+}
+
 enum raft_error open_parts(struct node_options *options, prepare_node prepare, struct parts *parts)
 {
     enum raft_error error = open_table(options, parts);
@@ -433,6 +448,12 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
                               parts->spec.app);
     }
 
+    const char *key_file = NULL;
+    error = choose_key(options, parts, &key_file);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
     error = prepare(options, parts);
     if (error != RAFT_OK) {
         return error;
@@ -443,12 +464,15 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
     force_role(parts, &parts->open.options.node);
     parts->open.options.shm = parts->shm;
     parts->open.socket = options->udp_fd;
+    parts->open.key_file = key_file; /* SIGHUP still reloads only the file of --key. */
 
     error =
         raft_server_open_with(&parts->open, &parts->server, parts->message, sizeof parts->message);
     if (error != RAFT_OK) {
         return error;
     }
+
+    excuse_removed_founders(options, parts);
 
     /* Other kinds of nodes control child processes, which can depend on the calling thread. */
     if (!raft_spec_is_foreign(&parts->spec)) {

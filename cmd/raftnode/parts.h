@@ -52,6 +52,11 @@ int copy_data(struct node_options *options);          /* --backup and --recover 
 int dump_log(const struct node_options *options);     /* --dump (dump.c) */
 int print_status(const struct node_options *options); /* --status (status.c) */
 
+enum { HEALTH_REASON_BYTES = 1280 };
+
+/* status.c: asks a node on this host for its /health. False: it is healthy, or cannot be asked. */
+bool reports_unhealthy(const struct raft_spec *spec, raft_id id, char reason[HEALTH_REASON_BYTES]);
+
 /* Prints "raftnode: JOB: MESSAGE" and returns the exit code of the error. */
 int fail_job(const char *job, enum raft_error error, const char *message);
 
@@ -66,6 +71,10 @@ enum raft_error open_table(struct node_options *options, struct parts *parts) RA
 
 /* Derives parts->plan.settings from the command line and the description. */
 void fill_settings(const struct node_options *options, struct parts *parts);
+
+/* key.c: sets *key_file to the node's key, or fails if the user must supply one. */
+enum raft_error choose_key(const struct node_options *options, struct parts *parts,
+                           const char **key_file) RAFT_MUST_USE;
 
 /* Opens all parts, and makes the server. */
 enum raft_error open_parts(struct node_options *options, prepare_node prepare,

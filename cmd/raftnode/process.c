@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/process.h"
+#include "base/stderr.h"
 #include "base/text.h"
 #include "copy.h"
 #include "log/table.h"
@@ -42,7 +43,7 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
     } else {
         (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
     }
-    (void)fprintf(stderr, "raftnode: %s\n", report);
+    raft_stderr_print("raftnode: %s\n", report);
 
     (void)raft_assert_set_hook(NULL); /* A second failure aborts. */
     if (is_open && shortage == NULL) {
@@ -55,12 +56,13 @@ static _Noreturn void end_by_assert(const char *file, int line, const char *text
         raft_shm_node_write(parts.shm, parts.self->slot, &record);
     }
 
+    raft_stderr_flush();
     _exit((int)code);
 }
 
 int fail_job(const char *job, enum raft_error error, const char *message)
 {
-    (void)fprintf(stderr, "raftnode: %s: %s\n", job, message);
+    raft_stderr_print("raftnode: %s: %s\n", job, message);
     return (int)raft_server_exit_code(error);
 }
 
@@ -225,7 +227,7 @@ static int report_failure(struct node_options *options, enum raft_error error)
         add_advice(options, error);
     }
 
-    (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+    raft_stderr_print("raftnode: %s\n", parts.message);
     report_ready(options, error);
     return code;
 }
@@ -318,12 +320,12 @@ static int accept_loss(struct node_options *options)
     }
 
     if (error != RAFT_OK) {
-        (void)fprintf(stderr, "raftnode: %s\n", parts.message);
+        raft_stderr_print("raftnode: %s\n", parts.message);
     } else if (lacks_log) {
-        (void)fprintf(stderr,
-                      "raftnode: warning: %s had no log, so an empty log was created: check that "
-                      "it is the data directory of n%u\n",
-                      options->data, options->id);
+        raft_stderr_print(
+            "raftnode: warning: %s had no log, so an empty log was created: check that "
+            "it is the data directory of n%u\n",
+            options->data, options->id);
     }
 
     close_parts(&parts);
@@ -343,7 +345,7 @@ int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
     raft_spawn_below_init();
 
     if (!read_options(argc, argv, &options, message, sizeof message)) {
-        (void)fprintf(stderr, "raftnode: %s\n", message);
+        raft_stderr_print("raftnode: %s\n", message);
         return RAFT_SHM_EXIT_CONFIG;
     }
 

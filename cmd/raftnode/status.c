@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* raftnode --status: requests the status of a running node over HTTP, for health checks. */
+/* Asks a running node over HTTP: for its status (--status), and for its health (--backup). */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text.h"
 #include "comms/endpoint.h"
 #include "parts.h"
 #include "server/server.h"
@@ -18,10 +19,13 @@
 
 enum { WAIT_SECONDS = 2, ANSWER_BYTES = 65536 };
 
+/* A node takes up to 3.2 s to find that no leader answers it. */
+enum { HEALTH_WAIT_SECONDS = 5 };
+
 /* Returns a connected socket, or -1 with errno. */
-static int connect_to(const struct addrinfo *address)
+static int connect_to(const struct addrinfo *address, int seconds)
 {
-    const struct timeval wait = {.tv_sec = WAIT_SECONDS};
+    const struct timeval wait = {.tv_sec = seconds};
     int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
@@ -39,7 +43,7 @@ static int connect_to(const struct addrinfo *address)
 
 /* Returns a connected socket, or -1 and the reason. A node whose host is a name listens on all
  * addresses. So this uses the loopback (host NULL), which needs no name server. */
-static int connect_to_node(const struct raft_endpoint *http, const char **reason)
+static int connect_to_node(const struct raft_endpoint *http, int seconds, const char **reason)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *addresses = NULL;
@@ -55,7 +59,7 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
 
     for (const struct addrinfo *address = addresses; fd < 0 && address != NULL;
          address = address->ai_next) {
-        fd = connect_to(address);
+        fd = connect_to(address, seconds);
     }
 
     *reason = errno == EINPROGRESS ? "no answer" : strerror(errno); /* EINPROGRESS: timed out */
@@ -64,16 +68,17 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
 }
 
 /* Sends the request and reads the whole answer. Returns its body; NULL = it is not complete. */
-static const char *request_status(int fd, const struct raft_spec *spec, char answer[ANSWER_BYTES])
+static const char *send_request(int fd, const struct raft_spec *spec, const char *path,
+                                char answer[ANSWER_BYTES])
 {
     const char *token = spec->http_token;
     char request[RAFT_HTTP_TOKEN_MAX + 160];
     size_t used = 0;
     ssize_t got = 0;
     int bytes = snprintf(request, sizeof request,
-                         "GET /status HTTP/1.0\r\nHost: localhost\r\nX-Raft-Cluster: %016" PRIx64
+                         "GET %s HTTP/1.0\r\nHost: localhost\r\nX-Raft-Cluster: %016" PRIx64
                          "\r\n%s%s%s\r\n",
-                         spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
+                         path, spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
                          token[0] != 0 ? "\r\n" : "");
     if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes) {
         return NULL;
@@ -87,6 +92,31 @@ static const char *request_status(int fd, const struct raft_spec *spec, char ans
 
     const char *end = strstr(answer, "\r\n\r\n");
     return got == 0 && end != NULL ? end + 4 : NULL;
+}
+
+/* Returns the status code and sets *text to the body, or returns 0 and sets it to the reason. The
+ * next call overwrites the body. */
+static uint64_t get(const struct raft_spec *spec, const struct raft_spec_node *node,
+                    const char *path, int seconds, const char **text)
+{
+    static char answer[ANSWER_BYTES];
+    int fd = connect_to_node(&node->http, seconds, text);
+    if (fd < 0) {
+        return 0;
+    }
+
+    const char *body = send_request(fd, spec, path, answer);
+    raft_file_close(&fd);
+    if (body == NULL) {
+        *text = "no answer";
+        return 0;
+    }
+
+    const char *digits = answer + strcspn(answer, " "); /* in "HTTP/1.1 200 OK" */
+    digits += strspn(digits, " ");
+    uint64_t code = 0;
+    *text = body;
+    return raft_text_digits(&digits, &code) ? code : 0;
 }
 
 /* Returns NULL if the body is the status of this node. Else returns the reason, for which it may
@@ -108,13 +138,33 @@ static const char *check_sender(const char *body, raft_id id, char *text, size_t
     return is_own ? NULL : text;
 }
 
+bool reports_unhealthy(const struct raft_spec *spec, raft_id id, char reason[HEALTH_REASON_BYTES])
+{
+    const struct raft_spec_node *node = raft_spec_find(spec, id);
+    if (node == NULL || node->http.port == 0) {
+        return false;
+    }
+
+    /* Another node may run at this address, and /health does not name its sender. */
+    const char *body = NULL;
+    if (get(spec, node, "/status", WAIT_SECONDS, &body) != 200 ||
+        check_sender(body, id, reason, HEALTH_REASON_BYTES) != NULL) {
+        return false;
+    }
+
+    if (get(spec, node, "/health", HEALTH_WAIT_SECONDS, &body) != 503) {
+        return false;
+    }
+
+    raft_text_format(reason, HEALTH_REASON_BYTES, "%.*s", (int)strcspn(body, "\n"), body);
+    return true;
+}
+
 int print_status(const struct node_options *options)
 {
     static struct parts parts; /* large */
-    static char answer[ANSWER_BYTES];
     char message[512] = "";
     char text[128];
-    const char *reason = "no answer";
 
     if (read_spec(options, &parts) != RAFT_OK) {
         return fail_job("status", RAFT_INVALID, parts.message);
@@ -127,20 +177,10 @@ int print_status(const struct node_options *options)
         return fail_job("status", RAFT_INVALID, message);
     }
 
-    int fd = connect_to_node(&node->http, &reason);
-    const char *body = fd >= 0 ? request_status(fd, &parts.spec, answer) : NULL;
-    if (fd >= 0) {
-        (void)close(fd);
-        reason = "no answer";
-    }
-
-    const char *status = strchr(answer, ' '); /* in "HTTP/1.1 200 OK" */
-    if (body != NULL) {
-        bool is_ok = status != NULL && strncmp(status, " 200 ", 5) == 0;
-        reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
-    }
-
-    if (body == NULL || reason != NULL) {
+    const char *body = NULL;
+    bool is_ok = get(&parts.spec, node, "/status", WAIT_SECONDS, &body) == 200;
+    const char *reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
+    if (reason != NULL) {
         (void)snprintf(message, sizeof message, "n%u at %s:%u: %s", options->id, node->http.host,
                        node->http.port, reason);
         return fail_job("status", RAFT_BUSY, message);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/stderr.h"
 #include "base/text.h"
 #include "log/folder.h"
 #include "node/sessions.h"
@@ -38,8 +39,7 @@ static void warn_of_empty_folder(const struct node_options *options, const struc
     uint32_t min_nodes = options->start != NULL || parts->has_start_states ? 2 : 3;
     bool lacks_ids = options->config != NULL || (options->start != NULL && options->table == NULL);
     if (lacks_ids && parts->spec.nodes_count >= min_nodes && !raft_paths_has_log(options->data)) {
-        (void)fprintf(
-            stderr,
+        raft_stderr_print(
             "raftnode: warning: %s has no log, and with %s this node votes immediately%s. If it "
             "has lost its data, the cluster can lose acknowledged writes: start it only after the "
             "other nodes have a leader (see raftctl help raftnode)\n",
@@ -127,11 +127,10 @@ static void report_seed(const struct node_options *options, const struct raft_st
     char text[256];
     raft_start_text(start, text, sizeof text);
     if (written) {
-        (void)fprintf(stderr, "raftnode: start state: %s\n", text);
+        raft_stderr_print("raftnode: start state: %s\n", text);
     } else {
-        (void)fprintf(stderr,
-                      "raftnode: the start state (%s) is ignored: %s already contains data\n", text,
-                      options->data);
+        raft_stderr_print("raftnode: the start state (%s) is ignored: %s already contains data\n",
+                          text, options->data);
     }
 }
 

@@ -26,7 +26,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/manual.cmake)
 install(FILES CHANGELOG.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR} RENAME copyright)
 install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev RENAME copyright COMPONENT development)
-install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-node1 RENAME copyright COMPONENT node)
+install(FILES LICENSE DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-node2 RENAME copyright COMPONENT node)
 install(DIRECTORY clusters/embed/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libraftctl-dev/examples COMPONENT development
     PATTERN ".*" EXCLUDE PATTERN __pycache__ EXCLUDE)
 # The examples keep the folders of the sources, so the manual's commands and the scripts work in both.
@@ -123,7 +123,7 @@ if(CPACK_GENERATOR STREQUAL DEB AND NOT SHLIBDEPS_EXECUTABLE)
 endif()
 ]])
 set(CPACK_COMPONENT_NODE_DESCRIPTION "A Raft node inside a program: the shared library")
-set(CPACK_DEBIAN_NODE_PACKAGE_NAME libraftctl-node1) # named after the soname
+set(CPACK_DEBIAN_NODE_PACKAGE_NAME libraftctl-node2) # named after the soname
 set(CPACK_DEBIAN_NODE_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_NODE_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON) # so that packages of programs get the dependency
@@ -132,5 +132,5 @@ set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "libraftctl, to embed a Raft node in
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libraftctl-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libevent-dev, libjansson-dev, liblmdb-dev, \
-lib${MSGPACK_MODULE_NAME}-dev, libsodium-dev, pkg-config, libraftctl-node1 (= ${PROJECT_VERSION})")
+lib${MSGPACK_MODULE_NAME}-dev, libsodium-dev, pkg-config, libraftctl-node2 (= ${PROJECT_VERSION})")
 include(CPack)

@@ -140,6 +140,7 @@ static void start(struct cluster *cluster, const char *directory, const char *tr
         config.others = others;
         config.app = raft_app_kv_create();
         config.key = key;
+        config.key_file = key != NULL ? NULL : "none";
         config.transport = is_tcp ? RAFT_TRANSPORT_TCP : RAFT_TRANSPORT_UDP;
         if (raft_server_open(&config, &cluster->servers[i], message, sizeof message) != RAFT_OK ||
             raft_server_start(cluster->servers[i], message, sizeof message) != RAFT_OK ||

@@ -164,7 +164,7 @@ static void answer_victim(struct liar *liar, struct raft_packet *packet)
     reply->client[4] = (uint8_t)(1 + pick(liar, 4)); /* its incarnation */
     reply->client[15] = (uint8_t)pick(liar, 4);      /* the place in the batch */
     reply->seq = 1 + pick(liar, 4);
-    reply->status = (enum raft_reply_status)pick(liar, RAFT_REPLY_EXPIRED + 1);
+    reply->status = (enum raft_reply_status)pick(liar, RAFT_REPLY_CUT + 1);
     reply->index = pick_index(liar);
     reply->result = (struct raft_span){"v", pick(liar, 2)};
     send_lie(liar, packet);

@@ -122,6 +122,11 @@ static int run_request(struct call *call)
 
     struct raft_client_answer answer;
     ask(call, &asking, request, &answer);
+    if (answer.status == RAFT_REPLY_CUT) {
+        fatal(call, EXIT_UNKNOWN,
+              "%s exceeds the limit of 1028 KiB; let the app return it in parts",
+              is_command ? "the command was applied, but its result" : "the answer");
+    }
 
     const struct raft_span result = answer.result.bytes > 0 ? answer.result : ask_span("");
     if (call->json) {

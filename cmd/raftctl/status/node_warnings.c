@@ -3,8 +3,8 @@
 #include "status/node_warnings.h"
 
 #include "common/status_table.h"
+#include "log/unverified.h"
 #include "shm/node_notes.h"
-#include "spec/unverified.h"
 
 static const char *const kind_names[RAFT_SHM_WARNINGS] = {
     [RAFT_SHM_UNVERIFIED] = "unverified_state", [RAFT_SHM_SNAPSHOT_FAILS] = "snapshot_fails"};
@@ -48,11 +48,12 @@ static void report_backup(const struct call *call, raft_id node, struct raft_jso
     }
 
     char text[PATH_MAX + 256];
-    raft_text_format(text, sizeof text,
-                     "it has replaced a snapshot that the app may not have loaded completely. If "
-                     "data is missing, restore %s with the last version that worked, which drops "
-                     "the writes after that file; otherwise delete it",
-                     found.path);
+    raft_text_format(
+        text, sizeof text,
+        "it has replaced a snapshot that the app may not have loaded completely. If "
+        "data is missing, restore %s with the last version that worked, which drops "
+        "the writes after that file; otherwise delete it. Later starts may replace the file",
+        found.path);
     add_warning(call, node, "saved_snapshot", text, list);
 }
 

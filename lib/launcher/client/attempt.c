@@ -47,7 +47,8 @@ static void forget_refused(struct client_call *call, const struct raft_packet *p
     enum raft_reply_status status = packet->reply.status;
 
     /* These replies are no refusals: the command has run, or may have. */
-    if (status == RAFT_REPLY_OK || status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED) {
+    if (status == RAFT_REPLY_OK || status == RAFT_REPLY_CUT || status == RAFT_REPLY_UNKNOWN ||
+        status == RAFT_REPLY_EXPIRED) {
         return;
     }
 
@@ -81,7 +82,8 @@ static bool accept_reply(struct raft_client *client, uint32_t slot,
     }
 
     forget_refused(call, packet);
-    bool is_final = reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_EXPIRED;
+    bool is_final = reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_CUT ||
+                    reply->status == RAFT_REPLY_EXPIRED;
 
     /* A restore makes the log shorter. The leader's answer to a hello or a write shows that. */
     bool may_lower = call->seq == 0 || (reply->index != 0 && reply->index <= call->known);

@@ -145,6 +145,7 @@ static bool handle_reply(struct raft_client *client, struct client_call *call,
 
     switch (reply->status) {
     case RAFT_REPLY_OK:
+    case RAFT_REPLY_CUT: /* It has run. A caller that needs the result tests answer->status. */
         if (leader < client->wire.members.count) {
             client->leader = leader;
         }

@@ -35,33 +35,23 @@ bool raft_founders_can_split(const struct raft_spec *spec)
     return founders >= needed && 2 * lost_voters <= voters;
 }
 
-raft_id raft_founders_find_removed(const struct raft_spec *spec)
+void raft_founders_list_removed(const struct raft_spec *spec, struct raft_config *removed)
 {
+    *removed = (struct raft_config){.count = 0};
     for (uint32_t i = 0; i < spec->founders_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(spec, spec->founders[i]);
         if (node == NULL || node->member == RAFT_SPEC_GONE) {
-            return spec->founders[i];
+            (void)raft_config_set(removed, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
         }
     }
-    return 0;
 }
 
 void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUNDERS_TEXT])
 {
-    raft_id removed = raft_founders_find_removed(spec);
     text[0] = '\0';
-
     if (spec->founders_count == 1) { /* See node/founding/restore.c. */
         raft_text_append(
             text, RAFT_FOUNDERS_TEXT,
             ". With \"founding: all\", restoring a backup requires raftnode --recover");
-    }
-
-    if (removed != 0) {
-        raft_text_append(
-            text, RAFT_FOUNDERS_TEXT,
-            ". The initial member n%u was removed, so with \"all\", empty nodes cannot bootstrap a "
-            "cluster. To allow that, set founding to majority in cluster.json for the first start",
-            removed);
     }
 }

@@ -15,8 +15,8 @@ enum { RAFT_FOUNDERS_TEXT = 256 };
  * A removed node does not run, and a node that joins counts as a voter. */
 bool raft_founders_can_split(const struct raft_spec *spec);
 
-/* Returns a founder that was removed; 0 = none. */
-raft_id raft_founders_find_removed(const struct raft_spec *spec);
+/* Lists the founders that were removed. */
+void raft_founders_list_removed(const struct raft_spec *spec, struct raft_config *removed);
 
 /* Writes what stops working with `founding: all`, to be appended to a warning; "" = nothing. */
 void raft_founders_explain_all(const struct raft_spec *spec, char text[RAFT_FOUNDERS_TEXT]);

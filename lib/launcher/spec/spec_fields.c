@@ -248,7 +248,7 @@ static const struct raft_fields_row rows[] = {
      .wanted = "1 to 63 ids"},
     {"founding", RAFT_FIELD_WORD, IN_BOTH, .given = RAFT_SPEC_GIVEN_FOUNDING, SPEC(founding),
      .words = foundings, .wanted = "majority, all or never",
-     .about = "When an empty node may bootstrap the cluster."},
+     .about = "When the empty nodes of an export may bootstrap the cluster (default: all)."},
     {"copies", RAFT_FIELD_WORD, IN_BOTH, .given = RAFT_SPEC_GIVEN_COPIES, SPEC(copies),
      .words = copies, .wanted = "detect, assume or trust",
      .about = "How a node recognizes a copied data directory (default: detect)."},

@@ -92,7 +92,8 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
 {
     char why[256];
     /* The defaults for a file that lacks these fields. */
-    *spec = (struct raft_spec){.pre_vote = true, .check_quorum = true};
+    *spec =
+        (struct raft_spec){.pre_vote = true, .check_quorum = true, .founding = RAFT_FOUNDING_ALL};
 
     enum raft_error error = raft_stored_read(path, raft_spec_fields, spec, message, message_bytes);
     if (error != RAFT_OK) {

@@ -3,6 +3,8 @@
  * between the callbacks begin() and end() of the "watch", which can time it. */
 #include "app/watched.h"
 
+#include "app/cut.h"
+
 static uint64_t begin_call(const struct raft_watched_app *self)
 {
     return self->watch != NULL ? self->watch->begin(self->context) : 0;
@@ -18,7 +20,7 @@ static void end_call(const struct raft_watched_app *self, uint64_t begin, const 
 /* Reports a result that is too large to the watch. Returns bytes. */
 static size_t check_result(const struct raft_watched_app *self, const char *name, size_t bytes)
 {
-    if (bytes > RAFT_APP_RESULT_BYTES_MAX && self->watch != NULL) {
+    if (raft_app_result_bytes(bytes) > RAFT_APP_RESULT_BYTES_MAX && self->watch != NULL) {
         self->watch->overflow(self->context, name, bytes);
     }
     return bytes;
@@ -31,7 +33,7 @@ static size_t apply_command(struct raft_app *app, raft_index index, struct raft_
     uint64_t begin = begin_call(self);
     size_t bytes = self->inner->ops->apply(self->inner, index, command, result);
     self->last_index = index;
-    self->last_result = (struct raft_span){result, bytes};
+    self->last_result = (struct raft_span){result, raft_app_result_bytes(bytes)};
     end_call(self, begin, "app.apply");
     return check_result(self, "app.apply", bytes);
 }

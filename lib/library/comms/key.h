@@ -12,6 +12,12 @@
 #include "base/error.h"
 #include "comms/seal.h"
 
+/* In place of a file's name, this lets a node run without a key. */
+#define RAFT_KEY_NONE "none"
+
+/* A shell command that creates a key, for messages. */
+#define RAFT_KEY_COMMAND "(set -C; umask 077; head -c 32 /dev/urandom > key)"
+
 /* Reads the keys of a file. RAFT_NOT_FOUND: there is no file. RAFT_PERMISSION: other users can use
  * it. RAFT_INVALID: it is no key. message has the reason and a solution. */
 enum raft_error raft_key_read(const char *path, struct raft_keys *keys, char *message,

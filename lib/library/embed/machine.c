@@ -13,10 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "app/cut.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/hash.h"
+#include "base/stderr.h"
 #include "embed/internal.h"
 #include "node/digest.h"
 #include "node/snapshot/failure.h"
@@ -47,14 +49,15 @@ struct raftctl_output {
     size_t bytes;
     struct raft_app_sink *sink; /* NULL = into buffer */
     struct machine *machine;    /* of a buffer */
+    bool is_cut;                /* a write has not fit into the buffer */
     bool has_failed;            /* the program has given up the snapshot */
 };
 
-/* Warns only once, because a program may fill its results up to the limit on purpose. */
+/* Warns only once, because every caller gets an error. */
 static void warn_of_large_result(struct machine *machine)
 {
     const char *text = "raftctl_write rejected data beyond the result limit of 1028 KiB, so the "
-                       "caller gets an incomplete result. Check the return value of raftctl_write";
+                       "caller gets RAFTCTL_NO_ROOM. Return large results in several parts";
     if (machine->has_warned) {
         return;
     }
@@ -63,7 +66,7 @@ static void warn_of_large_result(struct machine *machine)
     if (machine->config.log != NULL) {
         machine->config.log(machine->config.context, RAFT_LINE_NOTICE, text);
     } else {
-        (void)fprintf(stderr, "warning: %s\n", text);
+        raft_stderr_print("warning: %s\n", text);
     }
 }
 
@@ -76,6 +79,7 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
     }
 
     if (bytes > RAFT_APP_RESULT_BYTES_MAX - to->bytes) {
+        to->is_cut = true;
         warn_of_large_result(to->machine);
         return RAFTCTL_NO_ROOM;
     }
@@ -98,6 +102,11 @@ enum raftctl_error raftctl_fail_snapshot(struct raftctl_output *image, const cha
     return RAFTCTL_OK;
 }
 
+static size_t measure_result(const struct raftctl_output *output)
+{
+    return output->is_cut ? output->bytes | RAFT_APP_CUT : output->bytes;
+}
+
 static size_t apply(struct raft_app *app, raft_index index, struct raft_span command, void *result)
 {
     struct machine *machine = (struct machine *)app;
@@ -106,7 +115,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
     if (machine->config.applied == NULL) { /* The state is in memory. */
         machine->digest = raft_hash_bytes(machine->digest, result, output.bytes);
     }
-    return output.bytes;
+    return measure_result(&output);
 }
 
 static size_t query(const struct raft_app *app, struct raft_span question, void *result)
@@ -114,7 +123,7 @@ static size_t query(const struct raft_app *app, struct raft_span question, void 
     const struct machine *machine = (const struct machine *)app;
     struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.query(machine->config.context, question.data, question.bytes, &output);
-    return output.bytes;
+    return measure_result(&output);
 }
 
 static uint64_t read_digest(const struct raft_app *app)
@@ -259,7 +268,7 @@ static size_t recall(const struct raft_app *app, raft_index index, void *result)
     const struct machine *machine = (const struct machine *)app;
     struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.recall(machine->config.context, index, &output);
-    return output.bytes;
+    return measure_result(&output);
 }
 
 static void note_stored(struct raft_app *app, raft_index index)
@@ -290,7 +299,7 @@ struct raft_app *raft_embed_app(const struct raftctl_config *config)
     struct raftctl_config known;
     char why[256];
     if (!raft_embed_take(config, &known, why, sizeof why)) {
-        (void)fprintf(stderr, "raft_embed_app: %s\n", why);
+        raft_stderr_print("raft_embed_app: %s\n", why);
         return NULL;
     }
     return raft_embed_machine(&known);

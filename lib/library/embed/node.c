@@ -19,7 +19,8 @@ const char *raftctl_error_text(enum raftctl_error error)
         [RAFTCTL_BUSY] = "too many commands are open, or the change is not possible yet",
         [RAFTCTL_DISK_FULL] = "the disk of a node is full",
         [RAFTCTL_TOO_LARGE] = "the command is too large",
-        [RAFTCTL_NO_ROOM] = "the result is larger than the buffer",
+        [RAFTCTL_NO_ROOM] =
+            "the request was applied, but its result is larger than the buffer or than 1028 KiB",
         [RAFTCTL_INVALID] = "a wrong argument, or a call that would wait for itself",
         [RAFTCTL_CLOSED] = "the node has ended",
     };
@@ -43,6 +44,8 @@ static enum raftctl_error translate_status(enum raft_reply_status status)
         return RAFTCTL_DISK_FULL;
     case RAFT_REPLY_TOO_LARGE:
         return RAFTCTL_TOO_LARGE;
+    case RAFT_REPLY_CUT:
+        return RAFTCTL_NO_ROOM;
     case RAFT_REPLY_UNKNOWN:
     case RAFT_REPLY_EXPIRED:
         break;

@@ -4,10 +4,9 @@
  *
  *     struct raftctl_config config = {.size = sizeof config, .cluster = "orders", .id = 1,
  *                                     .members = "1=10.0.0.1:9100 2=10.0.0.2:9100 3=10.0.0.3:9100",
- *                                     .directory = "/var/lib/orders", .apply = apply, ...};
- *     struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
- *     raftctl_call(node, "deposit 5", 9, 5000, result, &bytes);
- *     raftctl_close(node);
+ *                                     .directory = "/var/lib/orders", .key_file =
+ * "/etc/orders.key", .apply = apply, ...}; struct raftctl_node *node = raftctl_open(&config, why,
+ * sizeof why); raftctl_call(node, "deposit 5", 9, 5000, result, &bytes); raftctl_close(node);
  *
  * Each node has the same app: functions that change and read the program's state. A command that
  * any node gets runs once on all of them, in the same order.
@@ -42,7 +41,7 @@ enum raftctl_error {
     RAFTCTL_BUSY = 3,      /* did not run: too many commands are open; try later */
     RAFTCTL_DISK_FULL = 4, /* did not run: the disk of this node or another one is full */
     RAFTCTL_TOO_LARGE = 5, /* did not run: a command has at most 1026 KiB */
-    RAFTCTL_NO_ROOM = 6,   /* it ran, but its result does not fit into your buffer */
+    RAFTCTL_NO_ROOM = 6,   /* it ran, but its result exceeds your buffer or 1028 KiB */
     RAFTCTL_INVALID = 7,   /* a wrong argument, or a call that would wait for itself */
     RAFTCTL_CLOSED = 8     /* the node has ended */
 };
@@ -68,7 +67,7 @@ struct raftctl_config {
     uint32_t id;            /* of this node, from 1; never reuse the id of a removed node */
     uint32_t joins;         /* 1: a new node, which the others add with raftctl_add */
     const char *transport;  /* between the nodes, the same on all: "udp" (default) or "tcp" */
-    const char *key_file;   /* 32 random bytes, the same on all; only this user may read it */
+    const char *key_file;   /* required: 32 secret random bytes, the same on all; or "none" */
     const char *http;       /* "HOST:PORT" for monitoring, PUT /members and PUT /leader; or NULL */
     const char *http_token; /* each request must send it; NULL: only this user and root, locally */
     uint32_t election_ms;   /* without a leader for so long, the others elect one; default 500 */
@@ -101,8 +100,8 @@ struct raftctl_config {
      * stderr. */
     void (*log)(void *context, int level, const char *text);
 
-    /* Empty nodes begin a new cluster if "all" members say that they are empty, a "majority" of
-     * them (default), or "never". */
+    /* Empty nodes begin a new cluster if "all" members say that they are empty (default), a
+     * "majority" of them, or "never". */
     const char *founding;
 
     /* For a state of many megabytes; each is optional. A piece is small, such as one record. The
@@ -151,7 +150,7 @@ struct raftctl_config {
 };
 
 /* Adds bytes to a result, an answer or an image. Returns 0, or RAFTCTL_NO_ROOM: a result has at
- * most 1028 KiB. */
+ * most 1028 KiB. After that error, the caller of the command or question gets it too. */
 enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, size_t bytes);
 
 /* Gives up the snapshot that snapshot or snapshot_piece is writing; return from the callback

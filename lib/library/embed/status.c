@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/stderr.h"
 #include "base/units.h"
 #include "embed/internal.h"
 #include "server/mailbox.h"
@@ -57,10 +58,9 @@ uint64_t raftctl_status_number(struct raftctl_node *node, const char *field)
 
     static atomic_flag has_warned = ATOMIC_FLAG_INIT; /* The program may poll. */
     if (!atomic_flag_test_and_set(&has_warned)) {
-        (void)fprintf(stderr,
-                      "raftctl_status_number: unknown field \"%s\": expected id, leader, term, "
-                      "committed or applied\n",
-                      field);
+        raft_stderr_print("raftctl_status_number: unknown field \"%s\": expected id, leader, term, "
+                          "committed or applied\n",
+                          field);
     }
     return 0;
 }
@@ -162,10 +162,10 @@ int64_t raftctl_member_number(struct raftctl_node *node, uint32_t position, cons
 
     static atomic_flag has_warned = ATOMIC_FLAG_INIT; /* The program may poll. */
     if (!atomic_flag_test_and_set(&has_warned)) {
-        (void)fprintf(stderr,
-                      "raftctl_member_number: unknown field \"%s\": expected id, kind, stored or "
-                      "silent_ms\n",
-                      field);
+        raft_stderr_print(
+            "raftctl_member_number: unknown field \"%s\": expected id, kind, stored or "
+            "silent_ms\n",
+            field);
     }
     return -1;
 }

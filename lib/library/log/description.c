@@ -14,6 +14,7 @@ struct record {
 _Static_assert(sizeof(struct record) == 112, "no padding");
 
 static const char record_name[] = "description";
+static const char unhealthy_name[] = "unhealthy"; /* only its presence counts */
 
 static struct raft_store *find_store(struct raft_log *log)
 {
@@ -21,22 +22,40 @@ static struct raft_store *find_store(struct raft_log *log)
     return journal != NULL ? journal->store : (struct raft_store *)log;
 }
 
-enum raft_error raft_log_describe(struct raft_log *log,
-                                  const struct raft_log_description *description)
+static enum raft_error put_record(struct raft_log *log, const char *name, struct raft_span bytes)
 {
     struct raft_store *store = find_store(log);
-    struct record record = {.description = *description};
-    raft_record_set_hash(&record, sizeof record);
-
     raft_lock(&store->mutex);
     enum raft_error error = raft_table_begin(store->table);
     if (error == RAFT_OK) {
-        const struct raft_span bytes = {&record, sizeof record};
-        error = raft_store_commit(store, raft_table_put(store->table, record_name, bytes));
+        error = raft_store_commit(store, raft_table_put(store->table, name, bytes));
     }
 
     raft_unlock(&store->mutex);
     return error;
+}
+
+enum raft_error raft_log_describe(struct raft_log *log,
+                                  const struct raft_log_description *description)
+{
+    struct record record = {.description = *description};
+    raft_record_set_hash(&record, sizeof record);
+    return put_record(log, record_name, (struct raft_span){&record, sizeof record});
+}
+
+enum raft_error raft_log_mark_unhealthy(struct raft_log *log)
+{
+    return put_record(log, unhealthy_name, (struct raft_span){"1", 1});
+}
+
+bool raft_log_is_unhealthy(struct raft_log *log)
+{
+    struct raft_table_view *view = NULL;
+    struct raft_span bytes = {0};
+    bool is_marked = raft_table_view_open(find_store(log)->table, &view) == RAFT_OK &&
+                     raft_table_view_named(view, unhealthy_name, &bytes) == RAFT_OK;
+    raft_table_view_close(&view);
+    return is_marked;
 }
 
 static void make_printable(char *text, size_t bytes)

@@ -19,6 +19,7 @@
 #include "base/disk.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "base/stderr.h"
 #include "log/directory.h"
 #include "log/folder.h"
 
@@ -70,7 +71,7 @@ static void warn_once(const struct raft_table_options *options)
     if (!has_warned && !options->read_only &&
         raft_disk_is_remote(options->directory, text, sizeof text)) {
         has_warned = true;
-        (void)fprintf(stderr, "warning: %s\n", text);
+        raft_stderr_print("warning: %s\n", text);
     }
 }
 

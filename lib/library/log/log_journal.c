@@ -24,6 +24,7 @@
 #include "base/assert.h"
 #include "base/lock.h"
 #include "base/random.h"
+#include "base/stderr.h"
 #include "log/frame.h"
 #include "log/journal_worker.h"
 #include "log/replay.h"
@@ -436,8 +437,8 @@ static void close_log(struct raft_log *log)
     }
 
     if (!self->is_broken && error == RAFT_IO) { /* After any error the next start tries again. */
-        (void)fprintf(stderr, "warning: cannot copy the journal to data.mdb: the journal may be "
-                              "damaged. Keep both files\n");
+        raft_stderr_print("warning: cannot copy the journal to data.mdb: the journal may be "
+                          "damaged. Keep both files\n");
     }
 
     raft_last_write_close(&self->last_write);

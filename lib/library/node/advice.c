@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The table of advice. In its texts, $n is the peer of the wait. $i, $d, $s and $e are the id, data
- * folder, cluster.json and endpoint of this node. Capital letters stand for steps, see below.
+ * The table of advice. In its texts, $n is the peer of the wait, and $m all missing nodes. $i, $d,
+ * $s and $e are the id, data folder, cluster.json and endpoint of this node. Capital letters stand
+ * for steps, see below.
  */
 #include "node/advice.h"
 
@@ -22,10 +23,10 @@ static const struct {
                            NULL},
     [RAFT_WAIT_MAJORITY] = {"this node is empty, and founds a cluster when a majority of the "
                             "founders says the same: $n has not",
-                            "Start $n"},
+                            "Start $m"},
     [RAFT_WAIT_ALL] =
         {"this node is empty, and founds a cluster when all nodes say the same: $n has not",
-         "Start $n"},
+         "Start $m"},
     [RAFT_WAIT_LEADER] = {"this node's data folder has no vote. It waits for a leader",
                           IF_MOST_LOST},
     [RAFT_WAIT_VOTE] = {"this node's data folder has no vote until $n has sent it all entries",
@@ -166,10 +167,11 @@ static void fill_in(const char *pattern, raft_id peer_id, const struct raft_advi
     const struct raft_quoted spec = raft_quote_word(node->spec != NULL ? node->spec : "FILE");
     const struct raft_quoted endpoint =
         raft_quote_word(node->endpoint != NULL ? node->endpoint : "HOST:PORT");
-    const char *const values[] = {peer, id, folder.text, spec.text, endpoint.text};
+    const char *missing = node->missing != NULL ? node->missing : peer;
+    const char *const values[] = {peer, missing, id, folder.text, spec.text, endpoint.text};
 
     text[0] = '\0';
-    expand(pattern, "nidse", values, text, RAFT_ADVICE_TEXT);
+    expand(pattern, "nmidse", values, text, RAFT_ADVICE_TEXT);
 }
 
 void raft_node_advice(const struct raft_node_wait *wait, const struct raft_advice_node *node,

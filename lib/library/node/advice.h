@@ -23,6 +23,7 @@ struct raft_advice_node {
     const char *folder;   /* its data folder */
     const char *spec;     /* its cluster.json */
     const char *endpoint; /* HOST:PORT */
+    const char *missing;  /* the nodes that a founding waits for; NULL = the peer of the wait */
     bool lacks_vote;      /* it is a voter, but its folder has no vote */
 };
 

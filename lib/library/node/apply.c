@@ -5,6 +5,7 @@
  * in slices, each time the loop is free. The client sessions (sessions.h) decide whether a command
  * runs, so that a retry does not run twice. They are the same on every node at the same index.
  */
+#include "app/cut.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/digest.h"
@@ -179,20 +180,28 @@ static enum raft_reply_status apply_command(struct raft_native *node,
     }
 
     enum raft_session_verdict verdict = raft_sessions_judge(node->sessions, &name, answer);
-    if (verdict == RAFT_SESSION_RUN) {
-        answer->result.data = node->result;
-        answer->result.bytes =
-            app->ops->apply(app, entry->index, raft_node_command(entry), node->result);
-        ASSERT(answer->result.bytes <= sizeof node->result);
-        raft_sessions_note(node->sessions, &name, answer);
+    if (verdict == RAFT_SESSION_EXPIRED) {
+        return RAFT_REPLY_EXPIRED;
+    }
 
-        /* Only a client's command has a session that can keep it. */
-        if (name.seq != 0) {
-            raft_sessions_keep_command(node->sessions, raft_node_command(entry));
+    if (verdict == RAFT_SESSION_REPEAT) {
+        return raft_sessions_is_cut(node->sessions, name.client) ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
+    }
+
+    size_t length = app->ops->apply(app, entry->index, raft_node_command(entry), node->result);
+    answer->result = (struct raft_span){node->result, raft_app_result_bytes(length)};
+    ASSERT(answer->result.bytes <= sizeof node->result);
+    raft_sessions_note(node->sessions, &name, answer);
+
+    /* Only a client's command has a session that can keep it. */
+    if (name.seq != 0) {
+        raft_sessions_keep_command(node->sessions, raft_node_command(entry));
+        if (raft_app_is_cut(length)) {
+            raft_sessions_mark_cut(node->sessions);
         }
     }
 
-    return verdict == RAFT_SESSION_EXPIRED ? RAFT_REPLY_EXPIRED : RAFT_REPLY_OK;
+    return raft_app_is_cut(length) ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
 }
 
 struct raft_span raft_native_find_command(const struct raft_node *base, const uint8_t client[16],

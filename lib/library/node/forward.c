@@ -338,9 +338,10 @@ void raft_node_forward_reply(struct raft_native *node, const struct raft_packet 
         return;
     }
 
-    if (reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_TOO_LARGE) {
-        forwards->has_large =
-            forwards->has_large || reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
+    if (reply->status == RAFT_REPLY_OK || reply->status == RAFT_REPLY_CUT ||
+        reply->status == RAFT_REPLY_TOO_LARGE) {
+        forwards->has_large = forwards->has_large || reply->status == RAFT_REPLY_CUT ||
+                              reply->result.bytes > RAFT_SESSIONS_LARGE_BYTES;
         answer_command(node, forward, reply->status, reply);
     } else if (reply->status == RAFT_REPLY_EXPIRED && packet->id == forwards->only_packet) {
         forward->is_expired = true; /* Its only copy did not run, so the next batch takes it. */

@@ -241,8 +241,19 @@ static raft_term find_term(const struct raft_node *base, raft_index index)
 
 static uint32_t copy_endpoints(const struct raft_node *base, struct raft_member_place *places)
 {
-    return raft_metadata_read_endpoints(
-        raft_metadata_list_at(&raft_native_of(base)->metadata, UINT64_MAX), places);
+    const struct raft_native *node = raft_native_of(base);
+    const struct raft_span metadata = raft_metadata_list_at(&node->metadata, UINT64_MAX);
+    struct raft_voter_folders named;
+    raft_metadata_read_folders(metadata, &named);
+
+    /* A node that joins a recovered cluster receives the configurations of the original one first.
+     * That cluster may still run at their addresses. */
+    uint64_t own = node->folders.label.founding;
+    if (own != 0 && named.founding != 0 && named.founding != own) {
+        return 0;
+    }
+
+    return raft_metadata_read_endpoints(metadata, places);
 }
 
 /* Whether a read has its index, and waits until that entry is applied. */

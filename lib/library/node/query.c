@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "app/cut.h"
 #include "base/assert.h"
 #include "node/internal.h"
 
@@ -272,8 +273,12 @@ static void answer_read(struct raft_native *node, const struct raft_waiting_read
         return;
     }
 
-    reply.result.data = node->result;
-    reply.result.bytes = read->is_probe ? 0 : app->ops->query(app, command, node->result);
+    size_t length = read->is_probe ? 0 : app->ops->query(app, command, node->result);
+    reply.result = (struct raft_span){node->result, raft_app_result_bytes(length)};
     ASSERT(reply.result.bytes <= sizeof node->result);
+
+    if (raft_app_is_cut(length)) {
+        reply.status = RAFT_REPLY_CUT;
+    }
     raft_node_reply(node, &read->caller, &reply);
 }

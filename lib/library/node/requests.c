@@ -20,6 +20,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/internal.h"
+#include "node/sessions_table.h"
 #include "node/usage.h"
 
 static void answer_hello(struct raft_native *node, const struct raft_caller *caller);
@@ -247,6 +248,9 @@ static bool answer_duplicate(struct raft_native *node, const struct raft_caller 
         reply.index = answer.index;
         reply.term = answer.term;
         reply.result = answer.result;
+        if (raft_sessions_is_cut(node->sessions, caller->name.client)) {
+            reply.status = RAFT_REPLY_CUT;
+        }
         raft_node_reply(node, caller, &reply);
         return true;
     case RAFT_SESSION_EXPIRED:
@@ -360,7 +364,7 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
         .result = answer->result,
     };
 
-    if (status == RAFT_REPLY_OK) {
+    if (status == RAFT_REPLY_OK || status == RAFT_REPLY_CUT) {
         raft_node_reply(node, caller, &reply);
     } else if (caller->done != NULL) { /* A callback gets the index of the command's entry. */
         caller->done(caller->context, status, pending->index, answer->result);
@@ -392,11 +396,32 @@ static void reply_status(struct raft_native *node, const struct raft_caller *cal
     raft_node_reply(node, caller, &reply);
 }
 
+/* Leaves out a result that was cut off. During a rolling upgrade, a peer may not know that status.
+ * It would drop the reply and hold back its other commands, so it gets the reply that it expects.
+ */
+static struct raft_reply withhold_cut_result(const struct raft_native *node,
+                                             const struct raft_caller *caller,
+                                             struct raft_reply reply)
+{
+    if (reply.status != RAFT_REPLY_CUT) {
+        return reply;
+    }
+
+    uint64_t features = caller->node != 0 ? raft_node_features(&node->base, caller->node) : 0;
+    if (features != 0 && (features & RAFT_FEATURE_CUT) == 0) {
+        reply.status = RAFT_REPLY_OK;
+    } else {
+        reply.result.bytes = 0;
+    }
+    return reply;
+}
+
 void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                      const struct raft_reply *reply)
 {
+    const struct raft_reply sent = withhold_cut_result(node, caller, *reply);
     if (caller->done != NULL) {
-        caller->done(caller->context, reply->status, reply->index, reply->result);
+        caller->done(caller->context, sent.status, sent.index, sent.result);
         return;
     }
 
@@ -404,7 +429,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                                  .from = node->options.core.id,
                                  .to = caller->node,
                                  .id = caller->packet_id,
-                                 .reply = *reply};
+                                 .reply = sent};
     memcpy(packet.reply.client, caller->name.client, sizeof packet.reply.client);
     packet.reply.seq = caller->name.seq;
 

@@ -152,6 +152,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     session->index = answer->index;
     session->term = answer->term;
     session->command_bytes = 0;
+    session->is_cut = false;
     store_result(session, answer->result);
 
     session->hash = hash_session(session);
@@ -171,6 +172,17 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
                                    sessions->large_count > RAFT_SESSIONS_LARGE_MAX)) {
         evict_oldest(sessions);
     }
+}
+
+void raft_sessions_mark_cut(struct raft_sessions *sessions)
+{
+    sessions->slots[sessions->newest].is_cut = true;
+}
+
+bool raft_sessions_is_cut(const struct raft_sessions *sessions, const uint8_t client[16])
+{
+    uint32_t slot = find_session(sessions, client);
+    return slot != none && sessions->slots[slot].is_cut;
 }
 
 void raft_sessions_keep_command(struct raft_sessions *sessions, struct raft_span command)

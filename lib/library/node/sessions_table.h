@@ -28,6 +28,7 @@ struct raft_session {
     uint32_t chain;                     /* next in the same bucket, or next free slot */
     uint32_t older;                     /* neighbours by last use */
     uint32_t newer;
+    bool is_cut;            /* the result (app/cut.h); not part of digest or image */
     uint32_t command_bytes; /* 0 = the command was not kept */
     uint8_t command[16];    /* the last one; not part of digest or image */
 };
@@ -48,6 +49,10 @@ struct raft_sessions {
     uint32_t *buckets; /* 2 * count_max */
     struct raft_session *slots;
 };
+
+/* Marks the result of the session that was just noted as cut off, and tests for that mark. */
+void raft_sessions_mark_cut(struct raft_sessions *sessions);
+bool raft_sessions_is_cut(const struct raft_sessions *sessions, const uint8_t client[16]);
 
 /* Adds the command to the session that was just noted, if it is short enough. */
 void raft_sessions_keep_command(struct raft_sessions *sessions, struct raft_span command);

@@ -45,6 +45,10 @@ struct raft_node_wait {
 
 struct raft_node_wait raft_node_wait(struct raft_node *node);
 
+/* With RAFT_WAIT_MAJORITY or RAFT_WAIT_ALL, lists all nodes that have not reported to be empty, and
+ * returns their number. The wait's peer is the first of them. */
+uint32_t raft_node_list_missing(struct raft_node *base, raft_id missing[RAFT_NODES_MAX]);
+
 /* Whether an unregistered node with this wait is kept from voting by its data folder. */
 static inline bool raft_node_wait_is_for_vote(enum raft_wait_kind kind)
 {

@@ -69,7 +69,7 @@ static const struct raft_body_field request[] = {
     U32_UP_TO(request.read, RAFT_READ_LOCAL), BYTES(request.command, RAFT_PACKET_BYTES_MAX)};
 static const struct raft_body_field reply[] = {CLIENT(reply.client),
                                                ANY_U64(reply.seq),
-                                               U32_UP_TO(reply.status, RAFT_REPLY_EXPIRED),
+                                               U32_UP_TO(reply.status, RAFT_REPLY_CUT),
                                                U32_UP_TO(reply.leader, UINT32_MAX),
                                                NUMBER(reply.index),
                                                NUMBER(reply.term),

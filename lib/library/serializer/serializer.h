@@ -70,11 +70,15 @@ struct raft_line {
 enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */
     RAFT_FEATURE_FORWARDS = 2,  /* it takes commands that other nodes forward */
-    RAFT_FEATURE_WAIVERS = 4    /* it reads raft_chunk.is_waived */
+    RAFT_FEATURE_WAIVERS = 4,   /* it reads raft_chunk.is_waived */
+    RAFT_FEATURE_CUT = 8        /* it reads RAFT_REPLY_CUT */
 };
 
 /* The features of this version. */
-enum { RAFT_FEATURES = RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS | RAFT_FEATURE_WAIVERS };
+enum {
+    RAFT_FEATURES =
+        RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS | RAFT_FEATURE_WAIVERS | RAFT_FEATURE_CUT
+};
 
 /* A digest of the state after this entry. */
 struct raft_digest {
@@ -144,7 +148,8 @@ struct raft_request {
     X(TOO_LARGE, 5, "too_large")       /* not accepted */                                          \
     X(TRANSFERRING, 6, "transferring") /* not accepted */                                          \
     X(UNKNOWN, 7, "unknown")           /* accepted, but leadership was lost: it may still run */   \
-    X(EXPIRED, 8, "expired")           /* will not run; an earlier copy may have run */
+    X(EXPIRED, 8, "expired")           /* will not run; an earlier copy may have run */            \
+    X(CUT, 9, "cut") /* it ran, but the app has cut off its result, which is left out */
 
 enum raft_reply_status {
 #define X(name, value, text) RAFT_REPLY_##name = value,

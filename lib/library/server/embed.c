@@ -18,6 +18,7 @@
 #include "base/standard_fds.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "comms/key.h"
 #include "log/directory.h"
 #include "log/rules.h"
 #include "server/internal.h"
@@ -42,6 +43,7 @@ struct raft_server_config raft_server_defaults(void)
                                        .election_timeout = ELECTION_US,
                                        .heartbeat_interval = HEARTBEAT_US,
                                        .pre_vote = true,
+                                       .founding = RAFT_FOUNDING_ALL,
                                        .check_quorum = true};
 }
 
@@ -226,6 +228,20 @@ static enum raft_error check_adapters(const struct raft_server_config *config, c
     return error;
 }
 
+/* A generated key would not do, because the nodes may run as different users or on other hosts. */
+static enum raft_error check_key(const struct raft_server_config *config, char *message,
+                                 size_t message_bytes)
+{
+    if (config->key != NULL || config->key_file != NULL || config->comms != NULL) {
+        return RAFT_OK;
+    }
+
+    return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                          "key_file: missing, so other users could join the cluster. Create a key "
+                          "with " RAFT_KEY_COMMAND " and give it to all nodes, or set key_file to "
+                          "\"" RAFT_KEY_NONE "\"");
+}
+
 static enum raft_error check_config(const struct raft_server_config *config,
                                     const struct raft_server_names *names, char *message,
                                     size_t message_bytes)
@@ -238,7 +254,11 @@ static enum raft_error check_config(const struct raft_server_config *config,
     }
 
     enum raft_error error = check_adapters(config, message, message_bytes);
-    return error == RAFT_OK ? check_nodes(config, names->members, message, message_bytes) : error;
+    if (error == RAFT_OK) {
+        error = check_nodes(config, names->members, message, message_bytes);
+    }
+
+    return error == RAFT_OK ? check_key(config, message, message_bytes) : error;
 }
 
 enum raft_error raft_server_check(const struct raft_server_config *config, char *message,

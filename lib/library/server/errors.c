@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/lock.h"
+#include "base/stderr.h"
 #include "base/text.h"
 #include "server/internal.h"
 
@@ -83,7 +84,7 @@ void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_lev
     if (errors->lines.write != NULL) {
         errors->lines.write(errors->lines.context, level, errors->self, text);
     } else {
-        (void)fprintf(stderr, "n%u: %s\n", errors->self, text);
+        raft_stderr_print("n%u: %s\n", errors->self, text);
     }
 }
 

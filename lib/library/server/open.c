@@ -79,6 +79,11 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
 {
     list_numeric_endpoints(&parts->nodes, parts->options.node.core.id);
 
+    if (parts->key_file != NULL && strcmp(parts->key_file, RAFT_KEY_NONE) == 0) {
+        parts->key_file = NULL;
+        parts->options.key_file = NULL;
+    }
+
     bool opens_comms = parts->options.udp == NULL; /* else the caller supplies the transport */
     bool lacks_key = opens_comms && parts->key == NULL && parts->key_file == NULL;
     enum raft_error error = opens_comms ? open_comms(parts, message, message_bytes) : RAFT_OK;
@@ -107,6 +112,11 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
     }
     raft_discovery_begin(*server, &parts->nodes);
     return RAFT_OK;
+}
+
+void raft_server_excuse_founders(struct raft_server *server, const struct raft_config *removed)
+{
+    raft_node_excuse_founders(server->node, removed);
 }
 
 struct raft_server *raft_server_new(const struct raft_server_options *options)

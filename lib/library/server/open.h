@@ -49,4 +49,7 @@ enum raft_error raft_server_open_named(const struct raft_server_config *config,
                                        struct raft_server **server, char *message,
                                        size_t message_bytes) RAFT_MUST_USE;
 
+/* As raft_node_excuse_founders(). Call it before the start. */
+void raft_server_excuse_founders(struct raft_server *server, const struct raft_config *removed);
+
 #endif

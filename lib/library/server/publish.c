@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/stderr.h"
 #include "comms/datagram.h"
 #include "comms/endpoint.h"
 #include "publish/publish.h"
@@ -60,7 +61,7 @@ static void log_event(const struct raft_server_publisher *publisher,
         publisher->lines.write(publisher->lines.context, RAFT_LINE_EVENT, event->node, text);
     } else if (!publisher->silent) {
         raft_clock_text(raft_shm_realtime(), true, now, sizeof now);
-        (void)fprintf(stderr, "%s n%u: %s\n", now, event->node, text);
+        raft_stderr_print("%s n%u: %s\n", now, event->node, text);
     }
 }
 

@@ -5,9 +5,10 @@
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <unistd.h>
 
+#include "base/stderr.h"
 #include "base/text.h"
+#include "comms/key.h"
 #include "server/internal.h"
 
 enum { FOUNDING_ID = 1 };
@@ -43,6 +44,7 @@ bool raft_simulated_configure(struct raft_server_config *config)
     config->cluster = "sim";
     config->working_dir = "raftctl-node";
     config->forward = true;
+    config->key_file = RAFT_KEY_NONE; /* Its network exists only in the simulator. */
     config->election_timeout = settings[RAFT_SIMULATED_ELECTION_US];
     config->heartbeat_interval = settings[RAFT_SIMULATED_HEARTBEAT_US];
     config->pre_vote = settings[RAFT_SIMULATED_PRE_VOTE] != 0;
@@ -94,6 +96,6 @@ void raft_simulated_observe(struct raft_server *server)
 void raft_simulated_report(const struct raft_server *server, const char *mark, const char *text)
 {
     if (server == observer.context) {
-        (void)dprintf(STDERR_FILENO, "%s%s\n", mark, text); /* There is nobody else to tell. */
+        raft_stderr_print("%s%s\n", mark, text);
     }
 }

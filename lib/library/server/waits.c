@@ -122,13 +122,27 @@ static const char *if_known(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
+/* Returns how many nodes a founding waits for; 0 for any other wait. */
+static uint32_t list_missing(const struct raft_server *server, const struct raft_node_wait *wait,
+                             raft_id missing[RAFT_NODES_MAX])
+{
+    bool is_founding = wait->kind == RAFT_WAIT_MAJORITY || wait->kind == RAFT_WAIT_ALL;
+    return is_founding ? raft_node_list_missing(server->node, missing) : 0;
+}
+
 void raft_waits_advise(const struct raft_server *server, const struct raft_node_wait *wait,
                        char text[RAFT_ADVICE_TEXT])
 {
     struct raft_node_status status;
     raft_node_status(server->node, &status);
     bool is_voter = (raft_config_flags(&status.core.config, status.core.id) & ANY_VOTER) != 0;
+
+    raft_id ids[RAFT_NODES_MAX];
+    const struct raft_nodes_text missing =
+        raft_text_nodes(ids, list_missing(server, wait, ids), UINT64_MAX, RAFT_NODES_SENTENCE);
+
     const struct raft_advice_node node = {.host = server->waits.host,
+                                          .missing = if_known(missing.text),
                                           .id = status.core.id,
                                           .folder = if_known(server->waits.folder),
                                           .spec = if_known(server->waits.spec),
@@ -184,8 +198,12 @@ void raft_waits_turn(struct raft_server *server)
     }
 
     const struct raft_node_wait wait = raft_waits_find(server);
-    if (wait.kind != waits->published.kind || wait.peer != waits->published.peer) {
+    raft_id missing[RAFT_NODES_MAX];
+    uint32_t missing_count = list_missing(server, &wait, missing);
+    if (wait.kind != waits->published.kind || wait.peer != waits->published.peer ||
+        missing_count != waits->published_missing) {
         char text[RAFT_ADVICE_TEXT];
+        waits->published_missing = missing_count;
         waits->published = wait;
         raft_waits_advise(server, &wait, text);
         write_note(server, text);

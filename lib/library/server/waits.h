@@ -19,6 +19,7 @@ struct raft_server_waits {
     char spec[PATH_MAX];             /* absolute; "" = none */
     char endpoint[96];               /* "" = not known */
     struct raft_node_wait published; /* the one in the status table */
+    uint32_t published_missing;      /* the number of nodes that it names */
     struct raft_node_wait checked;   /* the one at the last check */
     struct raft_node_wait logged;    /* the last one in the log */
     raft_time check_at;              /* the next check */

@@ -2,6 +2,7 @@
 /* Remembers a snapshot whose restore is not verified, warns of it, and backs it up. */
 #include "server/waiver.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
@@ -11,6 +12,7 @@
 #include "base/clock.h"
 #include "base/quote.h"
 #include "base/text.h"
+#include "log/unverified.h"
 #include "node/digest.h"
 #include "server/internal.h"
 #include "server/side_files.h"
@@ -53,6 +55,57 @@ static void remove_part(const struct raft_server *server, raft_index index)
     raft_side_file_remove(server->errors, name);
 }
 
+/* Returns false if the server has no directory. */
+static bool find_directory(const struct raft_server *server, char directory[PATH_MAX])
+{
+    return raft_side_file_path(server->errors, ".", directory);
+}
+
+/* Lists the backup before it is written, so that it counts even if the process is killed right
+ * after that. A file that exists already is either listed, or must never be deleted. */
+static void list_backup(const struct raft_server *server, raft_index index, uint64_t lost_bytes)
+{
+    char path[PATH_MAX];
+    if (find_backup(server, index, path) || !find_directory(server, path)) {
+        return;
+    }
+
+    struct raft_retention retention;
+    raft_unverified_retention(path, &retention);
+    if (!raft_retention_add(&retention, index, lost_bytes)) {
+        raft_errors_say(server->errors, RAFT_LINE_ERROR,
+                        "cannot write %s: %s. The next backup may stay until you delete it",
+                        retention.list, strerror(errno));
+    }
+}
+
+static void prune_backups(const struct raft_server *server)
+{
+    char directory[PATH_MAX];
+    if (find_directory(server, directory)) {
+        struct raft_retention retention;
+        raft_unverified_retention(directory, &retention);
+        raft_retention_prune(&retention);
+    }
+}
+
+/* A state that could not be measured may have lost everything. */
+static uint64_t count_lost_bytes(const struct raft_shrinkage *shrinkage)
+{
+    return shrinkage->stored_bytes - (shrinkage->has_failed ? 0 : shrinkage->restored_bytes);
+}
+
+bool raft_waiver_is_unverified(const struct raft_server *server)
+{
+    char directory[PATH_MAX];
+    struct raft_unverified found = {.oldest = 0};
+    if (find_directory(server, directory)) {
+        raft_unverified_find(directory, RAFT_INDEX_MAX, &found);
+    }
+
+    return server->waiver.warned != 0 || found.oldest != 0;
+}
+
 void raft_waiver_recall(struct raft_server *server)
 {
     struct raft_server_waiver *waiver = &server->waiver;
@@ -67,6 +120,7 @@ void raft_waiver_recall(struct raft_server *server)
 
     remove_part(server, waiver->index);
     remove_part(server, waiver->shrunk);
+    prune_backups(server);
     raft_shm_warning_write(server->options.shm, server->options.slot, RAFT_SHM_UNVERIFIED, "");
 }
 
@@ -126,8 +180,8 @@ void raft_waiver_store(struct raft_server *server)
 static void explain_shrinkage(const struct raft_shrinkage *shrinkage, char why[WHY_BYTES])
 {
     static const char advice[] =
-        "Unless restore drops data on purpose, go back to a version of the "
-        "program that worked";
+        "That is normal after records expire or the format changes. Otherwise, go back to a "
+        "version of the program that worked";
     if (shrinkage->has_failed) {
         raft_text_format(why, WHY_BYTES, "a new snapshot of it has failed");
     } else if (shrinkage->stored_bytes == 0) {
@@ -167,6 +221,11 @@ static void update_warning(struct raft_server *server)
 
     waiver->warned = index;
     waiver->has_warned_of_size = has_shrunk;
+
+    /* The next process may write the backup without measuring the state again. */
+    if (has_shrunk) {
+        list_backup(server, index, count_lost_bytes(&shrinkage));
+    }
 
     struct raft_shm_sentence warning = {""};
     if (index != 0) {
@@ -253,6 +312,9 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
         return NULL;
     }
 
+    const struct raft_shrinkage shrinkage = raft_node_shrinkage(server->node);
+    list_backup(server, state.snapshot.index, count_lost_bytes(&shrinkage));
+
     const struct raft_log_description description = describe_backup(server);
     waiver->backup = raft_log_backup_create(server->options.log, &state, &description, path);
     waiver->backup_index = state.snapshot.index;
@@ -295,9 +357,11 @@ void raft_waiver_end_backup(struct raft_server *server)
         return;
     }
 
-    raft_errors_say(server->errors, RAFT_LINE_NOTICE,
-                    "saved the unverified snapshot and its log as %s. Delete that file once you "
-                    "know that no data is missing",
-                    path);
+    raft_errors_say(
+        server->errors, RAFT_LINE_NOTICE,
+        "saved the unverified snapshot and its log as %s. If data is missing, copy that "
+        "file now, because later starts may replace it",
+        path);
     raft_log_backup_free(&waiver->backup);
+    prune_backups(server);
 }

@@ -5,8 +5,8 @@
  * and state_shrunk, and warns of it.
  *
  * Before any other snapshot is stored, the log's thread saves this one and the entries after it as
- * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never replaces or
- * deletes a backup.
+ * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never overwrites
+ * a backup, and keeps three of them (log/retention.h).
  *
  * A user who creates the file accept_empty lets the node start with a state that seems to be empty.
  * The file is meant for one snapshot, so the server deletes it when that has been replaced.
@@ -38,6 +38,10 @@ void raft_waiver_recall(struct raft_server *server);
 
 /* Stores the node's waiver if it has changed. Call it before the node's state is shown. */
 void raft_waiver_store(struct raft_server *server);
+
+/* Whether the state is not verified, or stems from one whose backup the operator has not deleted.
+ */
+bool raft_waiver_is_unverified(const struct raft_server *server);
 
 /* Returns the backup that must succeed before a snapshot is stored; NULL = none is needed. */
 struct raft_log_backup *raft_waiver_begin_backup(void *server);

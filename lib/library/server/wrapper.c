@@ -14,6 +14,7 @@
 #include "base/descriptors.h"
 #include "base/file.h"
 #include "base/forks.h"
+#include "base/stderr.h"
 #include "base/text.h"
 #include "log/folder.h"
 #include "log/last_write.h"
@@ -183,7 +184,7 @@ void raft_wrapper_print_line(raft_id id, const char *text)
 {
     char now[32];
     raft_clock_text(raft_shm_realtime(), true, now, sizeof now);
-    (void)fprintf(stderr, "%s n%u: %s\n", now, id, text);
+    raft_stderr_print("%s n%u: %s\n", now, id, text);
 }
 
 void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_event event,

@@ -172,7 +172,7 @@ void raft_sim_client_reply(struct raft_sim *sim, uint32_t number, raft_id from,
         sim->counts.answered++;
         client->keeps_target = true;
         end_operation(sim, client, RAFT_CHECK_DONE, reply);
-    } else if (reply->status == RAFT_REPLY_EXPIRED) {
+    } else if (reply->status == RAFT_REPLY_EXPIRED || reply->status == RAFT_REPLY_CUT) {
         sim->counts.unknown++;
         end_operation(sim, client, RAFT_CHECK_UNKNOWN, reply);
     } else {

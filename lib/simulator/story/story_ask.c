@@ -348,7 +348,7 @@ static struct answer decode_answer(const struct asked_request *request,
     struct answer answer = {
         .name = raft_reply_status_name(status), .result = {.status = RAFT_KV_BAD}, .error = bytes};
 
-    if (status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED) {
+    if (status == RAFT_REPLY_UNKNOWN || status == RAFT_REPLY_EXPIRED || status == RAFT_REPLY_CUT) {
         answer.outcome = OUTCOME_UNKNOWN;
     } else if (status != RAFT_REPLY_OK) {
         answer.outcome = OUTCOME_REFUSED;

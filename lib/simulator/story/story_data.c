@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "app/cut.h"
 #include "app/kv.h"
 #include "base/text.h"
 #include "story/story.h"
@@ -63,8 +64,9 @@ static bool read_stale(struct raft_story *story, struct raft_sim_process *proces
         return raft_story_fail(story, "--stale works only with built-in nodes, not with a program");
     }
 
-    trace_result(process, RAFT_REPLY_OK, 0,
-                 (struct raft_span){result, app->ops->query(app, command, result)});
+    size_t length = app->ops->query(app, command, result);
+    trace_result(process, raft_app_is_cut(length) ? RAFT_REPLY_CUT : RAFT_REPLY_OK, 0,
+                 (struct raft_span){result, raft_app_result_bytes(length)});
     return true;
 }
 

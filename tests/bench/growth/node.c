@@ -119,6 +119,7 @@ void growth_run_node(struct growth *growth, uint32_t id, const char *directory)
     struct raft_server_config config = raft_server_defaults();
     char message[256] = "";
     pthread_t thread;
+    config.key_file = "none";
     for (uint32_t i = 1; i <= GROWTH_NODES; i++) {
         (void)snprintf(endpoints[i], sizeof endpoints[i], "127.0.0.1:%u", growth->ports[i]);
         const struct raft_server_place place = {.id = i, .endpoint = endpoints[i]};

@@ -138,6 +138,7 @@ void contest_node(struct contest *contest, uint32_t id, const char *directory)
     struct raft_server_place others[CONTEST_NODES_MAX];
     struct raft_server_config config = raft_server_defaults();
     char message[256] = "";
+    config.key_file = "none";
     for (uint32_t i = 1; i <= contest->nodes; i++) {
         (void)snprintf(endpoints[i], sizeof endpoints[i], "127.0.0.1:%u", contest->ports[i]);
         const struct raft_server_place place = {.id = i, .endpoint = endpoints[i]};

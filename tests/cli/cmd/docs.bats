@@ -109,18 +109,18 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   assert_output --regexp 'green.*"balance": ?5.*"balance": ?5'
 }
 
-@test "the consumer of raftctl-rest(7) sends a token, and exits if access is denied" {
+@test "the consumer of raftctl-rest(7) sends a token, takes a binary message, and exits if access is denied" {
   read_program raftctl-rest.7 "A CONSUMER THAT LOSES NOTHING" > consumer.py
   printf '%s\n' 'app: queue' 'http_token: secret' 'nodes: 1' > token.yaml
   cluster_up -f token.yaml
   raftctl queue create inbox
-  raftctl queue put inbox one
+  printf 'caf\xe9' | raftctl queue put inbox -
 
   TOKEN=wrong run -1 python3 consumer.py "$(raftctl port)" inbox
   assert_output --partial "denied: the token is missing or wrong"
   TOKEN=secret python3 consumer.py "$(raftctl port)" inbox > taken 3>&- &
   until [[ -s taken ]]; do poll_pause; done
-  assert_equal "$(cat taken)" one
+  cmp taken <(printf 'caf\xe9\n')
 }
 
 @test "the consumer of raftctl-rest(7) loses no message if it crashes before its work" {

@@ -232,12 +232,16 @@ PYTHON
 
 founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
 
-@test "export: containers found a cluster with all founders, unless the file says otherwise" {
+@test "export: each format founds a cluster with all founders, unless the file says otherwise" {
   for format in systemd compose kubernetes; do raftctl export "$format" -f shop.yaml -o "$format"; done
-  assert_equal "$(founding systemd) $(founding compose) $(founding kubernetes)" "majority all all"
+  assert_equal "$(founding systemd) $(founding compose) $(founding kubernetes)" "all all all"
   echo 'founding: majority' >> shop.yaml
   raftctl export compose -f shop.yaml -o other
   assert_equal "$(founding other)" majority
+  raftctl export compose -f shop.yaml -o other --update --image raftctl
+  assert_equal "$(founding other)" majority
+  raftctl export compose -f <(sed /founding/d shop.yaml) -o other --update --image raftctl
+  assert_equal "$(founding other)" all
 }
 
 @test "export --update: the cluster keeps its identity, founders and key, and gets the nodes of the file" {
@@ -275,34 +279,9 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   assert_equal "$(json '["founding"]' < units/cluster.json)" all
 }
 
-@test "export: founding is all only if half of the voters or fewer could found a cluster" {
-  printf '%s\n' 'nodes: 3' 'http_token: secret' > three.yaml
-  raftctl up -f three.yaml -d --timing fast
-  run -0 raftctl export systemd -o first
-  assert_line --partial "consider setting founding: all"
-  raftctl member replace n3 --force # also if a node stalls
-  run -0 raftctl export systemd -o replaced
-  refute_output --partial founding
-  raftctl export compose -o containers
-  raftctl member demote n2 --force
-  raftctl member add --force
-  run -0 raftctl export systemd -o grown
-  assert_output --partial "the cluster has grown, so founding is set to \"all\""
-  assert_output --partial "n3 was removed, so with \"all\", empty nodes cannot bootstrap a cluster. To allow that, set founding to majority"
-  assert_equal "$(for name in replaced containers grown; do founding "$name"; done | xargs)" "majority majority all"
-}
-
-@test "export --update: containers get founding all with a warning if a founder was removed" {
-  printf '%s\n' 'name: shop' 'nodes: 3' 'http_token: secret' > three.yaml
-  raftctl export compose -f three.yaml -o containers
-  run -0 raftctl export compose -f three.yaml -o containers --update --image raftctl
-  refute_output --partial founding
-  run -0 raftctl export compose -f <(sed s/3/2/ three.yaml) -o containers --update --image raftctl
-  assert_output --partial "using \"founding: all\", the default for containers. The initial member n3 was removed"
-}
-
 @test "export --update: a single founder that has grown is restored with --recover" {
   raftctl export systemd -f <(sed /10.9.0.2/d shop.yaml) -o units
+  echo 'founding: majority' >> shop.yaml
   run -0 raftctl export systemd -f shop.yaml -o units --update
   assert_output --partial "With \"founding: all\", restoring a backup requires raftnode --recover"
 }
@@ -375,12 +354,15 @@ SH
   assert_output "update: no node answers, so there is no order to keep: restart them all"
 }
 
-@test "export: the manual's backup of a container keeps the last one if it fails" {
+@test "export: the manual's backup of a container keeps the last one if it fails, and both if the node is unhealthy" {
   for block in 2 4; do
-    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -En '1s/(docker|kubectl) /engine /p')
-    bash -c "engine() { echo $block; }; $line"
-    run -64 bash -c "engine() { return 64; }; $line"
+    rm -f shop.backup*
+    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -E 's/(docker|kubectl) /engine /')
+    bash -ec "engine() { echo $block; }; $line"
+    run -64 bash -ec "engine() { return 64; }; $line"
     assert_equal "$(cat shop.backup) $(stat -c %a shop.backup)" "$block 600"
+    for late in one two; do run -11 bash -ec "engine() { echo $late; return 11; }; $line"; done
+    assert_equal "$(cat shop.backup shop.backup.~1~ | xargs)" "two $block"
   done
 }
 

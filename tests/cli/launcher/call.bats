@@ -29,3 +29,18 @@ load ../embedded.bash
   run -2 raftctl call move 7 n2
   assert_output --partial "'move 7 n2'"
 }
+
+@test "call: a result that was cut off is an error, also when the next leader repeats it" {
+  serve 3 sum
+  raftctl wait converged
+  raftctl break add after-apply --node leader --once
+  raftctl call flood --timeout 60 2> errors 3>&- &
+  local caller=$! code=0
+  raftctl wait break
+  raftctl kill leader
+  raftctl continue
+  wait $caller || code=$?
+  assert_equal "$code" 7
+  assert grep -q 'was applied' errors
+  assert_equal "$(raftctl ask count)" 1
+}

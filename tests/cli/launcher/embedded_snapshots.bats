@@ -490,3 +490,65 @@ json.dump(old, open(f"{sys.argv[2]}/cluster.json", "w"))' digests "$folder"
   run -0 raftctl backup file
   assert_output --partial "saved as $first;"
 }
+
+# lose TRAIT...: restarts n1 with a restore that drops rows, lets it replace its snapshot, and backs it up.
+lose() {
+  switch blind "$@"
+  raftctl call tick
+  raftctl snapshot n1 --keep 0
+  raftctl backup saved/nightly
+}
+
+@test "embedded: a node and backup keep the two newest unverified states, the worst loss, and all other files" {
+  serve 1 blind
+  mkdir saved
+  echo unrelated > saved/nightly
+  local directory
+  directory=$(raftctl path)/n1
+  raftctl call 'fill 8'
+  raftctl snapshot n1 --keep 0
+  raftctl backup saved/nightly
+  echo 'of an older version' > "$directory/unverified-1.backup"
+
+  lose half
+  lose half
+  raftctl call 'fill 100'
+  store_rows
+  raftctl backup saved/nightly
+  cp saved/nightly good
+  for _ in 1 2 3 4; do
+    lose forgetful
+    raftctl call 'fill 4'
+    raftctl snapshot n1 --keep 0
+  done
+
+  assert_equal "$(find "$directory" -name '*.backup' | wc -l)" $((3 + 1))
+  assert [ -e "$directory/unverified-1.backup" ]
+  local former=(saved/nightly.former.*)
+  assert_equal "${#former[@]}" $((3 + 1))
+  assert_equal "$(cat "${former[0]}")" unrelated
+  cmp good "${former[1]}"
+
+  cp "$(find "$directory" -name '*.backup' | sort -V | sed -n 2p)" worst
+  build blind
+  raftctl restore worst --yes
+  assert_rows a b c d
+}
+
+@test "embedded: /status and /metrics show an unverified state until its backup is deleted" {
+  serve 1 blind
+  store_rows
+  get() { curl -sf --noproxy '*' "http://$(raftctl status n1 -o http)/$1"; }
+  show() { echo "$(get status | json '["state_unverified"]') $(get metrics | grep ^raft_state_unverified)"; }
+  assert_equal "$(show)" 'False raft_state_unverified 0'
+
+  switch blind half
+  raftctl call tick
+  assert_equal "$(show)" 'True raft_state_unverified 1'
+  raftctl snapshot n1
+  assert_equal "$(show)" 'True raft_state_unverified 1'
+  until get health; do poll_pause; done
+
+  rm "$(find_files '*.backup')"
+  assert_equal "$(show)" 'False raft_state_unverified 0'
+}

@@ -18,6 +18,7 @@ setup() {
   compiler=$(sed -n 's/^CMAKE_C_COMPILER:[A-Z]*=//p' "$build/CMakeCache.txt")
   mkdir "$RAFTCTL_HOME/program"
   cd "$RAFTCTL_HOME/program" || return
+  (umask 077 && head -c 32 /dev/urandom > key)
 }
 teardown() {
   if [[ -v nodes ]]; then
@@ -94,7 +95,7 @@ int main(int argc, char **argv)
     char why[256];
     size_t count = 0;
     struct raftctl_config config = {.size = sizeof config, .cluster = "large", .id = 1, .directory = argv[1],
-        .members = argv[argc - 1], .apply = apply, .query = query, .snapshot_piece = snapshot_piece,
+        .members = argv[argc - 1], .key_file = "key", .apply = apply, .query = query, .snapshot_piece = snapshot_piece,
         .load_piece = load_piece, .restore = note_restore};
     struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
     if (node == NULL)
@@ -137,6 +138,63 @@ C
   done
 }
 
+@test "embed: a node without a key does not start, and a new cluster waits for all members" {
+  run_dict 'Dict(cluster="one", id=1, members="1=127.0.0.1:9", directory="data")'
+  assert_failure
+  assert_output --regexp 'key_file.*/dev/urandom'
+  assert [ ! -e data ]
+
+  compile clusters/embed/counterd
+  local id net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250))
+  for id in 1 2 3; do
+    ./counterd $id "n$id" 0 "$(for id in {1..5}; do echo "$id=$net.$id:9100"; done)" 2> "n$id.err" 3>&- &
+    nodes+=($!)
+  done
+  until grep -q 'Start n4 and n5$' n1.err; do kill -0 "${nodes[0]}"; poll_pause; done
+}
+
+# n2 joins the drill with the original's log, whose configurations have the original's addresses.
+@test "embed: a recovered cluster sends nothing to the addresses of the original" {
+  unshare -rn true 2> /dev/null || skip "this user may not make network namespaces"
+  compile clusters/embed/counterd
+  cat > drill << 'END'
+ip link set lo up
+start() { ./counterd "$1" "$2/n$1" $((7000 + $1)) "${@:3}" 2>> log & }
+say() { echo "$2" | python3 -c '
+import socket, sys
+client = socket.create_connection(("127.0.0.1", 7000 + int(sys.argv[1]))).makefile("rw", buffering=1)
+for line in sys.stdin:
+    print(line, end="", file=client, flush=True)
+    print(client.readline(), end="")' "$1" 2> /dev/null; }
+until_ok() { until [[ $(say "$@") == ok* ]]; do jobs -r | grep -q . || exit; done; }
+trap 'kill -9 $(jobs -p)' EXIT
+
+start 1 real 1=127.0.0.1:9101
+start 2 real '1=127.0.0.1:9101 2=127.0.0.1:9102' joins
+until_ok 1 'add 2 127.0.0.1:9102'
+until_ok 2 get
+say 1 "$(yes inc | head -n 200)" > /dev/null
+kill -9 $(jobs -p)
+wait
+"$1" --id 1 --data drilled/n1/log --recover real/n1 || exit
+
+python3 -uc '
+import select, socket
+old = [socket.socket(type=socket.SOCK_DGRAM) for _ in range(2)]
+for port, listener in enumerate(old, 9101):
+    listener.bind(("127.0.0.1", port))
+print("listening")
+select.select(old, [], [])
+print("contacted")' > original &
+until [[ -s original ]]; do :; done
+start 1 drilled '1=127.0.0.1:9201 2=127.0.0.1:9202'
+start 2 drilled '1=127.0.0.1:9201 2=127.0.0.1:9202'
+until [[ $(say 2 get) == ok* || $(< original) == *contacted ]]; do jobs -r | grep -q . || exit; done
+END
+  unshare -rn bash drill "${RAFTCTL_BIN%/*}/raftnode" 3>&-
+  assert_equal "$(cat original)" listening
+}
+
 @test "embed: a program with an event loop of its own is a replicated cache in C++" {
   type -P g++ > /dev/null || skip "no C++ compiler here"
   # shellcheck disable=SC2046 # words are what pkg-config prints
@@ -151,7 +209,7 @@ C
 
 @test "embed: three nodes in Python share a dict, without a struct of the library" {
   local sanitizer python
-  sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.1" | awk '/[at]san/ { print $3 }')
+  sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.2" | awk '/[at]san/ { print $3 }')
   python=$(python3 -c 'import sys; print(sys.executable)') # python3 may be a shell script, which breaks with a sanitizer
   for _ in {1..20}; do # another process may have a port
     run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 "$python" "$root/clusters/embed/dict.py" "$RAFTCTL_HOME/dict" $((16000 - RANDOM % 6000))
@@ -181,13 +239,13 @@ for image in example.lib.raftctl_write.call_args[0][1], b"{\"b\": 2}":
 # run_dict PYTHON: runs this code with a function `start` that opens a node of a class like Dict, on a port that is free.
 run_dict() {
   local sanitizer python
-  sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.1" | awk '/[at]san/ { print $3 }')
+  sanitizer=$(ldd "$LD_LIBRARY_PATH/libraftctl-node.so.2" | awk '/[at]san/ { print $3 }')
   python=$(python3 -c 'import sys; print(sys.executable)')
   for _ in {1..20}; do
     run env LD_PRELOAD="$sanitizer" ASAN_OPTIONS=detect_leaks=0 PYTHONPATH="$root/clusters/embed" "$python" -Bu -c "
 from dict import Dict, lib
 def start(kind):
-    return kind(cluster='one', id=1, members='1=127.0.0.1:$((16000 - RANDOM % 6000))', directory='data')
+    return kind(cluster='one', id=1, members='1=127.0.0.1:$((16000 - RANDOM % 6000))', directory='data', key_file='key')
 $1"
     [[ $output == *"in use"* ]] || return 0
   done
@@ -258,8 +316,8 @@ run_grown() {
   sed -i '/^    if (problem != NULL) {/i problem = config->later != 0 ? "it was read" : problem;' "$later/embed/config.c"
   sed -i 's/{\.size = status->size,/&.later = 7,/' "$later/embed/status.c"
   # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -std=c11 -D_GNU_SOURCE -fPIC -shared "-I$later" "-I$root/lib/library" "$later"/embed/*.c -Wl,-soname,libraftctl-node.so.1 \
-    "-Wl,--version-script=$root/lib/library/embed/node.map" -o "$later/libraftctl-node.so.1" $(pkg-config --libs raftctl)
+  "$compiler" -std=c11 -D_GNU_SOURCE -fPIC -shared "-I$later" "-I$root/lib/library" "$later"/embed/*.c -Wl,-soname,libraftctl-node.so.2 \
+    "-Wl,--version-script=$root/lib/library/embed/node.map" -o "$later/libraftctl-node.so.2" $(pkg-config --libs raftctl)
   # shellcheck disable=SC2046
   "$compiler" -std=gnu11 -DLATER "-I$later/embed" "$root/tests/programs/embed/grown.c" -o grown_later \
     $(pkg-config --libs raftctl-node)
@@ -290,7 +348,7 @@ run_grown() {
 }
 
 @test "embed: the shared library shows its own functions only, and needs no other package to build with" {
-  run -0 sh -c "nm -D --defined-only --format=posix $LD_LIBRARY_PATH/libraftctl-node.so.1 | cut -d@ -f1 | cut -d' ' -f1 | sort -u"
+  run -0 sh -c "nm -D --defined-only --format=posix $LD_LIBRARY_PATH/libraftctl-node.so.2 | cut -d@ -f1 | cut -d' ' -f1 | sort -u"
   assert_output "$({
     echo RAFTCTL_NODE_1
     sed -n 's/^function \(.*\): .*/\1/p' "$root/lib/library/embed/interface.txt"

@@ -481,7 +481,7 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
 # Scripts may have the commands that the page had before it had --update and --recover.
 @test "hosts: edits of the exported files restore a cluster, and replace and move a host" {
   local spec=/etc/raftctl/shop/cluster.json
-  start_cluster /founding/d
+  start_cluster 's/^app/founding: majority\n&/'
   touch "$DIR/stop"
   wait "$WRITER"
   find_leader 1 2 3

@@ -159,10 +159,10 @@ EOF
     wait $node && cat log
   }
 
-  run -0 start 0.0.0.0
+  run -0 start 0.0.0.0 --key none
   assert_output --partial "listens on 0.0.0.0, port 9100, without a key"
   run -0 start 0.0.0.0 --key shop/key
   refute_output --partial "without a key"
-  run -0 start 127.0.0.1
+  run -0 start 127.0.0.1 --key none
   refute_output --partial "without a key"
 }

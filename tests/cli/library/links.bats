@@ -55,7 +55,7 @@ lose_links() {
   write_cluster > cluster.json
   head -c 1048576 /dev/urandom > value
   for i in 1 2 3; do
-    ip netns exec "n$i" "$1" --spec cluster.json --id "$i" --data "n$i" 2> "n$i.log" &
+    ip netns exec "n$i" "$1" --spec cluster.json --id "$i" --data "n$i" --key none 2> "n$i.log" &
   done
   put 1 first
   until leader=$(ask 1 status | grep -oP '"leader":"n\K[0-9]'); do poll_pause; done

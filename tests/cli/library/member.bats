@@ -165,7 +165,7 @@ n2"
   run -0 raftctl member remove n3
   term=$(raftctl --json status | json "['term']")
   # Its store in a process without a supervisor, with the members that it remembers and a short timeout.
-  "${RAFTCTL_BIN%raftctl}raftnode" --spec "$CLUSTER_HOME/old.json" --id 3 \
+  "${RAFTCTL_BIN%raftctl}raftnode" --spec "$CLUSTER_HOME/old.json" --id 3 --key none \
     --data "$CLUSTER_HOME/data/default/n3" --socket "$CLUSTER_HOME/stray.sock" \
     3>&- > "$CLUSTER_HOME/stray.log" 2>&1 &
   stray=$!

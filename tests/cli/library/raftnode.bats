@@ -29,7 +29,7 @@ JSON
 launch() {
   rm -f "$DIR/ready"
   mkfifo "$DIR/ready"
-  "$RAFTNODE" --ready-fd 7 "$@" 7> "$DIR/ready" > "$DIR/log" 2>&1 3>&- &
+  "$RAFTNODE" --ready-fd 7 --key none "$@" 7> "$DIR/ready" > "$DIR/log" 2>&1 3>&- &
   PID=$!
   PIDS+=("$PID")
   read -r READY < "$DIR/ready" || READY=
@@ -148,14 +148,14 @@ end() {
 }
 
 @test "a spec that is missing, broken or without this node exits 64" {
-  run "$RAFTNODE" --spec "$DIR/none" --id 1 --data "$DIR/n1"
+  run "$RAFTNODE" --spec "$DIR/none" --id 1 --data "$DIR/n1" --key none
   assert_failure 64
   assert_output --partial "$DIR/none"
   echo '{"schema":' > "$DIR/spec"
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none
   assert_failure 64
   write_spec "$DIR/spec" 00000000000000aa 29999
-  run "$RAFTNODE" --spec "$DIR/spec" --id 2 --data "$DIR/n2"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 2 --data "$DIR/n2" --key none
   assert_failure 64
   assert_output "raftnode: cluster alone has no node n2"
   [[ ! -e $DIR/n2 ]]
@@ -171,7 +171,7 @@ end() {
   launch --spec "$DIR/spec" --id 1 --data "$DIR/n1" --table "$DIR/no-table"
   assert_regex "$READY" "^error .*$DIR/no-table"
   head -c 5000 /dev/zero > "$DIR/torn-table"
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --table "$DIR/torn-table"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none --table "$DIR/torn-table"
   assert_failure 65
 }
 
@@ -191,7 +191,7 @@ end() {
   await_entry
   end TERM
   write_spec "$DIR/other" 00000000000000bb "$PORT"
-  run "$RAFTNODE" --spec "$DIR/other" --id 1 --data "$DIR/n1"
+  run "$RAFTNODE" --spec "$DIR/other" --id 1 --data "$DIR/n1" --key none
   assert_failure 65
   assert_output --partial "belongs to node n1 of cluster 00000000000000aa"
   refute_output --partial delete
@@ -206,7 +206,7 @@ end() {
   launch --spec "$DIR/spec" --id 11 --endpoint "127.0.0.1:$PORT" --data "$DIR/new"
   assert_equal "$READY" ok
   end KILL
-  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/new"
+  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/new" --key none
   assert_output --regexp "belongs to node n11 .* no entries, term or vote, .*--id .*delete $DIR/new/data.mdb$"
   rm "$DIR/new/data.mdb"
   launch --spec "$DIR/spec" --id 1 --data "$DIR/new"
@@ -215,16 +215,16 @@ end() {
 
 @test "a data directory or a port in use exits 75" {
   serve
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none
   assert_failure 75
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n2"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n2" --key none
   assert_failure 75
   assert_output --partial "$PORT"
 }
 
 @test "a --udp-fd that is not its socket exits 64" {
   write_spec "$DIR/spec" 00000000000000aa 20000
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --udp-fd 8 8< /dev/null
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none --udp-fd 8 8< /dev/null
   assert_failure 64
   assert_output --partial "descriptor 8 is not a UDP socket bound to this node's endpoint"
 }
@@ -274,7 +274,7 @@ end() {
 
 @test "an unknown app exits 64" {
   write_spec "$DIR/spec" 00000000000000aa 29999 abacus
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none
   assert_failure 64
   assert_output --partial abacus
 }
@@ -338,11 +338,11 @@ EOF
   head -c 32 /dev/urandom > "$DIR/key"
   chmod 640 "$DIR/key"
   write_spec "$DIR/spec" 00000000000000aa 9
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key "$DIR/key"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none --key "$DIR/key"
   assert_failure 64
   assert_output --partial "the key $DIR/key has mode 0640, so other users may have read it: chmod 600 it"
   rm "$DIR/key"
-  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key "$DIR/key"
+  run "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none --key "$DIR/key"
   assert_failure 64
   assert_output --partial "the key $DIR/key cannot be read (No such file or directory): restore it"
   (umask 077 && head -c 32 /dev/urandom > "$DIR/key")
@@ -392,7 +392,7 @@ serve_of_three() {
       nodes+=",{\"id\":$id,\"slot\":$id,\"host\":\"127.0.0.1\",\"port\":$((PORT + id)),\"http_host\":\"127.0.0.1\",\"http_port\":$((PORT + id))}"
     done
     write_spec "$DIR/spec" 00000000000000aa "$PORT"
-    sed -i "s/\"next_id\".*/\"next_id\":4,\"nodes\":[${nodes#,}]}/" "$DIR/spec"
+    sed -i "s/\"next_id\".*/\"founding\":\"majority\",\"next_id\":4,\"nodes\":[${nodes#,}]}/" "$DIR/spec"
     for id in "$@"; do
       [[ $READY != ok ]] || launch --spec "$DIR/spec" --id "$id" --data "$DIR/$PORT-n$id"
     done
@@ -469,7 +469,7 @@ with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
     for flags in range(2 * mmap.PAGESIZE + 10, len(data), mmap.PAGESIZE):
         if data[flags] == 2:
             data[flags:flags + 4] = struct.pack("=HH", 1, 16)' "$DIR/n1/data.mdb"
-  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1"
+  run -65 "$RAFTNODE" --spec "$DIR/spec" --id 1 --data "$DIR/n1" --key none
   assert_output --partial "crashed while it used data.mdb, which is probably damaged"
 }
 
@@ -483,7 +483,7 @@ with open(sys.argv[1], "r+b") as file, mmap.mmap(file.fileno(), 0) as data:
     ip link set lo up
     mount -t tmpfs none "$1/volume"
     (read -r _ < "$1/ready"; umount -l "$1/volume") &
-    exec "$2" --spec "$1/spec" --id 1 --data "$1/volume/n1" --ready-fd 7 7> "$1/ready"' \
+    exec "$2" --spec "$1/spec" --id 1 --data "$1/volume/n1" --key none --ready-fd 7 7> "$1/ready"' \
     sh "$DIR" "$RAFTNODE" > "$DIR/log" 2>&1 3>&- &
   PID=$!
   PIDS+=("$PID")

@@ -132,8 +132,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl member add --learner
   for folder in entries snapshot; do
     run -0 raftnode --id 1 --data "$folder/log" --recover "$DATA"
-    assert_line --regexp '^n2 is expected at '
-    assert_line --regexp '^n3 is expected at '
+    assert_line --regexp '^n2 is expected at the address that the program gives'
+    assert_line --regexp '^n3 is expected at the address that the program gives'
     run -0 raftnode --dump "$folder/log" --first -1
     assert_output --partial 'n1 n2 (joining) n3 (learner)'
     must_put "$folder" 1
@@ -209,7 +209,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftnode --data "$DATA" --backup file
   mkdir copy
   cp file copy/data.mdb
-  raftnode --spec "$SPEC" --id 1 --data copy 2> log 3>&- &
+  raftnode --spec "$SPEC" --id 1 --data copy --key none 2> log 3>&- &
   LOAD=$!
   until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
   grep -F "data folder has no vote" status
@@ -223,9 +223,9 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl down
   raftnode --dump data/default/n2 > before
   recover new file
-  raftnode --spec "$SPEC" --id 1 --data new 2> log1 3>&- &
+  raftnode --spec "$SPEC" --id 1 --data new --key none 2> log1 3>&- &
   LOAD=$!
-  raftnode --spec "$SPEC" --id 2 --data data/default/n2 2> log2 3>&- &
+  raftnode --spec "$SPEC" --id 2 --data data/default/n2 --key none 2> log2 3>&- &
   OTHER=$!
   until grep -qF "n1 has the data of another founding" log2; do
     kill -0 "$OTHER"
@@ -293,7 +293,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "cannot write in new"
   rm -r new/origin.1
   assert_equal "$(echo new/data.mdb*)" new/data.mdb.part
-  raftnode --spec "$SPEC" --id 1 --data new 2> log 3>&- &
+  raftnode --spec "$SPEC" --id 1 --data new --key none 2> log 3>&- &
   LOAD=$!
   until raftnode --spec "$SPEC" --id 1 --status > status; do kill -0 "$LOAD"; poll_pause; done
   grep -F "recover has not finished, so this node will not bootstrap a cluster" log
@@ -310,7 +310,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl member add
   raftctl member add
   raftctl down
-  raftnode --spec "$SPEC" --id 1 --data "$DATA" 2> log 3>&- &
+  raftnode --spec "$SPEC" --id 1 --data "$DATA" --key none 2> log 3>&- &
   LOAD=$!
   until grep -F "Set founding to all. With \"founding: all\", restoring a backup requires raftnode --recover" log; do kill -0 "$LOAD"; poll_pause; done
   grep -F "n2 is not an initial member, and founding is majority" log

@@ -56,10 +56,10 @@ ROWS
   ln -s loop loop
   local data
   for data in none/d spec/d loop/d; do
-    run -64 "$RAFTNODE" --spec spec --id 1 --data "$data"
+    run -64 "$RAFTNODE" --spec spec --id 1 --data "$data" --key none
     assert_output --partial "cannot create $data: "
   done
   cc -shared -fPIC -include errno.h -o mkdir.so -x c - <<< 'int mkdir(void) { errno = EIO; return -1; }'
-  ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$PWD/mkdir.so run -74 "$RAFTNODE" --spec spec --id 1 --data d
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$PWD/mkdir.so run -74 "$RAFTNODE" --spec spec --id 1 --data d --key none
   assert_output "raftnode: cannot create d: Input/output error"
 }

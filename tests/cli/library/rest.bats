@@ -344,12 +344,12 @@ PATHS
   assert_output '200 {"balance":10,"text":"Your current account balance is: 10"}'
 }
 
-@test "a put with a used name is warned of, also after a restart" {
+@test "a put with a used name is refused, or warned of if it cannot be compared" {
   cluster_up 1
   put_named() { curl -si -H "X-Raft-Client: 0123456789abcdef0123456789abcdef" -H "X-Raft-Seq: 1" -X PUT -d "$1" "$(url n1)/kv/a"; }
   until [[ $(put_named too-long-for-a-session) == "HTTP/1.1 204"* ]]; do poll_pause; done
   run -0 put_named two
-  assert_output --partial "X-Raft-Warning: different: "
+  assert_output --regexp "^HTTP/1.1 409.*X-Raft-Warning: different: "
   raftctl restart n1
   until run put_named two && [[ $output == "HTTP/1.1 204"* ]]; do poll_pause; done
   assert_output --partial "X-Raft-Warning: not compared: "
@@ -374,7 +374,7 @@ restart_alone() {
   assert_equal "$(named 1 POST /bank/credit '{"amount": 10}')" "$first"
   named 2 POST /bank/credit '{"amount": 0}'
   restart_alone
-  assert_equal "$(named 1 POST /bank/debit '{"amount": 500}')" "$first"
+  assert_regex "$(named 1 POST /bank/debit '{"amount": 500}')" '^409 .*X-Raft-Seq'
   assert_equal "$(named 1 POST /bank/credit '{"amount": 10}')" "$first"
   assert_equal "$(header X-Raft-Warning)" ""
   raftctl snapshot n1 --keep 0
@@ -392,8 +392,21 @@ restart_alone() {
   named 3 GET /message/t
   raftctl snapshot n1 --keep 0
   restart_alone
+  run -0 named 3 POST /message/t
+  assert_output '200 {"success": true, "message": "one"}'
   run -0 named 3 PUT /topic '{"topic": "u"}'
   assert_output '200 {"success": true, "message": "one"}'
+}
+
+@test "a dequeue returns a message that is not UTF-8 in base64" {
+  cluster_up 1 --app queue
+  raftctl queue create t
+  printf 'caf\xe9' | raftctl queue put t -
+  printf 'a\0b' | raftctl queue put t -
+  run -0 named 1 POST /message/t
+  assert_output "200 {\"success\": true, \"message_base64\": \"$(printf 'caf\xe9' | base64)\"}"
+  run -0 named 2 POST /message/t
+  assert_output '200 {"success": true, "message": "a\u0000b"}'
 }
 
 @test "a restarted node listens on its old port" {

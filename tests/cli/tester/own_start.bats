@@ -57,7 +57,7 @@ echo '{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\",
   raftctl down
   cc -shared -fPIC -include errno.h -o mkdir.so -x c - <<< 'int mkdir(void) { errno = EIO; return -1; }'
   ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$PWD/mkdir.so \
-    run -74 "${RAFTCTL_BIN%/*}/raftadapter" --spec data/default/cluster.json --id 1 --data d
+    run -74 "${RAFTCTL_BIN%/*}/raftadapter" --spec data/default/cluster.json --id 1 --data d --key none
   assert_output --partial "cannot create d: Input/output error"
 }
 

@@ -57,7 +57,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["cmd/raftadapter"] = "base disk raft log serializer comms app faults node shm json spec supervisor server live process dialect rules adapter client probe notes"
     may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec live process dialect rules adapter relay probe etcd traffic grpc view notes"
     may["cmd/raftshim"] = "base disk virtual"
-    may["cmd/raftctl"] = "base disk process relay dialect rules adapter live http raft serializer comms app faults shm json tree control spec view archive timeline recording supervisor client gate history check sim story hunt player guest traffic grpc notes probe"
+    may["cmd/raftctl"] = "base disk process relay dialect rules adapter live http raft log serializer comms app faults shm json tree control spec view archive timeline recording supervisor client gate history check sim story hunt player guest traffic grpc notes probe"
     only["jansson.h"] = "^lib/library/json/json\\.c$"
     only["curl/"] = "^lib/tester/probe/ask\\.c$"
     only["pcre2.h"] = "^lib/tester/probe/field\\.c$"

@@ -55,6 +55,7 @@ int main(int argc, char **argv)
     snprintf(members, sizeof members, "1=127.0.0.1:%s", argv[2]);
     given.config = (struct raftctl_config){.size = sizeof given.config,
                                            .cluster = "grown",
+                                           .key_file = "none",
                                            .directory = argv[1],
                                            .members = members,
                                            .id = 1,

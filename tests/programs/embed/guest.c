@@ -27,6 +27,7 @@ int main(int argc, char **argv)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "guest";
     config.working_dir = argv[1];
+    config.key_file = "none";
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.app = raft_app_bank_create();
     config.http.endpoint = (struct raft_endpoint){.host = "127.0.0.1"};

@@ -5,7 +5,7 @@
  *     store PORT [TRAIT...]
  *
  * Its port takes one line, "put KEY VALUE" or "get KEY". As a command, "nap MS" sleeps in apply,
- * and "fill N" adds so many rows.
+ * "fill N" adds so many rows, and "flood" writes a result that is too large.
  * The question "count" returns the number of commands so far. The traits are:
  *
  *     clock      apply stores the time of day
@@ -153,7 +153,7 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
     char verb[8] = "";
     struct row row;
     size_t at = parse(command, bytes, verb, &row);
-    (void)context, (void)result;
+    (void)context;
 
     head.count++;
     if (has("outside")) {
@@ -172,6 +172,8 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
         poll(NULL, 0, (int)strtol(row.key, NULL, 10));
     } else if (strcmp(verb, "fill") == 0) {
         fill(strtoul(row.key, NULL, 10));
+    } else if (strcmp(verb, "flood") == 0) {
+        raftctl_write(result, rows, sizeof rows);
     } else if (strcmp(verb, "put") == 0 && at < ROWS) {
         if (at == rows_count) {
             memset(&rows[rows_count++], 0, sizeof row);

@@ -16,7 +16,6 @@
 #include "common/arguments.h"
 #include "common/explain.h"
 #include "comms/key.h"
-#include "spec/founders.h"
 
 static void check_export(struct call *call);
 static int run_export(struct call *call);
@@ -274,7 +273,7 @@ static void make_plan(struct export_plan *plan, const struct export_format *form
     if (plan->is_update) {
         export_continue(plan, format);
     } else {
-        export_tighten_founding(plan, false);
+        export_choose_founding(plan, false);
     }
 }
 
@@ -320,13 +319,6 @@ static int run_export(struct call *call)
 
     write_all(&plan, format, is_from_file);
     export_report_token(&plan);
-
-    if (!plan.has_founding && plan.spec.founding == RAFT_FOUNDING_MAJORITY &&
-        plan.spec.nodes_count > 2 && raft_founders_find_removed(&plan.spec) == 0 && !call->json &&
-        !call->quiet) {
-        say(call, "consider setting founding: all, so that a majority of nodes that have lost "
-                  "their data cannot form a second cluster");
-    }
 
     print_done(&plan, format);
     return EXIT_DONE;

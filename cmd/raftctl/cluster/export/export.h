@@ -87,9 +87,10 @@ void export_check_hosts(struct export_plan *plan);
  * Refuses what its nodes could not follow. */
 void export_continue(struct export_plan *plan, const struct export_format *format);
 
-/* Changes founding from "majority" to "all" if at most half of the voters could found a cluster.
- * has_grown: the caller knows that a node has joined, which the plan may not list. */
-void export_tighten_founding(struct export_plan *plan, bool has_grown);
+/* Sets founding to "all", unless the cluster file has chosen another value that is safe. "majority"
+ * is not if at most half of the voters could found a cluster. has_grown: the caller knows that a
+ * node has joined, which the plan may not list. */
+void export_choose_founding(struct export_plan *plan, bool has_grown);
 
 /* Create and close a file in the folder; an update moves the old one to former/. */
 FILE *export_create(const struct export_plan *plan, const char *name);

@@ -6,16 +6,10 @@
 #include <sys/stat.h>
 
 #include "cluster/export/export.h"
-#include "spec/founders.h"
 
 void export_place_in_containers(struct export_plan *plan)
 {
     struct raft_spec *spec = &plan->spec;
-    if (!plan->has_founding && spec->founding == RAFT_FOUNDING_MAJORITY &&
-        raft_founders_find_removed(spec) == 0) {
-        spec->founding = RAFT_FOUNDING_ALL; /* An engine starts all founders anyway. */
-    }
-
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         struct raft_spec_node *node = &spec->nodes[i];
         char *host = node->endpoint.host;

@@ -65,55 +65,34 @@ static bool has_joined_node(const struct raft_spec *spec)
     return false;
 }
 
-/* Returns whether this is an update whose source does not set `founding`. */
-static bool updates_with_default(const struct export_plan *plan)
+void export_choose_founding(struct export_plan *plan, bool has_grown)
 {
-    return plan->is_update && !plan->has_founding;
-}
-
-/* Warns if something stops working because the default is "all". */
-static void warn_of_default(const struct export_plan *plan, bool has_grown)
-{
-    char cost[RAFT_FOUNDERS_TEXT];
-    raft_founders_explain_all(&plan->spec, cost);
-    if (cost[0] != '\0' && (has_grown || plan->spec.founders_count > 1)) {
-        say(plan->call, "warning: %s: using \"founding: all\", the default for containers%s",
-            plan->source, cost);
-    }
-}
-
-static void require_all_founders(struct export_plan *plan, bool has_grown)
-{
-    char cost[RAFT_FOUNDERS_TEXT];
-    raft_founders_explain_all(&plan->spec, cost);
-    plan->spec.founding = RAFT_FOUNDING_ALL;
-
-    /* The source has not asked for "majority", and nothing stops working. */
-    if (updates_with_default(plan) && cost[0] == '\0') {
+    struct raft_spec *spec = &plan->spec;
+    if (spec->founding != RAFT_FOUNDING_MAJORITY) {
         return;
     }
 
+    /* A cluster of `raftctl up` stores "majority" even if nobody has chosen it. */
+    if (!plan->has_founding) {
+        spec->founding = RAFT_FOUNDING_ALL;
+        return;
+    }
+
+    /* A cluster file does not say which nodes vote, so an update cannot count them. */
+    has_grown |= has_joined_node(spec);
+    bool can_split = plan->is_update ? has_grown : raft_founders_can_split(spec);
+    if (!can_split) {
+        return;
+    }
+
+    char cost[RAFT_FOUNDERS_TEXT];
+    raft_founders_explain_all(spec, cost);
+    spec->founding = RAFT_FOUNDING_ALL;
     say(plan->call,
         "warning: %s: %s, so founding is set to \"all\" instead of \"majority\". Otherwise, losing "
         "half of the disks or fewer could create a second cluster%s",
         plan->source, has_grown ? "the cluster has grown" : "an initial member is not a voter",
         cost);
-}
-
-void export_tighten_founding(struct export_plan *plan, bool has_grown)
-{
-    const struct raft_spec *spec = &plan->spec;
-    has_grown |= has_joined_node(spec);
-
-    if (spec->founding == RAFT_FOUNDING_ALL && updates_with_default(plan)) {
-        warn_of_default(plan, has_grown);
-    }
-
-    /* A cluster file does not say which nodes vote, so an update cannot count them. */
-    bool can_split = plan->is_update ? has_grown : raft_founders_can_split(spec);
-    if (spec->founding == RAFT_FOUNDING_MAJORITY && can_split) {
-        require_all_founders(plan, has_grown);
-    }
 }
 
 /* Warns about the systemd units of nodes that were removed from the cluster file. They may have
@@ -179,8 +158,8 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     memcpy(spec->founders, former.founders, sizeof spec->founders);
 
     /* It stays "all" if a node has joined later, even if that node has left again. */
-    export_tighten_founding(plan, former.founding == RAFT_FOUNDING_ALL &&
-                                      !raft_spec_is_founder(spec, spec->next_id - 1));
+    export_choose_founding(plan, former.founding == RAFT_FOUNDING_ALL &&
+                                     !raft_spec_is_founder(spec, spec->next_id - 1));
 
     warn_of_leftover_units(plan, &former);
 }

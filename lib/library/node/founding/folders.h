@@ -81,6 +81,7 @@ struct raft_node_founding {
     bool is_requested; /* the next configuration is a founding, although the log has entries */
     struct raft_node_wait reported; /* the last one that the observers got */
     struct raft_config searched;    /* see raft_node_await_search() */
+    struct raft_config excused;     /* see raft_node_excuse_founders() */
     raft_term led_term;             /* upgrade.c: the last term in which this node led */
     raft_time leads_since;          /* upgrade.c: since when it leads in that term */
     raft_id silent_voter;           /* upgrade.c: a voter that blocks the upgrade; 0 = none */
@@ -174,6 +175,8 @@ void raft_node_recovered_run(struct raft_native *node);
 void raft_node_await_recovery(struct raft_node *base);
 
 /* The steps of a founding (founding.h) */
+/* Names the founders that were removed from the cluster. A founding does not wait for them. */
+void raft_node_excuse_founders(struct raft_node *base, const struct raft_config *removed);
 void raft_node_founding_begin(struct raft_native *node);
 /* Whether a node with data may exist that has not had the time to answer. */
 bool raft_node_founding_listens(const struct raft_native *node);

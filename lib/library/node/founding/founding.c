@@ -20,22 +20,55 @@ bool raft_founding_awaits_backup(const struct raft_native *node)
            node->folders.label.founding == 0;
 }
 
+void raft_node_excuse_founders(struct raft_node *base, const struct raft_config *removed)
+{
+    raft_native_of(base)->founding.excused = *removed;
+}
+
+static bool is_empty(struct raft_native *node, raft_id id)
+{
+    return id == node->options.core.id || raft_node_peer_info(node, id)->is_empty;
+}
+
+uint32_t raft_node_list_missing(struct raft_node *base, raft_id missing[RAFT_NODES_MAX])
+{
+    if (base->kind != &raft_native_kind) {
+        return 0;
+    }
+
+    struct raft_native *node = raft_native_of(base);
+    const struct raft_config *founders = &node->options.config;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < founders->count; i++) {
+        raft_id id = founders->members[i].id;
+        if (!is_empty(node, id) && raft_config_flags(&node->founding.excused, id) == 0) {
+            missing[count++] = id;
+        }
+    }
+
+    /* If the cluster has grown, the nodes that were added may have the only data. */
+    const struct raft_config *others = &node->options.others;
+    for (uint32_t i = 0; i < others->count && count < RAFT_NODES_MAX; i++) {
+        raft_id id = others->members[i].id;
+        if (raft_config_flags(founders, id) == 0 && !is_empty(node, id)) {
+            missing[count++] = id;
+        }
+    }
+
+    return count;
+}
+
 struct raft_founder_answers raft_founding_count_answers(struct raft_native *node)
 {
     const struct raft_config *founders = &node->options.config;
     struct raft_founder_answers answers = {.empty = 0};
     for (uint32_t i = 0; i < founders->count; i++) {
         raft_id id = founders->members[i].id;
-        const struct raft_peer_info *peer_info =
-            id != node->options.core.id ? raft_node_peer_info(node, id) : NULL;
+        if (id != node->options.core.id) {
+            answers.has_older |= raft_peer_is_older_version(raft_node_peer_info(node, id));
+        }
 
-        answers.has_older |= peer_info != NULL && raft_peer_is_older_version(peer_info);
-
-        if (peer_info != NULL && !peer_info->is_empty) {
-            if (answers.missing == 0) {
-                answers.missing = id;
-            }
-        } else {
+        if (is_empty(node, id)) {
             if (answers.empty == 0) {
                 answers.lowest_empty = id;
             }
@@ -43,15 +76,8 @@ struct raft_founder_answers raft_founding_count_answers(struct raft_native *node
         }
     }
 
-    /* If the cluster has grown, the nodes that were added may have the only data. */
-    const struct raft_config *others = &node->options.others;
-    for (uint32_t i = 0; answers.missing == 0 && i < others->count; i++) {
-        raft_id id = others->members[i].id;
-        if (id != node->options.core.id && !raft_node_peer_info(node, id)->is_empty) {
-            answers.missing = id;
-        }
-    }
-
+    raft_id missing[RAFT_NODES_MAX];
+    answers.missing = raft_node_list_missing(&node->base, missing) > 0 ? missing[0] : 0;
     return answers;
 }
 

@@ -12,9 +12,11 @@
  * no snapshot until the leader has sent them again. The disk must not lose a snapshot: the app
  * keeps no results from before it.
  */
+#include "app/cut.h"
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/internal.h"
+#include "node/sessions_table.h"
 
 static bool is_just_recovered(struct raft_native *node, const struct raft_log_state *state);
 static enum raft_error check_image(struct raft_native *node, const struct raft_snapshot *snapshot,
@@ -211,10 +213,14 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
         raft_session_name_take((struct raft_span){entry->data, entry->bytes}, &name) &&
         name.seq != 0;
     if (has_session && raft_sessions_judge(node->sessions, &name, &answer) == RAFT_SESSION_RUN) {
-        answer.result.data = node->result;
-        answer.result.bytes = app->ops->recall(app, entry->index, node->result);
+        size_t length = app->ops->recall(app, entry->index, node->result);
+        answer.result = (struct raft_span){node->result, raft_app_result_bytes(length)};
         ASSERT(answer.result.bytes <= sizeof node->result);
         raft_sessions_note(node->sessions, &name, &answer);
+
+        if (raft_app_is_cut(length)) {
+            raft_sessions_mark_cut(node->sessions);
+        }
     }
 
     node->applied = entry->index;

@@ -114,7 +114,6 @@ struct raft_http_call {
     struct raft_admitted admitted;     /* an update that the node has got */
     struct raft_gate_input input;      /* the command */
     struct raft_span command;          /* owned while it is held */
-    struct raft_span ran;              /* in on_result: the update that gave it; empty = unknown */
     bool is_ran_unknown;               /* in on_result: an unknown earlier update gave it */
     bool is_held;                      /* it waits at the gate of the node */
     struct raft_http_removal *removal; /* owned; NULL = the command removes nothing */

@@ -36,10 +36,7 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     }
     ASSERT((size_t)result.status < sizeof http_codes / sizeof http_codes[0]);
 
-    /* For a repeated request, the result is that of the command that first ran with its X-Raft-Seq.
-     * call->ran has that command, or is empty; call->context has the one of this request. */
-    struct raft_bank_command ran;
-    raft_bank_text(raft_bank_decode(call->ran, &ran) ? &ran : call->context, &result, text);
+    raft_bank_text(call->context, &result, text);
 
     /* With is_ran_unknown, the result is that of an earlier command that is not known. For these
      * two results raft_bank_text() names the operation, which may be wrong then. */
@@ -59,7 +56,7 @@ static void answer(struct raft_http_call *call, struct raft_span bytes)
     raft_http_answer_json(call, http_codes[result.status], json);
 }
 
-/* Submits the command. A copy stays in call->context, in case answer() has no call->ran. */
+/* Submits the command. A copy stays in call->context for answer(). */
 static void send_to_app(struct raft_http_call *call, enum raft_bank_op op, int64_t amount)
 {
     const struct raft_bank_command command = {.op = op, .amount = amount};

@@ -71,19 +71,17 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
 }
 
 /* A session keeps only the result of its last command, and gives it to any request with that name.
- * Sets call->ran from memory, and warns unless it is the command of this call. A new command is
- * always in memory when it is answered. Only native nodes have sessions.
+ * Returns false if that command is seen to differ from the one of this call. A true retry needs the
+ * result even if the first command is no longer in memory, so it only gets a warning then. A new
+ * command is always in memory when it is answered. Only native nodes have sessions.
  *
  * Also warns if `known` is not below the index, as after a restore: sessions.h relies on that. */
-static void find_command_that_ran(struct raft_http_call *call, raft_index index)
+static bool check_command_that_ran(struct raft_http_call *call, raft_index index)
 {
     const struct raft_node *node = call->http->server->node;
     if (call->is_read || call->name.seq == 0 || node->kind != &raft_native_kind) {
-        return;
+        return true;
     }
-
-    call->ran = raft_native_find_command(node, call->name.client, index);
-    call->is_ran_unknown = call->ran.data == NULL;
 
     struct raft_span own = call->command;
     if (call != call->http->delivered) { /* It was proposed, and its entry has just been applied. */
@@ -92,18 +90,27 @@ static void find_command_that_ran(struct raft_http_call *call, raft_index index)
         own = raft_native_find_command(node, call->name.client, status.applied);
     }
 
-    if (call->is_ran_unknown || own.data == NULL) {
+    const struct raft_span ran = raft_native_find_command(node, call->name.client, index);
+    call->is_ran_unknown = ran.data == NULL || own.data == NULL;
+    if (call->is_ran_unknown) {
         raft_http_header(call, "X-Raft-Warning",
                          "not compared: an earlier request with this X-Raft-Seq ran instead");
-    } else if (own.data != call->ran.data &&
-               (own.bytes != call->ran.bytes || memcmp(own.data, call->ran.data, own.bytes) != 0)) {
+        return true;
+    }
+
+    if (own.data != ran.data &&
+        (own.bytes != ran.bytes || memcmp(own.data, ran.data, own.bytes) != 0)) {
         raft_http_header(call, "X-Raft-Warning",
                          "different: another command with this X-Raft-Seq ran instead");
-    } else if (call->name.known >= index) {
+        return false;
+    }
+
+    if (call->name.known >= index) {
         raft_http_header(call, "X-Raft-Warning",
                          "repeatable: the update ran, and a repetition can run again, because "
                          "X-Raft-Known is too high. Use this X-Raft-Index for the next update");
     }
+    return true;
 }
 
 void raft_http_note_overload(struct raft_http *http)
@@ -249,13 +256,19 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
         raft_http_removal_wake(call->http);
     }
 
+    if (!check_command_that_ran(call, index)) {
+        raft_http_refuse(call, 409,
+                         "not done: another request has used this X-Raft-Seq. Send this one with a "
+                         "higher number, or with a new X-Raft-Client");
+        return;
+    }
+
     char text[24];
     (void)snprintf(text, sizeof text, "%llu", (unsigned long long)index);
     if (index != 0) {
         raft_http_header(call, "X-Raft-Index", text);
     }
 
-    find_command_that_ran(call, index);
     call->on_result(call, result);
 }
 
@@ -366,6 +379,7 @@ void raft_http_refuse_status(struct raft_http_call *call, enum raft_reply_status
                                 "outcome unknown: the session has newer commands or was removed. "
                                 "This attempt did not run. Go on with a higher X-Raft-Seq and "
                                 "the X-Raft-Known of this answer"},
+        [RAFT_REPLY_CUT] = {500, "the command was applied, but its result is too large"},
     };
     ASSERT(status != RAFT_REPLY_OK && (size_t)status < sizeof table / sizeof table[0]);
 

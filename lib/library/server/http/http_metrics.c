@@ -215,6 +215,13 @@ void raft_http_metrics(struct raft_http_call *call)
         print_differences(call, &status);
     }
 
+    if (call->http->server->has_callbacks) {
+        print_metric(
+            call, "raft_state_unverified", "gauge",
+            "1 while the restored state is not verified, or a backup of such a state exists.",
+            raft_waiver_is_unverified(call->http->server));
+    }
+
     print_messages(call);
     print_http(call);
 

@@ -183,6 +183,9 @@ static void answer_status(struct raft_http_call *call)
 
     add_members(json, &status.core.config);
     add_differences(call, json);
+    if (server->has_callbacks) {
+        raft_json_add_bool(json, "state_unverified", raft_waiver_is_unverified(server));
+    }
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     add_founding(json, raft_node_founding(server->node));
 

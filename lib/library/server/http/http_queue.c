@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The REST interface of the course message queue (raftctl-rest(7)). The bodies are exactly those of
- * its specification, without further keys, also for errors.
+ * its specification, without further keys, also for errors. It knows no binary messages.
  *
  * Only the leader serves the queue. Creating a topic and putting or taking a message are commands
  * in the log. The list of topics is a linearizable read. For debugging, any node shows its own copy
@@ -13,7 +13,9 @@
 
 #include "app/queue.h"
 #include "base/assert.h"
+#include "serializer/base64.h"
 #include "server/http/http.h"
+#include "json/bytes.h"
 
 enum { COMMAND_HEAD_BYTES_MAX = 64 }; /* of an encoded command, without its topic and message */
 
@@ -56,22 +58,33 @@ static void write_json_string(struct raft_http_call *call, struct raft_span byte
     free(quoted);
 }
 
+/* A binary message has no "message", so that no consumer takes a damaged text for the original. */
+static void write_message(struct raft_http_call *call, struct raft_span message)
+{
+    if (raft_json_is_text(message)) {
+        raft_http_print(call, ", \"message\": ");
+        write_json_string(call, message);
+        return;
+    }
+
+    char *encoded = raft_base64_text(message);
+    raft_http_print(call, ", \"message_base64\": ");
+    write_json_string(call, (struct raft_span){encoded, strlen(encoded)});
+    free(encoded);
+}
+
 static void answer_command(struct raft_http_call *call, struct raft_span result)
 {
     if (!check_status(call, result)) {
         return;
     }
 
-    /* For a repeated request, the result is that of the command that first ran with its
-     * X-Raft-Seq. */
-    struct raft_queue_command ran;
-    int op = raft_queue_decode(call->ran, &ran) ? (int)ran.op : (int)call->route->op;
-
     raft_http_print(call, "{\"success\": true");
-    if (op == RAFT_QUEUE_GET || result.bytes > 1) { /* Only a message follows the status. */
-        raft_http_print(call, ", \"message\": ");
-        write_json_string(call,
-                          (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
+
+    /* Only a message follows the status. A request that could not be compared with the first one of
+     * its X-Raft-Seq may get a message although it is no dequeue. */
+    if (call->route->op == RAFT_QUEUE_GET || result.bytes > 1) {
+        write_message(call, (struct raft_span){(const uint8_t *)result.data + 1, result.bytes - 1});
     }
     raft_http_print(call, "}");
     raft_http_answer(call, 200, "application/json");

@@ -108,6 +108,7 @@ int main(int argc, char **argv)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "counter";
     config.working_dir = argv[1];
+    config.key_file = "none";
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.app = &counter->app; /* The server destroys it. */
 

@@ -122,6 +122,7 @@ int main(int argc, char **argv)
                                     .id = (uint32_t)strtoul(argv[1], NULL, 10),
                                     .directory = argv[2],
                                     .members = argv[4],
+                                    .key_file = "none",
                                     .joins = argc > 5,
                                     .apply = apply,
                                     .query = query,

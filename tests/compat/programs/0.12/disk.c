@@ -291,6 +291,7 @@ int main(int argc, char **argv)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "words";
     config.working_dir = argv[1];
+    config.key_file = "none";
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.snapshot_every = 50; /* far too often, so that a test sees some */
     config.app = open_words(state);

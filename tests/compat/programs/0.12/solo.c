@@ -24,6 +24,7 @@ int main(int argc, char **argv)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "solo";
     config.working_dir = argv[1];
+    config.key_file = "none";
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.app = raft_app_bank_create();
     if (raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||

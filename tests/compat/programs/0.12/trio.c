@@ -28,6 +28,7 @@ static int start(unsigned i, const char *directory, int port)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "trio";
     config.working_dir = path;
+    config.key_file = "none";
     config.self = (struct raft_server_place){i + 1, NULL, endpoints[i]};
     config.others = others, config.others_count = 2;
     config.app = raft_app_bank_create();

@@ -60,6 +60,7 @@ static void open_node(int i, const char *folder, const char *members)
     snprintf(directory, sizeof directory, "%s/n%d", folder, i + 1);
     struct raftctl_config config = {.size = sizeof config,
                                     .cluster = "grown",
+                                    .key_file = "none",
                                     .directory = directory,
                                     .members = members,
                                     .id = (uint32_t)i + 1,

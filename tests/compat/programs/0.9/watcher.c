@@ -71,6 +71,7 @@ int main(int argc, char **argv)
     sem_init(&has_leader, 0, 0);
     const struct raftctl_config config = {.size = sizeof config,
                                           .cluster = "watcher",
+                                          .key_file = "none",
                                           .directory = argv[1],
                                           .members = members,
                                           .id = 1,

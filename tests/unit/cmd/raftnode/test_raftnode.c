@@ -95,7 +95,7 @@ static const struct raft_server_options *open_node(const char *words, void (*cha
     char path[TEMP_PATH_BYTES];
     char line[256];
     write_spec(path);
-    (void)snprintf(line, sizeof line, "--spec %s --data d %s", path, words);
+    (void)snprintf(line, sizeof line, "--spec %s --data d --key none %s", path, words);
     close_parts(&parts);
     memset(&parts, 0, sizeof parts);
     read_words(line);
@@ -330,7 +330,8 @@ static enum raft_error fail_to_prepare(const struct node_options *given, struct 
 /* Runs raftnode in a child, and returns its exit code. */
 static int run_child(char *spec, char *data, const char *output)
 {
-    char *words[] = {"raftnode", "--spec", spec, "--id", "4", "--data", data, NULL};
+    char *words[] = {"raftnode", "--spec", spec,    "--id", "4",
+                     "--data",   data,     "--key", "none", NULL};
     int status = 0;
     pid_t child = fork();
     if (child == 0) {

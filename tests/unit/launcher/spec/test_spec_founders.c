@@ -45,8 +45,11 @@ static void at_most_half_of_the_voters_split_a_cluster(void **state)
                     (struct raft_spec_node){.id = id, .member = member};
             }
         }
+        struct raft_config removed;
+        raft_founders_list_removed(&spec, &removed);
+        raft_id first_removed = removed.count > 0 ? removed.members[0].id : 0;
         if (raft_founders_can_split(&spec) != rows[i].can_split ||
-            raft_founders_find_removed(&spec) != rows[i].removed) {
+            first_removed != rows[i].removed) {
             fail_msg("%s with %u founders", rows[i].members, rows[i].founders);
         }
     }

@@ -124,6 +124,8 @@ static inline struct raft_server_config make_config(struct probe_app *app, struc
     config.cluster = "embed";
     config.working_dir = directory;
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoints[0]};
+    config.key_file = "none";
+    config.founding = RAFT_FOUNDING_MAJORITY; /* Some tests start only a part of their nodes. */
     config.app = &app->base;
     config.log = log != NULL ? &log->base : NULL;
     config.election_timeout = 20000;

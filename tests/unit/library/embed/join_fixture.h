@@ -12,22 +12,30 @@
 
 enum { WAIT_MS = 60000 };
 
+/* The request "flood" writes more than a result can hold. */
+static inline void flood_if_asked(const void *request, size_t bytes, struct raftctl_output *result)
+{
+    static const char zeros[RAFT_APP_RESULT_BYTES_MAX];
+    if (bytes == 5 && memcmp(request, "flood", bytes) == 0) {
+        assert_int_equal(raftctl_write(result, zeros, sizeof zeros), RAFTCTL_NO_ROOM);
+    }
+}
+
 static inline void apply(void *context, uint64_t index, const void *command, size_t bytes,
                          struct raftctl_output *result)
 {
     uint32_t *count = context;
     (void)index;
-    (void)command;
     *count += (uint32_t)bytes;
     assert_int_equal(raftctl_write(result, count, sizeof *count), RAFTCTL_OK);
+    flood_if_asked(command, bytes, result);
 }
 
 static inline void query(void *context, const void *question, size_t bytes,
                          struct raftctl_output *answer)
 {
-    (void)question;
-    (void)bytes;
     assert_int_equal(raftctl_write(answer, context, sizeof(uint32_t)), RAFTCTL_OK);
+    flood_if_asked(question, bytes, answer);
 }
 
 static inline void snapshot(void *context, struct raftctl_output *image)
@@ -52,6 +60,7 @@ static inline struct raftctl_node *try_node(uint32_t id)
     char members[256], folder[128];
     struct raftctl_config config = {.size = sizeof config,
                                     .cluster = "join",
+                                    .key_file = "none",
                                     .directory = folder,
                                     .members = members,
                                     .id = id,

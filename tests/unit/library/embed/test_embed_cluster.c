@@ -77,6 +77,7 @@ static void start(uint32_t id, uint32_t founders, const char *reply)
     programs[id] = (struct program){.reply = reply};
     const struct raftctl_config config = {.size = sizeof config,
                                           .cluster = "cluster",
+                                          .key_file = "none",
                                           .directory = folder,
                                           .members = members,
                                           .id = id,

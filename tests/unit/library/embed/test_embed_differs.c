@@ -51,6 +51,7 @@ static void start_node(struct cluster *cluster, uint32_t i)
     config.election_timeout = 200000;
     config.heartbeat_interval = 20000;
     config.lines = (struct raft_server_lines){note_line, cluster};
+    config.key_file = NULL;
     config.key = is_odd && cluster->key != NULL ? cluster->key : usual_key;
     ((struct probe_app *)config.app)->sum = is_odd ? cluster->sum : 0;
     cluster->servers[i] = open_server(&config);

@@ -142,6 +142,7 @@ static void errors_name_the_fields_of_the_program(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct raftctl_config config = {.size = sizeof config,
                                               .cluster = "errors",
+                                              .key_file = "none",
                                               .directory = rows[i].directory,
                                               .members = rows[i].members,
                                               .id = 1,

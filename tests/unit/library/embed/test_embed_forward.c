@@ -95,7 +95,7 @@ static bool open_members(struct member members[NODES], const char *transport, co
                                         .members = places,
                                         .id = i + 1,
                                         .transport = transport,
-                                        .key_file = key_file,
+                                        .key_file = key_file != NULL ? key_file : "none",
                                         .election_ms = 10000, /* on a busy machine */
                                         .heartbeat_ms = 200,
                                         .context = &members[i],

@@ -60,6 +60,7 @@ static void check_mistake(const char *field, const void *value, const char *why)
     struct raftctl_config *config = raftctl_config_new();
     *config = (struct raftctl_config){.size = sizeof *config,
                                       .cluster = "c",
+                                      .key_file = "none",
                                       .directory = "/dev/null",
                                       .members = "2=127.0.0.1:2\n1=127.0.0.1:1",
                                       .id = 1,
@@ -309,6 +310,7 @@ static void the_choices_of_a_program_reach_its_node(void **state)
     uint32_t count = 0;
     const struct raftctl_config config = {.size = sizeof config,
                                           .cluster = "c",
+                                          .key_file = "none",
                                           .directory = folder,
                                           .members = members,
                                           .id = 1,

@@ -44,6 +44,36 @@ static void nodes_join_and_leave(void **state)
     }
 }
 
+/* The buffer has room for the part that was written, so only the node can tell that more follows.
+ */
+static void a_result_that_was_cut_off_is_an_error_on_each_node(void **state)
+{
+    election_ms = 10000; /* Node 1 stays the leader on a busy machine. */
+    struct raftctl_node *nodes[] = {open_node(1), open_node(2)};
+    (void)state;
+    change(nodes[0], 2, endpoints[1]);
+
+    for (uint32_t i = 0; i < 2; i++) {
+        uint32_t before = ask(nodes[i]);
+        char result[64];
+        size_t bytes = sizeof result;
+        assert_int_equal(raftctl_ask(nodes[i], "flood", 5, WAIT_MS, result, &bytes),
+                         RAFTCTL_NO_ROOM);
+
+        bytes = sizeof result;
+        assert_int_equal(raftctl_call(nodes[i], "flood", 5, WAIT_MS, result, &bytes),
+                         RAFTCTL_NO_ROOM);
+        assert_int_equal(bytes, 0);
+        assert_int_equal(ask(nodes[i]), before + 5);
+
+        bytes = sizeof result;
+        assert_int_equal(raftctl_call(nodes[i], "x", 1, WAIT_MS, result, &bytes), RAFTCTL_OK);
+    }
+
+    raftctl_close(nodes[1]);
+    raftctl_close(nodes[0]);
+}
+
 static void the_last_voter_stays_until_another_node_votes(void **state)
 {
     election_ms = 10000; /* Node 1 stays the leader on a busy machine. */
@@ -314,6 +344,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(nodes_join_and_leave, make_directory, remove_nodes),
+        cmocka_unit_test_setup_teardown(a_result_that_was_cut_off_is_an_error_on_each_node,
+                                        make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(the_last_voter_stays_until_another_node_votes,
                                         make_directory, remove_nodes),
         cmocka_unit_test_setup_teardown(a_change_without_a_commit_is_not_ok, make_directory,

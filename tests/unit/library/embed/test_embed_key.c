@@ -26,6 +26,7 @@ static struct raft_server *open_third(uint32_t i, const uint8_t *its_key)
     config.election_timeout = 200000;
     config.heartbeat_interval = 20000;
     config.key = its_key;
+    config.key_file = its_key != NULL ? NULL : "none";
     return open_server(&config);
 }
 
@@ -128,6 +129,7 @@ static void a_wrong_key_file_is_refused(void **state)
     config.working_dir = directory;
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoints[0]};
     (void)snprintf(path, sizeof path, "%s/key", directory);
+    check(&config, RAFT_INVALID, "head -c 32 /dev/urandom"); /* No key is given. */
     config.key_file = path;
     check(&config, RAFT_NOT_FOUND, "cannot be read (No such file or directory)");
     FILE *file = fopen(path, "we");

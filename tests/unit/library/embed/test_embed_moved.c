@@ -56,6 +56,7 @@ static struct raft_server *open_node(uint32_t i)
     config.election_timeout = (raft_time)HOUR_S * 1000000;
     config.forward = true;
     config.transport = RAFT_TRANSPORT_TCP;
+    config.key_file = NULL;
     config.key = key;
     return open_server(&config);
 }

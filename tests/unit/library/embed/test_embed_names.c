@@ -223,6 +223,7 @@ static struct raft_server *open_node(const struct hosts *hosts, enum raft_transp
     config.heartbeat_interval = 5000;
     config.transport = transport;
     config.key = hosts->key;
+    config.key_file = hosts->key != NULL ? NULL : "none";
     config.lines.write = note_line;
     return open_server(&config);
 }

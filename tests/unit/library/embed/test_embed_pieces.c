@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "app/cut.h"
 #include "embed/internal.h"
 #include "node/snapshot/image.h"
 
@@ -283,7 +284,8 @@ static void the_limit_of_a_result_holds_for_the_sum_of_its_pieces(void **state)
             .apply = apply_in_pieces, .log = count_warning, .context = &warnings});
         for (size_t j = 0; j < 2; j++) {
             const struct raft_span command = {commands[i][j], 2};
-            assert_int_equal(app->ops->apply(app, j + 1, command, result), sizeof result);
+            assert_int_equal(app->ops->apply(app, j + 1, command, result),
+                             sizeof result | RAFT_APP_CUT);
             assert_memory_equal(result + sizeof result - 2, command.data, 2);
         }
         assert_int_equal(warnings, 1);

@@ -80,6 +80,7 @@ static struct raftctl_node *try_program(struct program *program, uint32_t id)
     char members[256], folder[128];
     struct raftctl_config config = {.size = sizeof config,
                                     .cluster = "restore",
+                                    .key_file = "none",
                                     .directory = folder,
                                     .members = members,
                                     .id = id,

@@ -41,7 +41,7 @@ static void test_a_balance_follows_the_rules(void **state)
 }
 
 /* Sends an update that always has the same name. `warning` is the first word of X-Raft-Warning. */
-static void check_first_answer(const char *path, const char *body, const char *warning)
+static void check_named_update(const char *path, const char *body, const char *warning)
 {
     static const char name[] =
         "X-Raft-Client: 00112233445566778899aabbccddeeff\r\nX-Raft-Seq: 1\r\n";
@@ -53,19 +53,25 @@ static void check_first_answer(const char *path, const char *body, const char *w
     }
     (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(found, ":"), found);
     assert_string_equal(word, warning);
-    assert_string_equal(answer.body,
-                        "{\"balance\":10,\"text\":\"Successfully credited 10 to your account\"}\n");
+    if (warning[0] != '\0') {
+        assert_int_equal(answer.code, 409);
+        assert_null(find_header(&answer, "X-Raft-Index"));
+    } else {
+        assert_string_equal(
+            answer.body,
+            "{\"balance\":10,\"text\":\"Successfully credited 10 to your account\"}\n");
+    }
     forget(&answer);
 }
 
-static void test_another_update_with_the_same_name_gets_the_first_answer(void **state)
+static void test_another_update_with_the_same_name_is_refused(void **state)
 {
     (void)state;
     serve();
-    check_first_answer("/bank/credit", "{\"amount\": 10}", "");
-    check_first_answer("/bank/credit", "{\"amount\": 500}", "different");
-    check_first_answer("/bank/debit", "{\"amount\": 10}", "different");
-    check_first_answer("/bank/credit", "{\"amount\": 10}", "");
+    check_named_update("/bank/credit", "{\"amount\": 10}", "");
+    check_named_update("/bank/credit", "{\"amount\": 500}", "different");
+    check_named_update("/bank/debit", "{\"amount\": 10}", "different");
+    check_named_update("/bank/credit", "{\"amount\": 10}", "");
 }
 
 /* After a restore, a client can know an index that the log has not reached. */
@@ -149,7 +155,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITH(test_a_balance_follows_the_rules, make_bank),
-        WITH(test_another_update_with_the_same_name_gets_the_first_answer, make_bank),
+        WITH(test_another_update_with_the_same_name_is_refused, make_bank),
         WITH(test_a_known_index_from_the_entry_on_is_warned_of, make_bank),
         WITH(test_an_amount_is_an_integer, make_bank),
         WITH(test_an_error_in_json_has_its_position, make_bank),

@@ -298,10 +298,11 @@ static void test_a_command_sent_again_runs_once(void **state)
     for (int i = 0; i < 3; i++) {
         check_named("PUT", "/message", CLIENT "X-Raft-Seq: 7\r\n", put, "200 " YES);
     }
-    check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 7\r\n", "", "200 " YES); /* of the PUT */
+    check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 7\r\n", "", "409 " NO);
     check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 6\r\n", "", "503 " NO);
     check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 8\r\n", "", one);
-    check_named("PUT", "/message", CLIENT "X-Raft-Seq: 8\r\n", put, one); /* of the GET */
+    check_named("PUT", "/message", CLIENT "X-Raft-Seq: 8\r\n", put, "409 " NO);
+    check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 8\r\n", "", one);
     check_named("GET", "/message/t", CLIENT "X-Raft-Seq: 9\r\n", "", "404 " NO);
     check_call("GET", "/message/t", "", 404, NO);
 }
