@@ -6,9 +6,13 @@
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
-[[ -e ${1-}/libraftctl-node.so.1 ]] || fail "digests: name the directory with libraftctl-node.so.1 of the last release"
-former=$(realpath "$1")
+library=$(realpath -e "${1-}/libraftctl-node.so") || fail "digests: name the directory with libraftctl-node.so of the last release"
 make_work_folder
+
+# The program asks for this version's soname, which the last release may not have.
+former=$work/former
+mkdir "$former"
+ln -s "$library" "$former/libraftctl-node.so.2"
 build_store
 export RAFTCTL_HOME=$work/home
 cd "$work"
