@@ -36,6 +36,12 @@ static void take_spec(struct call *call, const struct raft_spec *spec, const cha
     const char *why = NULL;
     switch (raft_spec_kind(spec)) {
     case RAFT_KIND_BUILT_IN:
+        if (spec->network_count > 0) {
+            say(call, "testing raftctl's own Raft on the network of %s", source);
+            options_set(&call->options, "file", path);
+            return;
+        }
+
         ignored_options_note_cluster(
             call, "with built-in nodes: sim tests raftctl's own Raft with its own settings");
         return;

@@ -154,6 +154,11 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
     struct call quiet = *search->call;
     char message[1024];
 
+    /* The player gets the network only from a guest, and would show another run. */
+    if (search->guest == NULL && search->topology.count > 0) {
+        return false;
+    }
+
     size_t room = 3 * strlen(finding->story) + 1;
     char *story = raft_calloc(room, 1);
     unsigned count = 0;

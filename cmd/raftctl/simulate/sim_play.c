@@ -29,6 +29,7 @@ static struct raft_story *begin_story(const struct sim_search *search, FILE *out
     static struct raft_story story;
     raft_story_init(&story);
     story.guest = raft_guest_nodes(search->guest);
+    story.topology = &search->topology;
     story.out = out;
     story.seed_offset = search->seed_offset;
 

@@ -590,7 +590,7 @@ int sim_search_run(struct call *call)
     if (code == EXIT_DONE && sim_has_spec(call)) {
         sim_read_spec(search);
     }
-    if (code == EXIT_DONE && has_program(call)) {
+    if (code == EXIT_DONE && !search->plan.is_builtin_raft) {
         code = open_program(search);
     }
 

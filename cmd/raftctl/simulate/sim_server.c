@@ -70,6 +70,12 @@ static const char *keep_unless_empty(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
+/* A file without a program is of use only for its network. */
+static bool tests_own_raft(const struct raft_spec *spec)
+{
+    return raft_spec_kind(spec) == RAFT_KIND_BUILT_IN && spec->network_count > 0;
+}
+
 static void fill_spec(const struct up *up, struct raft_spec *spec)
 {
     char message[1024] = "";
@@ -88,7 +94,7 @@ static void fill_spec(const struct up *up, struct raft_spec *spec)
         fatal(up->call, EXIT_USAGE, "%s", message);
     }
 
-    if (spec->program[0] == '\0') {
+    if (spec->program[0] == '\0' && !tests_own_raft(spec)) {
         fatal(up->call, EXIT_USAGE,
               "there is no program to simulate; put it after --, or in the run field of a recipe");
     }
@@ -139,6 +145,35 @@ static void complete_plan(struct sim_search *search, uint32_t given)
     }
 }
 
+/* The built-in nodes take the timing of the file, because it was chosen for its network. */
+static void plan_own_raft(struct sim_search *search)
+{
+    static const char *const viewers[] = {"top", "svg", "report"};
+    for (size_t i = 0; i < sizeof viewers / sizeof viewers[0]; i++) {
+        if (options_given(&search->call->options, viewers[i])) {
+            fatal(search->call, EXIT_USAGE,
+                  "--%s cannot show built-in nodes on the network of a cluster file; set the links "
+                  "in a story with its network command",
+                  viewers[i]);
+        }
+    }
+
+    struct raft_hunt_plan *plan = &search->plan;
+    if (plan->tears_writes) {
+        fatal(search->call, EXIT_USAGE, "--faults: %s",
+              raft_fault_refusal(RAFT_FAULT_TORN, RAFT_FAULT_IN_SIM_NODES));
+    }
+
+    plan->is_builtin_raft = true;
+    plan->has_cas = true;
+    plan->election_timeout = search->spec->election_timeout;
+    plan->heartbeat = search->spec->heartbeat_interval;
+    search->may_cut_power = false;
+
+    free(search->spec);
+    search->spec = NULL;
+}
+
 void sim_read_spec(struct sim_search *search)
 {
     struct up *up = raft_calloc(1, sizeof *up);
@@ -154,6 +189,11 @@ void sim_read_spec(struct sim_search *search)
     fill_spec(up, search->spec);
     complete_plan(search, up->file != NULL ? up->file->given : 0);
     free(up);
+
+    if (tests_own_raft(search->spec)) {
+        plan_own_raft(search);
+        return;
+    }
 
     search->names = (struct raft_program_names){0};
     if (!raft_program_names_add(&search->names, search->spec->program_fields, why, sizeof why)) {

@@ -102,6 +102,9 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     }
 
     story->sim = raft_sim_create(&story->options);
+    if (story->topology != NULL) {
+        story->sim->topology = *story->topology;
+    }
     if (story->guest != NULL) {
         story->sim->guest_options = story->guest_options;
         raft_sim_host(story->sim, story->guest);

@@ -22,10 +22,11 @@
 enum { RAFT_STORY_WORDS_MAX = RAFT_WORDS_MAX, RAFT_STORY_LINE_MAX = 512 };
 
 struct raft_story {
-    struct raft_sim *sim;               /* NULL until a command needs it */
-    struct raft_sim_play *play;         /* of `seed` and `replay`: owns sim; else NULL */
-    struct raft_sim_recording *choices; /* of `replay`; owned */
-    const struct raft_sim_guest *guest; /* the nodes of its worlds; NULL = our Raft */
+    struct raft_sim *sim;                 /* NULL until a command needs it */
+    struct raft_sim_play *play;           /* of `seed` and `replay`: owns sim; else NULL */
+    struct raft_sim_recording *choices;   /* of `replay`; owned */
+    const struct raft_topology *topology; /* for built-in nodes; NULL = perfect links */
+    const struct raft_sim_guest *guest;   /* the nodes of its worlds; NULL = our Raft */
     struct raft_sim_options options;
     struct raft_sim_guest_options guest_options;
     struct raft_limits limits;

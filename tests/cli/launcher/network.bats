@@ -124,3 +124,14 @@ write_takes() {
   run -1 raftctl sim -f "$file" --story "$RAFTCTL_HOME/elect.story" -- python3 "$CHECKOUT/clusters/own/raft.py"
   assert_output --partial "not true: leader"
 }
+
+@test "network: sim runs the built-in Raft on it" {
+  printf '%s\n' 'nodes 3 T=1s beat=250ms' 'start all' 'run until leader within=20s' > "$RAFTCTL_HOME/elect.story"
+  describe 'network: [{link: all, delay: 40ms}]'
+  raftctl sim -f "$file" --seeds 1..3
+  raftctl sim -f "$file" --story "$RAFTCTL_HOME/elect.story"
+
+  describe 'network: [{link: all, delay: 30s}]'
+  run -1 raftctl sim -f "$file" --story "$RAFTCTL_HOME/elect.story"
+  assert_output --partial "not true: leader"
+}
