@@ -550,3 +550,15 @@ enum raft_error raft_comms_tcp_open(const struct raft_comms_udp_options *options
                                                         open_sockets};
     return raft_network_open(&adapter, options, comms, message, message_bytes);
 }
+
+bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to)
+{
+    struct tcp_comms *self = cast_comms(comms);
+    if (comms->ops != &tcp_ops || raft_tcp_links_is_connected(&self->links, to)) {
+        return false;
+    }
+
+    /* send_outgoing() also uses a connection that the other node has opened. */
+    const struct raft_node_address *sender = raft_peers_find_sender(&self->net.peers, to);
+    return sender == NULL || raft_tcp_listener_find(&self->listener, &sender->address).bytes == 0;
+}

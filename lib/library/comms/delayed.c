@@ -5,8 +5,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
+#include "comms/datagram.h"
 
 void raft_delayed_finish(struct raft_delayed *delayed)
 {
@@ -103,11 +105,37 @@ bool raft_delayed_pop(struct raft_delayed *delayed, raft_time now, struct raft_d
     return true;
 }
 
-/* Changes no place after `at`, so the caller can continue its scan of the heap. */
-static void make_due(struct raft_delayed *delayed, uint32_t at, raft_time now)
+bool raft_delayed_push_packet(struct raft_delayed *delayed, const struct raft_delayed_item *item,
+                              const struct raft_serializer *serializer,
+                              const struct raft_packet *packet, uint8_t *scratch)
 {
-    if (delayed->heap[at].due > now) {
-        delayed->heap[at].due = now;
+    size_t bytes = raft_datagram_encode(serializer, 0, packet, scratch, RAFT_PACKET_BYTES_MAX);
+    return bytes > 0 && raft_delayed_push(delayed, item, (struct raft_span){scratch, bytes});
+}
+
+bool raft_delayed_pop_packet(struct raft_delayed *delayed, raft_time now,
+                             const struct raft_serializer *serializer,
+                             struct raft_delayed_room *room, struct raft_delayed_item *item,
+                             struct raft_packet *packet)
+{
+    /* A received packet may hold values that do not survive a second encoding. It is dropped. */
+    while (raft_delayed_pop(delayed, now, item, room->bytes)) {
+        const struct raft_span datagram = {room->bytes, item->bytes};
+        struct raft_datagram_header header;
+        if (raft_datagram_open(datagram, &header) == RAFT_DROP_NONE &&
+            raft_datagram_decode(serializer, datagram, &header, packet, room->entries) ==
+                RAFT_DROP_NONE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Changes no place after `at`, so the caller can continue its scan of the heap. */
+static void make_due(struct raft_delayed *delayed, uint32_t at, raft_time due)
+{
+    if (delayed->heap[at].due > due) {
+        delayed->heap[at].due = due;
         sift_up(delayed, at);
     }
 }
@@ -132,11 +160,14 @@ bool raft_delayed_is_waiting(const struct raft_delayed *delayed, raft_id to)
     return false;
 }
 
-void raft_delayed_make_due(struct raft_delayed *delayed, raft_time now, raft_id to)
+void raft_delayed_shorten(struct raft_delayed *delayed, raft_time now, raft_id to,
+                          raft_time longest)
 {
     for (uint32_t i = 0; i < delayed->count; i++) {
-        if (delayed->heap[i].to == to) {
-            make_due(delayed, i, now);
+        struct raft_delayed_item *item = &delayed->heap[i];
+        if (item->to == to) {
+            item->delay = MIN(item->delay, longest);
+            make_due(delayed, i, MAX(now, item->since + longest));
         }
     }
 }

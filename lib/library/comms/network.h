@@ -48,6 +48,9 @@ enum raft_error raft_network_introduce(struct raft_comms *comms,
 /* Passes a hint about a node to the receiver, if it wants hints. Call it only from read(). */
 void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hint hint);
 
+/* Returns whether these comms use TCP, and a packet to this node needs a new connection. */
+bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to);
+
 /* Returns the peers of an adapter for a real network; NULL for any other comms. */
 struct raft_peers *raft_network_peers(struct raft_comms *comms);
 

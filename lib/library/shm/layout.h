@@ -43,7 +43,11 @@ struct raft_shm_pair {
         raft_shm_word words[2][sizeof(type) / sizeof(uint64_t)];                                   \
     }
 
-RAFT_SHM_RECORD(raft_shm_node_cell, struct raft_shm_node);
+struct raft_shm_node_cell {
+    alignas(RAFT_SHM_LINE) struct raft_shm_pair pair;
+    raft_shm_word words[2][sizeof(struct raft_shm_node) / sizeof(uint64_t)];
+    raft_shm_word keeper; /* the incarnation that has called raft_shm_keeper_announce() */
+};
 RAFT_SHM_RECORD(raft_shm_service_cell, struct raft_shm_service);
 RAFT_SHM_RECORD(raft_shm_cluster_cell, struct raft_shm_cluster);
 RAFT_SHM_RECORD(raft_shm_clock_cell, struct raft_shm_clock);
@@ -146,6 +150,8 @@ _Static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * s
 _Static_assert(offsetof(struct raft_shm_event, seq) == 0,
                "an event is published by its first word");
 _Static_assert(sizeof(struct raft_shm_node) == 608 + 48 * RAFT_NODES_MAX, "ABI: node record");
+_Static_assert(offsetof(struct raft_shm_node_cell, keeper) % RAFT_SHM_LINE != 0,
+               "ABI: the keeper lies in padding");
 _Static_assert(sizeof(struct raft_shm_service) == 432, "ABI: service record");
 _Static_assert(sizeof(struct raft_shm_cluster) == 176, "ABI: cluster record");
 _Static_assert(sizeof(struct raft_shm_clock) == 32, "ABI: clock record");

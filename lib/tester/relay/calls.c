@@ -165,6 +165,8 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
         /* A node may have opened this port just now. Then AF_UNSPEC undoes the connect. */
         if (raft_relay_is_peer(call->relay, &target)) {
             raft_relay_connect(call->fd, &(struct raft_relay_name){.bytes = sizeof name.any});
+        } else {
+            result = raft_relay_delay_refusal(call->relay, call->fd, &call->port, result);
         }
     }
 

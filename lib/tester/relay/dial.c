@@ -62,6 +62,10 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay,
 static void set_remote(struct raft_relay_connection *connection, int remote, bool is_opener)
 {
     const struct raft_relay_decoder *decoder = connection->relay->options.decoder;
+    connection->is_opener = is_opener;
+    connection->dialled = raft_relay_find_send_time(connection->relay);
+    connection->handshake = raft_relay_measure_handshake(connection);
+
     connection->remote.watch.fd = remote;
     raft_relay_watch(connection->relay, &connection->remote.watch,
                      (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET);
@@ -240,6 +244,7 @@ add_opened(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
         add_connection(relay, &relay->connections, ++relay->id, peer, near);
     connection->source = dialling->source;
     connection->user = dialling->user;
+    connection->dialled = raft_shm_now(relay->options.shm);
 
     if (raft_relay_only_reads(relay)) {
         connection->decoding =
@@ -252,6 +257,9 @@ add_opened(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
 static int open_now(struct raft_relay *relay, int fd, const struct raft_relay_dialling *dialling)
 {
     int far = dial(&dialling->source, &dialling->peer.port, dialling->user);
+    if (far == -ECONNREFUSED) {
+        return raft_relay_refuse(relay, fd, needs_ipv4(fd, dialling), dialling->peer.slot);
+    }
     if (far < 0) {
         return far;
     }
@@ -311,6 +319,32 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
     return open_now(relay, fd, &dialling);
 }
 
+int raft_relay_delay_refusal(struct raft_relay *relay, int fd, const struct raft_shm_port *port,
+                             int result)
+{
+    raft_relay_read_faults(relay);
+    bool has_bad_links = relay->faults.shaping != 0 || relay->topology.count > 0;
+    if (!has_bad_links || (result != -EINPROGRESS && result != -ECONNREFUSED)) {
+        return result;
+    }
+
+    const struct raft_relay_dialling dialling = {.peer = raft_relay_find_former(relay, port),
+                                                 .source = raft_relay_own_port(fd, RAFT_SHM_TCP)};
+    if (!raft_relay_is_peer(relay, &dialling.peer) ||
+        raft_relay_find_round_trip(relay, dialling.peer.slot) == 0) {
+        return result;
+    }
+
+    /* On this machine a refusal has arrived when connect() returns. */
+    int error = result == -EINPROGRESS ? raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR) : -result;
+    if (error != ECONNREFUSED) {
+        return error != 0 ? -error : result;
+    }
+
+    raft_relay_send_reset(fd); /* This lets the socket connect again. */
+    return raft_relay_refuse(relay, fd, needs_ipv4(fd, &dialling), dialling.peer.slot);
+}
+
 void raft_relay_dial_accepted(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
                               int near)
 {
@@ -341,6 +375,7 @@ void raft_relay_add_entered(struct raft_relay *relay, const struct raft_relay_ta
 void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_note *note,
                             const int fds[2])
 {
+    raft_relay_read_faults(relay); /* The handshake takes the present delays. */
     set_remote(add_connection(relay, &relay->connections, note->id, &note->from, fds[0]), fds[1],
                false);
 }
@@ -362,6 +397,23 @@ static bool is_abandoned(const struct raft_relay_connection *connection)
     return epoll_wait(connection->opener, &(struct epoll_event){0}, 1, 0) <= 0;
 }
 
+/* The program's connect() has succeeded, so a refusal becomes a reset, after a round trip. */
+static void dial_now(struct raft_relay_connection *connection)
+{
+    if (!connection->is_refused) {
+        int far = dial(&connection->source, &connection->peer.port, connection->user);
+        connection->is_refused = far == -ECONNREFUSED;
+        if (!connection->is_refused) {
+            raft_file_close(&connection->opener);
+            hand_over(connection, far);
+            return;
+        }
+    }
+
+    connection->is_reset =
+        !raft_relay_awaits_refusal(connection->relay, connection->peer.slot, connection->dialled);
+}
+
 void raft_relay_dial_late(struct raft_relay_connection *connection)
 {
     struct raft_relay *relay = connection->relay;
@@ -378,7 +430,6 @@ void raft_relay_dial_late(struct raft_relay_connection *connection)
     } else if (raft_relay_has_moved(relay, &connection->peer)) {
         connection->is_reset = true;
     } else {
-        raft_file_close(&connection->opener);
-        hand_over(connection, dial(&connection->source, &connection->peer.port, connection->user));
+        dial_now(connection);
     }
 }

@@ -152,7 +152,8 @@ static int rank_address(const struct raft_shm_claim *claim, const struct raft_sh
 /* A node that is down keeps its ports while it has no power, and for clients: such connections
  * wait while the link is cut. Each running node comes before it. */
 static int rank_claim(const struct raft_relay *relay, uint32_t slot,
-                      const struct raft_shm_claim *claim, const struct raft_shm_port *port)
+                      const struct raft_shm_claim *claim, const struct raft_shm_port *port,
+                      bool includes_down)
 {
     int rank = rank_address(claim, port);
 
@@ -161,12 +162,13 @@ static int rank_claim(const struct raft_relay *relay, uint32_t slot,
         return RANKS + rank;
     }
 
-    bool keeps_ports = relay->options.is_client || !raft_shm_has_power(relay->options.shm, slot);
+    bool keeps_ports = includes_down || !raft_shm_has_power(relay->options.shm, slot);
     return keeps_ports ? rank : NO_RANK;
 }
 
-struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
-                                               const struct raft_shm_port *port, raft_id ignored)
+static struct raft_relay_target find_best_claim(const struct raft_relay *relay,
+                                                const struct raft_shm_port *port, raft_id ignored,
+                                                bool includes_down)
 {
     struct raft_relay_target target = {.port = *port};
     struct raft_shm_claim best = {.node = 0};
@@ -176,7 +178,7 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
         for (uint32_t place = 0; claim.made != 0; place++) {
             claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);
             int rank = claim.node != 0 && claim.node != ignored
-                           ? rank_claim(relay, slot, &claim, port)
+                           ? rank_claim(relay, slot, &claim, port, includes_down)
                            : NO_RANK;
 
             bool is_newer_tie = rank != NO_RANK && rank == best_rank && claim.made > best.made;
@@ -193,6 +195,18 @@ struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
         target.port.ip = best.ip;
     }
     return target;
+}
+
+struct raft_relay_target raft_relay_find_other(const struct raft_relay *relay,
+                                               const struct raft_shm_port *port, raft_id ignored)
+{
+    return find_best_claim(relay, port, ignored, relay->options.is_client);
+}
+
+struct raft_relay_target raft_relay_find_former(const struct raft_relay *relay,
+                                                const struct raft_shm_port *port)
+{
+    return find_best_claim(relay, port, 0, true);
 }
 
 /* Does a socket on this host take connections to a local address? A name is taken for all. */

@@ -43,12 +43,16 @@ struct raft_relay_connection {
     struct piece *first, *last;         /* that wait for the link */
     size_t bytes;                       /* of all pieces */
     uint32_t held;                      /* pieces at the gate */
-    int opener;      /* an epoll set: ready until the program closes the socket; -1 once dialled */
-    uid_t user;      /* for whom it is dialled */
-    uint64_t faults; /* of both directions as bits of raft_faults.used */
-    uint64_t answered; /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
-    bool is_outgoing;  /* it carries a client's bytes: `remote` leads to it, `local` to the node */
-    bool has_entered;  /* the client has connected to an entrance, so there is no `opener` */
+    int opener; /* an epoll set: ready until the program closes the socket; -1 once dialled */
+    uid_t user; /* for whom it is dialled */
+    raft_time dialled;   /* when the handshake began */
+    raft_time handshake; /* how long it held back the first bytes, on the links of that time */
+    bool is_opener;      /* `local` leads to the program that has called connect() */
+    uint64_t faults;     /* of both directions as bits of raft_faults.used */
+    uint64_t answered;   /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
+    bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
+    bool has_entered; /* the client has connected to an entrance, so there is no `opener` */
+    bool is_refused;  /* by the peer; the reset is on its way */
     bool is_reset;
     struct raft_relay_loss loss; /* as it is set on the socket */
     bool has_lost_peer;          /* the node has lost its power, and with it this connection */
@@ -58,6 +62,9 @@ static inline bool raft_relay_only_reads(const struct raft_relay *relay)
 {
     return relay->options.decoder != NULL && relay->options.decoder->only_reads;
 }
+
+/* Returns the present value for its field `handshake`. */
+raft_time raft_relay_measure_handshake(const struct raft_relay_connection *connection);
 
 /* Returns the present value for its field `faults`. */
 uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection);

@@ -93,7 +93,7 @@ static void only_datagrams_to_one_node_become_due(void **state)
     assert_true(raft_delayed_is_waiting(&delayed, 3) && !raft_delayed_is_waiting(&delayed, 4));
     raft_delayed_overtake(&delayed, 10, 2, 1); /* Its own duplicate does not count. */
     raft_delayed_overtake(&delayed, 10, 3, 9);
-    raft_delayed_make_due(&delayed, 10, 4);
+    raft_delayed_shorten(&delayed, 10, 4, 0);
     for (size_t i = 0; i < 3; i++) {
         assert_true(raft_delayed_pop(&delayed, 10, &item, &byte));
         assert_int_equal(item.order, expected[i]);

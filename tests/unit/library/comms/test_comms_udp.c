@@ -7,6 +7,7 @@
 
 #include "checkout.h"
 #include "comms/bulk.h"
+#include "comms/network.h"
 #include "unit/library/comms/udp_fixture.h"
 #include "unit/skip.h"
 
@@ -41,6 +42,28 @@ static void a_message_from_a_peer_is_received(void **state)
     assert_int_equal(fixture->from.bytes, 0);
     raft_comms_counters(fixture->comms, &counters);
     assert_int_equal(counters.bytes_received, bytes);
+}
+
+/* Otherwise a sender could make a deployed node hold its packets. */
+static void a_due_time_is_refused_unless_the_node_shares_a_clock(void **state)
+{
+    struct fixture *fixture = *state;
+    struct raft_peers *peers = raft_network_peers(fixture->comms);
+    uint8_t buffer[RAFT_DATAGRAM_BYTES_MAX];
+    struct raft_packet vote = make_vote();
+    size_t bytes = raft_datagram_add_due(buffer, encode(&vote, buffer), 12345);
+    raft_datagram_set_checksum(buffer, bytes);
+
+    send_raw(fixture, fixture->peer, buffer, bytes);
+    assert_false(raft_comms_udp_read(fixture->comms, 64));
+    assert_int_equal(fixture->received, 0);
+    assert_int_equal(count_drops(fixture, RAFT_DROP_TYPE), 1);
+
+    peers->accepts_due = true;
+    send_raw(fixture, fixture->peer, buffer, bytes);
+    assert_false(raft_comms_udp_read(fixture->comms, 64));
+    assert_int_equal(fixture->last.message.term, 5);
+    assert_int_equal(peers->due_in, 12345);
 }
 
 static void a_node_can_be_added_and_removed(void **state)
@@ -402,6 +425,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(a_message_from_a_peer_is_received),
         CASE_V6(a_message_from_a_peer_is_received),
+        CASE(a_due_time_is_refused_unless_the_node_shares_a_clock),
         CASE(a_node_can_be_added_and_removed),
         CASE(a_reply_goes_to_the_address_of_the_request),
         CASE_V6(a_reply_goes_to_the_address_of_the_request),

@@ -7,6 +7,8 @@
 #include "unit/tester/relay/relay_fixture.h"
 
 #include "shm/gate.h"
+#include "shm/keepers.h"
+#include "unit/skip.h"
 
 static void send_from(uint32_t slot, char letter)
 {
@@ -231,6 +233,82 @@ static void a_delayed_datagram_is_lost_if_another_node_has_its_port(void **state
     expect_at(1, 'b');
 }
 
+/* Lets the relay of n2 keep delayed datagrams, as a new process of that node. */
+static void start_keeper(uint64_t incarnation)
+{
+    const struct raft_shm_service service = {
+        .id = 2, .process = RAFT_SHM_PROCESS_UP, .incarnation = incarnation};
+    raft_shm_service_write(shm, 1, &service);
+    raft_shm_keeper_announce(shm, 1, incarnation);
+}
+
+static void expect_nothing_at(uint32_t slot)
+{
+    assert_int_equal(poll(&(struct pollfd){sockets[slot], POLLIN, 0}, 1, 0), 0);
+}
+
+static void check_delivery_after_senders_end(void)
+{
+    start_keeper(7);
+    set_fault(true, RAFT_LINK_DELAY, DELAY_US);
+    send_from(0, 'a');
+    raft_relay_close(&relays[0]);
+    raft_file_close(&sockets[0]);
+
+    pass(DELAY_US - 1);
+    raft_relay_read_notes(relays[1]);
+    (void)raft_relay_poll(relays[1]);
+    expect_nothing_at(1);
+
+    pass(1);
+    (void)raft_relay_poll(relays[1]);
+    struct raft_relay_name from = {.bytes = sizeof from.ipv6};
+    struct raft_shm_port source = {.protocol = RAFT_SHM_UDP};
+    assert_int_equal(poll(&(struct pollfd){sockets[1], POLLIN, 0}, 1, ARRIVAL_MS), 1);
+    assert_int_equal(recvfrom(sockets[1], &(char){0}, 1, 0, &from.any, &from.bytes), 1);
+    assert_true(raft_relay_read_name(&from, &source));
+    assert_true(raft_relay_is_same_port(&source, &ports[0]));
+}
+
+static void a_delayed_datagram_outlives_its_sender(void **state)
+{
+    (void)state;
+    check_delivery_after_senders_end();
+}
+
+static void a_delayed_datagram_of_ipv6_outlives_its_sender(void **state)
+{
+    const struct raft_shm_port loopback = raft_relay_loopback(false, RAFT_SHM_UDP);
+    (void)state;
+    for (uint32_t i = 0; i < NODES; i++) {
+        raft_file_close(&sockets[i]);
+        sockets[i] = raft_relay_open_socket(&loopback);
+        if (sockets[i] < 0) {
+            SKIP("this system does not support the address family");
+        }
+        ports[i] = raft_relay_own_port(sockets[i], RAFT_SHM_UDP);
+        raft_relay_claim(relays[i], &ports[i], false);
+    }
+    check_delivery_after_senders_end();
+}
+
+static void the_sender_repeats_a_delayed_datagram_only_for_a_new_receiver(void **state)
+{
+    (void)state;
+    start_keeper(7);
+    set_fault(true, RAFT_LINK_DELAY, DELAY_US);
+    send_from(0, 'a');
+    pass(DELAY_US);
+    raft_relay_run_datagrams(relays[0]);
+    expect_nothing_at(1);
+
+    send_from(0, 'b');
+    start_keeper(9);
+    pass(DELAY_US);
+    raft_relay_run_datagrams(relays[0]);
+    expect_at(1, 'b');
+}
+
 static void a_full_queue_is_reported_once(void **state)
 {
     (void)state;
@@ -334,6 +412,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(an_address_needs_its_family_and_its_length, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_delayed_datagram_outlives_its_sender, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_delayed_datagram_of_ipv6_outlives_its_sender, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(
+            the_sender_repeats_a_delayed_datagram_only_for_a_new_receiver, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_port_belongs_to_the_best_claim, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_address_of_a_number_has_its_own_claim, set_up,
                                         tear_down),

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * A "keeper" is a process of a node that keeps delayed messages until they are due, so that they
+ * outlive their sender. A process must announce that ability, because one with an older library
+ * would drop such messages.
+ */
+#ifndef RAFT_SHM_KEEPERS_H
+#define RAFT_SHM_KEEPERS_H
+
+#include "shm/shm.h"
+
+/* Returns false if no other process can map this table. */
+bool raft_shm_is_shared(const struct raft_shm *shm);
+
+/* Call it when the process can receive. */
+void raft_shm_keeper_announce(struct raft_shm *shm, uint32_t slot, uint64_t incarnation);
+
+/* Returns the incarnation of the node's keeper, which may be paused; 0 = it has none. */
+uint64_t raft_shm_keeper_find(const struct raft_shm *shm, uint32_t slot);
+
+#endif
