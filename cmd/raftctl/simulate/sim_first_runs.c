@@ -19,7 +19,7 @@ enum { FLOOD_FACTOR = 25, FLOOD_PER_PEER_MIN = 1000 };
 
 void sim_print_notices(const struct sim_search *search)
 {
-    const char *line = raft_guest_report(search->guest)->notices;
+    const char *line = search->guest != NULL ? raft_guest_report(search->guest)->notices : "";
     for (; *line != '\0'; line += strcspn(line, "\n") + 1) {
         say(search->call, "%.*s", (int)strcspn(line, "\n"), line);
     }
