@@ -242,9 +242,11 @@ static struct raft_json *describe_finding(const struct sim_search *search,
     const struct raft_guest_report *report = find_report(search);
     struct raft_json *json = raft_json_object();
 
-    /* A run that held is no pass if it was interrupted, or if a wipe has ended its checks. */
+    /* A run that held is no pass after an interruption, a doubt, or a wipe that ended its checks.
+     */
     bool is_unchecked = search->worst.unchecked[0] != '\0';
-    bool is_unsure = (search->is_interrupted || is_unchecked) && search->worst.verdict == SIM_HELD;
+    bool is_unsure =
+        search->worst.verdict == SIM_HELD && (is_unchecked || sim_exit_code(search) != EXIT_DONE);
     enum sim_verdict verdict = is_unsure ? SIM_CUT : search->worst.verdict;
     raft_json_add_string(json, "verdict", verdicts[verdict].json);
 

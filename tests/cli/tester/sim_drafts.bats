@@ -108,7 +108,7 @@ END
   assert_line --regexp 'no finding .*in doubt: election_safety'
 
   run -11 --separate-stderr raftctl sim --json --story s.story -- /usr/bin/python3 routed.py {host}:{port} {peers}
-  jq -e '.doubts[0] | contains("ignore=route")' <<< "$output"
+  jq -e '.verdict == "inconclusive" and (.doubts[0] | contains("ignore=route"))' <<< "$output"
   run -10 raftctl sim --story s.story --fields ignore=route -- /usr/bin/python3 routed.py {host}:{port} {peers}
 
   # Saving the run does not change its verdict.
