@@ -254,13 +254,13 @@ static void warn_if_unverified(const char *data, struct copy *copy)
         }
     }
 
-    if (found.oldest != 0) {
+    if (found.needed != 0) {
         (void)fprintf(
             stderr,
             "raftnode: backup: warning: the backup may lack data, because the state from the "
             "snapshot of entry %" PRIu64
             " was not verified. That snapshot is saved as %s; delete it if no data is missing\n",
-            found.oldest, found.path);
+            found.needed, found.path);
     }
 }
 

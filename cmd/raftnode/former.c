@@ -32,7 +32,7 @@ static const char *const reasons[RELATIONS] = {[UNRELATED] = "is not a backup of
                                                [VERIFIED] =
                                                    "is from before a state that was not verified"};
 
-struct comparison {
+struct former_file_facts {
     enum relation relation;
     bool is_unhealthy;   /* the file is the backup of such a node */
     raft_index snapshot; /* of the file */
@@ -83,7 +83,8 @@ static enum relation find_relation(struct copy *old, struct copy *new, raft_inde
     return unverified != 0 && old->state.snapshot.index <= unverified ? VERIFIED : SUPERSEDED;
 }
 
-static struct comparison compare_files(const char *file, int backup_fd, raft_index unverified)
+static struct former_file_facts compare_files(const char *file, int backup_fd,
+                                              raft_index unverified)
 {
     static struct copy old; /* large */
     static struct copy new;
@@ -91,19 +92,20 @@ static struct comparison compare_files(const char *file, int backup_fd, raft_ind
     raft_text_format(path, sizeof path, "/proc/self/fd/%d", backup_fd);
     if (copy_open_file(&old, file, NULL) != RAFT_OK ||
         copy_open_file(&new, path, NULL) != RAFT_OK) {
-        return (struct comparison){.relation = UNRELATED};
+        return (struct former_file_facts){.relation = UNRELATED};
     }
 
-    return (struct comparison){.relation = find_relation(&old, &new, unverified),
-                               .is_unhealthy = old.doubts.is_unhealthy,
-                               .snapshot = old.state.snapshot.index};
+    return (struct former_file_facts){.relation = find_relation(&old, &new, unverified),
+                                      .is_unhealthy = old.doubts.is_unhealthy,
+                                      .snapshot = old.state.snapshot.index};
 }
 
 /* LMDB may crash on a damaged file, which must not prevent every later backup. So a child process
  * reads the file. */
-static struct comparison compare_safely(const char *file, int backup_fd, raft_index unverified)
+static struct former_file_facts compare_safely(const char *file, int backup_fd,
+                                               raft_index unverified)
 {
-    struct comparison found = {.relation = UNRELATED};
+    struct former_file_facts found = {.relation = UNRELATED};
     int fd = -1;
     pid_t pid = raft_spawn_worker(&fd);
     if (pid < 0) {
@@ -118,7 +120,7 @@ static struct comparison compare_safely(const char *file, int backup_fd, raft_in
 
     (void)waitpid(pid, NULL, 0); /* Only a child that has succeeded writes to the pipe. */
     if (read(fd, &found, sizeof found) != (ssize_t)sizeof found) {
-        found = (struct comparison){.relation = UNRELATED};
+        found = (struct former_file_facts){.relation = UNRELATED};
     }
 
     raft_file_close(&fd);
@@ -216,8 +218,8 @@ static void limit_verified_files(const char *file, uint64_t number, raft_index s
 }
 
 /* Keeps `source`, which is the file itself or its FILE.healthy, as FILE.former.N. */
-static bool keep_numbered(const char *file, const char *source, const struct comparison *found,
-                          const struct doubts *doubts)
+static bool keep_numbered(const char *file, const char *source,
+                          const struct former_file_facts *found, const struct doubts *doubts)
 {
     uint64_t number = find_former_files(file).last_number + 1;
     char kept[PATH_MAX + 32];
@@ -244,7 +246,7 @@ static bool clear_healthy(const char *file, const char *healthy, int backup_fd,
         return errno == ENOENT;
     }
 
-    const struct comparison found = compare_safely(healthy, backup_fd, doubts->unverified);
+    const struct former_file_facts found = compare_safely(healthy, backup_fd, doubts->unverified);
     if (found.relation != SUPERSEDED && !keep_numbered(file, healthy, &found, doubts)) {
         return false;
     }
@@ -280,7 +282,7 @@ bool keep_former_file(const char *file, int backup_fd, const struct doubts *doub
         return true;
     }
 
-    const struct comparison found = compare_safely(file, backup_fd, doubts->unverified);
+    const struct former_file_facts found = compare_safely(file, backup_fd, doubts->unverified);
     if (found.relation != SUPERSEDED) {
         return keep_numbered(file, file, &found, doubts);
     }

@@ -40,10 +40,10 @@ static void report_notes(const struct call *call, const struct raft_view_node *n
 static void report_backup(const struct call *call, raft_id node, struct raft_json *list)
 {
     char directory[PATH_MAX];
-    struct raft_unverified found = {.oldest = 0};
+    struct raft_unverified found = {.needed = 0};
     raft_paths_node_data(&call->paths, node, directory, sizeof directory);
     raft_unverified_find(directory, RAFT_INDEX_MAX, &found);
-    if (found.oldest == 0) {
+    if (found.needed == 0) {
         return;
     }
 

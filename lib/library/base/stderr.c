@@ -21,8 +21,8 @@
 
 enum { FLUSH_MS = 1000, LINE_BYTES = 3 * PATH_MAX };
 
-struct line {
-    struct line *next;
+struct queued_line {
+    struct queued_line *next;
     uint64_t dropped; /* lines that followed this one */
     size_t bytes;
     char text[];
@@ -31,8 +31,8 @@ struct line {
 static struct backlog {
     pthread_mutex_t lock;
     pthread_cond_t drained;
-    struct line *first; /* stays in the list while it is written */
-    struct line *last;
+    struct queued_line *first; /* stays in the list while it is written */
+    struct queued_line *last;
     size_t bytes;
     bool has_writer;
     bool is_abandoned; /* a flush has timed out */
@@ -85,7 +85,7 @@ static size_t write_while_ready(struct raft_span text, int timeout_ms)
  * lock, which is released during the write. */
 static void write_first(void)
 {
-    struct line *line = backlog.first;
+    struct queued_line *line = backlog.first;
     struct raft_span text = {line->text, line->bytes};
 
     char notice[96];
@@ -142,7 +142,7 @@ static void start_writer(void)
 static void queue_line(const char *text, size_t bytes)
 {
     bool fits = backlog.bytes + bytes <= RAFT_STDERR_BUFFER_BYTES;
-    struct line *line = fits ? malloc(sizeof *line + bytes) : NULL;
+    struct queued_line *line = fits ? malloc(sizeof *line + bytes) : NULL;
     if (line == NULL) {
         if (backlog.first != NULL) {
             backlog.last->dropped++;
@@ -150,7 +150,7 @@ static void queue_line(const char *text, size_t bytes)
         return;
     }
 
-    *line = (struct line){.bytes = bytes};
+    *line = (struct queued_line){.bytes = bytes};
     memcpy(line->text, text, bytes);
 
     if (backlog.first == NULL) {

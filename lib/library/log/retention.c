@@ -14,14 +14,14 @@
 
 enum { LIST_BYTES = RAFT_RETENTION_LISTED_MAX * 64, NEWEST_KEPT = RAFT_RETENTION_KEPT - 1 };
 
-struct row {
+struct kept_backup {
     uint64_t number;
     uint64_t lost_bytes;
     uint64_t written_ns; /* tells the file from a later one of that name; 0 = not seen yet */
 };
 
-struct list {
-    struct row rows[RAFT_RETENTION_LISTED_MAX];
+struct kept_backups {
+    struct kept_backup rows[RAFT_RETENTION_LISTED_MAX];
     uint32_t count;
 };
 
@@ -31,14 +31,14 @@ static bool read_number(const char **at, char end, uint64_t *number)
 }
 
 /* A damaged line ends the list, so its backups stay. */
-static struct list read_list(const struct raft_retention *retention)
+static struct kept_backups read_list(const struct raft_retention *retention)
 {
     char text[LIST_BYTES] = "";
     (void)raft_file_read(retention->list, text, sizeof text); /* It may not exist. */
 
-    struct list list = {.count = 0};
+    struct kept_backups list = {.count = 0};
     const char *at = text;
-    struct row row;
+    struct kept_backup row;
     while (list.count < RAFT_RETENTION_LISTED_MAX && read_number(&at, ' ', &row.number) &&
            read_number(&at, ' ', &row.lost_bytes) && read_number(&at, '\n', &row.written_ns)) {
         list.rows[list.count++] = row;
@@ -46,11 +46,11 @@ static struct list read_list(const struct raft_retention *retention)
     return list;
 }
 
-static bool write_list(const struct raft_retention *retention, const struct list *list)
+static bool write_list(const struct raft_retention *retention, const struct kept_backups *list)
 {
     char text[LIST_BYTES] = "";
     for (uint32_t i = 0; i < list->count; i++) {
-        const struct row *row = &list->rows[i];
+        const struct kept_backup *row = &list->rows[i];
         raft_text_append(text, sizeof text, "%" PRIu64 " %" PRIu64 " %" PRIu64 "\n", row->number,
                          row->lost_bytes, row->written_ns);
     }
@@ -59,7 +59,7 @@ static bool write_list(const struct raft_retention *retention, const struct list
                              RAFT_FILE_DURABLE | RAFT_FILE_SECRET);
 }
 
-static void find_path(const struct raft_retention *retention, const struct row *row,
+static void find_path(const struct raft_retention *retention, const struct kept_backup *row,
                       char path[PATH_MAX])
 {
     raft_text_format(path, PATH_MAX, "%s%" PRIu64 "%s", retention->prefix, row->number,
@@ -67,7 +67,7 @@ static void find_path(const struct raft_retention *retention, const struct row *
 }
 
 /* Returns whether the listed file exists, and notes its time when it is first seen. */
-static bool find_file(const struct raft_retention *retention, struct row *row)
+static bool find_file(const struct raft_retention *retention, struct kept_backup *row)
 {
     char path[PATH_MAX];
     struct stat status;
@@ -87,12 +87,12 @@ static bool find_file(const struct raft_retention *retention, struct row *row)
 bool raft_retention_add(const struct raft_retention *retention, uint64_t number,
                         uint64_t lost_bytes)
 {
-    struct list listed = read_list(retention);
-    struct list list = {.count = 0};
-    struct row added = {.number = number, .lost_bytes = lost_bytes};
+    struct kept_backups listed = read_list(retention);
+    struct kept_backups list = {.count = 0};
+    struct kept_backup added = {.number = number, .lost_bytes = lost_bytes};
 
     for (uint32_t i = 0; i < listed.count; i++) {
-        struct row *row = &listed.rows[i];
+        struct kept_backup *row = &listed.rows[i];
         bool exists = find_file(retention, row);
         if (row->number != number) {
             if (exists && list.count < RAFT_RETENTION_LISTED_MAX - 1) {
@@ -108,9 +108,9 @@ bool raft_retention_add(const struct raft_retention *retention, uint64_t number,
 }
 
 /* Of equal losses it chooses the oldest, because the later states may already lack its data. */
-static const struct row *find_largest_loss(const struct row *rows, uint32_t count)
+static const struct kept_backup *find_largest_loss(const struct kept_backup *rows, uint32_t count)
 {
-    const struct row *largest = rows;
+    const struct kept_backup *largest = rows;
     for (uint32_t i = 1; i < count; i++) {
         if (rows[i].lost_bytes > largest->lost_bytes) {
             largest = &rows[i];
@@ -121,9 +121,9 @@ static const struct row *find_largest_loss(const struct row *rows, uint32_t coun
 
 void raft_retention_prune(const struct raft_retention *retention)
 {
-    const struct list listed = read_list(retention);
-    struct list seen = listed;
-    struct list complete = {.count = 0};
+    const struct kept_backups listed = read_list(retention);
+    struct kept_backups seen = listed;
+    struct kept_backups complete = {.count = 0};
     for (uint32_t i = 0; i < seen.count; i++) {
         if (find_file(retention, &seen.rows[i])) {
             complete.rows[complete.count++] = seen.rows[i];
@@ -140,7 +140,7 @@ void raft_retention_prune(const struct raft_retention *retention)
     }
 
     uint32_t older_count = complete.count - NEWEST_KEPT;
-    const struct row *largest = find_largest_loss(complete.rows, older_count);
+    const struct kept_backup *largest = find_largest_loss(complete.rows, older_count);
     for (uint32_t i = 0; i < older_count; i++) {
         char path[PATH_MAX];
         find_path(retention, &complete.rows[i], path);
@@ -153,7 +153,7 @@ void raft_retention_prune(const struct raft_retention *retention)
 uint64_t raft_retention_find_loss(const struct raft_retention *retention, uint64_t first,
                                   uint64_t end)
 {
-    const struct list list = read_list(retention);
+    const struct kept_backups list = read_list(retention);
     uint64_t largest = 0;
     for (uint32_t i = 0; i < list.count; i++) {
         if (list.rows[i].number >= first && list.rows[i].number < end) {

@@ -23,8 +23,20 @@ static raft_index parse_name(const char *name)
     return raft_text_digits(&rest, &index) && strcmp(rest, suffix) == 0 ? index : 0;
 }
 
+static bool is_more_needed(raft_index index, uint64_t lost_bytes,
+                           const struct raft_unverified *found)
+{
+    if (found->needed == 0) {
+        return true;
+    }
+    return lost_bytes != found->lost_bytes ? lost_bytes > found->lost_bytes : index < found->needed;
+}
+
 void raft_unverified_find(const char *directory, raft_index end, struct raft_unverified *found)
 {
+    struct raft_retention retention;
+    raft_unverified_retention(directory, &retention);
+
     DIR *names = opendir(directory);
     for (const char *name; (name = raft_file_next(&names)) != NULL;) {
         raft_index index = parse_name(name);
@@ -33,8 +45,10 @@ void raft_unverified_find(const char *directory, raft_index end, struct raft_unv
         }
 
         found->newest = MAX(found->newest, index);
-        if (found->oldest == 0 || index < found->oldest) {
-            found->oldest = index;
+        uint64_t lost_bytes = raft_retention_find_loss(&retention, index, index + 1);
+        if (is_more_needed(index, lost_bytes, found)) {
+            found->needed = index;
+            found->lost_bytes = lost_bytes;
             raft_text_format(found->path, sizeof found->path, "%s/%s", directory, name);
         }
     }

@@ -13,11 +13,13 @@
 #include "log/retention.h"
 #include "raft/types.h"
 
-/* The user needs the oldest file, because the later ones were made from a state with its loss. */
+/* The user most likely needs the file after which the state lost the most bytes. Of equal ones that
+ * is the oldest, because the later ones were made from a state with its loss. */
 struct raft_unverified {
-    raft_index oldest; /* the index of a snapshot; 0 = there is no such file */
+    raft_index needed;   /* the index of that file's snapshot; 0 = there is no file */
+    uint64_t lost_bytes; /* after that file; 0 = not known */
+    char path[PATH_MAX]; /* of that file */
     raft_index newest;
-    char path[PATH_MAX]; /* of the oldest */
 };
 
 /* Adds the files in a node's directory whose index is below `end` to *found. */

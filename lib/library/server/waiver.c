@@ -98,12 +98,12 @@ static uint64_t count_lost_bytes(const struct raft_shrinkage *shrinkage)
 bool raft_waiver_is_unverified(const struct raft_server *server)
 {
     char directory[PATH_MAX];
-    struct raft_unverified found = {.oldest = 0};
+    struct raft_unverified found = {.needed = 0};
     if (find_directory(server, directory)) {
         raft_unverified_find(directory, RAFT_INDEX_MAX, &found);
     }
 
-    return server->waiver.warned != 0 || found.oldest != 0;
+    return server->waiver.warned != 0 || found.needed != 0;
 }
 
 void raft_waiver_recall(struct raft_server *server)
@@ -122,6 +122,15 @@ void raft_waiver_recall(struct raft_server *server)
     remove_part(server, waiver->shrunk);
     prune_backups(server);
     raft_shm_warning_write(server->options.shm, server->options.slot, RAFT_SHM_UNVERIFIED, "");
+}
+
+void raft_waiver_finish(struct raft_server *server)
+{
+    /* The log's thread may have completed the backup, although the node has not heard of that. */
+    if (server->waiver.backup != NULL) {
+        raft_log_backup_free(&server->waiver.backup);
+        prune_backups(server);
+    }
 }
 
 static void store_index(const struct raft_server *server, const char *file, raft_index *stored,

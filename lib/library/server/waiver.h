@@ -36,6 +36,9 @@ struct raft_server_waiver {
 /* Gives the stored waiver to the node, before its start. */
 void raft_waiver_recall(struct raft_server *server);
 
+/* Call it when the log's thread has ended. */
+void raft_waiver_finish(struct raft_server *server);
+
 /* Stores the node's waiver if it has changed. Call it before the node's state is shown. */
 void raft_waiver_store(struct raft_server *server);
 

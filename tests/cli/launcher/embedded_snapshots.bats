@@ -529,7 +529,7 @@ lose() {
   assert_equal "$(cat "${former[0]}")" unrelated
   cmp good "${former[1]}"
 
-  cp "$(find "$directory" -name '*.backup' | sort -V | sed -n 2p)" worst
+  cp "$(raftctl status 2>&1 | grep -o '/[^ ]*/unverified-[0-9]*.backup')" worst
   build blind
   raftctl restore worst --yes
   assert_rows a b c d

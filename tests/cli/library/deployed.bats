@@ -112,6 +112,22 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   run -0 back_up other
 }
 
+@test "deployed: the manual's nightly backup prunes old files, and its drill leaves production alone" {
+  export_nodes 1
+  start 1
+  await ask 1 kv/colour -X PUT -d green
+  mkdir nightly
+  touch -d '40 days ago' nightly/shop-old.backup
+  touch -d '20 days ago' nightly/shop-recent.backup
+  await bash -c "$(read_program raftctl-hosts.7 'BACK UP' 2 | sed 's,/etc/raftctl/,,; s,/var/lib/raftctl/shop/,,')"
+  mv nightly/shop-2*.backup shop.backup
+  assert_equal "$(ls nightly)" shop-recent.backup
+
+  run -0 bash -ec "$(read_program raftctl-hosts.7 'TEST A BACKUP')" 3>&-
+  assert_line colour
+  assert_equal "$(ask 1 kv/colour)" green
+}
+
 @test "deployed: a node serves and stops while nobody reads its log" {
   export_nodes 1
   mkfifo n1.log

@@ -147,7 +147,7 @@ C
   compile clusters/embed/counterd
   local id net=127.$((RANDOM % 200 + 20)).$((RANDOM % 250))
   for id in 1 2 3; do
-    ./counterd $id "n$id" 0 "$(for id in {1..5}; do echo "$id=$net.$id:9100"; done)" 2> "n$id.err" 3>&- &
+    ./counterd $id "n$id" 0 "$(for i in {1..5}; do echo "$i=$net.$i:9100"; done)" 2> "n$id.err" 3>&- &
     nodes+=($!)
   done
   until grep -q 'Start n4 and n5$' n1.err; do kill -0 "${nodes[0]}"; poll_pause; done
