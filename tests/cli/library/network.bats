@@ -76,6 +76,7 @@ put() {
   add_host 3
   for host in 1 2 3; do on 0 ip link set "v$host" mtu 1280; done
   describe "host: 10.9.0.1" "host: 10.9.0.2" "host: 10.9.0.3"
+  sed -i '/"founding"/s/all/majority/' shop/cluster.json # n3 starts late, and so needs a snapshot.
   LEADER=1
   start 1
   start 2
