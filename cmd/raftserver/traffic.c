@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -14,13 +15,13 @@
 #include "traffic/tap.h"
 #include "traffic_note.h"
 
-enum { EARLY_MAX = 16 };
+enum { EARLY_BYTES_MAX = 16 << 20 };
 enum { NEWS_NS = 10000000 }; /* Messages that change no role, term or leader may wait so long. */
 
 /* A message that has come before the node runs. */
 struct early_message {
-    struct raft_traffic_tap tap;
-    struct raft_traffic_value value;
+    struct raft_traffic_tap tap;     /* owns its greeting */
+    struct raft_traffic_value value; /* without its path and body */
     char path[RAFT_TRAFFIC_NAME_BYTES];
     char *body; /* as a text */
 };
@@ -37,8 +38,10 @@ static struct {
         uint64_t changes;
         bool is_overdue;
     } told; /* when traffic_has_news() was last true */
-    struct early_message early[EARLY_MAX];
-    uint32_t early_count;
+    struct early_message *early;
+    size_t early_count;
+    size_t early_capacity;
+    size_t early_bytes;
 } traffic;
 
 /* -- messages ---------------------------------------------------------------------------------- */
@@ -50,22 +53,54 @@ static raft_time read_clock(void *context)
     return adapter.common.now;
 }
 
+/* A request must not be dropped, because its reply could then be taken for a request. */
 static void keep_early(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading)
 {
     const struct raft_traffic_value *value = reading->value;
     if (!raft_traffic_has_type(reading) && traffic.early_count == 0) {
         return;
     }
-    if (traffic.early_count == EARLY_MAX || tap->greeting != NULL) {
+    if (traffic.early_bytes > EARLY_BYTES_MAX) {
         traffic.has_missed = true;
         return;
     }
 
+    traffic.early = raft_array_reserve(traffic.early, &traffic.early_capacity,
+                                       traffic.early_count + 1, sizeof *traffic.early);
     struct early_message *early = &traffic.early[traffic.early_count++];
     *early = (struct early_message){.tap = *tap, .value = *value};
     raft_text_format(early->path, sizeof early->path, "%s", value->path);
-    early->value.path = early->path;
     early->body = raft_json_text(value->body);
+    traffic.early_bytes += sizeof *early + sizeof *tap->greeting + strlen(early->body);
+
+    /* The connection may close before the node runs. */
+    if (tap->greeting != NULL) {
+        early->tap.greeting = raft_malloc(sizeof *tap->greeting);
+        *early->tap.greeting = *tap->greeting;
+    }
+}
+
+static void repeat_early(void)
+{
+    for (size_t i = 0; i < traffic.early_count; i++) {
+        struct early_message *early = &traffic.early[i];
+        char why[128];
+        early->value.path = early->path;
+        if (raft_json_parse(early->body, strlen(early->body), &early->value.body, why,
+                            sizeof why) == RAFT_OK) {
+            raft_traffic_tap_take(&early->tap, &early->value);
+            raft_json_free(&early->value.body);
+        } else {
+            raft_traffic_miss(traffic.node.state);
+        }
+
+        free(early->tap.greeting);
+        free(early->body);
+    }
+
+    free(traffic.early);
+    traffic.early = NULL;
+    traffic.early_count = traffic.early_capacity = traffic.early_bytes = 0;
 }
 
 static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
@@ -225,18 +260,7 @@ void traffic_start(void)
         raft_traffic_miss(traffic.node.state);
     }
 
-    for (uint32_t i = 0; i < traffic.early_count; i++) {
-        struct early_message *early = &traffic.early[i];
-        char why[128];
-        if (raft_json_parse(early->body, strlen(early->body), &early->value.body, why,
-                            sizeof why) == RAFT_OK) {
-            raft_traffic_tap_take(&early->tap, &early->value);
-            free(early->tap.greeting);
-            raft_json_free(&early->value.body);
-        }
-
-        free(early->body);
-    }
+    repeat_early();
 }
 
 /* The .proto stays, because the relay closes its taps later. */

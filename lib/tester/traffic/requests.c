@@ -18,6 +18,10 @@ struct raft_traffic_request *raft_traffic_add_request(struct raft_traffic_reques
 
     struct raft_traffic_request *request =
         &requests->ring[requests->count++ % RAFT_TRAFFIC_REQUESTS_MAX];
+    if (requests->count > RAFT_TRAFFIC_REQUESTS_MAX && !request->is_answered) {
+        requests->overrun |= UINT64_C(1) << request->message.meaning.to % 64;
+    }
+
     *request = (struct raft_traffic_request){.message = *message,
                                              .form = raft_traffic_find_form(reading),
                                              .connection = route.connection,

@@ -31,6 +31,8 @@ struct raft_traffic_request {
 struct raft_traffic_requests {
     struct raft_traffic_request ring[RAFT_TRAFFIC_REQUESTS_MAX];
     uint64_t count; /* of all that were added */
+    uint64_t
+        overrun;    /* mask of the receivers of open requests that have left the ring, by id % 64 */
     bool is_duplex; /* a request has certainly come from the side that accepted its connection */
 };
 

@@ -153,6 +153,26 @@ static bool may_be_from_follower(const struct raft_traffic_state *state,
            state->chosen != meaning->from;
 }
 
+/* A reply may have the type of its request, and its result in an unknown key. If that request was
+ * missed or forgotten, a follower would seem to lead the term of its own leader. */
+static bool may_answer_lost_request(const struct raft_traffic_state *state,
+                                    const struct raft_traffic_reading *reading,
+                                    const struct raft_message *meaning)
+{
+    const struct raft_facts *facts = state->facts;
+    raft_id self = state->options.self;
+    if (meaning->type != RAFT_MESSAGE_APPEND || meaning->from != self) {
+        return false;
+    }
+
+    if (!state->has_missed && (state->requests.overrun >> self % 64 & 1) == 0) {
+        return false;
+    }
+
+    bool follows_receiver = meaning->term == facts->term && meaning->to == facts->leader;
+    return follows_receiver && raft_traffic_find_form(reading).unknown != 0;
+}
+
 static void count_return(struct raft_traffic_state *state, const struct raft_message *append,
                          raft_time now)
 {
@@ -543,7 +563,8 @@ static struct raft_traffic_message take_request(struct raft_traffic_state *state
         raft_traffic_expect_message(state, now);
     }
 
-    if (may_be_from_follower(state, &message)) {
+    if (may_be_from_follower(state, &message) ||
+        may_answer_lost_request(state, reading, &message.meaning)) {
         message.meaning.type = 0;
     }
 

@@ -67,6 +67,7 @@ struct raft_traffic_witness {
     bool has_led;       /* in this process */
     raft_term led;      /* the newest such term */
     raft_term doubted;  /* the newest term of an ignored append that was reported */
+    raft_term unsure;   /* its entries of this term may have been replaced unseen */
     raft_term highest;  /* in any message so far, except pre-votes */
     uint64_t sampled;   /* hash of the origin of the last append whose marks were compared */
     raft_time share_at; /* when a commit index may be shared again */
@@ -589,6 +590,11 @@ static void doubt_ignored_append(struct raft_traffic_witness *witness, raft_time
         return;
     }
 
+    /* Its campaign may have been missed. */
+    if (raft_traffic_has_missed(witness->options.state)) {
+        return;
+    }
+
     /* An append of a term that the node has led is merely late. */
     if (meaning->term <= witness->doubted ||
         raft_traffic_find_claim(witness->record, meaning->term) != NULL) {
@@ -663,6 +669,14 @@ static bool has_entries_and_place(const struct raft_traffic_message *append)
     return (append->missing & needed) == 0 && append->meaning.append.count > 0;
 }
 
+/* A message that is not understood may be a snapshot. It may wait in a buffer while the node sends
+ * further entries, so none of its present term is certain any more. */
+static void forget_entries(struct raft_traffic_witness *witness)
+{
+    witness->entries.last = 0;
+    witness->unsure = witness->campaign.term;
+}
+
 static void note_sent_entries(struct raft_traffic_witness *witness)
 {
     const struct raft_message *meaning = &witness->message->meaning;
@@ -671,6 +685,10 @@ static void note_sent_entries(struct raft_traffic_witness *witness)
     raft_index last = meaning->append.prev_index + meaning->append.count;
     if (!has_entries_and_place(witness->message) || campaign->term != meaning->term ||
         !campaign->has_last || !raft_traffic_leads(witness->options.state, meaning->term)) {
+        return;
+    }
+
+    if (meaning->term <= witness->unsure) {
         return;
     }
 
@@ -690,7 +708,15 @@ static void note_received_entries(struct raft_traffic_witness *witness)
     const struct raft_traffic_message *append = witness->message;
     struct own_entries *entries = &witness->entries;
     raft_index prev = append->meaning.append.prev_index;
-    if (append->meaning.term <= entries->term || append->is_vague) {
+    if (append->meaning.term <= entries->term) {
+        return;
+    }
+
+    /* A heartbeat changes no log, but unknown keys may hold a snapshot. */
+    if (append->is_vague) {
+        if (raft_traffic_find_form(witness->reading).unknown != 0) {
+            forget_entries(witness);
+        }
         return;
     }
 
@@ -747,7 +773,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
     raft_traffic_note_guesses(&witness->guesses, reading, message);
 
     if ((type == 0 && !is_sent) || raft_traffic_has_missed(witness->options.state)) {
-        witness->entries.last = 0; /* That may have been a snapshot. */
+        forget_entries(witness);
     }
 
     if (type == RAFT_MESSAGE_VOTE || type == RAFT_MESSAGE_APPEND) {

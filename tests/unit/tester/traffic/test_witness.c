@@ -6,10 +6,13 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
+#include "base/assert.h"
+#include "base/buffer.h"
 #include "base/text.h"
 #include "rules/causes.h"
 #include "traffic/note.h"
@@ -120,8 +123,7 @@ static void pass(struct raft_traffic_route route, char way, const char *text)
 
 static void play(const char *steps)
 {
-    char copy[4096];
-    raft_text_format(copy, sizeof copy, "%s", steps);
+    char *copy = raft_strdup(steps);
     for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;) {
         *quote = '"';
     }
@@ -145,6 +147,7 @@ static void play(const char *steps)
         stop_node(node);
         raft_json_free(&node->shared);
     }
+    free(copy);
 }
 
 struct row {
@@ -288,6 +291,8 @@ static void a_reply_is_never_read_as_a_request(void **state)
         /* A follower echoes the append, or describes its log without a type. */
         {WINS(1, 3, 5, 0) "1=2" BEAT(5) "2=1" BEAT(5), ""},
         {WINS(1, 3, 5, 0) "1>2" BEAT(5) "2>1" LOG(5, 0, 0, "", 0, ",'fits':1"), ""},
+        /* The request was not read. */
+        {WINS(1, 2, 5, 0) "2 misses;" "2-1" LOG(5, 0, 0, "", 0, ",'fits':1"), ""},
         {"1=2" ASK(5, 0, "") "2=1" VOTE(5, true) "1=2" BEAT(5)
          "2=1 {'term':5,'last_log_index':0,'last_log_term':0};", ""},
         /* One structure serves both directions, and its result counts. */
@@ -376,12 +381,41 @@ static void a_former_leader_accepts_what_does_not_fit(void **state)
         {WRITES "3>1" LOG(6, 0, 0, "1,2,3", 0, "") MISFIT "1>3" ACK(6, true) "1>3" ACK(6, true),
          ""},
         {WRITES "3>1 {'type':'snapshot'};" MISFIT "1>3" ACK(6, true), ""},
+        /* The snapshot waits in a buffer while the node sends its entries again. */
+        {WRITES "3>1 {'type':'snapshot'};" "1-2" LOG(5, 0, 0, "1,2,3,4", 0, "")
+         MISFIT "1>3" ACK(6, true), ""},
+        {WINS(1, 2, 5, 0) WINS(3, 2, 6, 0) "3>1 {'type':'snapshot'};"
+         "1-2" LOG(5, 0, 0, "1,2,3,4", 0, "") MISFIT "1>3" ACK(6, true), ""},
+        /* A heartbeat may carry a snapshot, but only in a further key. */
+        {WRITES "3>1 {'type':'heartbeat','term':6,'image':'x'};" "1>3" ACK(6, true)
+         MISFIT "1>3" ACK(6, true), ""},
+        {WRITES "3>1 {'type':'heartbeat','term':6};" "1>3" ACK(6, true) MISFIT "1>3" ACK(6, true),
+         "n1 wrote entry 3 in term 5"},
+        /* An unknown message of an earlier term hides nothing. */
+        {"3>1 {'type':'snapshot'};" WRITES MISFIT "1>3" ACK(6, true), "n1 wrote entry 3 in term 5"},
         {WRITES "3>1" LOG(6, 3, 5, "4", 0, "") "1>3" ACK(6, true), ""},
         {WRITES "3>1" LOG(6, 3, 6, "", 0, "") "1>3" ACK(6, true), ""}};
     (void)state;
     CHECK(rows);
 }
 /* clang-format on */
+
+static void a_paused_follower_answers_more_requests_than_are_kept(void **state)
+{
+    enum { BEATS = 1100 };
+    struct raft_buffer steps = {0};
+    (void)state;
+
+    raft_buffer_add(&steps, WINS(1, 2, 5, 0), strlen(WINS(1, 2, 5, 0)));
+    for (int i = 0; i < 2 * BEATS; i++) {
+        const char *step = i < BEATS ? "1>2" BEAT(5) : "2-1" LOG(5, 0, 0, "", 0, ",'fits':1");
+        raft_buffer_add(&steps, step, strlen(step));
+    }
+
+    play(steps.data);
+    assert_string_equal(found, "");
+    free(steps.data);
+}
 
 static void an_http_response_is_quoted_with_its_status(void **state)
 {
@@ -412,6 +446,7 @@ int main(void)
         cmocka_unit_test(a_finding_names_the_keys_that_were_guessed),
         cmocka_unit_test(a_leader_lacks_committed_entries),
         cmocka_unit_test(a_former_leader_accepts_what_does_not_fit),
+        cmocka_unit_test(a_paused_follower_answers_more_requests_than_are_kept),
         cmocka_unit_test(an_http_response_is_quoted_with_its_status),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
