@@ -125,7 +125,7 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
 
     /* --disk-faults refuses a folder that the nodes share. */
     bool may_need_folder = signal == 0 && spec->program_folder[0] == 0 && !spec->disk_faults;
-    return may_need_folder ? raft_spec_module_hint(errors, FOLDER_HINT) : "";
+    return may_need_folder ? raft_spec_module_hint(errors, false, FOLDER_HINT) : "";
 }
 
 /* Waits for init_ok. RAFT_MALFORMED: the program has read init and then failed; try again. */
@@ -247,6 +247,10 @@ enum raft_error start_program(const struct node_options *options, struct parts *
     }
 
     enum raft_error error = make_node_folder(options, parts);
+    if (error == RAFT_OK && !raft_project_links_make(&parts->spec.project_links, options->data,
+                                                     parts->message, sizeof parts->message)) {
+        error = RAFT_INVALID;
+    }
     if (error == RAFT_OK) {
         error = open_disk_tracer(options, parts, &adapter.disk);
     }

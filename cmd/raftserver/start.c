@@ -185,8 +185,8 @@ static void add_hint(struct parts *parts)
 
     if (raft_spec_missing_file_hint(spec->program, adapter_errors(), missing, sizeof missing)) {
         hint = missing;
-    } else if (spec->program_folder[0] == 0 && !spec->disk_faults) {
-        hint = raft_spec_module_hint(adapter_errors(), "");
+    } else if (spec->program_folder[0] == 0) {
+        hint = raft_spec_module_hint(adapter_errors(), true, "");
     }
 
     if (hint[0] != 0) {

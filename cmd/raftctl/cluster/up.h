@@ -21,6 +21,7 @@ struct up {
     const struct raft_spec_file *file;     /* its content; NULL = none */
     char program[RAFT_SPEC_PROGRAM_BYTES]; /* as in raft_spec; "" = none */
     char folder[PATH_MAX];                 /* where the program runs; "" = not given */
+    struct raft_project_links links;       /* of --link */
     char recipe[RAFT_SPEC_RECIPE_BYTES];   /* made of the options, as in raft_spec; "" = none */
     char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
     struct raft_owner owner;               /* of --owner */
@@ -72,8 +73,13 @@ void up_read_owner(struct up *up);
 /* Refuses --owner for a cluster that already runs for someone else. */
 void up_refuse_other_owner(const struct up *up);
 
-/* For a program that did not start: says if its command line seems meant for a server. */
-void up_hint_at_recipes(const struct call *call);
+/* For a program that has failed or has elected no leader: prints a command that may work. */
+void up_hint_at_program(const struct up *up);
+
+/* Returns the state of what the cluster's links point to, for the next function. */
+struct raft_project_state up_survey_links(const struct call *call);
+/* Warns if that has changed since, or if a node has an entry of its own in the place of a link. */
+void up_warn_of_links(const struct call *call, const struct raft_project_state *before);
 
 /* Warns of files that have changed since this date (CLOCK_REALTIME) in a directory that all nodes
  * share. */

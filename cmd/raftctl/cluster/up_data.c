@@ -114,6 +114,7 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .snapshot_every = (uint32_t)options_number(given, "snapshot-every", 0),
         .program = keep_unless_empty(up->program),
         .program_folder = keep_unless_empty(up->folder),
+        .links = &up->links,
         .recipe = keep_unless_empty(up->recipe),
         .is_embedded = options_given(given, "embedded"),
         .write = options_text(given, "write", NULL),

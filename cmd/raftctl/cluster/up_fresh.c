@@ -109,6 +109,7 @@ static void add_program(struct dropped *dropped, const struct raft_spec *stored,
 
     compare_flag(dropped, "embedded", stored->is_embedded, wanted->is_embedded);
     compare_text(dropped, "folder", stored->program_folder, wanted->program_folder);
+    compare_text(dropped, "link", stored->project_links.names, wanted->project_links.names);
     compare_text(dropped, "proto", stored->proto, wanted->proto);
 
     char why[256];

@@ -176,6 +176,15 @@ static void read_folder(struct up *up, int words)
     }
 }
 
+static void read_links(struct up *up)
+{
+    const char *names = options_text(&up->call->options, "link", NULL);
+    char why[512];
+    if (names != NULL && !raft_project_links_add(&up->links, ".", names, why, sizeof why)) {
+        fatal(up->call, EXIT_USAGE, "--link: %s", why);
+    }
+}
+
 int up_read_program(struct up *up)
 {
     const struct options *options = &up->call->options;
@@ -188,6 +197,7 @@ int up_read_program(struct up *up)
 
     read_words(up, words);
     read_folder(up, words);
+    read_links(up);
     return words;
 }
 
@@ -217,6 +227,29 @@ static bool is_like_same_file(const struct up *up, const struct raft_spec *store
            up->file->digest == stored->file;
 }
 
+static bool links_differ(const struct up *up, const struct raft_project_links *stored, char *text,
+                         size_t bytes)
+{
+    const struct raft_project_links *wanted = &up->links;
+    if (wanted->names[0] == 0 && up->file != NULL) {
+        wanted = &up->file->spec.project_links;
+    }
+    if (wanted->names[0] == 0) {
+        return false;
+    }
+
+    if (strcmp(wanted->names, stored->names) != 0) {
+        snprintf(text, bytes, "links to %.90s, not %.90s",
+                 stored->names[0] != 0 ? stored->names : "nothing", wanted->names);
+        return true;
+    }
+    if (strcmp(wanted->folder, stored->folder) != 0) {
+        snprintf(text, bytes, "links into %.90s, not %.90s", stored->folder, wanted->folder);
+        return true;
+    }
+    return false;
+}
+
 bool up_program_differs(const struct up *up, const struct raft_spec *stored, char *text,
                         size_t bytes)
 {
@@ -236,5 +269,5 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
         return true;
     }
 
-    return false;
+    return links_differ(up, &stored->project_links, text, bytes);
 }

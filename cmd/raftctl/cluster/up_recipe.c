@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The recipe of `up`: makes it of options, and compares it with that of a stored cluster. */
 #include "cluster/up.h"
-#include "common/path_hint.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -99,31 +98,6 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
                    option_differs(up, "join", recipe->join, text, bytes);
     free(recipe);
     return differs;
-}
-
-void up_hint_at_recipes(const struct call *call)
-{
-    static struct raft_spec spec;
-    if (call_spec(call, &spec) != EXIT_DONE) {
-        return;
-    }
-
-    /* `test` has other options, and its words after -- are no server. */
-    if (!call->starts_test && !call->quiet) {
-        (void)path_hint_print(call, &spec, call->view->nodes[0].service.failure, stderr);
-    }
-
-    if (raft_spec_has_recipe(&spec)) {
-        return;
-    }
-
-    const char *word = raft_recipe_find_node_word(spec.program);
-    if (word != NULL) {
-        say(call,
-            "%s was not replaced, because the command is treated as a stdio node. A socket "
-            "server requires {port}, --each, --join or a recipe (see raftctl help servers)",
-            word);
-    }
 }
 
 static bool has_same_setup(const struct raft_recipe *a, const struct raft_recipe *b)

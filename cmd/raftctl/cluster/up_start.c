@@ -271,12 +271,6 @@ static void explain_failure(struct call *call, int code)
         (void)up_explain_nodes(call); /* only adds the reasons */
     }
 
-    if (call->view->up == 0) {
-        /* The view may have shown a node's exit before the supervisor published the reason. */
-        call_refresh(call);
-        up_hint_at_recipes(call);
-    }
-
     if (code == EXIT_TIMEOUT) {
         explain_timeout(call);
     }
@@ -462,12 +456,19 @@ static void finish_cold_start(struct call *call)
     parked_find(call, NULL, false, &parked); /* Waits until the nodes have parked. */
 }
 
+/* For servers whose roles come from their traffic, `up` succeeds without a leader. */
+static bool lacks_leader(const struct raft_view *view)
+{
+    return raft_view_reads_traffic(view) && view->leader == 0 && view->up > 1 && !view->frozen;
+}
+
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
     bool wants_frozen = options_given(&call->options, "frozen");
     uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
     uint64_t start_date = raft_clock_read(CLOCK_REALTIME);
+    const struct raft_project_state linked = up_survey_links(call);
 
     if (up->runs && supervisor_serves(call)) {
         if (wants_frozen && !call->view->frozen) {
@@ -489,6 +490,15 @@ int up_start(struct up *up, uint64_t *seq)
     int code = wait_for_leader(call, start_seq);
     if (!up->runs) {
         up_warn_of_shared_files(call, start_date);
+        up_warn_of_links(call, &linked);
+    }
+
+    /* The view may have shown a node's exit before the supervisor published the reason. */
+    if (code != EXIT_DONE) {
+        call_refresh(call);
+    }
+    if (code != EXIT_DONE || lacks_leader(call->view)) {
+        up_hint_at_program(up);
     }
 
     if (code == EXIT_TIMEOUT && !call->starts_test) {

@@ -1,88 +1,44 @@
 /* SPDX-License-Identifier: MIT */
-/* Finds the relative paths in the arguments of a program, and prints them as full paths. */
+/* Corrects the arguments of a program, and prints the command with them (path_hint.h). */
 #include "common/path_hint.h"
 
-#include <ctype.h>
-#include <glob.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/quote.h"
-#include "base/words.h"
 #include "spec/program.h"
-#include "spec/recipe_placeholders.h"
 
 enum { LINE_BYTES = 2 * RAFT_SPEC_PROGRAM_BYTES };
 
 struct path_search {
     char base[PATH_MAX];  /* the directory to which the paths are relative */
-    const char *errors;   /* must name a path; NULL = any path counts */
     char found[PATH_MAX]; /* the relative paths, for the user; "" = none */
 };
 
-static bool is_in_name(char letter)
+/* A placeholder or a wildcard may stand for the name of a file, so only its directory is tried. */
+static bool needs_full_path(const char *base, const char *path)
 {
-    return isalnum((unsigned char)letter) || letter == '_';
-}
-
-/* A node has its own number in place of a placeholder, so only the text before that is compared. */
-static bool is_named(const char *errors, const char *path)
-{
-    char start[PATH_MAX];
-    raft_text_format(start, sizeof start, "%.*s", (int)strcspn(path, "{*"), path);
-    size_t bytes = strlen(start);
-    bool is_whole = path[bytes] == '\0';
-
-    for (const char *at = errors; bytes > 0 && (at = strstr(at, start)) != NULL; at++) {
-        bool begins = at == errors || !is_in_name(at[-1]);
-        if (begins && (!is_whole || !is_in_name(at[bytes]))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Appends a text to a pattern of glob(), in which it matches only itself. */
-static void add_literal(char pattern[LINE_BYTES], const char *text, size_t bytes)
-{
-    for (size_t i = 0; i < bytes; i++) {
-        append(pattern, LINE_BYTES, strchr("\\*?[", text[i]) != NULL ? "\\%c" : "%c", text[i]);
-    }
-}
-
-/* Returns whether the path exists for some node. A * stays a wildcard, as in a class path. */
-static bool exists(const char *base, const char *path)
-{
-    char pattern[LINE_BYTES] = "";
-    add_literal(pattern, base, strlen(base));
-    append(pattern, sizeof pattern, "/");
-
-    bool has_name = false;
-    for (const char *at = path; *at != '\0';) {
-        const struct raft_placeholder word = raft_recipe_placeholder_read(path, at);
-        if (word.kind == RAFT_WORD_OF_NODE) {
-            append(pattern, sizeof pattern, "[0-9]*");
-            at += word.bytes;
-        } else if (*at == '*' && at > path) {
-            append(pattern, sizeof pattern, "%c", *at++);
-        } else {
-            add_literal(pattern, at++, 1);
-            has_name = true;
-        }
+    char name[RAFT_PROJECT_NAMES_BYTES];
+    if (path[0] != '.' || raft_project_links_clean(path, name)) {
+        return false;
     }
 
-    glob_t paths;
-    bool is_found = glob(pattern, GLOB_NOSORT, NULL, &paths) == 0;
-    globfree(&paths);
-    return is_found && has_name;
+    char whole[PATH_MAX];
+    raft_text_format(whole, sizeof whole, "%s/%s", base, path);
+    char *open_end = strpbrk(whole + strlen(base), "{*");
+    if (open_end != NULL) {
+        *open_end = '\0';
+        *strrchr(whole, '/') = '\0';
+    }
+    return access(whole, F_OK) == 0;
 }
 
 /* Appends a part of an argument to `word`, with the base if it is such a path. */
 static void add_part(struct path_search *search, const char *part, char word[LINE_BYTES])
 {
-    bool is_path = part[0] != '/' && exists(search->base, part);
-    if (!is_path || (search->errors != NULL && !is_named(search->errors, part))) {
+    if (!needs_full_path(search->base, part)) {
         append(word, LINE_BYTES, "%s", part);
         return;
     }
@@ -122,19 +78,6 @@ static void add_argument(struct path_search *search, const char *argument, char 
 }
 
 /* Writes the words with a blank before each. Returns whether any has changed. */
-static bool write_words(struct path_search *search, const char *const *words, size_t count,
-                        char line[LINE_BYTES])
-{
-    line[0] = '\0';
-    append(line, LINE_BYTES, " %s", raft_quote_word(words[0]).text);
-    for (size_t i = 1; i < count; i++) {
-        add_argument(search, words[i], line);
-    }
-
-    return search->found[0] != '\0';
-}
-
-/* A path that the errors name is the likely one. Another one may be meant for each node's data. */
 static bool write_line(struct path_search *search, const char *const *words, size_t count,
                        char line[LINE_BYTES])
 {
@@ -142,16 +85,16 @@ static bool write_line(struct path_search *search, const char *const *words, siz
     if (count == 0 || strcmp(words[0], "go") == 0) {
         return false;
     }
-    if (write_words(search, words, count, line)) {
-        return true;
-    }
 
-    search->errors = NULL;
-    return write_words(search, words, count, line);
+    raft_text_format(line, LINE_BYTES, " %s", raft_quote_word(words[0]).text);
+    for (size_t i = 1; i < count; i++) {
+        add_argument(search, words[i], line);
+    }
+    return search->found[0] != '\0';
 }
 
-/* Writes the command as it was typed, up to the program. */
-static void write_call(const struct call *call, char text[LINE_BYTES])
+/* Writes the command as it was typed, up to its `--`, and without the option `omitted`. */
+static void write_call(const struct call *call, const char *omitted, char text[LINE_BYTES])
 {
     const struct options *options = &call->options;
     raft_text_format(text, LINE_BYTES, "raftctl %s", call->command->name);
@@ -161,7 +104,7 @@ static void write_call(const struct call *call, char text[LINE_BYTES])
 
     for (const struct option_value *value = options->values;
          value < options->values + options->count; value++) {
-        if (!value->given || value->is_from_environment) {
+        if (!value->given || value->is_from_environment || strcmp(value->row->name, omitted) == 0) {
             continue;
         }
 
@@ -170,8 +113,49 @@ static void write_call(const struct call *call, char text[LINE_BYTES])
             append(text, LINE_BYTES, " %s", raft_quote_word(value->text).text);
         }
     }
+}
 
-    append(text, LINE_BYTES, " --");
+void path_hint_print_call(const struct call *call, const char *option, const char *value,
+                          const char *flags, FILE *out)
+{
+    const struct options *options = &call->options;
+    char line[LINE_BYTES];
+    write_call(call, option, line);
+    append(line, sizeof line, "%s --%s %s", flags, option, raft_quote_word(value).text);
+
+    for (int i = options->plain; i < options->argc; i++) {
+        append(line, sizeof line, "%s %s", i == options->plain ? " --" : "",
+               raft_quote_word(options->argv[i]).text);
+    }
+
+    raft_text_print(out, line);
+    (void)fputc('\n', out);
+}
+
+bool path_hint_applies(const struct call *call, const struct raft_spec *spec)
+{
+    const struct options *options = &call->options;
+    if (options_given(options, "like") || options_given(options, "lab")) {
+        return false;
+    }
+    return !options_given(options, "folder") && (spec == NULL || spec->program_folder[0] == '\0');
+}
+
+bool path_hint_split_program(const struct call *call, const struct raft_spec *spec,
+                             struct raft_words *words)
+{
+    const struct options *options = &call->options;
+    char line[RAFT_SPEC_PROGRAM_BYTES] = "";
+    char why[128];
+    *words = (struct raft_words){.count = 0};
+
+    if (spec == NULL && raft_spec_program_make((char *const *)options->argv + options->plain,
+                                               (size_t)(options->argc - options->plain), ".", line,
+                                               why, sizeof why) != RAFT_OK) {
+        return false;
+    }
+    return raft_words_split(spec != NULL ? spec->program : line, &(struct raft_words_rules){0},
+                            words, why, sizeof why);
 }
 
 /* The paths of a recipe are relative to its file. */
@@ -193,17 +177,14 @@ static bool write_run(struct path_search *search, const char *file, const char *
     return is_found;
 }
 
-bool path_hint_print(const struct call *call, const struct raft_spec *spec, const char *errors,
-                     FILE *out)
+bool path_hint_print(const struct call *call, const struct raft_spec *spec, FILE *out)
 {
     const struct options *options = &call->options;
-    struct path_search search = {.errors = errors};
+    struct path_search search = {.found = ""};
     char before[LINE_BYTES] = "run:";
     char line[LINE_BYTES];
 
-    /* The nodes run in the user's directory already, or the command is not the user's. */
-    if (options_given(options, "folder") || options_given(options, "like") ||
-        (spec != NULL && spec->program_folder[0] != '\0')) {
+    if (!path_hint_applies(call, spec)) {
         return false;
     }
 
@@ -212,7 +193,8 @@ bool path_hint_print(const struct call *call, const struct raft_spec *spec, cons
         is_found = spec != NULL &&
                    write_run(&search, options_text(options, "file", ""), spec->program, line);
     } else if (realpath(".", search.base) != NULL) {
-        write_call(call, before);
+        write_call(call, "", before);
+        append(before, sizeof before, " --");
         is_found = write_line(&search, options->argv + options->plain,
                               (size_t)(options->argc - options->plain), line);
     }
@@ -224,4 +206,31 @@ bool path_hint_print(const struct call *call, const struct raft_spec *spec, cons
                       search.found, before, line);
     }
     return is_found;
+}
+
+bool path_hint_print_placeholder(const struct call *call, const struct raft_spec *spec, FILE *out)
+{
+    const struct options *options = &call->options;
+    if (spec != NULL && raft_spec_has_recipe(spec)) {
+        return false;
+    }
+
+    const char *word = spec != NULL ? raft_recipe_find_node_word(spec->program) : NULL;
+    for (int i = options->plain; spec == NULL && word == NULL && i < options->argc; i++) {
+        word = raft_recipe_find_node_word(options->argv[i]);
+    }
+    if (word == NULL) {
+        return false;
+    }
+
+    (void)fprintf(
+        out, "  hint: %s was not replaced, because the command is treated as a stdio node. ", word);
+    if (options->argc == options->plain || call->starts_test) {
+        (void)fputs("For a socket server, use the field run instead of program.\n", out);
+        return true;
+    }
+
+    (void)fputs("If it is a socket server, run:\n    ", out);
+    path_hint_print_call(call, "each", "{host}:{port}", "", out);
+    return true;
 }

@@ -26,9 +26,9 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
     if (!has_requests && abilities->skips_requests) {
         add_sentence(list, "Replace the recipe's steps that cannot run in virtual time, or test "
                            "the log with raftctl chaos, because no client wrote.");
-    } else if (!has_requests && abilities->lacks_only_get) {
-        add_sentence(list, "Add a get to the recipe, because sim sends its put only if it can read "
-                           "the values back; raftctl chaos runs a put alone.");
+    } else if (sim_lacks_reads(search)) {
+        add_sentence(list, "Add a get to the recipe if the server can read a key, because a lost "
+                           "write shows only when it is read back.");
     } else if (!has_requests) {
         add_sentence(list, "Pass a recipe with put and get to -f, because no client wrote, and "
                            "most bugs of the log need writes.");
@@ -42,7 +42,8 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
                            "seen to sync its files.");
     }
 
-    if (abilities != NULL && has_requests && abilities->has_stale_reads) {
+    if (abilities != NULL && has_requests && !abilities->lacks_reads &&
+        abilities->has_stale_reads) {
         add_sentence(list, "Add reads: linearizable to the recipe if a stale read is a bug; until "
                            "then, stale reads pass.");
     }

@@ -33,6 +33,7 @@ static void write_server(FILE *out, const struct options *options, const struct 
     static const char *const keys[][2] = {{"each", "each"},
                                           {"join", "join"},
                                           {"proto", "proto"},
+                                          {"link", "link"},
                                           {"fields", "program_fields"},
                                           {"folder", "program_folder"}};
 
@@ -162,11 +163,6 @@ static void save_recipe(const struct sim_search *search, const struct sim_outlin
 
 static void print_steps(const struct sim_search *search, const struct sim_outline *outline)
 {
-    if (sim_abilities(search)->lacks_only_get) {
-        printf("\nThe recipe's put was not used. To test the log, add a get, and search again.\n");
-        return;
-    }
-
     const char *path = options_text(&search->call->options, "file", "");
     char *recipe = read_start(path);
     bool has_outline = strstr(recipe, "\n# put: ") != NULL || strstr(recipe, "\n# get: ") != NULL;
@@ -231,6 +227,12 @@ static bool may_help(const struct sim_search *search)
 {
     const struct sim_run *worst = &search->worst;
     if (search->lacks_nodes) { /* It would list too few of them. */
+        return false;
+    }
+
+    /* The cause of the failure is known, and a recipe would not remove it. */
+    if (search->refuses_votes ||
+        (search->failed_without_faults && link_hint_has_missed(&search->links))) {
         return false;
     }
 

@@ -150,9 +150,32 @@ static void note_files(struct sim_search *search)
     search->plan.cuts_power |= search->may_cut_power && raft_guest_has_synced(search->guest);
 }
 
+/* Writes the first line for a run without faults that has shown no leader. */
+static void explain_no_leader(struct sim_search *search, char *text, size_t bytes)
+{
+    const struct raft_guest_votes *votes = &raft_guest_report(search->guest)->votes;
+    search->refuses_votes = votes->refusals > 0 && votes->refusals == votes->replies;
+    raft_text_format(text, bytes, "no leader was seen in a run without faults");
+
+    if (search->refuses_votes) {
+        append(text, bytes,
+               ": the candidates got %u replies, and each refused its vote\ncheck the conditions "
+               "for granting a vote: the term, votedFor and the end of the log",
+               votes->replies);
+        return;
+    }
+
+    if (votes->requests > 0) {
+        append(text, bytes,
+               ", although candidates sent %u requests for votes, of which %u got a reply",
+               votes->requests, votes->replies);
+    }
+    append(text, bytes, "; see %s", sim_find_help(search));
+}
+
 /* A server that does not work even without faults probably differs from its recipe, or needs
  * something that virtual time lacks. That says nothing about its Raft. */
-static void excuse_server(const struct sim_search *search, struct sim_run *run)
+static void excuse_server(struct sim_search *search, struct sim_run *run)
 {
     char seen[sizeof run->text];
     if (search->server == NULL || run->verdict != SIM_NOT_LIVE) {
@@ -162,9 +185,8 @@ static void excuse_server(const struct sim_search *search, struct sim_run *run)
     memcpy(seen, run->text, sizeof seen);
     run->verdict = SIM_REFUSED;
     if (run->counts.elections == 0) {
-        raft_text_format(run->text, sizeof run->text,
-                         "no leader was seen in a run without faults; see %s\n%s",
-                         sim_find_help(search), seen);
+        explain_no_leader(search, run->text, sizeof run->text);
+        append(run->text, sizeof run->text, "\n%s", seen);
     } else {
         raft_text_format(run->text, sizeof run->text,
                          "the server does not work in a run without faults, or its recipe does not "
@@ -311,10 +333,21 @@ static bool run_without_faults(struct sim_search *search, const char *story)
     return true;
 }
 
+static bool exceeds_recipe(const struct sim_search *search, uint32_t nodes)
+{
+    return search->server != NULL && nodes > sim_abilities(search)->nodes_max;
+}
+
 /* A program may be written for three nodes. One that breaks a rule with more is searched with them.
  * Returns false, and why, if it does not work. */
 static bool works_with(struct sim_search *search, uint32_t nodes, char *why, size_t why_bytes)
 {
+    if (exceeds_recipe(search, nodes)) {
+        raft_text_format(why, why_bytes, "the recipe has max_nodes: %u",
+                         sim_abilities(search)->nodes_max);
+        return false;
+    }
+
     struct sim_run run;
     char story[128] = "";
     append(story, sizeof story, "nodes %u T=1s beat=250ms\nstart all\nverify all\n", nodes);
@@ -345,16 +378,16 @@ static void try_other_sizes(struct sim_search *search)
 
     /* A single node sends no message, so only its answers can be checked. Many programs are not
      * written for that case, which is therefore no reason for a warning. */
-    if (plan->has_sockets && !plan->lacks_requests) {
+    if (plan->has_sockets && !plan->lacks_requests && !plan->lacks_reads) {
         char why[8];
         plan->draws_one = works_with(search, 1, why, sizeof why);
     }
 
-    if (!plan->draws_five) {
+    if (!plan->draws_five && !exceeds_recipe(search, 5)) {
         call_warn(search->call,
                   "searching with %s nodes only, because a run with --nodes 5 fails: %s",
                   plan->draws_four ? "3 or 4" : "3", search->without_five);
-    } else if (!plan->draws_four) {
+    } else if (plan->draws_five && !plan->draws_four) {
         call_warn(search->call,
                   "searching with 3 or 5 nodes only, because a run with --nodes 4 fails: %s",
                   search->without_four);

@@ -49,7 +49,7 @@ static void hint_at_first_steps(const struct sim_clues *clues)
     } else if (clues->missing_step != NULL) {
         printf("  hint:    %s; see raftctl help own-nodes\n", clues->missing_step);
     } else if (clues->lacks_input_file) {
-        print_hint(SIM_FOLDER_HINT);
+        print_hint(clues->is_server ? SIM_LINK_HINT : SIM_FOLDER_HINT);
     }
 }
 

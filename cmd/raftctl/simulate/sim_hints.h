@@ -12,10 +12,14 @@
     "each node runs in its own empty directory: open your files by their full path, or add "       \
     "--folder ."
 
+#define SIM_LINK_HINT                                                                              \
+    "each node runs in its own empty directory: name the files that it only reads with --link"
+
 /* What the run of a finding has shown. */
 struct sim_clues {
-    bool is_silent;            /* it is not live, and no node has sent a message to another one */
-    const char *missing_step;  /* why it is not live even without faults; NULL = unknown */
+    bool is_silent;           /* it is not live, and no node has sent a message to another one */
+    const char *missing_step; /* why it is not live even without faults; NULL = unknown */
+    bool is_server;
     bool lacks_input_file;     /* even without faults, a node ends with "no such file" */
     bool has_wrong_answer;     /* that is the finding */
     bool has_lost_state;       /* the finding is that a restart has not kept what it must */

@@ -174,6 +174,7 @@ static void read_failure(struct sim_search *search, const struct raft_sim *sim, 
     const struct raft_guest_report *report = raft_guest_report(search->guest);
     run->rule = report->rule;
     run->has_hit_limit = report->has_hit_limit;
+    run->has_written_link = report->has_written_link;
 
     /* The program may have stopped because virtual time has denied it a file or a call. Then it
      * is not accused. */

@@ -262,6 +262,9 @@ static int open_program(struct sim_search *search)
     int code = EXIT_DONE;
     memcpy((void *)argv, (const void *)options->argv, (size_t)options->argc * sizeof *argv);
 
+    link_hint_init(&search->links, search->call, search->spec);
+    search->watcher = (struct raft_virtual_watcher){link_hint_note, &search->links};
+
     if (options_given(options, "lab")) {
         code = lab_build_cached(search->call, options_text(options, "lab", ""), lab);
         argv[0] = lab;
@@ -275,7 +278,9 @@ static int open_program(struct sim_search *search)
         } else {
             const char *folder = options_text(options, "folder", NULL);
             search->program = raft_virtual_prepare(
-                &(struct raft_virtual_options){.argv = argv, .folder = folder}, &end);
+                &(struct raft_virtual_options){
+                    .argv = argv, .folder = folder, .watcher = &search->watcher},
+                &end);
         }
 
         /* The program runs in turns with this process, which is faster on one core. */
@@ -289,7 +294,9 @@ static int open_program(struct sim_search *search)
         return code;
     }
 
-    search->lacks_placeholders = end.cause == RAFT_VIRTUAL_SOCKETS && search->spec == NULL;
+    search->lacks_placeholders = end.cause == RAFT_VIRTUAL_SOCKETS &&
+                                 (search->spec == NULL || !raft_spec_has_recipe(search->spec));
+    search->worst.has_written_link = end.cause == RAFT_VIRTUAL_LINK;
 
     /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
@@ -545,6 +552,7 @@ static int run_seeds(struct sim_search *search)
     if (search->guest != NULL && !sim_first_runs(search, first_story, sizeof first_story)) {
         return sim_conclude(search, first_story);
     }
+    search->watcher.note = NULL; /* The nodes have all that they need. */
 
     if (range == NULL && options_given(options, "seed") && !options_given(options, "for")) {
         return run_seed(search, first);

@@ -14,7 +14,6 @@
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
-#include "spec/recipe.h"
 
 enum { ERROR_LINES = 30 };
 
@@ -41,6 +40,13 @@ void sim_print_lines(FILE *out, const char *margin, const char *text, unsigned m
     }
 }
 
+/* Prints the command with which the nodes find the files of the project, if they miss any. */
+static bool hint_at_project(const struct sim_search *search, const char *errors, FILE *out)
+{
+    return path_hint_print(search->call, search->spec, out) ||
+           link_hint_print(&search->links, errors, "", out);
+}
+
 /* For a program that has ended with these errors. */
 static void hint_at_files(const struct sim_search *search, const char *errors)
 {
@@ -50,12 +56,17 @@ static void hint_at_files(const struct sim_search *search, const char *errors)
         return;
     }
 
-    if (path_hint_print(search->call, search->spec, errors, stderr)) {
+    if (hint_at_project(search, errors, stderr)) {
         return;
     }
 
-    const char *for_file = options_given(&search->call->options, "folder") ? "" : SIM_FOLDER_HINT;
-    const char *hint = raft_spec_module_hint(errors, for_file);
+    bool is_server = search->spec != NULL && raft_spec_has_recipe(search->spec);
+    const char *for_file = is_server ? SIM_LINK_HINT : SIM_FOLDER_HINT;
+    if (options_given(&search->call->options, "folder")) {
+        for_file = "";
+    }
+
+    const char *hint = raft_spec_module_hint(errors, is_server, for_file);
     if (hint[0] != '\0' && strchr(errors, '\n') != NULL) {
         (void)fprintf(stderr, "  hint: %s\n", hint);
     }
@@ -68,13 +79,8 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
 
-    const char *word = search->spec == NULL ? raft_recipe_find_node_word(search->words) : NULL;
-    if (word != NULL) {
-        (void)fprintf(stderr,
-                      "  hint: %s was not replaced, because the command is treated as a stdio "
-                      "node. For a socket server, use {port}, or add --each '{host}:{port}' (see "
-                      "raftctl help servers)\n",
-                      word);
+    if (path_hint_print_placeholder(search->call, search->spec, stderr)) {
+        return code;
     }
 
     /* Its nodes would compete for the same ports, or be too few, in real time too. */
@@ -82,7 +88,18 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
         return code;
     }
 
+    /* Real time would not help, and would let the nodes write into the project. */
+    if (search->refuses_votes || search->worst.has_written_link) {
+        return code;
+    }
+
     bool is_inconclusive = verdict == SIM_REFUSED || verdict == SIM_CUT;
+    bool has_no_leader = is_inconclusive && search->guest != NULL && search->counts.elections == 0;
+    if (has_no_leader && link_hint_print(&search->links, "", "", stderr) &&
+        link_hint_has_missed(&search->links)) {
+        return code;
+    }
+
     if (is_inconclusive && search->spec != NULL) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos\n",
                       search->plan.nodes, search->words);
@@ -154,6 +171,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
     struct sim_clues clues = {
         .is_silent = run->verdict == SIM_NOT_LIVE && search->server == NULL &&
                      raft_guest_is_silent(search->guest),
+        .is_server = search->server != NULL,
         .has_wrong_answer = run->subject == RAFT_CHECK_ANSWERS,
         .has_lost_state = has_lost_state(run),
         .has_ended_in_restart = report->has_ended_in_restart,
@@ -170,6 +188,20 @@ static struct sim_clues gather_clues(const struct sim_search *search)
         clues.lacks_input_file = strcasestr(report->errors, "no such file") != NULL;
     }
     return clues;
+}
+
+/* Returns whether the finding is a failure to get going, and not one under faults. */
+static bool may_miss_files(const struct sim_search *search)
+{
+    if (search->guest == NULL) {
+        return false;
+    }
+
+    /* Nodes without their list of peers may each serve alone, and so contradict each other. */
+    if (search->counts.elections == 0) {
+        return true;
+    }
+    return search->failed_without_faults && search->worst.verdict == SIM_CRASHED;
 }
 
 static void print_finding(const struct sim_search *search, const struct sim_finding *finding)
@@ -198,16 +230,14 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     sim_print_lines(stdout, "  stack:   ", search->details.stacks, ERROR_LINES);
     sim_print_lines(stdout, "  stderr:  ", report->errors, ERROR_LINES);
 
+    bool has_hint = may_miss_files(search) && hint_at_project(search, report->errors, stdout);
     if (finding->story == NULL) {
         return;
     }
 
     if (search->guest != NULL) {
         struct sim_clues clues = gather_clues(search);
-        bool fails_at_once = search->failed_without_faults && search->worst.verdict == SIM_CRASHED;
-        if (fails_at_once && path_hint_print(search->call, search->spec, report->errors, stdout)) {
-            clues.lacks_input_file = false;
-        }
+        clues.lacks_input_file &= !has_hint;
         sim_print_hints(&clues, finding->story);
     }
 

@@ -20,6 +20,7 @@
 #include "check/audit.h"
 #include "common/command.h"
 #include "common/coverage.h"
+#include "common/link_hint.h"
 #include "guest/guest.h"
 #include "hunt/scenes.h"
 
@@ -85,9 +86,10 @@ struct sim_run {
     bool has_text;
     bool has_cas;
     bool has_leader_answered;
-    bool has_hit_limit; /* as in struct raft_guest_report */
-    bool blames_denial; /* the text names a file or a call that virtual time has denied */
-    char unchecked[64]; /* as in struct raft_story; "" = the checks ran to the end */
+    bool has_hit_limit;    /* as in struct raft_guest_report */
+    bool has_written_link; /* the same */
+    bool blames_denial;    /* the text names a file or a call that virtual time has denied */
+    char unchecked[64];    /* as in struct raft_story; "" = the checks ran to the end */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
     char skipped[SIM_SKIPPED_BYTES];             /* the same */
     char checker[32];
@@ -118,6 +120,9 @@ struct sim_search {
     bool lacks_placeholders; /* the program is no server, but opens a port when it starts */
     bool lacks_nodes;        /* the servers dial more peers than the search has */
     bool has_timing;         /* the file has an election timeout */
+    bool refuses_votes;      /* without faults, each reply to a candidate was seen to refuse */
+    struct link_hint links;
+    struct raft_virtual_watcher watcher; /* tells `links` of the first runs */
     struct raft_program_names names;
     struct raft_guest *guest; /* of this process; NULL = our Raft */
     struct raft_hunt_plan plan;
@@ -209,6 +214,11 @@ static inline const char *sim_find_help(const struct sim_search *search)
 static inline const struct raft_guest_abilities *sim_abilities(const struct sim_search *search)
 {
     return search->server != NULL ? raft_guest_server_abilities(search->server) : NULL;
+}
+
+static inline bool sim_lacks_reads(const struct sim_search *search)
+{
+    return search->server != NULL && sim_abilities(search)->lacks_reads;
 }
 
 /* Returns whether a snapshot would show in the messages between the nodes. etcd sends its snapshots

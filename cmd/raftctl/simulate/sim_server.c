@@ -17,7 +17,7 @@ enum { NODES_MAX = 16 }; /* as for --nodes */
 
 bool sim_has_spec(const struct call *call)
 {
-    static const char *const names[] = {"file", "like", "each", "join", "proto"};
+    static const char *const names[] = {"file", "like", "each", "join", "proto", "link"};
     const struct options *options = &call->options;
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (options_given(options, names[i])) {
@@ -85,6 +85,7 @@ static void fill_spec(const struct up *up, struct raft_spec *spec)
         .nodes = (uint32_t)options_number(&up->call->options, "nodes", 0),
         .program = keep_unless_empty(up->program),
         .program_folder = keep_unless_empty(up->folder),
+        .links = &up->links,
         .recipe = keep_unless_empty(up->recipe)};
 
     if (up->file == NULL && options.nodes == 0) {
@@ -211,7 +212,10 @@ static void prepare_stdio_node(struct sim_search *search, struct raft_virtual_en
                          sizeof end->text)) {
         memcpy((void *)argv, (void *)words.words, words.count * sizeof *argv);
         const struct raft_virtual_options options = {
-            .argv = argv, .folder = keep_unless_empty(search->spec->program_folder)};
+            .argv = argv,
+            .folder = keep_unless_empty(search->spec->program_folder),
+            .links = &search->spec->project_links,
+            .watcher = &search->watcher};
         search->program = raft_virtual_prepare(&options, end);
     }
     raft_words_finish(&words);
@@ -240,13 +244,14 @@ void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end)
         return;
     }
 
-    search->server = raft_guest_server_prepare(search->spec, end);
+    search->server = raft_guest_server_prepare(search->spec, &search->watcher, end);
     if (search->server != NULL) {
         search->program = raft_guest_server_program(search->server);
         search->plan.has_setup = sim_abilities(search)->has_setup;
         search->plan.has_snapshot = sim_abilities(search)->has_snapshot;
         search->plan.has_transfer = sim_abilities(search)->has_transfer;
         search->plan.lacks_requests = sim_abilities(search)->no_requests[0] != '\0';
+        search->plan.lacks_reads = sim_abilities(search)->lacks_reads;
         warn_of_skipped_steps(search);
     }
 }

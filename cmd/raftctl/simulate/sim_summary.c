@@ -93,6 +93,27 @@ static bool lacks_requests(const struct sim_search *search)
     return search->server != NULL && sim_abilities(search)->no_requests[0] != '\0';
 }
 
+static void add_reads(const struct unchecked_list *list, const struct sim_search *search)
+{
+    const struct sim_counts *counts = &search->counts;
+    if (sim_lacks_reads(search)) {
+        add_item(list, "linearizability and lost writes", "the recipe has no get step");
+        return;
+    }
+
+    if (search->server != NULL && sim_abilities(search)->has_stale_reads) {
+        add_item(list, "stale reads", "the recipe does not have reads: linearizable");
+    }
+
+    if (counts->unread > 0) {
+        char text[100];
+        (void)snprintf(text, sizeof text, "%" PRIu64 " of the acknowledged writes", counts->unread);
+        add_item(list, text, "no read of their keys was answered at the end");
+    } else if (counts->kept == 0) {
+        add_item(list, "lost writes", "no write of a new key was acknowledged");
+    }
+}
+
 static void add_ends(const struct unchecked_list *list, const struct sim_search *search)
 {
     const struct sim_counts *counts = &search->counts;
@@ -113,17 +134,7 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
         return;
     }
 
-    if (search->server != NULL && sim_abilities(search)->has_stale_reads) {
-        add_item(list, "stale reads", "the recipe does not have reads: linearizable");
-    }
-
-    if (counts->unread > 0) {
-        (void)snprintf(text, sizeof text, "%" PRIu64 " of the acknowledged writes", counts->unread);
-        add_item(list, text, "no read of their keys was answered at the end");
-    } else if (counts->kept == 0) {
-        add_item(list, "lost writes", "no write of a new key was acknowledged");
-    }
-
+    add_reads(list, search);
     if (counts->caught_up == 0) {
         add_item(list, "catching up", "no verify all step observed the progress of the nodes");
     }
@@ -225,7 +236,8 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, text, NULL);
     }
 
-    if (search->guest != NULL && search->lacks_absent && !lacks_requests(search)) {
+    if (search->guest != NULL && search->lacks_absent && !lacks_requests(search) &&
+        !sim_lacks_reads(search)) {
         add_item(&list, "reads of a missing key",
                  search->server != NULL ? "no response matched the recipe's missing rule"
                                         : "none was answered with error 20");
@@ -428,7 +440,14 @@ static void print_totals(const struct sim_search *search)
 
     char doubts[200] = "";
     sim_name_doubts(search, doubts, sizeof doubts);
-    printf("%s%s.\n", doubts, lacks_requests(search) ? "; the log was not tested" : "");
+    (void)fputs(doubts, stdout);
+
+    if (lacks_requests(search)) {
+        printf("; the log was not tested");
+    } else if (sim_lacks_reads(search)) {
+        printf("; lost writes were not checked");
+    }
+    printf(".\n");
 }
 
 /* Says why the pass of a program proves less than it seems to. */

@@ -32,11 +32,9 @@ static void add_server_words(struct sim_search *search)
         const char *name;
         const char *before;
         bool gives_name;
-    } rows[] = {{"file", " -f", true},
-                {"like", " --like", true},
-                {"each", " --each", false},
-                {"join", " --join", false},
-                {"proto", " --proto", false}};
+    } rows[] = {{"file", " -f", true},        {"like", " --like", true},
+                {"each", " --each", false},   {"join", " --join", false},
+                {"proto", " --proto", false}, {"link", " --link", false}};
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *value = options_text(&search->call->options, rows[i].name, NULL);

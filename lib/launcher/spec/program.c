@@ -314,7 +314,7 @@ static bool lacks_command(const char *errors)
     return is_reported;
 }
 
-const char *raft_spec_module_hint(const char *errors, const char *for_file)
+const char *raft_spec_module_hint(const char *errors, bool is_server, const char *for_file)
 {
     if (lacks_command(errors)) {
         return "check that command's name, and the script's #! line";
@@ -324,6 +324,11 @@ const char *raft_spec_module_hint(const char *errors, const char *for_file)
     bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != NULL ||
                         strstr(errors, ": No module named ") != NULL ||
                         strstr(errors, "Error: Cannot find module '") != NULL;
+
+    /* A server has no data_dir, so in a shared folder its nodes would store the same files. */
+    if (lacks_module && is_server) {
+        return "install the module, or if it is yours, name its file or directory with --link";
+    }
     if (lacks_module) {
         return "install the module, or if it is yours, add --folder .";
     }

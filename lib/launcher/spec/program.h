@@ -50,7 +50,7 @@ bool raft_spec_find_only_proto(const struct raft_spec *spec, char path[PATH_MAX]
 
 /* Returns a hint if a program's stderr says that a command or a module is missing, `for_file` if it
  * says that a file is missing, and otherwise "". */
-const char *raft_spec_module_hint(const char *errors, const char *for_file);
+const char *raft_spec_module_hint(const char *errors, bool is_server, const char *for_file);
 
 /* Writes a hint if a program's stderr says that a file on its command line is missing. Another
  * working directory would not help then, because files that exist are passed by their full path. */

@@ -196,6 +196,11 @@ bool raft_recipe_is_etcd(const struct raft_spec *spec);
 const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
                                                        const char *name);
 
+static inline uint32_t raft_recipe_nodes_max(const struct raft_recipe *recipe)
+{
+    return recipe->max_nodes != 0 ? recipe->max_nodes : RAFT_NODES_MAX;
+}
+
 /* Returns whether the Raft group may be created again, so that its terms repeat. */
 bool raft_recipe_has_new_group(const struct raft_recipe *recipe);
 
@@ -307,7 +312,7 @@ void raft_recipe_request_finish(struct raft_recipe_request *request);
  * number, so only the host and the port together name a node. */
 bool raft_recipe_has_own_hosts(const struct raft_spec *spec);
 
-/* Prepares each start of a server: makes the node's folder, writes the files that are missing, and
+/* Prepares each start of a server: makes the node's folder, adds the missing files and links, and
  * waits a moment until the ports are free (else RAFT_BUSY). *line is the command for
  * base/words.h; the caller frees it. */
 enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char **line,

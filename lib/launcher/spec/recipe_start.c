@@ -82,6 +82,12 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
         return raft_paths_fail("make", path, message, message_bytes);
     }
 
+    /* The links come last, so that no file of the recipe is written through one. */
+    if (!raft_project_links_make(&words->spec->project_links, words->folder, message,
+                                 message_bytes)) {
+        return RAFT_INVALID;
+    }
+
     /* The server binds its ports itself, so they must be free. All ports share one limit of
      * tries. */
     for (int k = 0, tries = 0; raft_spec_runs_program(words->spec) && k < RAFT_SPEC_SERVER_PORTS;

@@ -380,9 +380,22 @@ static uint32_t find_nodes_max(const struct raft_spec *spec)
     char unused[256];
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     bool is_read = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK;
-    uint32_t most = is_read && recipe->max_nodes != 0 ? recipe->max_nodes : RAFT_NODES_MAX;
+    uint32_t most = is_read ? raft_recipe_nodes_max(recipe) : RAFT_NODES_MAX;
     free(recipe);
     return most;
+}
+
+enum raft_error raft_spec_check_count(const struct raft_spec *spec, char *message,
+                                      size_t message_bytes)
+{
+    uint32_t nodes_max = find_nodes_max(spec);
+    if (spec->nodes_count > nodes_max) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "nodes: %u are too many, because this server supports at most %u "
+                              "(max_nodes in its recipe)",
+                              spec->nodes_count, nodes_max);
+    }
+    return RAFT_OK;
 }
 
 enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, size_t message_bytes)
@@ -392,12 +405,8 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", problem);
     }
 
-    uint32_t nodes_max = find_nodes_max(spec);
-    if (spec->nodes_count > nodes_max) {
-        return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                              "nodes: %u are too many, because this server supports at most %u "
-                              "(max_nodes in its recipe)",
-                              spec->nodes_count, nodes_max);
+    if (raft_spec_check_count(spec, message, message_bytes) != RAFT_OK) {
+        return RAFT_INVALID;
     }
 
     for (uint32_t i = 0; i < spec->nodes_count; i++) {

@@ -20,6 +20,7 @@
 #include "raft/config.h"
 #include "raft/raft.h"
 #include "shm/node_kinds.h"
+#include "spec/project_links.h"
 
 /* The membership of a node in the newest committed configuration that the supervisor knows. */
 #define RAFT_SPEC_MEMBERS(X)                                                                       \
@@ -98,7 +99,8 @@ struct raft_spec {
     char program_fields[RAFT_SPEC_FIELDS_BYTES]; /* its names of fields: "term=currentTerm" */
     char proto[PATH_MAX];                        /* the .proto file of a server; "" = not given */
     bool program_real_time;                      /* it uses the real clock; freeze is off */
-    char program_folder[PATH_MAX];       /* where it runs; "" = each node in its own folder */
+    char program_folder[PATH_MAX]; /* where it runs; "" = each node in its own folder */
+    struct raft_project_links project_links;
     char recipe[RAFT_SPEC_RECIPE_BYTES]; /* for nodes with ports of their own; "" = none */
     uint16_t helper_port;                /* {helper_port} of the recipe; 0 = it has no helper */
     bool is_embedded;                    /* the program embeds a node of our library */
@@ -133,6 +135,10 @@ enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, 
 enum raft_error raft_spec_check(const struct raft_spec *spec, char *message,
                                 size_t message_bytes) RAFT_MUST_USE;
 
+/* The part of that check which compares the number of nodes with max_nodes of the recipe. */
+enum raft_error raft_spec_check_count(const struct raft_spec *spec, char *message,
+                                      size_t message_bytes) RAFT_MUST_USE;
+
 /* Options of the first `up`. For 0 and NULL the value of the file is used, or else the default. */
 struct raft_spec_file;
 struct raft_spec_options {
@@ -149,13 +155,14 @@ struct raft_spec_options {
     bool fast_failover; /* true overrides the file */
     bool paper;         /* no pre-vote, no check of the quorum; true overrides the file */
     bool http_open;     /* true overrides the file */
-    uint32_t snapshot_every;           /* 0 = from the file, or the default */
-    const char *program;               /* a line of program.h; NULL = from the file, or none */
-    const char *program_folder;        /* NULL = from the file, or one for each node */
-    const char *recipe;                /* JSON (recipe.h); NULL = from the file, or none */
-    bool is_embedded;                  /* true overrides the file */
-    const char *write;                 /* NULL = from the file, or none */
-    struct raft_spec_sockets *sockets; /* NULL = the ports are not kept reserved */
+    uint32_t snapshot_every;                /* 0 = from the file, or the default */
+    const char *program;                    /* a line of program.h; NULL = from the file, or none */
+    const char *program_folder;             /* NULL = from the file, or one for each node */
+    const struct raft_project_links *links; /* NULL or empty = from the file, or none */
+    const char *recipe;                     /* JSON (recipe.h); NULL = from the file, or none */
+    bool is_embedded;                       /* true overrides the file */
+    const char *write;                      /* NULL = from the file, or none */
+    struct raft_spec_sockets *sockets;      /* NULL = the ports are not kept reserved */
 };
 
 /* Sockets that reserve ports (reserve.h). The caller keeps them open until the supervisor has them,

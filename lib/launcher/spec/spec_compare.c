@@ -147,6 +147,10 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
         hash = hash_text(hash, spec->write);
     }
 
+    if (spec->project_links.names[0] != 0) {
+        hash = hash_text(hash_text(hash, spec->project_links.folder), spec->project_links.names);
+    }
+
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 

@@ -33,6 +33,9 @@ static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
 static const char *const copies[] = {RAFT_COPIES(X) NULL};
 #undef X
 
+static const struct raft_fields_shape names_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
+                                                     .items = RAFT_TYPE_WORD};
+
 /* Replaces the default check, which refuses unprintable characters: a stored path may have them. */
 static bool has_text(const char *text)
 {
@@ -191,6 +194,12 @@ static const struct raft_fields_row rows[] = {
      SPEC(program_folder), .wanted = "a directory",
      .about = "The program's working directory (default: each node's own directory)."},
     {"program_folder", RAFT_FIELD_TEXT, IN_STORE, SPEC(program_folder), .is_fine = has_text,
+     .wanted = "a directory"},
+    {"link", .forms = IN_FILE, .take = raft_spec_take_project_links, .shape = &names_shape,
+     .about = "The files and directories to link into each node's directory, for reading."},
+    {"link", RAFT_FIELD_TEXT, IN_STORE, SPEC(project_links.names), .is_fine = has_text,
+     .wanted = "names of files"},
+    {"link_folder", RAFT_FIELD_TEXT, IN_STORE, SPEC(project_links.folder), .is_fine = has_text,
      .wanted = "a directory"},
     {"program_real_time", RAFT_FIELD_BOOL, IN_BOTH, .given = RAFT_SPEC_GIVEN_PROGRAM,
      SPEC(program_real_time),

@@ -83,6 +83,25 @@ static void resolve_program_folder(struct raft_fields *fields, const struct raft
     }
 }
 
+void raft_spec_take_project_links(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_spec *spec = fields->into;
+    bool is_list = value->kind == RAFT_TREE_LIST;
+    char folder[PATH_MAX];
+    raft_spec_find_folder(fields->file, folder);
+
+    for (const struct raft_tree *at = is_list ? value->first : value; at != NULL && !fields->failed;
+         at = is_list ? at->next : NULL) {
+        char why[512];
+        if (at->kind != RAFT_TREE_TEXT) {
+            raft_fields_expect(fields, at, "a file or a directory, or a list of them");
+        } else if (!raft_project_links_add(&spec->project_links, folder, at->text, why,
+                                           sizeof why)) {
+            raft_fields_complain(fields, at, "%s", why);
+        }
+    }
+}
+
 static void resolve_proto(struct raft_fields *fields, const struct raft_tree *root)
 {
     struct raft_spec *spec = fields->into;

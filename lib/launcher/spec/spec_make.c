@@ -90,6 +90,9 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
     if (options->program_folder != NULL) {
         snprintf(spec->program_folder, sizeof spec->program_folder, "%s", options->program_folder);
     }
+    if (options->links != NULL && options->links->names[0] != 0) {
+        spec->project_links = *options->links;
+    }
     if (options->recipe != NULL) {
         snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
     }
@@ -173,6 +176,27 @@ static void choose_settings(const struct raft_spec_options *options, struct raft
     }
 }
 
+/* Refuses links that no program would see. */
+static enum raft_error check_project_links(const struct raft_spec *spec, char *message,
+                                           size_t message_bytes)
+{
+    if (spec->project_links.names[0] == 0) {
+        return RAFT_OK;
+    }
+
+    if (spec->program[0] == 0) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "--link and the field link require a program that reads the files");
+    }
+    if (spec->program_folder[0] != 0) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "links are created in each node's own directory, but the nodes run "
+                              "in %s; omit --folder and program_folder",
+                              spec->program_folder);
+    }
+    return RAFT_OK;
+}
+
 enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
                                char *message, size_t message_bytes)
 {
@@ -202,6 +226,11 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     snprintf(spec->name, sizeof spec->name, "%s", options->name);
     spec->cluster = raft_random_system();
     choose_settings(options, spec);
+
+    if (raft_spec_check_count(spec, message, message_bytes) != RAFT_OK ||
+        check_project_links(spec, message, message_bytes) != RAFT_OK) {
+        return RAFT_INVALID;
+    }
 
     /* The faults come last: options may have changed the number and the kind of the nodes. */
     return raft_spec_check_faults(spec, message, message_bytes);

@@ -103,4 +103,7 @@ void raft_recipe_check_value(struct raft_fields *fields, const struct raft_tree 
 /* Writes the folder of a cluster file. */
 void raft_spec_find_folder(const char *file, char folder[PATH_MAX]);
 
+/* Reads the field `link`: a list of names, or one text as for --link. */
+void raft_spec_take_project_links(struct raft_fields *fields, const struct raft_tree *value);
+
 #endif

@@ -112,7 +112,8 @@ enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, 
                                 size_t message_bytes)
 {
     /* Paths may have any bytes, but JSON holds only UTF-8. */
-    const char *const texts[] = {spec->program, spec->program_folder};
+    const char *const texts[] = {spec->program, spec->program_folder, spec->project_links.folder,
+                                 spec->project_links.names};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct raft_input_fault fault;
         if (!raft_input_decode(&(struct raft_span){texts[i], strlen(texts[i])}, &fault)) {

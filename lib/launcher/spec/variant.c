@@ -31,6 +31,7 @@ static const struct {
     {"base_port", NO_NODES},
     {"addresses", NO_NODES},
     {"proto", NO_NODES},
+    {"link", NO_NODES},
     {"_comment", NO_NODES},
     {"nodes", ALL_NODES},
     {"faults", ALL_NODES},
@@ -294,6 +295,7 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
     spec->program[0] = 0;
     spec->program_fields[0] = 0;
     spec->program_folder[0] = 0;
+    spec->project_links = (struct raft_project_links){.names = ""};
     spec->program_real_time = false;
     spec->recipe[0] = 0;
     spec->proto[0] = 0;

@@ -56,6 +56,7 @@ struct raft_hunt_plan {
     bool has_snapshot;          /* .. whose recipe has a snapshot step */
     bool has_transfer;          /* .. or a transfer step */
     bool lacks_requests;        /* no client can write or read, so the story has no `ask` */
+    bool lacks_reads;           /* clients can only write */
     bool hides_messages;        /* `until` sees no confirmation or no commit of these nodes */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */

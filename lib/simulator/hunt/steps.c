@@ -11,9 +11,20 @@
 
 enum { STEP_BYTES = 1024 };
 
+static bool can_play(const struct raft_hunt_plan *plan, const char *line)
+{
+    if (!raft_text_starts_with(line, "ask ")) {
+        return true;
+    }
+    if (plan->lacks_reads) {
+        return strstr(line, " write") != NULL;
+    }
+    return !plan->lacks_requests;
+}
+
 static void write_line(struct story_writer *writer, const char *line)
 {
-    if (writer->plan->lacks_requests && raft_text_starts_with(line, "ask ")) {
+    if (!can_play(writer->plan, line)) {
         return;
     }
 
@@ -47,6 +58,9 @@ void raft_hunt_add_scene(struct story_writer *writer, const struct raft_hunt_sce
 
     /* Each situation needs entries in the logs. */
     added->is_missed = writer->plan->lacks_requests;
+    if (writer->plan->lacks_reads && scene->situation == RAFT_HUNT_READ_AT_HANDOVER) {
+        added->is_missed = true;
+    }
 }
 
 uint32_t raft_hunt_below(struct story_writer *writer, uint32_t bound)

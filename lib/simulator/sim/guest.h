@@ -28,6 +28,12 @@ struct raft_sim_progress {
         disagreement[300]; /* how the running nodes differ about term and leader; "" = not at all */
 };
 
+/* What is known about the voters of a program whose nodes need not all vote. */
+struct raft_sim_voters {
+    uint64_t certain; /* mask of the nodes that certainly vote, by id - 1 */
+    uint32_t count;   /* there are at most so many voters */
+};
+
 /* A crash that comes when a program is about to make a call. */
 struct raft_sim_file_crash {
     enum raft_file_call before;
@@ -60,6 +66,8 @@ struct raft_sim_guest {
      * returned node get them instead, and it supports nothing but observing. The function and its
      * result may be NULL. */
     struct raft_node *(*messages)(void *context, raft_id id);
+    /* May be NULL: then all nodes vote. */
+    struct raft_sim_voters (*voters)(void *context);
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);
     void *printed_context;
@@ -68,6 +76,7 @@ struct raft_sim_guest {
     bool has_sockets;
     bool is_probed;       /* their state comes from the probes of a recipe, not from messages */
     bool lacks_requests;  /* no client can write or read */
+    bool lacks_reads;     /* clients can only write */
     bool has_stale_reads; /* a correct node may answer a read with an old value */
     /* For socket servers: why the recipe's step of this name cannot run; "" = it can. */
     const char *no_snapshot;

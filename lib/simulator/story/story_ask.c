@@ -95,7 +95,11 @@ bool raft_story_ask(struct raft_story *story)
 
     /* The story may have been written for a recipe that has requests. */
     if (story->guest != NULL && story->guest->lacks_requests) {
-        raft_story_warn(story, "ask is skipped: that needs a recipe with put and get");
+        raft_story_warn(story, "ask is skipped: that needs a recipe with put");
+        return true;
+    }
+    if (story->guest != NULL && story->guest->lacks_reads && !is_write) {
+        raft_story_warn(story, "ask read and ask cas are skipped: they need a recipe with get");
         return true;
     }
 

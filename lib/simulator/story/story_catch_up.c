@@ -54,6 +54,12 @@ static bool is_unprobed(const struct catch_up *state, raft_id id)
     return state->is_applied && (state->progress.unprobed >> (id - 1) & 1) != 0;
 }
 
+static bool is_behind(struct raft_sim *sim, const struct catch_up *state, raft_id id)
+{
+    return state->reached[id - 1] < state->target && is_running_member(sim, id) &&
+           !is_unprobed(state, id);
+}
+
 /* Returns the first node that is behind the target; 0 = none. */
 static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
 {
@@ -69,7 +75,7 @@ static raft_id find_behind(struct raft_sim *sim, struct catch_up *state)
             state->moved = sim->now;
         }
 
-        if (*reached < state->target && is_running_member(sim, id) && !is_unprobed(state, id)) {
+        if (is_behind(sim, state, id)) {
             behind = id;
         }
     }
@@ -92,9 +98,30 @@ static bool has_all_arrived(struct raft_sim *sim, const struct catch_up *state)
     return true;
 }
 
+/* A node that does not vote may have been removed, and then no leader sends it entries. */
+static bool may_be_removed(const struct raft_sim *sim, raft_id id)
+{
+    if (sim->guest == NULL || sim->guest->voters == NULL) {
+        return false;
+    }
+    return (sim->guest->voters(sim->guest->maker.context).certain >> (id - 1) & 1) == 0;
+}
+
+/* Returns the first node that is behind the target although it is a member; 0 = none. */
+static raft_id find_suspect(struct raft_sim *sim, const struct catch_up *state)
+{
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if (is_behind(sim, state, id) && !may_be_removed(sim, id)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
 static void report(struct raft_sim *sim, struct catch_up *state)
 {
-    raft_id id = find_behind(sim, state);
+    bool has_straggler = find_behind(sim, state) != 0;
+    raft_id id = find_suspect(sim, state);
     double seconds = (double)(sim->now - state->moved) / US_PER_S;
     uint32_t arrived = 0;
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
@@ -108,10 +135,10 @@ static void report(struct raft_sim *sim, struct catch_up *state)
         state->is_applied || (state->progress.has_acks && arrived > raft_sim_nodes(sim) / 2);
 
     /* No node is behind, so what is left is that their states disagree. */
-    if (id == 0) {
+    if (!has_straggler) {
         raft_sim_fail(sim, &raft_check_catch_up, "after %.0f s without faults, %s", seconds,
                       state->progress.disagreement);
-    } else if (is_seen) {
+    } else if (is_seen && id != 0) {
         sim->suspect = id;
         raft_sim_fail(sim, &raft_check_catch_up,
                       "n%u does not catch up: after %.0f s without faults it has %s up to entry "

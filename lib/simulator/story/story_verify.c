@@ -53,6 +53,11 @@ static bool has_majority(struct raft_sim *sim)
         running |= (raft_story_set)runs << (id - 1);
     }
 
+    if (sim->guest != NULL && sim->guest->voters != NULL) {
+        const struct raft_sim_voters voters = sim->guest->voters(sim->guest->maker.context);
+        return (uint32_t)__builtin_popcountll(voters.certain & running) > voters.count / 2;
+    }
+
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if ((running >> (id - 1) & 1) == 0) {
             continue;
@@ -109,13 +114,25 @@ static bool end_faults(struct raft_story *story)
     return good && (is_enough || raft_story_do(story, "start down"));
 }
 
+/* The term of a program is 0 until a message or a probe shows it. */
+static void name_leader(struct raft_sim *sim, raft_id id, char *text, size_t bytes)
+{
+    raft_term term = raft_sim_process(sim, id)->facts->term;
+    if (term != 0) {
+        raft_text_append(text, bytes, "though n%u leads term %" PRIu64, id, term);
+    } else if (raft_sim_nodes(sim) == 1) {
+        raft_text_append(text, bytes, "though n%u is the only node", id);
+    } else {
+        raft_text_append(text, bytes, "though n%u leads", id);
+    }
+}
+
 static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
 {
     raft_id last = raft_sim_leader(sim);
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         if (raft_sim_process(sim, id)->node != NULL && raft_story_leads(sim, id)) {
-            raft_text_append(text, bytes, "though n%u leads term %" PRIu64, id,
-                             raft_sim_process(sim, id)->facts->term);
+            name_leader(sim, id, text, bytes);
             return;
         }
     }
@@ -368,7 +385,7 @@ static raft_id find_active_leader(struct raft_sim *sim)
     return leader != NULL ? leader->id : 0;
 }
 
-/* Without requests, the nodes must show one leader that still sends appends after an election
+/* Without reads, the nodes must show one leader that still sends appends after an election
  * timeout. A deposed leader may send some before it learns of its successor. */
 static void demand_leader(struct raft_story *story, raft_time time)
 {
@@ -446,6 +463,23 @@ static void check_catching_up(struct raft_story *story, raft_time time)
     raft_story_catch_up(story, time);
 }
 
+/* A server may confirm a write that it has only queued, so it must also show a leader. A single
+ * node sends no message that could show one. */
+static void verify_without_reads(struct raft_story *story, bool is_all, raft_time time)
+{
+    if (story->options.nodes > 1) {
+        demand_leader(story, time);
+    }
+
+    if (raft_sim_failure(story->sim) != NULL || story->why[0] != '\0') {
+        return;
+    }
+
+    if (demand_success(story, false, 1, time) && is_all) {
+        check_catching_up(story, time);
+    }
+}
+
 /* Stops at the first step that fails. */
 static void verify(struct raft_story *story, bool is_all)
 {
@@ -462,6 +496,11 @@ static void verify(struct raft_story *story, bool is_all)
 
     if (story->guest != NULL && story->guest->lacks_requests) {
         demand_leader(story, time);
+        return;
+    }
+
+    if (story->guest != NULL && story->guest->lacks_reads) {
+        verify_without_reads(story, is_all, time);
         return;
     }
 

@@ -173,6 +173,8 @@ void raft_adapter_explain_end(const char *errors, int code, int signal, char *te
  * begins with RAFT_ADAPTER_THREAD_ERROR, and does not end the program. */
 const char *raft_adapter_main_error(const char *errors);
 #define RAFT_ADAPTER_THREAD_ERROR "Exception in thread "
+/* Returns the line that begins the first stack trace of Go, Rust or Java, or NULL. */
+const char *raft_adapter_find_trace(const char *errors);
 /* Appends `before` and the line of stderr that says most about a failure, if there is one. */
 void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes);
 

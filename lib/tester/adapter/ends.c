@@ -96,6 +96,16 @@ static const char *find_next_line(const char *line)
     return *end != 0 ? end + 1 : end;
 }
 
+const char *raft_adapter_find_trace(const char *errors)
+{
+    for (const char *line = errors; *line != 0; line = find_next_line(line)) {
+        if (is_cause(line) || raft_text_starts_with(find_next_line(line), "\tat ")) {
+            return line;
+        }
+    }
+    return NULL;
+}
+
 /* A stack trace is indented. Node.js ends it with a brace and its version. */
 static bool is_stack_trace(const char *line)
 {

@@ -105,6 +105,8 @@ struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
     guest->nodes.has_sockets = true;
     guest->nodes.is_probed = abilities->source == RAFT_GUEST_PROBES;
     guest->nodes.lacks_requests = abilities->no_requests[0] != '\0';
+    guest->nodes.lacks_reads = abilities->lacks_reads;
+    guest->nodes.voters = abilities->has_voters ? raft_guest_find_voters : NULL;
     guest->nodes.no_snapshot = abilities->no_snapshot;
     guest->nodes.no_transfer = abilities->no_transfer;
     guest->nodes.has_stale_reads = abilities->has_stale_reads;

@@ -60,19 +60,26 @@ enum raft_guest_stop {
     RAFT_GUEST_FAILED      /* it does not start, or does not answer `init` */
 };
 
-/* What the newest world has shown. */
 /* A violation that the traffic of a server shows, but does not prove. */
 struct raft_guest_doubt {
     enum raft_live_check check;
     char text[RAFT_LIVE_WHY_BYTES]; /* what was seen, and how to settle it; "" = there is none */
 };
 
+/* The messages of elections that the traffic of a server has shown. */
+struct raft_guest_votes {
+    uint32_t requests;
+    uint32_t replies;
+    uint32_t refusals; /* of the replies, those that certainly refuse */
+};
+
+/* What the newest world has shown. */
 struct raft_guest_report {
     enum raft_guest_stop stop;
     struct raft_note_verdict verdict; /* of BROKEN; otherwise all zeros */
     uint32_t rule;                    /* 1 + its enum raft_program_rule; 0 = there is no verdict */
     struct raft_guest_doubt doubt;    /* the first one */
-    char errors[RAFT_GUEST_TEXT];     /* ENDED: stderr of the program's last turn */
+    char errors[RAFT_GUEST_TEXT];     /* ENDED: the last output on the program's stderr */
     char stacks[RAFT_GUEST_TEXT];     /* of a program that spins or hangs, one in each line */
     char notices[RAFT_GUEST_TEXT];    /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
@@ -80,10 +87,12 @@ struct raft_guest_report {
     char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
     char skipped[RAFT_GUEST_TEXT]; /* a line for each step of the lab's tester that was left out */
+    struct raft_guest_votes votes;
     uint32_t cuts;
     uint32_t transfers; /* transfer steps of a recipe that have succeeded */
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */
+    bool has_written_link;     /* REFUSED: a node has tried to write through a link */
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */
     raft_id bad_restart;       /* the node whose last restart has lost its state; 0 = none */
     uint32_t idle_messages;    /* the most that have arrived in a second without progress */

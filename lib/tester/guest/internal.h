@@ -33,6 +33,12 @@ struct raft_guest_accesses {
     } waiting[RAFT_GUEST_ACCESS_TURNS]; /* the oldest turn first */
 };
 
+/* The newest stack trace of a life. Java exits some turns after it has printed one. */
+struct raft_guest_trace {
+    char text[RAFT_GUEST_TEXT / 2]; /* its beginning; "" = there is none */
+    raft_time time;                 /* on the node's clock */
+};
+
 struct raft_guest_node {
     struct raft_adapter adapter;
     struct raft_guest *guest;
@@ -40,6 +46,7 @@ struct raft_guest_node {
     struct raft_node_observer observer;
     struct raft_guest_crashes crashes;
     struct raft_guest_accesses accesses;
+    struct raft_guest_trace trace;
     uint32_t wipes;     /* how often its disk had been wiped at its last start */
     raft_time begin;    /* when it gets `init`; UINT64_MAX = it has got it */
     raft_time init_end; /* the deadline for its answer to `init`; 0 = it has answered */
@@ -172,6 +179,7 @@ raft_time raft_guest_find_disk_due(const struct raft_guest_node *node);
 extern const struct raft_node_kind raft_guest_server_kind;
 void raft_guest_servers_begin(struct raft_guest *guest);
 void raft_guest_servers_end(struct raft_guest *guest);
+struct raft_sim_voters raft_guest_find_voters(void *context); /* for raft_sim_guest */
 
 /* server/checks.c */
 /* Returns why this world has not made a check that its kind of server allows; "" = it has. */

@@ -4,9 +4,11 @@
  * program runs only when it gets a "turn" (virtual/virtual.h).
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -21,6 +23,9 @@ enum { SWITCH_SHARE = 2, SWITCH_ODDS = 5 };
 
 /* Nodes begin up to so much apart, because many programs seed their timeouts from the time. */
 enum { STAGGER_US = 10 * 1000 };
+
+/* An older stack trace does not explain the end of a program. */
+enum { TRACE_US = 2 * US_PER_S };
 
 /* -- turns ------------------------------------------------------------------------------------- */
 
@@ -66,6 +71,38 @@ static void explain_end(const struct raft_guest_node *node, const struct raft_vi
     raft_adapter_explain_end(errors, end->number, signal, text, bytes);
 }
 
+/* Keeps the stack trace of this turn. One that began in an earlier turn goes on with a tab. */
+static void keep_trace(struct raft_guest_node *node)
+{
+    const char *errors = node->guest->errors;
+    const char *start = raft_adapter_find_trace(errors);
+    if (errors[0] == '\t') {
+        raft_text_append(node->trace.text, sizeof node->trace.text, "%s", errors);
+    } else if (start != NULL) {
+        raft_text_format(node->trace.text, sizeof node->trace.text, "%s", start);
+        node->trace.time = node->adapter.now;
+    }
+}
+
+/* Puts a recent stack trace before the stderr of the last turn, unless that has one of its own. */
+static void recall_trace(struct raft_guest_node *node)
+{
+    char *errors = node->guest->errors;
+    const struct raft_guest_trace *trace = &node->trace;
+    if (trace->text[0] == 0 || node->adapter.now > trace->time + TRACE_US) {
+        return;
+    }
+    if (errors[0] != '\t' && raft_adapter_find_trace(errors) != NULL) {
+        return;
+    }
+
+    char *last = raft_strdup(errors[0] != '\t' ? errors : "");
+    bool is_cut = trace->text[strlen(trace->text) - 1] != '\n';
+    raft_text_format(errors, sizeof node->guest->errors, "%s%s%s", trace->text, is_cut ? "\n" : "",
+                     last);
+    free(last);
+}
+
 void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtual_end *end)
 {
     /* Only the first failure of a world is reported. */
@@ -76,7 +113,9 @@ void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtu
 
     enum raft_guest_stop stop = find_stop(end);
     guest->report.has_hit_limit = end->cause == RAFT_VIRTUAL_LIMIT;
+    guest->report.has_written_link = end->cause == RAFT_VIRTUAL_LINK;
     guest->report.has_ended_in_restart = node->process->lives > 1 && !node->told.has_sent;
+    recall_trace(node);
 
     char explanation[200];
     const char *how = end->text;
@@ -113,6 +152,8 @@ static void read_output(struct raft_guest_node *node, raft_guest_take *take)
         }
         take(node, &output);
     }
+
+    keep_trace(node);
 
     const char *error = raft_adapter_main_error(guest->errors);
     if (error != NULL) {
@@ -237,7 +278,7 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
     node->heard = node->begin;
     node->accesses.ended = node->accesses.count = 0;
     node->told = (struct raft_guest_told){.applied = 0};
-    node->guest->errors[0] = node->main_error[0] = 0;
+    node->guest->errors[0] = node->main_error[0] = node->trace.text[0] = 0;
     return life;
 }
 

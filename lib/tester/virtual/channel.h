@@ -24,6 +24,10 @@ enum { RAFT_CHANNEL_ENDED = 1, RAFT_CHANNEL_WAITS = 2 };
 
 enum { RAFT_CHANNEL_STDOUT, RAFT_CHANNEL_STDERR, RAFT_CHANNEL_FRAME };
 
+/* The first byte of a path that the shim has noted for raft_virtual_watcher. */
+enum { RAFT_CHANNEL_MISSING = 'm', RAFT_CHANNEL_WRITTEN = 'w' };
+enum { RAFT_CHANNEL_PATHS = 1 << 16 };
+
 /* The output is a sequence of these, each followed by its bytes. The input is a line, or for a
  * server a sequence of frames, each followed by its data. */
 struct raft_channel_write {
@@ -45,6 +49,7 @@ struct raft_channel {
     uint8_t hides_rdrand; /* traps cpuid, so that the program does not find RDRAND */
     uint8_t is_go;
     uint8_t is_server;
+    uint8_t has_links;     /* into the user's project */
     uint8_t has_no_limits; /* see raft_virtual_lift_limits() */
     uint8_t input_ends;    /* `input` has the stdin of a server, and nothing follows it */
     char working[4096];    /* the working folder; "" = that of the node */
@@ -58,6 +63,7 @@ struct raft_channel {
     uint8_t wants_stacks; /* see raft_virtual_quit() */
     uint8_t stops_at_line;
     uint8_t is_disk_slow;
+    uint8_t notes_paths;
     uint32_t stops_before;
     uint64_t accesses_ended;
     int64_t now; /* also in the reply */
@@ -80,6 +86,9 @@ struct raft_channel {
     uint8_t is_blind;         /* the model of its disk may have missed a sync */
     char detail[256];         /* completes the sentence of the cause */
     char denied[128]; /* the newest file or call that the program may have missed; "" = none */
+
+    uint32_t paths_bytes;
+    char paths[RAFT_CHANNEL_PATHS]; /* of this turn, each with a NUL; further ones are left out */
 
     char output[RAFT_CHANNEL_OUTPUT + RAFT_CHANNEL_RESERVE];
     char input[RAFT_CHANNEL_INPUT];

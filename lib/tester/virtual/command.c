@@ -202,6 +202,14 @@ bool raft_command_write_files(const struct raft_command *command, const char *fo
     return true;
 }
 
+bool raft_virtual_make_links(const struct raft_virtual_program *program, const char *folder,
+                             struct raft_virtual_end *end)
+{
+    char why[RAFT_VIRTUAL_TEXT];
+    return raft_project_links_make(&program->links, folder, why, sizeof why) ||
+           raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "%s", why);
+}
+
 static void free_command(struct raft_command *command)
 {
     raft_command_free_list(command->argv);

@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
+#include "spec/project_links.h"
 #include "virtual/channel.h"
 
 /* A temporary folder. A process of its own removes it when all holders of `guard` have ended. */
@@ -61,6 +62,8 @@ struct raft_virtual_program {
     bool may_skip_script;   /* see raft_virtual_allow_skipping() */
     bool leaves_folder;     /* commands run in their `working`, even outside the node's folder */
     char working[PATH_MAX]; /* the folder of all nodes; "" = each has its own */
+    struct raft_project_links links;
+    const struct raft_virtual_watcher *watcher; /* may be NULL */
     struct raft_virtual_folder folder; /* of a wrapper, which may have built the program there */
 };
 
@@ -69,6 +72,9 @@ struct raft_template {
     pid_t pid;                    /* 0: it has ended */
     int64_t now;                  /* its clock */
 };
+
+#define RAFT_VIRTUAL_LINK_ADVICE                                                                   \
+    "links are only for reading: link only what the nodes read, and let each node create the rest"
 
 /* Fills *end and returns false. */
 bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cause,
@@ -98,6 +104,9 @@ void raft_command_find_executable(struct raft_command *command);
 /* Creates the files and the working folder that a node's folder lacks. False: *end says why. */
 bool raft_command_write_files(const struct raft_command *command, const char *folder,
                               struct raft_virtual_end *end);
+/* Creates the links of the program that a node's folder lacks. False: *end says why. */
+bool raft_virtual_make_links(const struct raft_virtual_program *program, const char *folder,
+                             struct raft_virtual_end *end);
 void raft_command_destroy(struct raft_command **command);
 
 /* stored.c. Returns whether a node's folder has a file that is neither empty nor exactly as this

@@ -59,7 +59,8 @@ bool raft_script_prepare(const struct raft_virtual_program *program, struct raft
     if (mkdtemp(folder) == NULL) {
         return fail_to_copy(end, errno);
     }
-    if (!raft_command_write_files(script, folder, end)) {
+    if (!raft_command_write_files(script, folder, end) ||
+        !raft_virtual_make_links(program, folder, end)) {
         return false;
     }
 

@@ -191,7 +191,8 @@ static const struct raft_command *prepare_folder(const struct raft_virtual_progr
 
     struct raft_command *given = program->commands[life->command];
     node->given = given;
-    if (!raft_command_write_files(given, path, end)) {
+    if (!raft_command_write_files(given, path, end) ||
+        !raft_virtual_make_links(program, path, end)) {
         return NULL;
     }
     if (given->choices == NULL) {
@@ -303,6 +304,18 @@ static uint64_t from_shim_time(const struct raft_virtual_node *node, int64_t tim
     return age < TIME_MAX ? node->start_time + age : RAFT_VIRTUAL_NEVER;
 }
 
+/* The program can overwrite the channel, so the last path may lack its NUL byte. */
+static void report_paths(const struct raft_virtual_watcher *watcher, struct raft_channel *channel)
+{
+    size_t bytes = MIN(channel->paths_bytes, sizeof channel->paths - 1);
+    channel->paths[bytes] = 0;
+    for (const char *at = channel->paths; at < channel->paths + bytes; at += strlen(at) + 1) {
+        if (*at != 0) {
+            watcher->note(watcher->context, at + 1, *at == RAFT_CHANNEL_WRITTEN);
+        }
+    }
+}
+
 /* Lets the life run, and waits until it replies. Returns false if it has ended. */
 static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *node)
 {
@@ -311,8 +324,17 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     channel->output_bytes = 0;
     channel->calls_left = cluster->calls_left;
 
+    const struct raft_virtual_watcher *watcher = cluster->program->watcher;
+    bool is_watched = watcher != NULL && watcher->note != NULL;
+    channel->notes_paths = is_watched;
+    channel->paths_bytes = 0;
+
     raft_template_wake(&channel->turns);
     node->is_up = raft_template_await(node->template, cluster->program, replies, &node->end);
+
+    if (is_watched) {
+        report_paths(watcher, channel);
+    }
 
     cluster->calls_left = channel->calls_left;
     cluster->has_synced |= channel->has_synced != 0;

@@ -457,6 +457,9 @@ bool raft_wrapper_find_node(const struct raft_virtual_program *program,
         return find_node_in(program, command, program->working, end);
     }
 
+    if (!raft_virtual_make_links(program, program->folder.path, end)) {
+        return false;
+    }
     if (find_node_in(program, command, program->folder.path, end)) {
         return true;
     }

@@ -90,7 +90,7 @@ fetch() { curl -sSf --noproxy '*' "$(raftctl "$@")"; }
   local server=(sh -c 'echo "$# $0" >index.html; shift "$0"; exec python3 -S -m http.server -b 127.0.0.1 "$1"' '{index}' '{all}')
   run -1 raftctl up 2 -d -- sh -c 'exit 3' '{index}'
   assert_output --partial "{index} was not replaced"
-  assert_output --partial "{port}, --each, --join or a recipe"
+  assert_line --regexp "^    raftctl up 2 .*--each .* -- sh -c "
   raftctl down --wipe --yes
   raftctl up 2 -d --timing fast --each '{port}' --join ' ' -- "${server[@]}"
   assert_equal "$(fetch port n2)" "2 1"

@@ -34,10 +34,6 @@ search() {
 
   run -0 raftctl sim -f my-recipe-2.yaml --seeds 1..1 --for 600
   assert_line --regexp '^To test the log, .*my-recipe-2.yaml'
-
-  echo "put: {http: 'PUT {port}/{key}', body: '{value}', ok: '200'}" >> my-recipe-2.yaml
-  run -0 raftctl sim -f my-recipe-2.yaml --seeds 1..1 --for 600
-  assert_line --regexp 'put was not used.*add a get'
 }
 
 @test "sim: a finding saves a recipe too, and each of its outlines is valid" {
@@ -65,25 +61,6 @@ search() {
     rules=$((rules + 1))
   done < <(grep '^# get: ' my-recipe.yaml | grep -oP "(missing|refused): '?\K[^',}]+")
   ((rules >= 5))
-}
-
-@test "sim and up: a node that fails gets its command with the full path of a directory or a file" {
-  mkdir conf data
-  touch conf/node{1,2,3}.json
-  printf '%s\n' 'import os, sys, my' 'sys.argv.pop(1)' 'os.stat(sys.argv.pop(1).split("=")[-1])' 'my.main()' > node.py
-
-  local argument command
-  for argument in conf '--conf=conf/node{id}.json'; do
-    run -1 raftctl sim --seeds 1..1 --for 600 -- /usr/bin/python3 node.py data "$argument" {host}:{port} {peers}
-    refute_output --partial ' --folder'
-    command=$(grep '^    raftctl sim ' <<< "$output")
-    [[ $command == *" data "*"$PWD/conf"* ]]
-    eval "$command"
-  done
-
-  echo 'run: /usr/bin/python3 node.py data conf {host}:{port} {peers}' > recipe.yaml
-  run -1 raftctl up 1 -d -c default -f recipe.yaml
-  assert_line --regexp "^    run: .* data $PWD/conf "
 }
 
 @test "sim: a violation that is in doubt is printed, and is no pass" {
@@ -120,6 +97,7 @@ END
 @test "sim: a placeholder in the command of a stdio node gets a hint" {
   run -1 raftctl sim --seeds 1..1 -- /bin/sh -c 'exit 3' {index}
   assert_output --partial '{index} was not replaced'
+  assert_line --regexp "^    raftctl sim --seeds 1..1 --each .* -- /bin/sh -c 'exit 3' .?.index"
 }
 
 @test "sim: the saved recipe has the ports that the nodes chose, and its outline uses them" {

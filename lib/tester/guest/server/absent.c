@@ -67,12 +67,13 @@ static bool is_absent_peer(const struct raft_guest *guest, struct raft_frame_add
 }
 
 /* The reverse: the file lists fewer nodes, so nobody dials the last one. That is only a sign after
- * a standstill, in which all nodes have had reason to dial all their peers. */
+ * a standstill, in which all nodes have had reason to dial all their peers. If each pair shares one
+ * connection, the requests on it show who is a member. */
 static bool has_stranger(const struct raft_guest *guest, char *why, size_t why_bytes)
 {
     const struct raft_guest_host *hosts = guest->servers->hosts;
     uint32_t nodes = raft_sim_nodes(guest->sim);
-    if (raft_sim_failure(guest->sim) == NULL || hosts[nodes - 1].is_dialled ||
+    if (raft_sim_failure(guest->sim) == NULL || hosts[nodes - 1].is_addressed ||
         raft_recipe_passes_members(&guest->server->spec)) {
         return false;
     }

@@ -45,7 +45,8 @@ const char *raft_guest_servers_find_cause(const struct raft_guest *guest)
     }
 
     /* If a leader is known and does not respond, the verdict does not rest on a probe. */
-    bool needs_roles = guest->nodes.lacks_requests || raft_sim_leader(guest->sim) == 0;
+    bool needs_roles =
+        guest->nodes.lacks_requests || guest->nodes.lacks_reads || raft_sim_leader(guest->sim) == 0;
     if (guest->servers->source == RAFT_GUEST_PROBES && needs_roles) {
         return "the recipe's probe misses or misreads a change of the role\n";
     }

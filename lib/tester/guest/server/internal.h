@@ -10,6 +10,7 @@
  *     traffic.c    reads the messages of any server, and etcd.c those of etcd
  *     checks.c     compares the nodes, and says what was not checked
  *     replicas.c   compares their state machines
+ *     voters.c     says which nodes certainly vote
  *     evidence.c   quotes probes and error responses for a verdict
  */
 #ifndef RAFT_GUEST_SERVER_INTERNAL_H
@@ -44,6 +45,7 @@ struct raft_guest_server {
     struct raft_recipe recipe;
     struct raft_guest_abilities abilities;
     struct raft_virtual_program *program;
+    const struct raft_virtual_watcher *watcher;            /* borrowed; may be NULL */
     struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
@@ -69,7 +71,7 @@ struct raft_guest_host {
     struct raft_traffic_record record;
     struct raft_guest_ports ports; /* they last too */
     bool has_dialled;              /* another node, in any life */
-    bool is_dialled;               /* by another node, in any life */
+    bool is_addressed;             /* another node has dialled it, or sent it a request of Raft */
     bool is_up;
     struct raft_guest_call *calls; /* a list of the open ones */
     struct raft_probe_caller caller;

@@ -141,7 +141,7 @@ static raft_id find_receiver(const struct raft_guest_node *node, const struct ra
     }
 
     raft_guest_host_of(node)->has_dialled = true;
-    node->guest->servers->hosts[index].is_dialled = true;
+    node->guest->servers->hosts[index].is_addressed = true;
     if (has_usual_size(node->guest)) {
         raft_guest_ports_dial(&node->guest->server->ports[index], frame);
     }

@@ -195,8 +195,11 @@ static bool add_command(struct raft_guest_server *server,
     }
 
     const char *folder = server->spec.program_folder;
-    const struct raft_virtual_options options = {
-        .server = command, .folder = folder[0] != '\0' ? folder : NULL, .calls_max = CALLS_MAX};
+    const struct raft_virtual_options options = {.server = command,
+                                                 .folder = folder[0] != '\0' ? folder : NULL,
+                                                 .links = &server->spec.project_links,
+                                                 .watcher = server->watcher,
+                                                 .calls_max = CALLS_MAX};
     *number = 0;
     server->program = raft_virtual_prepare(&options, end);
     return server->program != NULL;
@@ -212,6 +215,15 @@ const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_serve
 
     struct raft_guest_cluster *cluster = raft_malloc(sizeof *cluster);
     make_spec(server, nodes, &cluster->spec);
+
+    /* A story has its own number of nodes. */
+    char why[256];
+    if (raft_spec_check_count(&cluster->spec, why, sizeof why) != RAFT_OK) {
+        fail(end, RAFT_VIRTUAL_NO_PROGRAM, why);
+        free(cluster);
+        return NULL;
+    }
+
     bool has_own_hosts = raft_recipe_has_own_hosts(&cluster->spec);
 
     for (uint32_t i = 0; i < nodes; i++) {
@@ -324,10 +336,12 @@ static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *e
 }
 
 struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec,
+                                                    const struct raft_virtual_watcher *watcher,
                                                     struct raft_virtual_end *end)
 {
     struct raft_guest_server *server = raft_calloc(1, sizeof *server);
     server->spec = *spec;
+    server->watcher = watcher;
     if (!prepare(server, end)) {
         raft_guest_server_release(&server);
     }

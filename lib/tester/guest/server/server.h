@@ -26,6 +26,7 @@ enum raft_guest_source { RAFT_GUEST_TRAFFIC, RAFT_GUEST_ETCD, RAFT_GUEST_PROBES 
 /* What a recipe allows in virtual time. A reason is "" if the thing is possible. */
 struct raft_guest_abilities {
     enum raft_guest_source source;
+    uint32_t nodes_max;
     char no_start[RAFT_GUEST_REASON_BYTES];    /* the server cannot run at all */
     char no_requests[RAFT_GUEST_REASON_BYTES]; /* put and get */
     char no_cas[RAFT_GUEST_REASON_BYTES];
@@ -37,7 +38,8 @@ struct raft_guest_abilities {
     bool has_applied;    /* a probe that runs has this rule */
     bool has_digest;     /* the same */
     bool skips_requests; /* no_requests is about a step that the recipe has */
-    bool lacks_only_get; /* the recipe has a put, which is not used without a get */
+    bool lacks_reads;    /* the recipe has a put that can run, but no get */
+    bool has_voters;     /* a probe has this rule, so some nodes may have no vote */
     bool has_stale_reads;
     bool is_embedded; /* its Raft is ours (embedded.h) */
     bool has_setup;   /* the steps of `setup` and `after_start` run, and there are some */
@@ -53,8 +55,9 @@ bool raft_guest_suits_recipe(const struct raft_spec *spec, const struct raft_rec
 struct raft_guest_server;
 
 /* Reads the recipe, and tries the program as raft_virtual_prepare() does. The spec is copied; its
- * nodes are a pattern for clusters of any size. NULL: *end says why. */
+ * nodes are a pattern for clusters of any size. The watcher may be NULL. NULL: *end says why. */
 struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec,
+                                                    const struct raft_virtual_watcher *watcher,
                                                     struct raft_virtual_end *end);
 void raft_guest_server_release(struct raft_guest_server **server); /* NULL is fine */
 

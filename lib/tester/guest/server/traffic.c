@@ -57,14 +57,36 @@ static bool has_place(const struct raft_traffic_message *append)
     return append->meaning.type == RAFT_MESSAGE_APPEND && (append->missing & needed) == 0;
 }
 
-/* Notes what a message of the node shows about its log. */
+static void count_votes(struct raft_guest *guest, const struct raft_traffic_message *message)
+{
+    struct raft_guest_votes *votes = &guest->report.votes;
+    if (message->meaning.type == RAFT_MESSAGE_VOTE) {
+        votes->requests++;
+    }
+    if (message->meaning.type != RAFT_MESSAGE_VOTE_REPLY) {
+        return;
+    }
+
+    votes->replies++;
+    if (message->is_yes) {
+        guest->has_vote = true;
+    } else if ((message->missing & RAFT_PROGRAM_BIT(VOTE_GRANTED)) == 0) {
+        votes->refusals++;
+    }
+}
+
+/* Notes what a message of the node shows about its log, the election and the members. */
 static void note_sent(struct raft_guest_node *node, const struct raft_traffic_message *message)
 {
     struct raft_guest_host *host = raft_guest_host_of(node);
     struct raft_guest *guest = node->guest;
     const struct raft_traffic_message *request = message->request;
 
-    guest->has_vote |= message->meaning.type == RAFT_MESSAGE_VOTE_REPLY && message->is_yes;
+    if (request == NULL) {
+        guest->servers->hosts[message->meaning.to - 1].is_addressed = true;
+    }
+
+    count_votes(guest, message);
     guest->report.has_entry |= has_place(message) && message->meaning.append.count > 0;
 
     if (request != NULL && message->is_yes && has_place(request)) {

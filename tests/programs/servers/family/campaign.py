@@ -6,6 +6,9 @@ A run that does not pass keeps its output and its cluster. The campaign fails if
 subject, if a quiet run does not pass, or if a row is ok in less than two thirds of the quiet runs.
 A row that needs linearizable reads or terms is not demanded of a recipe that lacks them.
 Use NATS 2.10 or later, because 2.9.10 really loses writes in these situations.
+
+The unusual subjects are searched with `sim` instead, and their nodes are restarted under `up`.
+Neither may end in an accusation or a doubt.
 """
 import argparse
 import collections
@@ -30,7 +33,10 @@ SERVERS = {"etcd": "etcd", "consul": "consul", "nats": "nats-server"}  # recipes
 # A reply that has the type of its request is hardest to tell if its result is not known either.
 REPLIES = ["same-type", "untyped", "odd-names", "same-type+odd-names", "tcp+same-type+odd-names",
            "tcp+untyped+odd-names", "duplex+same-type+odd-names"]
-GROUPS = {"family": [*node.VARIANTS, *REPLIES], "replies": REPLIES, "servers": list(SERVERS)}
+UNUSUAL = {"snapshots+timer-first": 3, "learners": 5, "no-get": 3,  # with their numbers of nodes
+           "pairs+one-struct+same-type+odd-names": 3}
+GROUPS = {"family": [*node.VARIANTS, *REPLIES, *UNUSUAL], "replies": REPLIES,
+          "unusual": list(UNUSUAL), "servers": list(SERVERS)}
 INCONCLUSIVE = 11
 BUSY_LOOPS = 4
 RUN_SECONDS_MAX = 1800
@@ -123,6 +129,47 @@ def execute(run, nodes):
     print("\n".join([head, *lines]), flush=True)
 
 
+def demand_pass(run, *words):
+    done = run.raftctl(*words, stdout=subprocess.PIPE, text=True)
+    with open(run.directory / "output", "a") as output:
+        output.write(done.stdout)
+    if done.returncode != 0 or "DOUBT" in done.stdout:
+        raise subprocess.CalledProcessError(done.returncode, words)
+
+
+def restart_nodes(run, count):
+    nodes = UNUSUAL[run.subject]
+    for number in range(count):
+        run.raftctl("restart", f"n{1 + number % nodes}", check=True)
+        run.raftctl("wait", "leader", "-t", "120", check=True)
+        run.raftctl("put", "key", str(number))  # It fails if the leader changes meanwhile.
+        run.raftctl("wait", "healthy", "-t", "120", check=True)
+        demand_pass(run, "check")
+
+
+def execute_unusual(run, options):
+    """Returns what is wrong."""
+    run.directory.mkdir()
+    (run.directory / "recipe.yaml").write_text(node.make_recipe(run.subject))
+    nodes = UNUSUAL[run.subject]
+    try:
+        if "snapshots" in run.subject:
+            story = pathlib.Path(__file__).resolve().with_name("pause.story")
+            demand_pass(run, "sim", "-f", "recipe.yaml", "--story", str(story))
+        demand_pass(run, "sim", "-f", "recipe.yaml", "--nodes", str(nodes),
+                    "--seeds", f"1..{options.seeds}")
+        run.start(nodes)
+        restart_nodes(run, options.restarts)
+    except subprocess.SubprocessError as error:
+        return [f"{run.subject}: {error}; kept: {run.directory}"]
+    finally:
+        run.raftctl("down")
+
+    print(f"{run.subject}: {options.seeds} seeds and {options.restarts} restarts passed", flush=True)
+    shutil.rmtree(run.directory)
+    return []
+
+
 @contextlib.contextmanager
 def busy_loops(count):
     loops = [subprocess.Popen([sys.executable, "-c", BUSY_LOOP]) for _ in range(count)]
@@ -172,15 +219,18 @@ def parse_options():
     parser = argparse.ArgumentParser(prog="bin/soak family", description=__doc__)
     parser.add_argument("subjects", nargs="*", default=["family", "builtin", "servers"],
                         help=f"builtin; servers or one of {' '.join(SERVERS)}; "
-                             f"family, replies or one of {' '.join(node.VARIANTS)} (default: all)")
+                             f"family, replies, unusual or one of {' '.join(node.VARIANTS)} (default: all)")
     parser.add_argument("--quiet", type=int, default=3, help="runs without load (3)")
     parser.add_argument("--loaded", type=int, default=2, help="runs beside four busy loops (2)")
     parser.add_argument("--jobs", "-j", type=int, default=1, help="clusters at a time (1)")
     parser.add_argument("--nodes", type=int, default=3, help="of each cluster (3)")
+    parser.add_argument("--seeds", type=int, default=200, help="of an unusual subject (200)")
+    parser.add_argument("--restarts", type=int, default=20, help="of an unusual subject (20)")
     options = parser.parse_args()
 
     names = [name for word in options.subjects for name in GROUPS.get(word, [word])]
-    options.subjects = list(dict.fromkeys(names))
+    options.unusual = [name for name in UNUSUAL if name in names]
+    options.subjects = [name for name in dict.fromkeys(names) if name not in UNUSUAL]
     for name in options.subjects:
         if name in SERVERS:
             if not shutil.which(SERVERS[name]):
@@ -211,6 +261,10 @@ def main():
     problems = []
     for subject in options.subjects:
         problems += sum_up(subject, [run for run in runs if run.subject == subject])
+
+    for subject in options.unusual:
+        runs.append(Run(subject, "quiet", work / subject))
+        problems += execute_unusual(runs[-1], options)
 
     if not any(work.iterdir()):
         work.rmdir()

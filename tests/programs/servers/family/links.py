@@ -114,3 +114,45 @@ class SharedConnections(Connections):
             if self.routes.get(message["from"]) not in self.heard:
                 self.routes[message["from"]] = ready
         return messages
+
+
+class PairConnections(Connections):
+    """Two nodes share one connection. The higher address dials it, and begins with a greeting."""
+    RETRY = 0.1  # seconds between two attempts to connect
+    peers, retry_at = [], 0
+
+    def __init__(self, address):
+        super().__init__(address)
+        self.address = address
+
+    def sockets(self):
+        if time.monotonic() >= self.retry_at:
+            for peer in self.peers:
+                if peer < self.address:
+                    self.greet(peer)
+            self.retry_at = time.monotonic() + self.RETRY
+        return super().sockets()
+
+    def greet(self, peer):
+        former = self.routes.get(peer)
+        link = self.route(peer)
+        if link is former:
+            return
+
+        # A connection without its greeting would be of no use to the peer.
+        try:
+            link.send(json.dumps({"hello": self.address}).encode() + b"\n")
+        except OSError:
+            self.close(link)
+
+    def read(self, ready):
+        messages = super().read(ready)
+        for message in messages:
+            if "hello" in message:
+                self.routes[message["hello"]] = ready
+        return [message for message in messages if "hello" not in message]
+
+    def send(self, peer, message, is_reply):
+        self.current = self.routes.get(peer)
+        if self.current in self.heard:
+            super().send(peer, message, True)

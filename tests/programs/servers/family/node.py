@@ -248,28 +248,90 @@ class Duplex(Node):
     link = links.SharedConnections
 
 
+class Pairs(Node):
+    link = links.PairConnections
+
+
+class OneStruct(Node):
+    """The reply to an append also has the fields of a request, with zero values."""
+
+    def send(self, peer, kind, **fields):
+        if kind == "append_entries_reply":
+            fields.update(prev_log_index=0, prev_log_term=0, entries=[], leader_commit=0)
+        super().send(peer, kind, **fields)
+
+
+class TimerFirst(Node):
+    """After a pause, a node sends what is due before it reads what has arrived."""
+    is_timer_first = True
+
+
+class Learners(Node):
+    """Only the three lowest addresses vote. The other nodes merely get the log."""
+
+    def __init__(self, name, peers, post):
+        self.voters = sorted([name, *peers])[:3]
+        print("voters", *self.voters, flush=True)
+        super().__init__(name, peers, post)
+        self.become("follower")
+
+    def is_majority(self, count):
+        return 2 * count > len(self.voters)
+
+    def campaign(self):
+        if self.name in self.voters:
+            super().campaign()
+        else:
+            self.reset_timer()
+
+    def send(self, peer, kind, **fields):
+        if kind != "request_vote" or peer in self.voters:
+            super().send(peer, kind, **fields)
+
+    def count_copies(self):
+        indexes = sorted(self.match.get(voter, self.last_index()) for voter in self.voters)
+        index = indexes[(len(indexes) - 1) // 2]
+        if index > self.commit and self.term_at(index) == self.term:
+            self.apply(index)
+
+
+class NoGet(Node):
+    """The recipe can only write, as for a plain replicated log."""
+
+
 VARIANTS = {"figure2": Node, "empty-entry": EmptyEntry, "pre-vote": PreVote,
             "leader-reads": LeaderReads, "stale-reads": StaleReads, "snapshots": Snapshots,
             "threads": Threads, "old-heartbeats": OldHeartbeats, "150ms": Fast, "1500ms": Slow,
             "same-type": SameType, "untyped": Untyped, "odd-names": OddNames, "tcp": Tcp,
             "duplex": Duplex}
+# The planned situations of chaos are not run on these.
+UNUSUAL = {"pairs": Pairs, "one-struct": OneStruct, "timer-first": TimerFirst, "learners": Learners,
+           "no-get": NoGet}
 
 
 def combine(names):
     """Snapshots comes first, since it must prepare a term before another variant sends."""
-    parts = {VARIANTS[name] for name in names.split("+")} - {Node}
+    parts = {{**VARIANTS, **UNUSUAL}[name] for name in names.split("+")} - {Node}
     order = sorted(parts, key=lambda part: (part is not Snapshots, part.__name__))
     return type("Variant", (*order, Node), {})
 
 
 def make_recipe(names):
     variant = combine(names)
-    return rf"""run: {sys.executable} -S {os.path.abspath(__file__)} run {names}
+    recipe = rf"""run: {sys.executable} -S {os.path.abspath(__file__)} run {names}
   {{host}}:{{port}} {{peers}} {{port2}}
 udp: {str(not hasattr(variant, "link")).lower()}
 election_timeout_ms: {round(variant.timeout * 1000)}
 put: {{tcp: '{{port2}}', send: "put {{key}} {{value}}\n", ok: ^done, refused: ^follower}}
-get: {{tcp: '{{port2}}', send: "get {{key}}\n", value: '^value (\S+)\n', missing: ^missing,
+"""
+    if issubclass(variant, Learners):
+        recipe += r"""probe: [{file: log, role: 'became (\w+)', term: 'in term (\d+)'},
+  {file: log, voters: '(127\.[\d.]+:\d+)'}]
+"""
+    if issubclass(variant, NoGet):
+        return recipe
+
+    return recipe + rf"""get: {{tcp: '{{port2}}', send: "get {{key}}\n", value: '^value (\S+)\n', missing: ^missing,
   refused: ^follower}}
 cas: {{tcp: '{{port2}}', send: "cas {{key}} {{old}} {{value}}\n", ok: ^done, missing: ^missing,
   differs: ^differs, refused: ^follower}}
@@ -319,6 +381,7 @@ class Host:
         self.requests = {}  # by client, the start of its line
 
         self.node = self.variant(address, peers.split(",") if peers else [], self.post)
+        self.links.peers = self.node.peers
 
     def post(self, peer, message):
         self.links.send(peer, encode(self.variant, message), message["type"].endswith("_reply"))
@@ -327,7 +390,11 @@ class Host:
         while True:
             wait = max(0, self.node.deadline - time.monotonic())
             sockets = [*self.links.sockets(), self.listener, *self.requests]
-            for ready in select.select(sockets, [], [], wait)[0]:
+            found = select.select(sockets, [], [], min(wait, getattr(self.links, "RETRY", wait)))[0]
+            if getattr(self.variant, "is_timer_first", False):
+                self.run_timer()
+
+            for ready in found:
                 if ready is self.listener:
                     with contextlib.suppress(OSError):
                         self.requests[self.listener.accept()[0]] = b""
@@ -337,8 +404,11 @@ class Host:
                     for message in self.links.read(ready):
                         self.node.receive(decode(self.variant, message))
 
-            if time.monotonic() >= self.node.deadline:
-                self.node.on_timer()
+            self.run_timer()
+
+    def run_timer(self):
+        if time.monotonic() >= self.node.deadline:
+            self.node.on_timer()
 
     def read_request(self, client):
         try:
@@ -363,7 +433,7 @@ class Host:
 
 if __name__ == "__main__":
     if sys.argv[1:] == ["list"]:
-        print(*VARIANTS, sep="\n")
+        print(*VARIANTS, *UNUSUAL, sep="\n")
     elif sys.argv[1:2] == ["recipe"] and len(sys.argv) == 3:
         print(make_recipe(sys.argv[2]), end="")
     elif sys.argv[1:2] == ["run"] and len(sys.argv) == 6:

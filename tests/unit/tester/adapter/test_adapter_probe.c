@@ -282,14 +282,17 @@ static void the_cause_of_an_end_is_found(void **state)
     }
     raft_adapter_explain_end("harmless\n", 0, 9, text, sizeof text);
     assert_string_equal(text, "signal 9 ended its program");
-    assert_non_null(strstr(raft_spec_module_hint("ModuleNotFoundError: a", ""), "install"));
-    assert_non_null(strstr(raft_spec_module_hint("python3: No module named raft", ""), "--folder"));
-    assert_string_equal(raft_spec_module_hint("no such file", "folder"), "folder");
-    assert_string_equal(raft_spec_module_hint("./a.sh: 2: ./node: not found", "folder"), "folder");
-    assert_string_equal(raft_spec_module_hint("config: not found", "folder"), "folder");
-    assert_non_null(strstr(raft_spec_module_hint("./a.sh: 2: pyhton3: not found", ""), "#!"));
+    assert_non_null(strstr(raft_spec_module_hint("ModuleNotFoundError: a", false, ""), "install"));
     assert_non_null(
-        strstr(raft_spec_module_hint("a: line 1: import: command not found", ""), "#!"));
+        strstr(raft_spec_module_hint("python3: No module named raft", false, ""), "--folder"));
+    assert_string_equal(raft_spec_module_hint("no such file", false, "folder"), "folder");
+    assert_string_equal(raft_spec_module_hint("./a.sh: 2: ./node: not found", false, "folder"),
+                        "folder");
+    assert_string_equal(raft_spec_module_hint("config: not found", false, "folder"), "folder");
+    assert_non_null(
+        strstr(raft_spec_module_hint("./a.sh: 2: pyhton3: not found", false, ""), "#!"));
+    assert_non_null(
+        strstr(raft_spec_module_hint("a: line 1: import: command not found", false, ""), "#!"));
 }
 
 static void a_granted_probe_is_reported_without_a_second_answer(void **state)
