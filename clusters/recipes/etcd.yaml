@@ -5,6 +5,7 @@ package: apt-get install etcd-server etcd-client
 each: n{id}=http://{host}:{port}
 client: http://{host}:{port2}
 election_timeout_ms: 1000
+env: {ETCD_ELECTION_TIMEOUT: '{election_timeout_ms}', ETCD_HEARTBEAT_INTERVAL: '{heartbeat_ms}'}
 wire: etcd
 probe: [{file: log, role: '(?:INFO: |"msg":")\w+ became (?:pre-)?(\w+) at', term: '(?:INFO: |"msg":")\w+ became \S+ at term (\d+)'},
   {http: 'POST {port2}/v3/maintenance/status', body: '{}', self: .header.member_id, leader: .leader, commit: .raftIndex}]
@@ -19,3 +20,4 @@ cas:
   ok: .succeeded
   differs: .responses.0.response_range.count
   missing: '"response_range":\{"header":\{[^}]*\}\}'
+transfer: {http: 'POST {port2}/v3/maintenance/transfer-leadership', body: '{"targetID":"{to.self}"}', ok: '^\{(?:\}|"header")'}

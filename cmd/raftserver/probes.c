@@ -641,6 +641,7 @@ enum raft_error probes_open(struct parts *parts)
         .words = {&probes.recipe, &parts->spec, parts->self, .folder = adapter.common.folder},
         .host = &raft_probe_real_time,
         .is_set_up = &probes.is_set_up,
+        .reading = reading,
         .leads = clients_is_leader,
         .find_leader = find_hidden_leader,
         .warn = warn};

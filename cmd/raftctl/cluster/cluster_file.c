@@ -39,13 +39,8 @@ const char *cluster_file_path(const struct call *call)
 const char *cluster_file_like(const struct call *call)
 {
     const char *like = options_text(&call->options, "like", NULL);
-    if (like == NULL) {
+    if (like == NULL || options_given(&call->options, "file")) {
         return cluster_file_path(call);
-    }
-
-    if (options_given(&call->options, "file")) {
-        fatal(call, EXIT_USAGE,
-              "--like and --file cannot be used together, because each selects a cluster file");
     }
     return cluster_file_recipe(call, like);
 }
@@ -71,16 +66,25 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     return real_path;
 }
 
-/* Reads a file into last_file, and checks its setting program_fields. With has_hosts, its nodes may
- * be on other hosts. Returns an exit code. */
-static int load(const struct call *call, const char *path, bool has_hosts)
+static enum raft_error load_spec(const char *path, const char *recipe, bool has_hosts,
+                                 char *message, size_t bytes)
+{
+    if (recipe != NULL) {
+        return raft_spec_load_with_recipe(path, recipe, &last_file, message, bytes);
+    }
+    return has_hosts ? raft_spec_load_hosts(path, &last_file, message, bytes)
+                     : raft_spec_load(path, &last_file, message, bytes);
+}
+
+/* Reads a file into last_file, and checks its setting program_fields. `recipe` is NULL, or the path
+ * of one that completes the file. With has_hosts, its nodes may be on other hosts. Returns an exit
+ * code. */
+static int load(const struct call *call, const char *path, const char *recipe, bool has_hosts)
 {
     char message[1024] = "";
     struct raft_program_names names = {0};
     raft_spec_file_finish(&last_file);
-    enum raft_error error = has_hosts
-                                ? raft_spec_load_hosts(path, &last_file, message, sizeof message)
-                                : raft_spec_load(path, &last_file, message, sizeof message);
+    enum raft_error error = load_spec(path, recipe, has_hosts, message, sizeof message);
 
     if (error != RAFT_OK) {
         return complain(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_USAGE, "%s",
@@ -92,21 +96,41 @@ static int load(const struct call *call, const char *path, bool has_hosts)
                : complain(call, EXIT_USAGE, "%s: program_fields: %s", path, message);
 }
 
-const struct raft_spec_file *cluster_file_read(const struct call *call, const char *path,
-                                               bool has_hosts)
+static const struct raft_spec_file *print_notices(const struct call *call)
 {
-    must(load(call, path, has_hosts));
-
     for (const char *at = last_file.notices; *at != 0; at += strcspn(at, "\n") + 1) {
         say(call, "%.*s", (int)strcspn(at, "\n"), at); /* Each notice has a line end. */
     }
     return &last_file;
 }
 
+const struct raft_spec_file *cluster_file_read(const struct call *call, const char *path,
+                                               bool has_hosts)
+{
+    must(load(call, path, NULL, has_hosts));
+    return print_notices(call);
+}
+
+const struct raft_spec_file *cluster_file_read_like(const struct call *call, const char *path,
+                                                    bool has_hosts)
+{
+    const char *like = options_text(&call->options, "like", NULL);
+    if (like == NULL || !options_given(&call->options, "file")) {
+        return cluster_file_read(call, path, has_hosts);
+    }
+
+    /* The recipe is read alone first, so that its errors name the right file. */
+    const char *recipe = cluster_file_recipe(call, like);
+    must(load(call, recipe, NULL, false));
+    must(load(call, path, recipe, false));
+    return print_notices(call);
+}
+
 int cluster_file_name(const struct call *call, char *name, size_t bytes)
 {
     const char *path = find_default();
-    int code = path != NULL ? load(call, path, true) : EXIT_DONE; /* Any hosts are fine here. */
+    int code =
+        path != NULL ? load(call, path, NULL, true) : EXIT_DONE; /* Any hosts are fine here. */
     bool has_name =
         path != NULL && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
     snprintf(name, bytes, "%s", has_name ? last_file.spec.name : "");
@@ -116,7 +140,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
 void cluster_file_warn_unused(const struct call *call)
 {
     const char *path = find_default();
-    if (path == NULL || load(call, path, true) != EXIT_DONE) {
+    if (path == NULL || load(call, path, NULL, true) != EXIT_DONE) {
         return;
     }
 

@@ -46,7 +46,11 @@ const char *cluster_file_path(const struct call *call);
 /* Returns the path of an installed recipe, valid until the next call. An error is fatal. */
 const char *cluster_file_recipe(const struct call *call, const char *like);
 
-/* Returns the path of the recipe of --like, else that of -f, else ./raftctl.yaml; NULL = none. */
+/* Returns the path of -f, else that of the recipe of --like, else ./raftctl.yaml; NULL = none. */
 const char *cluster_file_like(const struct call *call);
+
+/* Reads that path as cluster_file_read() does. The recipe of --like completes the file of -f. */
+const struct raft_spec_file *cluster_file_read_like(const struct call *call, const char *path,
+                                                    bool has_hosts);
 
 #endif

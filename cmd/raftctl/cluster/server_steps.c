@@ -1,13 +1,27 @@
 /* SPDX-License-Identifier: MIT */
 #include "cluster/server_steps.h"
 
+#include <poll.h>
 #include <string.h>
 
 #include "app/kv.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "data/ask.h"
 #include "spec/recipe.h"
 #include "spec/recipe_order.h"
+
+enum { PROBE_WAIT_MS = 50 };
+#define SELF_PLACEHOLDER "{to.self}"
+
+/* Returns whether the step was not sent, because no probe has told the new leader's name yet. */
+static bool lacks_self(const struct raft_client_answer *answer)
+{
+    const uint8_t *result = answer->result.data;
+    return answer->outcome == RAFT_CLIENT_OK && answer->result.bytes > strlen(SELF_PLACEHOLDER) &&
+           result[0] != RAFT_KV_OK &&
+           memcmp(result + 1, SELF_PLACEHOLDER, strlen(SELF_PLACEHOLDER)) == 0;
+}
 
 /* Sends the step at most once. Sets call->answer, whose seq is that from before the request. */
 static void run_step(struct call *call, raft_id id, struct raft_span command, uint32_t timeout_ms)
@@ -21,7 +35,13 @@ static void run_step(struct call *call, raft_id id, struct raft_span command, ui
     }
 
     must(ask_open_client(call, NULL, &client));
+    uint64_t end_ms = raft_clock_ms() + timeout_ms;
     ask_send(client, command, RAFT_READ_NOT, &target, &answer);
+    while (lacks_self(&answer) && raft_clock_ms() < end_ms) {
+        poll(NULL, 0, PROBE_WAIT_MS);
+        ask_send(client, command, RAFT_READ_NOT, &target, &answer);
+    }
+
     if (answer.outcome != RAFT_CLIENT_OK) {
         end_program(ask_explain(call, id, &answer));
     }

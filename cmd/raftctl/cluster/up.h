@@ -29,6 +29,12 @@ struct up {
     bool is_unstarted;                     /* it is new, or its first `up` has failed */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
+    struct {
+        char flags[RAFT_SPEC_PROGRAM_BYTES]; /* after --, each with a blank before it */
+        bool is_same_server;                 /* as that of the stored cluster */
+        bool keeps_recipe;                   /* The stored one differs from the installed one. */
+        bool keeps_flags;                    /* The stored command has flags that are not given. */
+    } like;
 };
 
 /* Reads the program after `--` and returns the number of its words. A single number there is the
@@ -39,13 +45,13 @@ int up_read_program(struct up *up);
 bool up_program_differs(const struct up *up, const struct raft_spec *stored, char *text,
                         size_t bytes);
 
-/* For --like: returns whether the stored command is the recipe's, plus flags that this `up` omits.
- */
-bool up_omits_stored_flags(const struct up *up, const struct raft_spec *stored);
+/* For `up --like etcd -- --flag`: makes up->program of the recipe's command and these flags. */
+void up_like_add_flags(struct up *up, char *const *flags, size_t count);
 
-/* For --like: if the stored cluster is older than a flag in the recipe's command, removes that flag
- * from the wanted command, so that the two still match. */
-void up_drop_later_flags(struct up *up, const struct raft_spec *stored);
+/* For --like: if the stored cluster runs the same server, makes its recipe and its command the
+ * wanted ones. up_like_report() says what differs from the installed recipe. */
+void up_like_adopt(struct up *up, const struct raft_spec *stored);
+void up_like_report(const struct up *up);
 
 /* Makes up->recipe of the options that stand for fields of a recipe. Call it after the program and
  * the file are read. */

@@ -103,6 +103,7 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .nodes = nodes,
         .app = options_text(given, "app", NULL),
         .timing = options_text(given, "timing", NULL),
+        .is_timing_inherited = !options_typed(given, "timing"),
         .transport = options_text(given, "transport", NULL),
         .seed = options_number(given, "seed", 0),
         .restart_crash = wants_restarts(up),
@@ -147,7 +148,8 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
         spec->pre_vote = spec->check_quorum = true;
     }
 
-    if (raft_spec_is_foreign(spec) && spec->election_timeout_max != 0) {
+    bool is_range_checked = raft_recipe_takes_timing(spec) && raft_recipe_is_etcd(spec);
+    if (raft_spec_is_foreign(spec) && spec->election_timeout_max != 0 && !is_range_checked) {
         call_warn(call, "stdio nodes and socket servers choose their own election timeouts, so the "
                         "upper end of the range has no effect");
     }
@@ -240,14 +242,6 @@ static const char *describe_wanted_timing(const struct options *options,
     const char *timing = options_text(options, "timing", "");
     bool is_read = raft_timing_read(timing, &wanted, text, RAFT_TIMING_TEXT) == RAFT_OK;
     return is_read ? raft_timing_text(&wanted, text) : timing;
-}
-
-/* An installed recipe may change with raftctl. A cluster of the same server keeps its own. */
-static bool is_like_stored(const struct up *up, const struct raft_spec *spec)
-{
-    const char *program = up->program[0] != 0 ? up->program : up->file->spec.program;
-    return options_given(&up->call->options, "like") &&
-           (raft_spec_program_is_same(program, spec->program) || up_omits_stored_flags(up, spec));
 }
 
 /* Compares the cluster file with the stored cluster, except for the fields that can change:
@@ -357,7 +351,7 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
         return true;
     }
 
-    if (up->file != NULL && !is_like_stored(up, spec) && file_differs(up, spec, text, bytes)) {
+    if (up->file != NULL && file_differs(up, spec, text, bytes)) {
         append(text, bytes, ", so it does not match %s", up->path);
         return true;
     }
@@ -654,25 +648,7 @@ static void warn_of_ignored(const struct up *up, const struct raft_spec *spec)
                   up->runs ? " --force" : "");
     }
 
-    if (!options_given(&call->options, "like") || up->file == NULL) {
-        return;
-    }
-
-    if (up->file->digest != spec->file) {
-        say(call,
-            "cluster %s keeps the recipe that it was created with, which differs from the "
-            "installed one (adding --fresh deletes its data and uses the installed recipe)",
-            call->paths.name);
-    }
-
-    /* If the recipe is the same but the command line is not, the first `up` has changed that. */
-    if (up_omits_stored_flags(up, spec) ||
-        (up->file->digest == spec->file && !is_like_stored(up, spec))) {
-        call_warn(call,
-                  "cluster %s keeps the flags after -- that it was created with; to delete the "
-                  "data and start over, repeat this command with --fresh --force",
-                  call->paths.name);
-    }
+    up_like_report(up);
 }
 
 /* Takes the lock of a cluster that was stopped. False: another `up` has started it meanwhile. */
@@ -696,7 +672,7 @@ void up_prepare_data(struct up *up)
 
     struct raft_spec spec;
     read_spec(call, &spec);
-    up_drop_later_flags(up, &spec);
+    up_like_adopt(up, &spec);
 
     /* This is decided first, because a changed recipe updates spec.file. */
     bool is_file_new = up->file != NULL && up->file->digest != spec.file &&

@@ -8,88 +8,8 @@
 
 #include "base/quote.h"
 #include "base/text.h"
-#include "cluster/cluster_file.h"
 #include "cluster/lab.h"
 #include "spec/program.h"
-
-/* Returns where flags are inserted into a command. Those of a JVM must precede its main class. */
-static size_t find_flags_offset(const char *run)
-{
-    return strncmp(run, "java ", strlen("java ")) == 0 ? strlen("java") : strlen(run);
-}
-
-bool up_omits_stored_flags(const struct up *up, const struct raft_spec *stored)
-{
-    const char *run = up->file->spec.program;
-    const char *whole = stored->program;
-    if (up->program[0] != 0 || strlen(whole) <= strlen(run)) {
-        return false;
-    }
-
-    size_t head = find_flags_offset(run);
-    size_t flags_bytes = strlen(whole) - strlen(run);
-    return strncmp(whole, run, head) == 0 && whole[head] == ' ' &&
-           strcmp(whole + head + flags_bytes, run + head) == 0;
-}
-
-/* The flags that clusters of earlier versions lack. The word that follows such a flag in the recipe
- * tells it from the same flag after --. */
-static const struct later_flag {
-    const char *flag;
-    const char *next;
-} later_flags[] = {{" --no_advertise", " --routes "}};
-
-static char *find_later_flag(const char *command, const struct later_flag *later)
-{
-    char words[64];
-    raft_text_format(words, sizeof words, "%s%s", later->flag, later->next);
-    return strstr(command, words);
-}
-
-static void drop_later_flag(char *command, const struct later_flag *later)
-{
-    char *at = find_later_flag(command, later);
-    if (at != NULL) {
-        const char *rest = at + strlen(later->flag);
-        memmove(at, rest, strlen(rest) + 1);
-    }
-}
-
-void up_drop_later_flags(struct up *up, const struct raft_spec *stored)
-{
-    static struct raft_spec_file earlier; /* `up` keeps a pointer to it */
-    if (up->file == NULL || !options_given(&up->call->options, "like")) {
-        return;
-    }
-
-    earlier = *up->file;
-    up->file = &earlier;
-    for (size_t i = 0; i < sizeof later_flags / sizeof later_flags[0]; i++) {
-        if (find_later_flag(stored->program, &later_flags[i]) == NULL) {
-            drop_later_flag(earlier.spec.program, &later_flags[i]);
-            drop_later_flag(up->program, &later_flags[i]);
-        }
-    }
-}
-
-/* `up --like etcd -- --flag`: adds flags to the command of the recipe. */
-static void add_flags(struct up *up, char *const *flags, size_t count)
-{
-    char message[256] = "";
-    const char *run = cluster_file_read(up->call, cluster_file_like(up->call), false)->spec.program;
-    size_t head = find_flags_offset(run);
-    (void)snprintf(up->program, sizeof up->program, "%.*s", (int)head, run);
-
-    if (raft_spec_program_extend(flags, count, ".", up->program, message, sizeof message) !=
-        RAFT_OK) {
-        fatal(up->call, EXIT_USAGE, "%s", message);
-    }
-
-    if (strlen(up->program) + strlen(run + head) >= sizeof up->program) {
-        fatal(up->call, EXIT_USAGE, "the command line of the server is too long");
-    }
-    append(up->program, sizeof up->program, "%s", run + head);
-}
 
 /* Returns the number of the program's words, which follow `--`. */
 static int count_program_words(const struct options *options)
@@ -138,7 +58,7 @@ static void read_words(struct up *up, int words)
 
     /* In `up --like etcd -- --flag`, the words are added to the program of that recipe. */
     if (words > 0 && given[0][0] == '-' && options_given(&call->options, "like")) {
-        add_flags(up, given, (size_t)words);
+        up_like_add_flags(up, given, (size_t)words);
     } else if (raft_spec_program_make(given, (size_t)words, ".", up->program, message,
                                       sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
@@ -220,13 +140,6 @@ static void describe_programs(const char *stored, const char *wanted, char *text
     }
 }
 
-/* Returns whether --like names the file that the stored cluster was made from. */
-static bool is_like_same_file(const struct up *up, const struct raft_spec *stored)
-{
-    return options_given(&up->call->options, "like") && up->file != NULL &&
-           up->file->digest == stored->file;
-}
-
 static bool links_differ(const struct up *up, const struct raft_project_links *stored, char *text,
                          size_t bytes)
 {
@@ -254,7 +167,7 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
                         size_t bytes)
 {
     if (up->program[0] != 0 && !raft_spec_program_is_same(up->program, stored->program)) {
-        if (is_like_same_file(up, stored)) {
+        if (up->like.is_same_server) {
             snprintf(text, bytes, "different arguments after --");
         } else {
             describe_programs(stored->program, up->program, text, bytes);

@@ -6,6 +6,8 @@
 
 #include "base/units.h"
 #include "cluster/cluster_file.h"
+#include "spec/recipe.h"
+#include "spec/summary.h"
 #include "spec/timing.h"
 
 enum { MESSAGE_BYTES = 256, TUNING_TEXT = 128 };
@@ -51,20 +53,13 @@ bool up_tuning_is_open(const struct up *up, const struct raft_spec *stored)
     /* The file of one project must not change the cluster of another. */
     char origin[PATH_MAX];
     bool is_foreign = up->file != NULL && cluster_file_is_foreign(up->call, origin);
-    return raft_spec_kind(stored) == RAFT_KIND_BUILT_IN && !is_foreign;
-}
-
-static void copy_timing(struct raft_spec *to, const struct raft_spec *from)
-{
-    memcpy(to->timing, from->timing, sizeof to->timing);
-    to->election_timeout = from->election_timeout;
-    to->election_timeout_max = from->election_timeout_max;
-    to->heartbeat_interval = from->heartbeat_interval;
+    return !is_foreign &&
+           (raft_spec_kind(stored) == RAFT_KIND_BUILT_IN || raft_recipe_can_change_timing(stored));
 }
 
 void up_tuning_copy(struct raft_spec *to, const struct raft_spec *from)
 {
-    copy_timing(to, from);
+    raft_timing_copy(to, from);
     to->pre_vote = from->pre_vote;
     to->check_quorum = from->check_quorum;
 }
@@ -79,7 +74,7 @@ static bool has_same_timing(const struct raft_spec *one, const struct raft_spec 
 static void apply_file(const struct raft_spec_file *file, struct raft_spec *spec)
 {
     if ((file->given & RAFT_SPEC_GIVEN_TIMING) != 0) {
-        copy_timing(spec, &file->spec);
+        raft_timing_copy(spec, &file->spec);
     }
     if ((file->given & RAFT_SPEC_GIVEN_PRE_VOTE) != 0) {
         spec->pre_vote = file->spec.pre_vote;
@@ -123,9 +118,11 @@ bool up_tuning_apply(const struct up *up, struct raft_spec *spec)
 static const char *describe(const struct raft_spec *spec, char text[TUNING_TEXT])
 {
     char timing[RAFT_TIMING_TEXT];
-    raft_text_format(text, TUNING_TEXT, "timing %s, pre-vote %s and check quorum %s",
-                     raft_timing_text(spec, timing), spec->pre_vote ? "on" : "off",
-                     spec->check_quorum ? "on" : "off");
+    raft_text_format(text, TUNING_TEXT, "timing %s", raft_timing_text(spec, timing));
+    if (!raft_spec_has_servers(spec)) {
+        append(text, TUNING_TEXT, ", pre-vote %s and check quorum %s",
+               spec->pre_vote ? "on" : "off", spec->check_quorum ? "on" : "off");
+    }
     return text;
 }
 
@@ -135,6 +132,7 @@ void up_tuning_require(const struct up *up, const struct raft_spec *former,
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
     must_succeed(call, raft_spec_check(wanted, message, sizeof message), message);
+    must_succeed(call, raft_recipe_check_timing(wanted, message, sizeof message), message);
 
     char text[TUNING_TEXT];
     if (up->runs) {
@@ -142,6 +140,34 @@ void up_tuning_require(const struct up *up, const struct raft_spec *former,
               "cluster %s is running with %s; to change that, stop it with raftctl -c %s down, "
               "which keeps the data, and try again",
               call->paths.name, describe(former, text), call->paths.name);
+    }
+}
+
+/* Says so if the user has asked for a timing that the servers do not get. */
+static void report_on_servers(const struct up *up, const struct raft_spec *spec)
+{
+    const struct call *call = up->call;
+    if (!options_typed(&call->options, "timing") &&
+        (up->file == NULL || !up->file->asks_for_timing)) {
+        return;
+    }
+
+    if (!raft_recipe_takes_timing(spec)) {
+        say(call, "the timing only describes the servers and does not configure them, because the "
+                  "cluster's recipe does not use {election_timeout_ms} (see raftctl help recipes)");
+    } else if (raft_recipe_is_timing_overridden(spec)) {
+        say(call, "a flag or an environment variable of the server overrides the timing");
+    }
+}
+
+void up_tuning_print(const struct call *call)
+{
+    static struct raft_spec spec;
+    must(call_spec(call, &spec));
+
+    char text[RAFT_SUMMARY_TEXT];
+    if (raft_summary_timing_at_start(&spec, text)) {
+        printf("timing: %s\n", text);
     }
 }
 
@@ -154,7 +180,12 @@ void up_tuning_report(const struct up *up, const struct raft_spec *spec, bool ha
             describe(spec, text));
     }
 
-    if (!options_given(&call->options, "timing") || options_typed(&call->options, "timing")) {
+    if (raft_spec_has_servers(spec)) {
+        report_on_servers(up, spec);
+    }
+
+    if (!options_given(&call->options, "timing") || options_typed(&call->options, "timing") ||
+        raft_recipe_takes_timing(spec)) {
         return;
     }
 

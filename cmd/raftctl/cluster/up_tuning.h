@@ -2,7 +2,8 @@
  *
  * The "tuning" of a cluster is its timing, pre-vote and check quorum. The stored data of built-in
  * nodes does not depend on it, so `up` changes it for a stopped cluster. Only an option or an
- * edited cluster file does so. RAFTCTL_TIMING is a default for new clusters.
+ * edited cluster file does so. RAFTCTL_TIMING is a default for new clusters. The timing of servers
+ * can change too, if their recipe passes it to them.
  */
 #ifndef RAFTCTL_UP_TUNING_H
 #define RAFTCTL_UP_TUNING_H
@@ -24,6 +25,9 @@ void up_tuning_require(const struct up *up, const struct raft_spec *former,
 
 /* Says which tuning the cluster has got, or that it ignores RAFTCTL_TIMING. */
 void up_tuning_report(const struct up *up, const struct raft_spec *spec, bool has_changed);
+
+/* Prints the timing of a cluster that this command has started, if it is known. */
+void up_tuning_print(const struct call *call);
 
 void up_tuning_copy(struct raft_spec *to, const struct raft_spec *from);
 

@@ -114,4 +114,7 @@ const char *ask_find_app(const struct call *call);
 /* The part of a command's `check` that concerns --at and --via. */
 void ask_check_nodes(struct call *call);
 
+/* Returns the running node that leads the highest term; 0 = none. Any thread may call this. */
+raft_id ask_find_leader(const struct call *call);
+
 #endif

@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/units.h"
+#include "data/ask.h"
 #include "data/client_pool.h"
 #include "data/workload.h"
 
@@ -33,6 +34,7 @@ struct bench_worker {
 
 struct bench {
     struct bench_plan plan;
+    bool follows_leader; /* Each request names the leader, because a follower may forward it. */
     uint64_t begin_us;
     atomic_uint_fast64_t end_us;      /* later requests are not sent */
     int stop;                         /* eventfd; readable = end_us is earlier than planned */
@@ -97,6 +99,15 @@ static void mark_busy(struct bench *bench)
     }
 }
 
+static void send_workload(struct bench_worker *worker, uint64_t number,
+                          struct raft_client_answer *answer)
+{
+    if (worker->bench->follows_leader) {
+        worker->workload.target.hint = ask_find_leader(worker->bench->pool.call);
+    }
+    workload_send(&worker->workload, number, worker->command, RAFT_COMMAND_BYTES_MAX, answer);
+}
+
 /* Sends the next request and records its outcome. Returns whether it succeeded. */
 static bool send_request(struct bench_worker *worker, uint64_t due_us)
 {
@@ -107,7 +118,7 @@ static bool send_request(struct bench_worker *worker, uint64_t due_us)
     atomic_fetch_add(&bench->sent, 1);
     uint64_t number = kind == BENCH_READ ? WORKLOAD_READ : ++worker->changes;
     mark_busy(bench);
-    workload_send(&worker->workload, number, worker->command, RAFT_COMMAND_BYTES_MAX, &answer);
+    send_workload(worker, number, &answer);
     atomic_fetch_sub(&bench->busy, 1);
 
     /* The latency counts from the time at which the request was due, so it includes any wait for a
@@ -204,7 +215,7 @@ static void open_workers(struct call *call, struct bench *bench)
 static void make_first_change(struct client_thread *thread)
 {
     struct bench_worker *worker = prepare_worker(thread);
-    workload_send(&worker->workload, 1, worker->command, RAFT_COMMAND_BYTES_MAX, &worker->first);
+    send_workload(worker, 1, &worker->first);
 }
 
 /* Makes the first change of each client's key or topic, which shows that the cluster works. The
@@ -249,6 +260,8 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
 {
     struct bench *bench = raft_calloc(1, sizeof *bench);
     bench->plan = *plan;
+    bench->follows_leader = plan->target.only == 0 && plan->target.hint == 0 &&
+                            !raft_view_can(call->view, RAFT_CAN_DEDUPLICATE);
     bench->count = plan->clients * plan->outstanding;
     bench->count_max = plan->clients * plan->outstanding_max;
     bench->workers = raft_calloc(bench->count_max, sizeof *bench->workers);

@@ -62,7 +62,7 @@ const struct command command_bench = {
     .summary = "measure throughput and latency",
     .usage = "",
     .details = "Measures throughput and latency. Percentiles may be up to 1.6% too high. To\n"
-               "measure failovers instead, use `bench failover`.\n"
+               "measure failovers instead, use `bench failover`. Requests go to the leader.\n"
                "\n"
                "By default, each client waits for a response before it sends its next request\n"
                "(closed loop). With `--rate`, requests are scheduled at fixed times (open\n"

@@ -73,11 +73,18 @@ uint32_t failover_find_differing(const struct failover_comparison *all,
 
 void failover_print(const struct call *call, const struct failover_comparison *all);
 
+/* -- result_csv.c -- */
+
+/* Writes one row for each round of each result, with the settings of that result. */
+void failover_write_csv(FILE *file, const struct failover_comparison *all);
+
 /* -- result_json.c -- */
 
 /* Return the first result, or all of them. Both have the comparisons. */
 struct raft_json *failover_json_of_first(const struct failover_comparison *all);
 struct raft_json *failover_json_of_all(const struct failover_comparison *all);
+
+void failover_json_add_round(struct raft_json *json, const struct failover_round *round);
 
 /* Adds the results of a file with either JSON. An error is fatal. */
 void failover_read(const struct call *call, const char *path, struct failover_comparison *all);

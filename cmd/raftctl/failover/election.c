@@ -17,8 +17,15 @@ void failover_election_begin(struct failover_election *election, const struct ra
  * before it. */
 static void take_failover(struct failover_election *election, const struct raft_failover *failover)
 {
-    if (failover->timing == RAFT_FAILOVER_EXACT && failover->begin.ns > election->hit_at) {
+    bool is_better = failover->timing == RAFT_FAILOVER_EXACT || election->may_work_on;
+    if (is_better && failover->begin.ns > election->hit_at) {
         election->hit_at = failover->begin.ns;
+    }
+
+    /* A single voter may have timed out while the leader still worked. */
+    if (election->may_work_on && election->timeout_at < election->hit_at) {
+        election->timeout_at =
+            failover->has_candidate ? failover->begin.ns + failover->candidate_us * 1000 : 0;
     }
 
     election->leader_at = failover->end.ns;
@@ -45,6 +52,10 @@ void failover_election_event(struct failover_election *election, const struct ra
     bool is_election = raft_succession_event(succession, &election->reading, event, event->real);
     const struct raft_reading_node *node = raft_reading_find(&election->reading, event->node);
 
+    if (event->data.change == RAFT_SHM_CHANGE_SUSPENDED) {
+        election->is_spoiled = true;
+    }
+
     /* A new role or a timeout before the fault means that the fault has not caused this
      * election. */
     if (event->seq < election->hit_seq) {
@@ -57,14 +68,18 @@ void failover_election_event(struct failover_election *election, const struct ra
         return;
     }
 
-    /* The round measures the first election among the other nodes. */
-    if (event->node == election->hit || election->leader != 0) {
+    /* The round measures the first election. If the old leader still runs, it may win that. */
+    if (election->leader != 0) {
         return;
     }
 
-    if (is_election) {
+    const struct raft_leadership *winner = &succession->last.new_leader;
+    bool is_new = winner->id != election->hit ||
+                  (election->hit_term != 0 && winner->term > election->hit_term);
+    if (is_election && is_new) {
         take_failover(election, &succession->last);
-    } else if (election->timeout_at == 0 && is_timeout(election, event, node)) {
+    } else if (event->node != election->hit && election->timeout_at == 0 &&
+               is_timeout(election, event, node)) {
         election->timeout_at = event->real;
     }
 }

@@ -8,13 +8,14 @@
 
 #include "view/succession.h"
 
-/* The caller sets the first four fields. */
+/* The caller sets the fields before is_spoiled. */
 struct failover_election {
     raft_id hit;
     raft_term hit_term;
     uint64_t hit_seq;      /* of the command that hit the leader */
     bool reports_timeouts; /* else a timeout shows only as a new candidate */
-    bool is_spoiled;       /* an election had begun before the fault */
+    bool may_work_on;      /* The fault only impairs links, so the leader may stop much later. */
+    bool is_spoiled;       /* an election had begun before the fault, or the machine has slept */
     uint64_t hit_at;
     uint64_t timeout_at;
     uint64_t leader_at;

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -16,28 +17,6 @@ enum {
     STALE_MS = 2000,        /* a stale read may miss a write for so long */
     AFTER_SIGNAL_MS = 2000  /* for reading the keys back */
 };
-
-static const struct failover_fault faults[] = {
-    {.name = "kill", .command = "kill", .ends_process = true},
-    {.name = "stop", .command = "stop", .ends_process = true, .may_hand_over = true},
-    {.name = "pause", .command = "pause"},
-    {.name = "partition", .command = "partition --add isolate"},
-    {.name = "disk",
-     .command = "disk",
-     .argument = "hold",
-     .may_hand_over = true,
-     .holds_disk = true},
-};
-
-const struct failover_fault *failover_find_fault(const char *name)
-{
-    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
-        if (strcmp(faults[i].name, name) == 0) {
-            return &faults[i];
-        }
-    }
-    return NULL;
-}
 
 /* The state of the reads at the end of an experiment. */
 struct write_reader {
@@ -113,11 +92,13 @@ static void begin(struct experiment *run)
 {
     run->before.fault = run->call->view->faults.next_id;
     must(call_target(run->call, "up", &run->before.nodes));
-    failover_writer_open(run->call, &run->writer);
+    failover_writer_open(run->call, &run->writer, (uint32_t)MIN(run->plan.timeout_ms, INT32_MAX));
 
     if (run->subject.scratch_guard != NULL) {
         run->guard = *run->subject.scratch_guard;
-        snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
+        if (run->result->field[0] != 0) {
+            snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
+        }
     } else {
         undo_guard_start(run->call, &run->before, &run->guard);
     }
@@ -130,7 +111,7 @@ static int take_turn(struct experiment *run)
     run->child->guard = &run->guard;
 
     /* A spoiled round adds no result, so it is played again. */
-    while (failover_settle(run) && run->result->count == count) {
+    while (failover_settle(run) && run->result->count == count && failover_place_leader(run)) {
         failover_play_round(run);
 
         /* The cluster is repaired also after an error or a signal. */
@@ -167,7 +148,8 @@ static void finish(struct experiment *run)
     }
 
     failover_show_progress(run, "");
-    snprintf(result->by, sizeof result->by, "%s", run->subject.by->name);
+    const char *by = run->subject.by.name;
+    raft_text_escape((struct raft_span){by, strlen(by)}, result->by, sizeof result->by);
     raft_json_add_string(result->settings, "--by", result->by);
     result->acknowledged = run->writer.acked.count;
     failover_writer_close(&run->writer);

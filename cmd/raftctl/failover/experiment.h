@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The experiment of `raftctl bench failover`. A round waits until the cluster has settled, begins
- * to write, hits the leader, waits for the next leader and the next write, and repairs the old
- * leader. Several clusters take their rounds in turn, so that a change of the machine's load
+ * to write, injects the fault, waits for the next leader and the next write, and undoes the
+ * fault. Several clusters take their rounds in turn, so that a change of the machine's load
  * affects all of them.
  *
  * Faults and repairs are raftctl commands in child processes. The times count from the event of
@@ -13,28 +13,14 @@
 #define RAFTCTL_FAILOVER_EXPERIMENT_H
 
 #include "common/script_child.h"
-#include "failover/result.h"
+#include "failover/fault.h"
 
 enum { FAILOVER_VOTERS_MIN = 3 };
 
-/* A value of --by. undo_faults() must be able to undo its command. */
-struct failover_fault {
-    const char *name;
-    const char *command;  /* the node follows it */
-    const char *argument; /* after the node; NULL = none */
-    bool ends_process;    /* the node needs its files afterwards */
-    bool may_hand_over;   /* a server may name a successor, which then needs no timeout */
-    bool holds_disk;
-};
-
-#define FAILOVER_FAULT_NAMES "kill|stop|pause|partition|disk"
-
-/* Returns NULL if there is none with this name. */
-const struct failover_fault *failover_find_fault(const char *name);
-
 struct failover_plan {
-    const struct failover_fault *by; /* unless --vary gives it */
-    const char *const *command;      /* the user's client, ended by NULL; NULL = none */
+    struct failover_fault by;   /* unless --vary gives it */
+    const char *leader;         /* of --leader; NULL = any node may lead */
+    const char *const *command; /* the user's client, ended by NULL; NULL = none */
     uint32_t times;
     uint64_t timeout_ms; /* of a round, with keep_ms */
     uint64_t keep_ms;    /* the repair waits this long after the election */
@@ -44,8 +30,9 @@ struct failover_plan {
 struct failover_subject {
     struct call *call;
     struct failover_result *result;
-    const struct failover_fault *by;
+    struct failover_fault by;
     const struct raft_process *scratch_guard; /* NULL = it is a cluster of the user */
+    raft_id leader;                           /* before each round; 0 = any node */
     bool can_write;
     bool can_read;
     bool has_stale_reads;

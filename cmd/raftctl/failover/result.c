@@ -13,6 +13,12 @@ const char *const failover_phase_titles[] = {"Time until the first timeout",
                                              "Time until the new leader",
                                              "Time until the next write", "Outage of the command"};
 
+const char *const failover_outcome_names[] = {
+#define X(name, text) [FAILOVER_##name] = text,
+    FAILOVER_OUTCOMES(X)
+#undef X
+};
+
 static int compare_times(const void *one, const void *other)
 {
     double a = *(const double *)one;
@@ -173,29 +179,43 @@ static void describe_writes(const struct failover_result *result, char text[FAIL
 
 const char *failover_verdict(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
-    uint32_t over = 0;
+    uint32_t outcomes[FAILOVER_OUTCOMES_COUNT] = {0};
     uint32_t command_over = 0;
     uint32_t kept_writing = 0;
     uint64_t split_votes = 0;
     bool knows_votes = result->count > 0;
     for (uint32_t i = 0; i < result->count; i++) {
-        if (result->rounds[i].is_over) {
-            over++;
-        }
+        outcomes[result->rounds[i].outcome]++;
         if (isinf(result->rounds[i].ms[FAILOVER_OUTAGE])) {
             command_over++;
         }
-        if (result->rounds[i].has_kept_writing) {
+        if (result->rounds[i].has_kept_writing &&
+            result->rounds[i].outcome != FAILOVER_LEADER_KEPT) {
             kept_writing++;
         }
         knows_votes &= result->rounds[i].split_votes >= 0;
         split_votes += (uint64_t)result->rounds[i].split_votes;
     }
 
-    snprintf(text, FAILOVER_TEXT, "%u %s%s", result->count,
-             strcmp(result->by, "disk") == 0 ? "disk fault" : result->by,
-             raft_plural(result->count));
+    if (strchr(result->by, ' ') != NULL) {
+        raft_text_format(text, FAILOVER_TEXT, "%u round%s of %s", result->count,
+                         raft_plural(result->count), result->by);
+    } else {
+        raft_text_format(text, FAILOVER_TEXT, "%u %s%s", result->count,
+                         strcmp(result->by, "disk") == 0 ? "disk fault" : result->by,
+                         raft_plural(result->count));
+    }
 
+    if (outcomes[FAILOVER_LEADER_KEPT] > 0) {
+        append(text, FAILOVER_TEXT, ", in %u the leader kept working, so there was no failover",
+               outcomes[FAILOVER_LEADER_KEPT]);
+    }
+    if (outcomes[FAILOVER_NO_MAJORITY] > 0) {
+        append(text, FAILOVER_TEXT, ", in %u NO MAJORITY was left, so there was no failover",
+               outcomes[FAILOVER_NO_MAJORITY]);
+    }
+
+    uint32_t over = outcomes[FAILOVER_OVER];
     double limit_s = (double)result->timeout_ms / 1000;
     if (over > 0 && over == result->count && kept_writing == 0) {
         append(text, FAILOVER_TEXT, ", NO RECOVERY within %g s in any round", limit_s);

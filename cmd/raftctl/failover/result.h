@@ -12,7 +12,12 @@
 #include "common/command.h"
 #include "failover/statistics.h"
 
-enum { FAILOVER_ROUNDS_MAX = 5000, FAILOVER_NAME = 64, FAILOVER_TEXT = 256 };
+enum {
+    FAILOVER_ROUNDS_MAX = 5000,
+    FAILOVER_NAME = 64,
+    FAILOVER_FAULT_TEXT = 256,
+    FAILOVER_TEXT = 512
+};
 
 enum failover_phase {
     FAILOVER_TIMEOUT,
@@ -33,12 +38,28 @@ enum failover_method {
     FAILOVER_METHODS
 };
 
+/* How a round has ended. With the last two there was no failover, so the phases have no times. */
+#define FAILOVER_OUTCOMES(X)                                                                       \
+    X(FAILED_OVER, "failover")                                                                     \
+    X(OVER, "over")                                                                                \
+    X(LEADER_KEPT, "leader_kept")                                                                  \
+    X(NO_MAJORITY, "no_majority")
+
+enum failover_outcome {
+#define X(name, text) FAILOVER_##name,
+    FAILOVER_OUTCOMES(X)
+#undef X
+        FAILOVER_OUTCOMES_COUNT
+};
+
+extern const char *const failover_outcome_names[FAILOVER_OUTCOMES_COUNT];
+
 struct failover_round {
     uint64_t seq; /* of the command that hit the leader */
     raft_id hit;
     raft_id leader;      /* the next one; 0 = none was seen */
     int64_t split_votes; /* terms that got no leader; -1 = not known */
-    bool is_over;
+    enum failover_outcome outcome;
     bool has_kept_writing; /* no new leader was seen, but writes were acknowledged to the end */
     double ms[FAILOVER_PHASES];
     double fault_ms; /* from the fault to the beginning of its repair; NAN = not known */
@@ -52,7 +73,7 @@ struct failover_result {
     char began[32];              /* as print_timestamp() writes it; "" = not known */
     struct raft_json *settings;  /* an object of texts; NULL = its file has none */
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
-    char by[32];
+    char by[FAILOVER_FAULT_TEXT];
     char command[FAILOVER_NAME]; /* the program of the user's client; "" = none */
     struct failover_command_runs {
         double normal_ms;       /* the mean of the last run before each fault */

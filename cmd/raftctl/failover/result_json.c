@@ -35,13 +35,14 @@ static void add_text(struct raft_json *json, const char *key, const char *text)
     raft_json_add_string(json, key, text[0] != 0 ? text : NULL);
 }
 
-static void add_round(struct raft_json *json, const struct failover_round *round)
+void failover_json_add_round(struct raft_json *json, const struct failover_round *round)
 {
     raft_json_add_count(json, "seq", round->seq);
     raft_json_add_id(json, "hit", 'n', round->hit);
     raft_json_add_id(json, "leader", 'n', round->leader);
     raft_json_add_known(json, "split_votes", round->split_votes >= 0, round->split_votes);
-    raft_json_add_bool(json, "over", round->is_over);
+    raft_json_add_string(json, "outcome", failover_outcome_names[round->outcome]);
+    raft_json_add_bool(json, "over", round->outcome == FAILOVER_OVER);
     raft_json_add_bool(json, "writes_went_on", round->has_kept_writing);
     raft_json_add_number(json, "fault_ms", round->fault_ms);
 
@@ -125,7 +126,7 @@ static struct raft_json *render_result(const struct failover_result *result)
 
     struct raft_json *rounds = raft_json_add_array(json, "rounds");
     for (uint32_t i = 0; i < result->count; i++) {
-        add_round(raft_json_add_object(rounds, NULL), &result->rounds[i]);
+        failover_json_add_round(raft_json_add_object(rounds, NULL), &result->rounds[i]);
     }
     return json;
 }
@@ -224,6 +225,19 @@ static void read_text(const struct raft_json *json, const char *key, char *text,
     raft_text_escape((struct raft_span){value, strlen(value)}, text, bytes);
 }
 
+static enum failover_outcome read_outcome(const struct raft_json *round)
+{
+    const char *name = raft_json_string(round, "outcome", "");
+    for (enum failover_outcome outcome = 0; outcome < FAILOVER_OUTCOMES_COUNT; outcome++) {
+        if (strcmp(name, failover_outcome_names[outcome]) == 0) {
+            return outcome;
+        }
+    }
+
+    /* A result of version 0.12 has no such field. */
+    return raft_json_bool(round, "over", false) ? FAILOVER_OVER : FAILOVER_FAILED_OVER;
+}
+
 static bool read_result(const struct raft_json *json, struct failover_result *result)
 {
     const struct raft_json *rounds = raft_json_get(json, "rounds");
@@ -263,7 +277,7 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
     for (result->count = 0; is_valid && result->count < raft_json_count(rounds); result->count++) {
         const struct raft_json *from = raft_json_at(rounds, result->count);
         struct failover_round *round = &result->rounds[result->count];
-        round->is_over = raft_json_bool(from, "over", false);
+        round->outcome = read_outcome(from);
         round->has_kept_writing = raft_json_bool(from, "writes_went_on", false);
         round->seq = (uint64_t)raft_json_integer(from, "seq", 0);
         round->hit = raft_text_node(raft_json_string(from, "hit", ""));

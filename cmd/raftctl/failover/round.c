@@ -12,11 +12,13 @@
 #include "base/units.h"
 #include "chaos/setup.h"
 #include "failover/election.h"
+#include "faults/disks.h"
 
 enum {
     FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
     WRITES_BEFORE = 3,     /* in each round, before the fault */
     SUCCESSES_BEFORE = 2,  /* the same for the user's command */
+    KEPT_TIMEOUTS = 4,     /* A leader that a kill or a cut spares is watched for so long. */
     FIRST_RUN_MS = 10000   /* the least time that it gets for its first run */
 };
 
@@ -181,11 +183,11 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
  * is not safe if a node restarts without its state. */
 static void choose_fault(struct experiment *run)
 {
-    if (run->subject.by->ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
+    if (run->subject.by.ends_process && !chaos_has_files(run->call, &run->before.nodes)) {
         failover_show_progress(run, "");
-        call_warn(run->call, "%sthe nodes have stored nothing, so the leader is paused instead",
-                  run->label);
-        run->subject.by = failover_find_fault("pause");
+        call_warn(run->call, "%sthe nodes have stored nothing, so %s paused instead", run->label,
+                  run->subject.by.is_line ? "they are" : "the leader is");
+        run->subject.by = failover_fault_as_pause(run->call, &run->subject.by);
     }
 }
 
@@ -193,13 +195,17 @@ static void choose_fault(struct experiment *run)
 static bool hit_leader(struct experiment *run, struct failover_election *election)
 {
     char line[FAILOVER_TEXT];
-    snprintf(line, sizeof line, "-q %s n%u %s", run->subject.by->command, election->hit,
-             run->subject.by->argument != NULL ? run->subject.by->argument : "");
+    failover_fault_write(&run->subject.by, election->hit, line);
     run->code = undo_run_command(run->call, run->child, line);
 
     const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
     election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
+
+    /* A command has no seq if it had nothing to do, as for a node that was down already. */
+    if (run->code == EXIT_DONE && run->child->signal == 0 && election->hit_seq == 0) {
+        return failover_fail(run, EXIT_REFUSED, "the fault has changed nothing");
+    }
     return run->code == EXIT_DONE;
 }
 
@@ -221,7 +227,7 @@ struct writes_seen {
 static bool shows_timeout(const struct experiment *run, const struct failover_election *election)
 {
     /* A server does not report that it hands over, and its successor then needs no timeout. */
-    if (run->subject.by->may_hand_over && raft_view_has_servers(run->call->view)) {
+    if (run->subject.by.may_hand_over && raft_view_has_servers(run->call->view)) {
         return false;
     }
 
@@ -233,18 +239,29 @@ static bool shows_timeout(const struct experiment *run, const struct failover_el
     return election->leader == 0 && !run->subject.may_hide_followers;
 }
 
-/* With has_late_roles, the election is timed only if there are no writes to time. */
-static void add_round(struct experiment *run, const struct failover_election *election,
-                      struct writes_seen writes, bool has_late_roles)
+/* Adds a round without any time. */
+static struct failover_round *add_round(struct experiment *run,
+                                        const struct failover_election *election,
+                                        enum failover_outcome outcome)
 {
-    const struct raft_view *view = run->call->view;
     struct failover_round *round = &run->result->rounds[run->result->count++];
     *round = (struct failover_round){.seq = election->hit_seq,
                                      .hit = election->hit,
                                      .leader = election->leader,
                                      .split_votes = -1,
-                                     .has_kept_writing = writes.went_on,
+                                     .outcome = outcome,
                                      .ms = {NAN, NAN, NAN, NAN}};
+    run->spoiled = 0;
+    return round;
+}
+
+/* With has_late_roles, the election is timed only if there are no writes to time. */
+static void time_round(struct experiment *run, const struct failover_election *election,
+                       struct writes_seen writes, bool has_late_roles)
+{
+    const struct raft_view *view = run->call->view;
+    struct failover_round *round = add_round(run, election, FAILOVER_FAILED_OVER);
+    round->has_kept_writing = writes.went_on;
 
     if (!has_late_roles) {
         round->split_votes = failover_election_split_votes(election, view->term, view->leader != 0);
@@ -261,7 +278,11 @@ static void add_round(struct experiment *run, const struct failover_election *el
         round->ms[FAILOVER_WRITE] = phase_ms(run, election, writes.next_at);
     }
 
-    round->is_over = isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE]);
+    if (isinf(round->ms[FAILOVER_LEADER]) || isinf(round->ms[FAILOVER_WRITE])) {
+        round->outcome = FAILOVER_OVER;
+    } else if (writes.went_on) {
+        round->outcome = FAILOVER_LEADER_KEPT; /* in spite of a fault that should have stopped it */
+    }
 }
 
 static void show_round(struct experiment *run, const struct failover_round *round)
@@ -269,10 +290,22 @@ static void show_round(struct experiment *run, const struct failover_round *roun
     char text[FAILOVER_TEXT];
     char time[FAILOVER_TEXT];
     enum failover_phase last = run->plan.command != NULL ? FAILOVER_OUTAGE : FAILOVER_WRITE;
-    raft_text_format(text, sizeof text, "%u/%u  %s%s n%u", run->result->count, run->plan.times,
-                     run->label, run->subject.by->name, round->hit);
+    enum failover_phase first = FAILOVER_OUTAGE;
+    raft_text_format(text, sizeof text, "%u/%u  %s%s", run->result->count, run->plan.times,
+                     run->label, run->subject.by.name);
+    if (!run->subject.by.is_line) {
+        append(text, sizeof text, " n%u", round->hit);
+    }
 
-    for (enum failover_phase phase = FAILOVER_LEADER; phase <= last; phase++) {
+    if (round->outcome == FAILOVER_LEADER_KEPT) {
+        append(text, sizeof text, "  n%u kept working", round->hit);
+    } else if (round->outcome == FAILOVER_NO_MAJORITY) {
+        append(text, sizeof text, "  no majority");
+    } else {
+        first = FAILOVER_LEADER;
+    }
+
+    for (enum failover_phase phase = first; phase <= last; phase++) {
         append(text, sizeof text, "  %s %s", failover_phase_names[phase],
                failover_time_text(round->ms[phase], time));
     }
@@ -288,7 +321,7 @@ static bool have_writes_gone_on(struct experiment *run, const struct failover_el
     }
 
     /* After other faults, an answer of another node proves a leader that was not seen. */
-    if (written_at != 0 && !run->subject.by->holds_disk) {
+    if (written_at != 0 && !run->subject.by.hits_disk) {
         return false;
     }
 
@@ -307,12 +340,74 @@ static bool follow_election(const struct experiment *run, struct failover_electi
     return !election->is_spoiled && election->hit_at != 0 && cursor->lost == 0;
 }
 
+/* Returns whether the fault has left too few voters that run, store and reach each other. */
+static bool lacks_majority(const struct experiment *run)
+{
+    const struct raft_view *view = run->call->view;
+    struct raft_reach reach;
+    raft_view_reach(view, &reach);
+
+    /* Only a line can hit more than one node. A node that is restarted may still vote in time. */
+    if (!run->subject.by.is_line || raft_view_has_unknown_voters(view)) {
+        return false;
+    }
+
+    reach.able = 0;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_halted =
+            node->process == RAFT_SHM_PROCESS_DOWN || node->process == RAFT_SHM_PROCESS_PAUSED;
+        if (!is_halted && !raft_faults_hold_disk(&view->faults, view->now, node->slot)) {
+            raft_reach_enable(&reach, node->id);
+        }
+    }
+    return !raft_reach_can_elect(&reach);
+}
+
+/* Returns whether the old leader has worked until now, and will go on. A slow disk or a bad link
+ * may depose it at any time, so for these only the end of the round tells. */
+static bool has_kept_leader(struct experiment *run, const struct failover_election *election,
+                            uint64_t begun, uint64_t now)
+{
+    const struct failover_fault *by = &run->subject.by;
+    if (election->leader != 0 || election->succession.is_out ||
+        election->succession.leader.id != election->hit) {
+        return false;
+    }
+
+    uint64_t watch = KEPT_TIMEOUTS * run->call->view->cluster.election_timeout * 1000;
+    bool is_settled = !by->hits_disk && !by->impairs_links && now > begun + watch;
+    if (!is_settled && !isinf(phase_ms(run, election, now))) {
+        return false;
+    }
+
+    /* A time limit below an election timeout shows nothing. */
+    uint64_t last_quarter = now - (now - begun) / 4;
+    return now > begun + watch / KEPT_TIMEOUTS &&
+           (!run->subject.can_write || failover_writer_last(&run->writer) > last_quarter);
+}
+
+/* Returns when the first write after the failover was acknowledged; 0 = not yet. */
+static uint64_t find_next_write(struct experiment *run, const struct failover_election *election,
+                                uint64_t begun)
+{
+    /* The old leader may have committed an earlier write, although another node answers it. */
+    struct failover_span after = {
+        .begun = begun, .ended = election->leader != 0 ? election->leader_at : UINT64_MAX};
+
+    /* If it may have gone on working after the fault, only the writes after the election count. */
+    if (election->may_work_on || election->leader == election->hit) {
+        after.begun = after.ended;
+    }
+    return failover_writer_find(&run->writer, after,
+                                election->leader == election->hit ? 0 : election->hit);
+}
+
 /* Follows the failover to its end, and adds the round unless it is spoiled. */
 static void measure(struct experiment *run, struct failover_election *election,
                     struct raft_shm_cursor *cursor, bool has_late_roles)
 {
-    /* The old leader may have committed an earlier write, although another node answers it. */
-    struct failover_span after = {.begun = raft_shm_wall(run->call->shm)};
+    uint64_t begun = raft_shm_wall(run->call->shm);
 
     while (failover_look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
@@ -321,18 +416,23 @@ static void measure(struct experiment *run, struct failover_election *election,
             return;
         }
 
-        after.ended = election->leader != 0 ? election->leader_at : UINT64_MAX;
-        uint64_t written_at = failover_writer_find(&run->writer, after);
-        bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
-        bool is_over = isinf(phase_ms(run, election, now));
-        if (!is_done && !is_over) {
-            continue;
+        if (election->leader == 0 && lacks_majority(run)) {
+            add_round(run, election, FAILOVER_NO_MAJORITY);
+            return;
+        }
+        if (has_kept_leader(run, election, begun, now)) {
+            add_round(run, election, FAILOVER_LEADER_KEPT)->has_kept_writing =
+                run->subject.can_write;
+            return;
         }
 
-        run->spoiled = 0;
-        bool went_on = have_writes_gone_on(run, election, written_at, after.begun, now);
-        add_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
-        return;
+        uint64_t written_at = find_next_write(run, election, begun);
+        bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
+        if (is_done || isinf(phase_ms(run, election, now))) {
+            bool went_on = have_writes_gone_on(run, election, written_at, begun, now);
+            time_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
+            return;
+        }
     }
 }
 
@@ -360,7 +460,8 @@ void failover_play_round(struct experiment *run)
     struct failover_election election = {
         .hit = leader->id,
         .hit_term = raft_view_knows(leader, RAFT_KNOWN_TERM) ? leader->node.term : 0,
-        .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT)};
+        .reports_timeouts = raft_view_can(view, RAFT_CAN_REPORT),
+        .may_work_on = run->subject.by.impairs_links};
     failover_election_begin(&election, view);
 
     bool has_late_roles = run->subject.has_late_roles && raft_view_is_polled(leader);
@@ -385,7 +486,7 @@ void failover_play_round(struct experiment *run)
     /* The fault comes at a random point of the heartbeat interval, as a real one does. */
     if (failover_look_after(run, raft_random_system() % (period + 1)) &&
         hit_leader(run, &election)) {
-        run->writer.is_disk_held = run->subject.by->holds_disk;
+        run->writer.is_disk_held = run->subject.by.hits_disk;
         measure(run, &election, &cursor, has_late_roles);
     }
 
@@ -394,9 +495,19 @@ void failover_play_round(struct experiment *run)
         keep_fault(run, &election);
         if (run->plan.command != NULL) {
             round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
-            count_runs(run, election.hit_at);
         }
         round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / NS_PER_MS;
+
+        /* The clock of these times has run while the machine slept. */
+        (void)follow_election(run, &election, &cursor);
+        if (election.is_spoiled) {
+            run->result->count = count;
+            return;
+        }
+
+        if (run->plan.command != NULL) {
+            count_runs(run, election.hit_at);
+        }
         show_round(run, round);
     }
 }

@@ -2,10 +2,10 @@
  *
  * The state that the files of an experiment (experiment.h) share.
  *
- * To "hit" the leader is to apply the fault to it. A cluster has "settled" when all nodes follow
- * one leader. A round is "over" if it has passed its time limit. It is "spoiled", and played again,
- * if it cannot be timed, as when an election began before the fault. The "guard" is a process that
- * repairs the cluster if this one is killed.
+ * To "hit" the leader is to inject the fault, even if that spares the leader. A cluster has
+ * "settled" when all nodes follow one leader. A round is "over" if it has passed its time limit. It
+ * is "spoiled", and played again, if it cannot be timed, as when an election began before the
+ * fault. The "guard" is a process that repairs the cluster if this one is killed.
  */
 #ifndef RAFTCTL_FAILOVER_RUN_H
 #define RAFTCTL_FAILOVER_RUN_H
@@ -45,6 +45,7 @@ bool failover_look(struct experiment *run);
 uint64_t failover_patience_ms(const struct experiment *run);
 raft_id failover_find_leader(const struct experiment *run);
 bool failover_settle(struct experiment *run);
+bool failover_place_leader(struct experiment *run);
 
 /* round.c */
 void failover_check_command(struct experiment *run);

@@ -16,6 +16,7 @@ enum {
     LOOK_MS = 20,          /* between two looks at the cluster; no figure depends on it */
     PATIENCE_MS = 30000,   /* the least time that a cluster gets to settle */
     CATCH_UP_TIMEOUTS = 4, /* a follower may never show its role or the last commit index */
+    TRANSFERS_MAX = 5,     /* before one round */
     TIE_TIMEOUTS = 5       /* without a leader, before break_tie() */
 };
 
@@ -224,4 +225,35 @@ bool failover_settle(struct experiment *run)
         }
     }
     return false;
+}
+
+/* Makes the node of --leader lead a settled cluster, and waits until it has settled again. */
+bool failover_place_leader(struct experiment *run)
+{
+    raft_id wanted = run->subject.leader;
+    char name[16];
+    char message[FAILOVER_TEXT] = "";
+    snprintf(name, sizeof name, "n%u", wanted);
+    char *argv[] = {"raftctl", "-c", run->call->paths.name, "transfer", name, NULL};
+
+    for (uint32_t transfers = 0; wanted != 0 && run->followed.leader != wanted; transfers++) {
+        if (transfers == TRANSFERS_MAX) {
+            char why[2 * FAILOVER_TEXT];
+            raft_text_format(why, sizeof why, "cannot make %s the leader: %s", name, message);
+            return failover_fail(run, EXIT_NOT_LIVE, why);
+        }
+
+        /* A transfer fails if the node needs more than an election timeout to catch up. */
+        int code = script_child_run(run->child, argv, message, sizeof message);
+        if (code >= 0) {
+            const char *said = code == EXIT_DONE ? "it loses its role again" : run->child->output;
+            raft_text_format(message, sizeof message, "%.*s", (int)strcspn(said, "\n"), said);
+        }
+
+        run->followed.leader = 0;
+        if (!failover_settle(run)) {
+            return false;
+        }
+    }
+    return true;
 }

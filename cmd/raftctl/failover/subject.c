@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds out whether a cluster is fit for `bench failover`, what it shows, and its settings. */
+#include <inttypes.h>
 #include <math.h>
 #include <string.h>
 
@@ -56,10 +57,61 @@ static int check_cluster(const struct failover_subject *subject)
     return EXIT_DONE;
 }
 
+static int check_fault(const struct failover_subject *subject)
+{
+    if (subject->by.needs_disk_faults) {
+        disk_faults_require(subject->call);
+    }
+
+    const char *client = failover_fault_find_client(&subject->by, &subject->call->view->clients);
+    if (client != NULL) {
+        return complain(subject->call, EXIT_USAGE,
+                        "--by names the client %s, but a round can only hit nodes", client);
+    }
+    return EXIT_DONE;
+}
+
+static bool can_transfer(const struct raft_spec *spec)
+{
+    static struct raft_recipe recipe;
+    char why[256];
+    if (!raft_spec_is_foreign(spec)) {
+        return true;
+    }
+
+    return raft_recipe_read(spec, "recipe", &recipe, why, sizeof why) == RAFT_OK &&
+           raft_recipe_names_successor(&recipe);
+}
+
+/* Looks up the node of --leader. Returns an exit code. */
+static int find_leader(struct failover_subject *subject, const struct raft_spec *spec,
+                       const char *name)
+{
+    const struct call *call = subject->call;
+    if (!can_transfer(spec)) {
+        return complain(call, EXIT_REFUSED,
+                        "--leader requires nodes that can transfer their leadership: built-in or "
+                        "embedded nodes, or a recipe whose transfer step names the new leader");
+    }
+
+    int code = call_node(call, name, &subject->leader);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    const struct raft_view_node *node = raft_view_find(call->view, subject->leader);
+    if (node == NULL || !raft_view_is_up(node) || !raft_view_is_voter(node)) {
+        return complain(call, EXIT_REFUSED,
+                        "--leader: n%u is not a running voter, so it cannot lead", subject->leader);
+    }
+    return EXIT_DONE;
+}
+
 /* Writes "5 nodes, election timeout 150-155 ms, heartbeat 75 ms, no pre-vote". */
-static void describe_setting(const struct call *call, const struct raft_spec *spec,
+static void describe_setting(const struct failover_subject *subject, const struct raft_spec *spec,
                              char text[FAILOVER_TEXT])
 {
+    const struct call *call = subject->call;
     const struct raft_view *view = call->view;
     struct raft_summary summary = raft_summary_read(&call->paths);
     char words[RAFT_SUMMARY_TEXT];
@@ -72,8 +124,17 @@ static void describe_setting(const struct call *call, const struct raft_spec *sp
         raft_text_escape((struct raft_span){summary.program, strlen(summary.program)}, words,
                          sizeof words);
         append(text, FAILOVER_TEXT, " of %s", words);
-    } else {
+    }
+
+    /* Only a temporary cluster is known to have the environment of this process. */
+    if (subject->scratch_guard != NULL && raft_summary_timing_at_start(spec, words)) {
+        append(text, FAILOVER_TEXT, ", %s", words);
+    } else if (summary.timing[0] != 0 && !raft_recipe_is_timing_overridden(spec)) {
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
+    }
+
+    if (spec->network_count > 0) {
+        append(text, FAILOVER_TEXT, "; on the network of its cluster file");
     }
 
     if (raft_view_reads_traffic(view)) {
@@ -98,15 +159,35 @@ static void note_faults(const struct raft_view *view, struct failover_result *re
     raft_json_add_string(result->settings, "faults", text[0] != 0 ? text + strlen("; ") : "none");
 }
 
-static void note_settings(const struct call *call, const struct raft_spec *spec,
-                          struct failover_result *result)
+/* Replaces the assumed timing of servers by the one that a temporary cluster has passed to them. */
+static void note_timing(const struct raft_spec *spec, struct failover_result *result)
 {
+    char text[FAILOVER_NAME];
+    if (!raft_recipe_takes_timing(spec) || raft_recipe_is_timing_overridden(spec)) {
+        return;
+    }
+
+    snprintf(text, sizeof text, "%" PRIu64, spec->election_timeout / 1000);
+    raft_json_add_string(result->settings, "election_timeout_ms", text);
+    if (raft_recipe_takes_heartbeat(spec)) {
+        snprintf(text, sizeof text, "%" PRIu64, spec->heartbeat_interval / 1000);
+        raft_json_add_string(result->settings, "heartbeat_ms", text);
+    }
+}
+
+static void note_settings(const struct failover_subject *subject, const struct raft_spec *spec)
+{
+    const struct call *call = subject->call;
+    struct failover_result *result = subject->result;
     const struct raft_view *view = call->view;
     char text[FAILOVER_TEXT];
     snprintf(result->cluster, sizeof result->cluster, "%s", call->paths.name);
     print_timestamp(raft_clock_read(CLOCK_REALTIME), result->began, sizeof result->began);
-    describe_setting(call, spec, result->setting);
+    describe_setting(subject, spec, result->setting);
     result->settings = raft_variant_settings(spec);
+    if (subject->scratch_guard != NULL) {
+        note_timing(spec, result);
+    }
 
     snprintf(text, sizeof text, "%u", view->nodes_count);
     if (view->voters_up < view->nodes_count) {
@@ -114,6 +195,12 @@ static void note_settings(const struct call *call, const struct raft_spec *spec,
     }
     raft_json_add_string(result->settings, "nodes", text);
     note_faults(view, result);
+
+    if (subject->leader != 0) {
+        snprintf(text, sizeof text, "n%u", subject->leader);
+        raft_json_add_string(result->settings, "--leader", text);
+        append(result->setting, sizeof result->setting, "; %s leads before each round", text);
+    }
 
     snprintf(text, sizeof text, "%g s", (double)(result->timeout_ms - result->keep_ms) / 1000);
     raft_json_add_string(result->settings, "--timeout", text);
@@ -222,8 +309,12 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
     }
 
     must(call_spec(call, &spec));
-    if (subject->by->holds_disk) {
-        disk_faults_require(call);
+    code = check_fault(subject);
+    if (code == EXIT_DONE && plan->leader != NULL) {
+        code = find_leader(subject, &spec, plan->leader);
+    }
+    if (code != EXIT_DONE) {
+        return code;
     }
 
     subject->can_write = true;
@@ -240,7 +331,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
         is_program || raft_view_reads_traffic(call->view) || raft_recipe_is_etcd(&spec);
     subject->result->method = reads_messages ? FAILOVER_FROM_VOTE : FAILOVER_FROM_ROLE;
 
-    note_settings(call, &spec, subject->result);
+    note_settings(subject, &spec);
     note_tuning(&spec, subject->result);
     if (plan->command != NULL) {
         note_command(plan->command, subject->result);

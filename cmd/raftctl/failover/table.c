@@ -24,6 +24,7 @@ static void print_one(const struct call *call, const struct failover_result *res
     }
     table_print(&table, stdout, call->colour);
 
+    puts(result->setting);
     puts(failover_clients(result, text));
     if (result->command[0] != 0) {
         puts(failover_runs_text(result, text));

@@ -9,6 +9,8 @@
 #include "common/disk_faults.h"
 #include "failover/scratch.h"
 #include "faults/split.h"
+#include "spec/recipe.h"
+#include "spec/timing.h"
 #include "spec/variant.h"
 
 /* Has the cluster file made this fault? Only those are copied. */
@@ -51,15 +53,16 @@ static void warn_of_faults(const struct call *call, const struct raft_spec *spec
     }
 }
 
-/* Reads -f FILE, else the current cluster, else what `up` would start. */
-static void read_original(const struct call *call, struct raft_spec *spec)
+/* Reads -f FILE and --like, else the current cluster, else what `up` would start. Returns whether a
+ * file asks for its timing. */
+static bool read_original(const struct call *call, struct raft_spec *spec)
 {
     char message[512] = "";
-    bool has_file = options_given(&call->options, "file");
+    bool has_file = options_given(&call->options, "file") || options_given(&call->options, "like");
     if (!has_file && call_exists(call)) {
         must(call_spec(call, spec));
         warn_of_faults(call, spec);
-        return;
+        return false;
     }
 
     if (!has_file && options_typed(&call->options, "cluster")) {
@@ -68,26 +71,38 @@ static void read_original(const struct call *call, struct raft_spec *spec)
               call->paths.name);
     }
 
-    const char *path = cluster_file_path(call);
+    const char *path = cluster_file_like(call);
     struct raft_spec_options options = {.name = call->paths.name};
     if (path != NULL) {
-        options.file = cluster_file_read(call, path, true);
+        options.file = cluster_file_read_like(call, path, true);
         options.restart_crash = options.file->spec.restart_crash;
     } else {
         options.nodes = FAILOVER_VOTERS_MIN;
     }
 
     must_succeed(call, raft_spec_fill(&options, spec, message, sizeof message), message);
+    return options.file != NULL && options.file->asks_for_timing;
+}
+
+/* In a list of faults, the commas of "kill n1,n2" separate nodes. */
+static bool ends_value(const char *at, bool are_faults)
+{
+    if (*at != ',') {
+        return false;
+    }
+
+    const char *next = at + 1 + strspn(at + 1, " ");
+    return !are_faults || strchr("'\"", *next) != NULL || failover_fault_begins(next);
 }
 
 /* Returns the length of the first value. A comma in brackets or quotes is part of it. */
-static size_t measure_value(const char *list)
+static size_t measure_value(const char *list, bool are_faults)
 {
     int depth = 0;
     char quote = 0;
     const char *at = list;
 
-    for (; *at != 0 && (*at != ',' || depth > 0 || quote != 0); at++) {
+    for (; *at != 0 && (!ends_value(at, are_faults) || depth > 0 || quote != 0); at++) {
         if (*at == quote) {
             quote = 0;
         } else if (quote != 0) {
@@ -104,54 +119,96 @@ static size_t measure_value(const char *list)
     return (size_t)(at - list);
 }
 
-static void set_value(const struct call *call, const char *field, const char *value,
-                      struct raft_spec *variant)
+/* Lets the nodes run a server. With keeps_timing it gets their timing, if its recipe can pass it.
+ */
+static void set_server(const struct call *call, const char *like, bool keeps_timing,
+                       struct raft_spec *variant)
+{
+    static struct raft_spec server;
+    if (strcmp(like, "raftctl") == 0) {
+        raft_variant_set_server(variant, NULL);
+        return;
+    }
+
+    server = cluster_file_read(call, cluster_file_recipe(call, like), false)->spec;
+    if (keeps_timing && raft_recipe_takes_timing(&server)) {
+        raft_timing_copy(&server, variant);
+    }
+    raft_variant_set_server(variant, &server);
+}
+
+/* `label` begins the message of an error. */
+static void check_variant(const struct call *call, const char *label,
+                          const struct raft_spec *variant)
 {
     static struct raft_spec made;
     char why[2048] = "";
-    enum raft_error error = RAFT_OK;
-    bool is_like = strcmp(field, "like") == 0;
-    if (is_like && strcmp(value, "raftctl") == 0) {
-        raft_variant_set_server(variant, NULL);
-    } else if (is_like) {
-        const char *path = cluster_file_recipe(call, value);
-        raft_variant_set_server(variant, &cluster_file_read(call, path, false)->spec);
-    } else if (strcmp(field, "by") != 0) {
-        error = raft_variant_set(variant, field, value, why, sizeof why);
-    }
-
-    if (error == RAFT_OK) {
-        error = raft_variant_make(variant, call->paths.name, &made, why, sizeof why);
-    }
-    if (error == RAFT_OK) {
-        error = disk_faults_check(&made, why, sizeof why);
-    }
-    if (error != RAFT_OK) {
-        fatal(call, EXIT_USAGE, "--vary %s=%s: %s", field, value, why);
+    if (raft_variant_make(variant, call->paths.name, &made, why, sizeof why) != RAFT_OK ||
+        disk_faults_check(&made, why, sizeof why) != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "%s%s", label, why);
     }
 
     if (made.nodes_count < FAILOVER_VOTERS_MIN) {
-        fatal(call, EXIT_REFUSED, "--vary %s=%s: a failover needs %d voters, not %u", field, value,
+        fatal(call, EXIT_REFUSED, "%sa failover needs %d voters, not %u", label,
               FAILOVER_VOTERS_MIN, made.nodes_count);
     }
 }
 
-static const struct failover_fault *read_fault(const struct call *call, const char *value)
+/* Removes the quotes around a value. */
+static void unquote(char *value)
 {
-    if (options_given(&call->options, "by")) {
-        fatal(call, EXIT_USAGE, "--by cannot be used with --vary by=...");
+    size_t bytes = strlen(value);
+    if (bytes >= 2 && strchr("'\"", value[0]) != NULL && value[bytes - 1] == value[0]) {
+        memmove(value, value + 1, bytes - 2);
+        value[bytes - 2] = 0;
     }
-    if (failover_find_fault(value) == NULL) {
-        fatal(call, EXIT_USAGE, "--vary by=%s: expected " FAILOVER_FAULT_NAMES, value);
-    }
-    return failover_find_fault(value);
 }
 
-void failover_vary_read(const struct call *call, const struct failover_plan *plan,
+/* What all variants share. */
+struct original {
+    struct raft_spec spec;
+    struct failover_fault by;
+    bool asks_for_timing;
+};
+
+/* Adds a variant and its result. Without --vary, all->field is "" and the value only a name. */
+static void add_variant(const struct call *call, const struct original *original, char *value,
                         struct failover_variants *variants, struct failover_comparison *all)
 {
-    static struct raft_spec original;
-    char value[RAFT_SPEC_PROGRAM_BYTES];
+    const char *field = all->field;
+    struct raft_spec *variant = &variants->specs[variants->count];
+    struct failover_fault *by = &variants->faults[variants->count++];
+    char label[2 * FAILOVER_TEXT] = "";
+    char why[2048] = "";
+    *variant = original->spec;
+    *by = original->by;
+
+    if (field[0] != 0) {
+        raft_text_format(label, sizeof label, "--vary %s=%s: ", field, value);
+    }
+
+    if (strcmp(field, "by") == 0) {
+        unquote(value);
+        *by = failover_fault_read(call, "--vary by=", value);
+    }
+    variant->disk_faults |= by->needs_disk_faults;
+
+    if (strcmp(field, "like") == 0) {
+        set_server(call, value, original->asks_for_timing, variant);
+    } else if (field[0] != 0 && strcmp(field, "by") != 0 &&
+               raft_variant_set(variant, field, value, why, sizeof why) != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "%s%s", label, why);
+    }
+    check_variant(call, label, variant);
+
+    struct failover_result *result = &all->results[all->count++];
+    raft_text_escape((struct raft_span){value, strlen(value)}, result->name, sizeof result->name);
+    memcpy(result->field, all->field, sizeof result->field);
+}
+
+/* Reads the field of --vary into `all`. Returns the "=" after it. */
+static const char *read_field(const struct call *call, struct failover_comparison *all)
+{
     const char *text = options_text(&call->options, "vary", "");
     const char *at = strchr(text, '=');
     if (at == NULL || at == text) {
@@ -160,12 +217,34 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
     }
     raft_text_format(all->field, sizeof all->field, "%.*s", (int)(at - text), text);
 
-    read_original(call, &original);
-    raft_variant_begin(&original);
+    bool has_option = strcmp(all->field, "by") == 0 || strcmp(all->field, "like") == 0;
+    if (has_option && options_given(&call->options, all->field)) {
+        fatal(call, EXIT_USAGE, "--%s cannot be used with --vary %s=...", all->field, all->field);
+    }
+    return at;
+}
+
+void failover_vary_read(const struct call *call, const struct failover_plan *plan,
+                        struct failover_variants *variants, struct failover_comparison *all)
+{
+    static struct original original;
+    char value[RAFT_SPEC_PROGRAM_BYTES];
+    const char *at = options_given(&call->options, "vary") ? read_field(call, all) : NULL;
+
+    original.by = plan->by;
+    original.asks_for_timing = read_original(call, &original.spec);
+    raft_variant_begin(&original.spec);
+
+    if (at == NULL) {
+        const char *file = options_text(&call->options, "file", "");
+        snprintf(value, sizeof value, "%s", options_text(&call->options, "like", basename(file)));
+        add_variant(call, &original, value, variants, all);
+        return;
+    }
 
     while (*at != 0) {
         at += 1 + strspn(at + 1, " ");
-        size_t bytes = measure_value(at);
+        size_t bytes = measure_value(at, strcmp(all->field, "by") == 0);
         if (bytes == 0) {
             fatal(call, EXIT_USAGE, "--vary %s: value %u is empty", all->field,
                   variants->count + 1);
@@ -180,17 +259,7 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
         }
 
         snprintf(value, sizeof value, "%.*s", (int)bytes, at);
-        const struct failover_fault *by =
-            strcmp(all->field, "by") == 0 ? read_fault(call, value) : plan->by;
-        struct raft_spec *variant = &variants->specs[variants->count];
-        struct failover_result *result = &all->results[all->count++];
-        variants->faults[variants->count++] = by;
-        *variant = original;
-        variant->disk_faults |= by->holds_disk;
-        set_value(call, all->field, value, variant);
-
-        raft_text_escape((struct raft_span){value, bytes}, result->name, sizeof result->name);
-        memcpy(result->field, all->field, sizeof result->field);
+        add_variant(call, &original, value, variants, all);
         at += bytes;
     }
 }
@@ -209,7 +278,8 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
                                                 .result = &all->results[i],
                                                 .by = variants->faults[i],
                                                 .scratch_guard = &scratches[i].guard};
-        say(call, "starting a temporary cluster with %s=%s", all->field, all->results[i].name);
+        char label[FAILOVER_TEXT];
+        say(call, "starting a temporary cluster with %s", failover_label(&all->results[i], label));
         code = scratch_start(call, &variants->specs[i], &child, &scratches[i]);
         if (child.signal != 0) {
             code = EXIT_SIGNAL + child.signal;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * `raftctl bench failover --vary FIELD=A,B`: one scratch cluster for each value.
+ * `raftctl bench failover --vary FIELD=A,B`: one scratch cluster for each value. Without --vary, -f
+ * and --like describe a single one.
  */
 #ifndef RAFTCTL_FAILOVER_VARY_H
 #define RAFTCTL_FAILOVER_VARY_H
@@ -11,7 +12,7 @@
 struct failover_variants {
     uint32_t count;
     struct raft_spec specs[FAILOVER_RESULTS_MAX];
-    const struct failover_fault *faults[FAILOVER_RESULTS_MAX];
+    struct failover_fault faults[FAILOVER_RESULTS_MAX];
 };
 
 /* Reads and checks all values, and begins `all` with an empty result for each. It starts nothing.

@@ -23,6 +23,7 @@ struct failover_writer {
     char app[16];
     struct raft_span own_command; /* see struct workload */
     uint64_t opened;
+    uint32_t limit_ms; /* of a round */
     bool is_server;
     raft_id leader; /* the one that this round hits */
     struct client_pool pool;
@@ -39,7 +40,8 @@ struct failover_writer {
     char why[ASK_REASON_BYTES]; /* of the last failure */
 };
 
-void failover_writer_open(struct call *call, struct failover_writer *writer); /* fatal on error */
+/* An error is fatal. */
+void failover_writer_open(struct call *call, struct failover_writer *writer, uint32_t limit_ms);
 void failover_writer_close(struct failover_writer *writer);
 
 void failover_writer_start(struct failover_writer *writer, raft_id leader);
@@ -51,9 +53,10 @@ size_t failover_writer_count(struct failover_writer *writer);
 /* Returns when the last acknowledged write began; 0 = there is none. */
 uint64_t failover_writer_last(struct failover_writer *writer);
 
-/* Returns when another node than the leader first acknowledged a write that began after
- * after.begun, or ended after after.ended. 0 = not yet. */
-uint64_t failover_writer_find(struct failover_writer *writer, struct failover_span after);
+/* Returns when a node other than `except` first acknowledged a write that began after after.begun,
+ * or ended after after.ended. 0 = not yet. */
+uint64_t failover_writer_find(struct failover_writer *writer, struct failover_span after,
+                              raft_id except);
 
 /* Sends a get while no thread runs, and puts the outcome into it. False: no answer. */
 bool failover_writer_read(struct failover_writer *writer, struct client_request *get,

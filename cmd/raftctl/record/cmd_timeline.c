@@ -2,10 +2,13 @@
  *
  * timeline: one strip per node with its role and term over time, the failovers and the outages.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/command.h"
+#include "common/csv.h"
 #include "common/print.h"
 #include "common/run.h"
 #include "record/incident_table.h"
@@ -20,6 +23,7 @@ static const struct option_row timeline_options[] = {
      .metavar = "T",
      .help = "show only the most recent period of this length"},
     PREVIOUS_OPTION,
+    ONCE_OPTION(0, "report", "FILE", "files", "also write one row for each outage to FILE.csv"),
     {.kind = OPTION_END},
 };
 
@@ -76,6 +80,11 @@ static void print_json(const struct call *call, const struct raft_timeline *time
         }
     }
 
+    if (raft_timeline_known(timeline) > timeline->begin) {
+        call_warn(call,
+                  "the run has too many nodes or role changes, so its oldest spans are omitted");
+    }
+
     raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
     const struct raft_outage_list outages = raft_timeline_outages(timeline, call->view);
     raft_timeline_add_outages(timeline, &outages, json);
@@ -104,8 +113,75 @@ static void read_run(struct call *call, struct raft_timeline *timeline,
     raft_archive_close(&archive);
 }
 
+static void omit_forgotten(const struct call *call, struct raft_timeline *timeline)
+{
+    bool has_dropped_nodes = timeline->forgotten > timeline->begin;
+    if (!raft_timeline_omit_forgotten(timeline)) {
+        return;
+    }
+
+    if (has_dropped_nodes) {
+        fprintf(stderr,
+                "more than %d nodes took part, so the oldest nodes and the start of the run are "
+                "omitted from the chart\n",
+                RAFT_NODES_MAX);
+    } else {
+        call_warn(call, "the run has too many role changes, so the chart omits its beginning");
+    }
+}
+
+static struct raft_json *make_row(const struct raft_outage *outage, uint64_t from)
+{
+    struct raft_json *row = raft_outage_json(outage, from);
+    char text[RAFT_OUTAGE_TEXT];
+    print_timestamp(outage->begin.ns, text, sizeof text);
+    raft_json_add_string(row, "began", text);
+
+    if (outage->ending == RAFT_OUTAGE_GAP) {
+        raft_json_add_null(row, "end_ms");
+    }
+    return row;
+}
+
+static int write_outages(const struct call *call, const struct raft_timeline *timeline,
+                         const char *path)
+{
+    static const char *const columns[] = {"began",       "begin_ms", "end_ms",     "duration_ms",
+                                          "approximate", "cause",    "old_leader", "new_leader",
+                                          "ending",      "text"};
+    enum { COLUMNS = sizeof columns / sizeof columns[0] };
+    if (timeline->reading.is_connected) {
+        return complain(call, EXIT_REFUSED, "outages are not measured in a connected cluster");
+    }
+
+    FILE *file = fopen(path, "we");
+    if (file == NULL) {
+        return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
+    }
+
+    const struct raft_outage_list list = raft_timeline_outages(timeline, call->view);
+    csv_write_header(file, columns, COLUMNS);
+    for (size_t i = raft_outage_summarize(&list, timeline->begin).first; i < list.count; i++) {
+        struct raft_json *row = make_row(raft_outage_at(&list, i), timeline->begin);
+        csv_write_row(file, columns, COLUMNS, row);
+        raft_json_free(&row);
+    }
+
+    bool has_failed = ferror(file) != 0;
+    if (fclose(file) != 0 || has_failed) {
+        return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
+    }
+    return EXIT_DONE;
+}
+
 static void check_timeline(struct call *call)
 {
+    const char *report = options_text(&call->options, "report", NULL);
+    if (report != NULL && !csv_is_path(report)) {
+        fatal(call, EXIT_USAGE,
+              "%s: unsupported report format; use .csv, or raftctl report for a page", report);
+    }
+
     if (options_number(&call->options, "last", 1) == 0) {
         fatal(call, EXIT_USAGE, "--last must be greater than 0, such as 10s or 5m");
     }
@@ -116,6 +192,7 @@ static int run_timeline(struct call *call)
     struct raft_timeline timeline = {.nodes_count = 0};
     struct timeline_freezes freezes = {.count = 0};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
+    const char *report = options_text(&call->options, "report", NULL);
 
     read_run(call, &timeline, &freezes, last_ns);
 
@@ -123,31 +200,20 @@ static int run_timeline(struct call *call)
     raft_timeline_end(&timeline, call->view,
                       view_runs(call->view) ? raft_shm_wall(call->shm) : timeline.end);
 
-    if (timeline.forgotten > timeline.begin) { /* Nodes were dropped up to this time. */
-        timeline.begin = timeline.forgotten;
-        fprintf(stderr,
-                "more than %d nodes took part, so the oldest nodes and the start of the run are "
-                "omitted\n",
-                RAFT_NODES_MAX);
-    }
-
-    if (raft_timeline_known(&timeline) > timeline.begin) {
-        timeline.begin = raft_timeline_known(&timeline);
-        call_warn(call, "the run has too many role changes, so its beginning is omitted");
-    }
-
     if (last_ns != 0 && timeline.end - timeline.begin > last_ns) {
         timeline.begin = timeline.end - last_ns;
     }
 
+    int code = report != NULL ? write_outages(call, &timeline, report) : EXIT_DONE;
     if (call->json) {
         print_json(call, &timeline);
     } else if (timeline.nodes_count > 0) {
+        omit_forgotten(call, &timeline);
         timeline_print_strips(call, &timeline, &freezes);
         incident_table_print(call, &timeline);
     }
 
     free(freezes.list);
     raft_timeline_free(&timeline);
-    return EXIT_DONE;
+    return code;
 }

@@ -101,6 +101,10 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
         raft_text_append(text, SUMMARY_TEXT, "not counted: %zu that handed over\n",
                          sum->transfer_count);
     }
+    if (sum->suspend_count > 0) {
+        raft_text_append(text, SUMMARY_TEXT, "not counted: %zu after a suspend of the machine\n",
+                         sum->suspend_count);
+    }
     if (sum->untimed_count > 0) {
         raft_text_append(text, SUMMARY_TEXT,
                          "not counted: %zu without a time, because events are missing\n",
@@ -244,7 +248,7 @@ static void add_position(const struct raft_incident *incident, uint64_t zero,
                          struct raft_json *json)
 {
     uint64_t begin_us = (MAX(raft_incident_begin(incident), zero) - zero) / 1000;
-    uint64_t end_us = (raft_incident_end(incident) - zero) / 1000;
+    uint64_t end_us = (MAX(raft_incident_end(incident), zero) - zero) / 1000;
 
     if (raft_incident_begin(incident) != 0) {
         raft_json_add_number(json, "begin_ms", (double)begin_us / 1000);

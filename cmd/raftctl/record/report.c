@@ -503,8 +503,7 @@ int report_save_page(const struct call *call, const char *page, struct raft_json
 int report_save(const struct call *call, struct report *report, const struct raft_view *view,
                 const char *title, struct raft_json *checks, const char *path)
 {
-    report->is_cut = raft_timeline_known(&report->timeline) > report->timeline.begin;
-    report->timeline.begin = raft_timeline_known(&report->timeline);
+    report->is_cut = raft_timeline_omit_forgotten(&report->timeline);
 
     struct raft_json *json = make_data(report, view, title, checks);
     raft_json_add(json, "situations",

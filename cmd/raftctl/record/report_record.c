@@ -3,6 +3,7 @@
  * Adds the record of a real run to a report: its events, its gaps, its freezes and its commits.
  */
 #include <ctype.h>
+#include <sys/param.h>
 
 #include "base/array.h"
 #include "record/report.h"
@@ -52,6 +53,11 @@ static void track_freezes(struct report *report, const struct raft_shm_event *ev
     if (freezes_all || raft_shm_is_freezing_hit(event)) {
         set_frozen(report, true);
     } else if (is_freeze && event->freeze.state == RAFT_SHM_THAWED) {
+        set_frozen(report, false);
+    } else if (raft_shm_is_suspend(event)) {
+        set_frozen(report, true);
+        struct report_freeze *freeze = &report->freezes[report->freezes_count - 1];
+        freeze->begin -= MIN(event->suspend.real_us * 1000, freeze->begin - report->timeline.begin);
         set_frozen(report, false);
     }
 }

@@ -164,6 +164,10 @@ void timeline_freezes_add(struct timeline_freezes *freezes, const struct raft_ar
         set_frozen(freezes, event->freeze.state != RAFT_SHM_THAWED, event->real);
     } else if (raft_shm_is_freezing_hit(event)) {
         set_frozen(freezes, true, event->real);
+    } else if (raft_shm_is_suspend(event)) {
+        set_frozen(freezes, true, event->real - event->suspend.real_us * 1000);
+        set_frozen(freezes, false, event->real);
+        freezes->has_suspend = true;
     }
 }
 
@@ -245,7 +249,8 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     /* On stderr, the legend could overtake a chart that goes through a pipe. */
     print_legend(states);
     if (has_freeze) {
-        printf("** time was frozen\n");
+        printf("** time was frozen%s\n",
+               freezes->has_suspend ? ", or the machine was suspended" : "");
     }
     if (is_crowded(timeline)) {
         printf("Each column covers %s and shows the main role. Use --last T to zoom in.\n",

@@ -10,6 +10,7 @@
 
 /* The periods in which the whole cluster was frozen. It is all 0 at first; free `list`. */
 struct timeline_freezes {
+    bool has_suspend; /* one of them is a suspend of the machine */
     size_t count;
     size_t room;
     struct timeline_freeze {

@@ -57,7 +57,8 @@ static void read_file(struct up *up)
     }
 
     up->path = cluster_file_like(call);
-    up->file = read_stored(up->path, &stored) ? &stored : cluster_file_read(call, up->path, true);
+    bool is_stored = !options_given(&call->options, "like") && read_stored(up->path, &stored);
+    up->file = is_stored ? &stored : cluster_file_read_like(call, up->path, true);
 
     /* A stored description always lists its nodes, even if the user has only given their number. */
     if (options_given(&call->options, "nodes")) {

@@ -168,8 +168,12 @@ static void print_events(struct call *call, struct selection *selection,
         }
     }
 
-    if (raft_archive_thinned(archive) > thinned && (types >> RAFT_SHM_EVENT_SUBSTATE & 1) != 0) {
-        call_warn(call, "routine substate events up to seq %llu were deleted to save space",
+    bool shows_routine =
+        (types & (1U << RAFT_SHM_EVENT_SUBSTATE | 1U << RAFT_SHM_EVENT_TRACE)) != 0;
+    if (raft_archive_thinned(archive) > thinned && shows_routine) {
+        call_warn(call,
+                  "routine substate events up to seq %llu were deleted to save space, as were "
+                  "repeated pre-votes",
                   (unsigned long long)raft_archive_thinned(archive));
     }
 }

@@ -57,7 +57,7 @@ struct raft_archive_source {
     const struct raft_shm *shm; /* NULL = the run has ended */
     uint64_t run;               /* without a table: from raft_archive_find_previous() */
     uint64_t since;             /* the first seq that is wanted; 0 = all */
-    bool skips_routine;         /* leaves out the repeated substates of older segments */
+    bool skips_routine;         /* leaves out the repeated events of older segments */
 };
 
 /* Returns the newest stored run, except that of this table (may be NULL); 0 = there is none. */

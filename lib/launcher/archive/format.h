@@ -17,7 +17,7 @@
 enum raft_archive_frame_kind {
     RAFT_ARCHIVE_FRAME_HEAD,    /* begins a segment; a struct raft_archive_head */
     RAFT_ARCHIVE_FRAME_EVENT,   /* a struct raft_shm_event */
-    RAFT_ARCHIVE_FRAME_ROUTINE, /* the same, for a substate that shows nothing new */
+    RAFT_ARCHIVE_FRAME_ROUTINE, /* the same, for a substate or pre-vote that shows nothing new */
     RAFT_ARCHIVE_FRAME_GAP,     /* a struct raft_archive_gap */
     RAFT_ARCHIVE_FRAME_STATE,   /* a struct raft_archive_state */
     RAFT_ARCHIVE_FRAME_COMMIT,  /* a raft_index */

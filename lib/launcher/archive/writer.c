@@ -17,11 +17,13 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "raft/effect.h"
 #include "shm/event_fields.h"
 #include "shm/run.h"
 
 enum { SEGMENTS = 64 };         /* full ones within the limit */
 enum { SPARE_BYTES = 4 << 20 }; /* The last free bytes of the disk are left to the nodes. */
+enum { PRE_VOTES_KEPT = 8 };    /* rounds of one node in a row that are never thinned out */
 
 struct raft_archive_writer {
     const char *data;
@@ -33,6 +35,8 @@ struct raft_archive_writer {
     struct raft_archive_position position;
     bool needs_state;
     raft_id steady[RAFT_NODES_MAX]; /* by id modulo its size: the node's last event was routine */
+    uint32_t pre_votes[RAFT_NODES_MAX]; /* likewise: its rounds since anything else has happened */
+    bool is_repeating;                  /* one of these counts is above PRE_VOTES_KEPT */
     struct raft_archive_buffer buffer;
 };
 
@@ -120,9 +124,53 @@ static bool resume(struct raft_archive_writer *writer)
     return segments.count > 0 || begin_segment(writer);
 }
 
+/* Returns whether the event belongs to a round of pre-votes, which changes no role and no term. */
+static bool is_of_pre_vote(const struct raft_shm_event *event)
+{
+    if (event->type == RAFT_SHM_EVENT_SUBSTATE) {
+        return event->substate.state == RAFT_SUBSTATE_STARTING_ELECTION ||
+               event->substate.state == RAFT_SUBSTATE_PRE_VOTE;
+    }
+    if (event->type != RAFT_SHM_EVENT_TRACE) {
+        return false;
+    }
+
+    uint64_t code = event->trace.code;
+    bool is_answer = code == RAFT_TRACE_VOTE_GRANTED || code == RAFT_TRACE_VOTE_REFUSED ||
+                     code == RAFT_TRACE_VOTE_RECEIVED || code == RAFT_TRACE_VOTE_DENIED;
+    return code == RAFT_TRACE_TIMEOUT || code == RAFT_TRACE_PRE_VOTE_STARTED ||
+           (is_answer && event->trace.is_pre != 0);
+}
+
+/* Nodes without a majority repeat the same round for ever, which would push all else out of the
+ * record. Returns whether the event is a part of such a repetition. */
+static bool repeats_pre_vote(struct raft_archive_writer *writer, const struct raft_shm_event *event)
+{
+    /* Clients may go on writing to a majority while other nodes are cut off. */
+    if (event->type == RAFT_SHM_EVENT_SUBSTATE && raft_shm_is_routine(event->substate.state)) {
+        return false;
+    }
+
+    if (!is_of_pre_vote(event) || event->seq <= writer->position.gap_last) {
+        memset(writer->pre_votes, 0, sizeof writer->pre_votes);
+        writer->is_repeating = false;
+        return false;
+    }
+
+    if (event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_TIMEOUT) {
+        writer->is_repeating |= ++writer->pre_votes[event->node % RAFT_NODES_MAX] > PRE_VOTES_KEPT;
+    }
+    return writer->is_repeating;
+}
+
 /* A routine substate shows nothing new if the node's event before it was one too. */
 static void add_event(struct raft_archive_writer *writer, struct raft_shm_event *event)
 {
+    if (repeats_pre_vote(writer, event)) {
+        add_frame(writer, RAFT_ARCHIVE_FRAME_ROUTINE, event->real, event);
+        return;
+    }
+
     raft_id *steady = &writer->steady[event->node % RAFT_NODES_MAX];
     bool is_routine = event->type == RAFT_SHM_EVENT_SUBSTATE &&
                       raft_shm_is_routine(event->substate.state) &&

@@ -209,6 +209,19 @@ bool raft_recipe_has_digest(const struct raft_recipe *recipe);
 /* Returns whether the transfer step names the new leader, with a word such as {to.id}. */
 bool raft_recipe_names_successor(const struct raft_recipe *recipe);
 
+/* Returns whether the recipe passes the cluster's timing to its servers, with the word
+ * {election_timeout_ms}. Otherwise the timing only describes them. */
+bool raft_recipe_takes_timing(const struct raft_spec *spec);
+bool raft_recipe_takes_heartbeat(const struct raft_spec *spec); /* with {heartbeat_ms} */
+/* Returns whether the timing of such a cluster can change. It cannot if it is in `files`, which are
+ * written only once. */
+bool raft_recipe_can_change_timing(const struct raft_spec *spec);
+/* Returns whether a flag or a variable of the user replaces a part of that timing. */
+bool raft_recipe_is_timing_overridden(const struct raft_spec *spec);
+/* Refuses a timing that the servers would get, but cannot take. */
+enum raft_error raft_recipe_check_timing(const struct raft_spec *spec, char *message,
+                                         size_t message_bytes) RAFT_MUST_USE;
+
 /* Returns the key of a rule, such as "term". */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
 
@@ -254,8 +267,9 @@ struct raft_recipe_words {
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
     const struct raft_spec_node *to;   /* the new leader, for `transfer`; NULL = `node` */
-    struct raft_span key, value, old;  /* of a client; old is what cas expects */
-    uint64_t request_number;           /* counts the requests, for {request_number} */
+    const char *to_self; /* its `self`; "" = unknown, NULL = the step is only checked */
+    struct raft_span key, value, old; /* of a client; old is what cas expects */
+    uint64_t request_number;          /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */
     char (*kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; NULL = they are files */
     uint64_t random;                       /* {random}; 0 = it is drawn */
@@ -270,7 +284,10 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
 bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct raft_words *command,
                                 char *message, size_t message_bytes);
 
-/* Adds `env` to the environment of this process. A variable that is set keeps its value. */
+/* Returns the variables of `env` that the user has not overridden, as bits. */
+uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
+                                      const struct raft_spec *spec);
+/* Adds these variables to the environment of this process. */
 void raft_recipe_set_variables(const struct raft_recipe_words *words);
 /* Returns whether a server does not get this NAME=VALUE of the user's environment. */
 bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable);

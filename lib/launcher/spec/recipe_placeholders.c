@@ -46,6 +46,8 @@ static const struct {
     [RAFT_WORD_KEY_BYTES + 1] = {"{value_bytes}", RAFT_WORD_OF_REQUEST},
     [RAFT_WORD_KEY_BYTES + 2] = {"{old_bytes}", RAFT_WORD_OF_REQUEST},
     [RAFT_WORD_REQUEST_NUMBER] = {"{request_number}", RAFT_WORD_OF_REQUEST},
+    [RAFT_WORD_ELECTION_TIMEOUT] = {"{election_timeout_ms}", RAFT_WORD_OF_CLUSTER},
+    [RAFT_WORD_HEARTBEAT] = {"{heartbeat_ms}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_HEX] = {RAFT_RECIPE_HEX, RAFT_WORD_OF_BYTES},
     [RAFT_WORD_SUCCESSOR] = {"{to.", RAFT_WORD_OF_SUCCESSOR},
     [RAFT_WORD_KEPT] = {"{setup.", RAFT_WORD_OF_SETUP},
@@ -79,6 +81,17 @@ static enum raft_word find_word(const char *name)
     return word;
 }
 
+/* Returns the part that follows "{to.". */
+static enum raft_word find_part(const char *name)
+{
+    if (raft_text_starts_with(name, "self}")) {
+        return RAFT_WORD_SELF;
+    }
+
+    enum raft_word part = find_word(name);
+    return part <= RAFT_WORD_HOST ? part : RAFT_WORD_NONE;
+}
+
 struct raft_placeholder raft_recipe_placeholder_read(const char *text, const char *at)
 {
     enum raft_word word = *at == '{' ? find_word(at + 1) : RAFT_WORD_NONE;
@@ -101,10 +114,19 @@ struct raft_placeholder raft_recipe_placeholder_read(const char *text, const cha
     }
 
     if (word == RAFT_WORD_SUCCESSOR) {
-        enum raft_word part = find_word(at + strlen(table[word].spelling));
-        found.part = part <= RAFT_WORD_HOST ? part : RAFT_WORD_NONE;
+        found.part = find_part(at + strlen(table[word].spelling));
     }
     return found;
+}
+
+bool raft_recipe_placeholder_is_in(const char *text, enum raft_word word)
+{
+    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+        if (raft_recipe_placeholder_read(text, at).word == word) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *raft_recipe_placeholder_spelling(enum raft_word word)
@@ -244,8 +266,8 @@ static bool check_word(const char *text, const char *at, enum raft_recipe_place 
     bool is_successor = found.word == RAFT_WORD_SUCCESSOR && (place & RAFT_RECIPE_IN_TRANSFER) != 0;
     if (is_successor && found.part == RAFT_WORD_NONE) {
         snprintf(why, why_bytes,
-                 "unknown placeholder %.*s}; expected {to.id}, {to.index}, {to.host} or a port "
-                 "such as {to.port}",
+                 "unknown placeholder %.*s}; expected {to.id}, {to.index}, {to.self}, {to.host} or "
+                 "a port such as {to.port}",
                  (int)MIN(strcspn(at, "} "), NAME_BYTES), at);
         return false;
     }

@@ -31,17 +31,20 @@ enum raft_word {
     RAFT_WORD_RANDOM,
     RAFT_WORD_KEY_BYTES,
     RAFT_WORD_REQUEST_NUMBER = RAFT_WORD_KEY_BYTES + RAFT_CLIENT_TEXTS,
+    RAFT_WORD_ELECTION_TIMEOUT,
+    RAFT_WORD_HEARTBEAT,
     RAFT_WORD_HEX,
     RAFT_WORD_SUCCESSOR,
     RAFT_WORD_KEPT,
-    RAFT_WORD_NONE
+    RAFT_WORD_NONE,
+    RAFT_WORD_SELF /* only the part of {to.self} */
 };
 
 /* What a word stands for. */
 enum raft_word_kind {
     RAFT_WORD_IS_TEXT,      /* no word */
     RAFT_WORD_OF_NODE,      /* a number or the host of one node */
-    RAFT_WORD_OF_CLUSTER,   /* a folder, the helper's port, or a list of nodes */
+    RAFT_WORD_OF_CLUSTER,   /* a folder, the helper's port, a list of nodes, or a timeout */
     RAFT_WORD_OF_CLIENT,    /* a client's text, plain or in Base64 */
     RAFT_WORD_OF_SEND,      /* {body}, {bytes} and {random} */
     RAFT_WORD_OF_REQUEST,   /* the length of a client's text, or the number of the request */
@@ -59,6 +62,8 @@ struct raft_placeholder {
 
 /* Reads the word that begins at `at`, which points into `text`. */
 struct raft_placeholder raft_recipe_placeholder_read(const char *text, const char *at);
+
+bool raft_recipe_placeholder_is_in(const char *text, enum raft_word word);
 
 /* Returns a word as it is written, such as "{key}". */
 const char *raft_recipe_placeholder_spelling(enum raft_word word);

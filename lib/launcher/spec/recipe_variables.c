@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Decides which variables of the environment a server gets. */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "spec/recipe.h"
+#include "base/text.h"
+#include "spec/recipe_placeholders.h"
 
 /* etcd takes each flag also from the environment, which may be that of the user's own etcd. These
  * settings lead out of the node's folder, or to another cluster. */
@@ -49,12 +51,76 @@ bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *va
     return raft_recipe_is_of_other_etcd(recipe, variable);
 }
 
+/* Returns whether a command has a flag of Go's flag package, with one or two dashes. */
+static bool has_flag(const char *command, const char *flag)
+{
+    size_t bytes = strlen(flag);
+    for (const char *at = strstr(command, flag); at != NULL; at = strstr(at + 1, flag)) {
+        const char *first = at > command && at[-1] == '-' ? at - 1 : at;
+        if (first > command && strchr(" '", first[-1]) != NULL &&
+            strchr(" ='", at[bytes]) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* etcd reads the flag --a-b also from ETCD_A_B, and refuses to start if it gets both. With a
+ * configuration file it ignores both. */
+static bool is_shadowed_in_etcd(const char *command, const char *name)
+{
+    if (!raft_text_starts_with(name, "ETCD_")) {
+        return false;
+    }
+
+    char flag[RAFT_RECIPE_RULE_BYTES];
+    raft_text_format(flag, sizeof flag, "%s", name + strlen("ETCD"));
+    for (char *at = flag; *at != 0; at++) {
+        *at = (char)(*at == '_' ? '-' : tolower((unsigned char)*at));
+    }
+    return has_flag(command, flag) || has_flag(command, "-config-file");
+}
+
+static bool is_overridden(const struct raft_recipe *recipe, const struct raft_spec *spec,
+                          const char *name)
+{
+    bool is_inherited = getenv(name) != NULL && !raft_recipe_drops_variable(recipe, name);
+    return is_inherited || is_shadowed_in_etcd(spec->program, name);
+}
+
+uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
+                                      const struct raft_spec *spec)
+{
+    const struct raft_recipe_pairs *env = &recipe->env;
+    uint32_t selected = 0;
+    uint32_t heartbeats = 0;
+    bool has_own_timeout = false;
+
+    for (uint32_t i = 0; i < env->count; i++) {
+        if (raft_recipe_placeholder_is_in(env->list[i].text, RAFT_WORD_HEARTBEAT)) {
+            heartbeats |= 1U << i;
+        }
+
+        if (!is_overridden(recipe, spec, env->list[i].name)) {
+            selected |= 1U << i;
+        } else if (raft_recipe_placeholder_is_in(env->list[i].text, RAFT_WORD_ELECTION_TIMEOUT)) {
+            has_own_timeout = true;
+        }
+    }
+
+    /* The cluster's heartbeat may be too long for the user's election timeout. */
+    return has_own_timeout ? selected & ~heartbeats : selected;
+}
+
 void raft_recipe_set_variables(const struct raft_recipe_words *words)
 {
     const struct raft_recipe_pairs *env = &words->recipe->env;
+    uint32_t selected = raft_recipe_select_variables(words->recipe, words->spec);
     for (uint32_t i = 0; i < env->count; i++) {
-        char *value = raft_recipe_text(words, env->list[i].text);
-        (void)setenv(env->list[i].name, value, 0); /* The name is valid. */
-        free(value);
+        if ((selected >> i & 1) != 0) {
+            char *value = raft_recipe_text(words, env->list[i].text);
+            (void)setenv(env->list[i].name, value, 0); /* The name is valid. */
+            free(value);
+        }
     }
 }

@@ -6,6 +6,7 @@
  */
 #include "spec/recipe.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -15,6 +16,7 @@
 #include "base/file.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "base/words.h"
 #include "serializer/base64.h"
 #include "spec/recipe_bytes.h"
@@ -42,6 +44,7 @@ struct expansion {
     uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */
     const char *kept;      /* the same for a value of `setup` */
+    bool lacks_self;       /* the same for {to.self} */
 };
 
 /* Whether the text has only allowed characters. False for an empty text. */
@@ -264,6 +267,10 @@ static void write_cluster_word(FILE *out, const struct raft_recipe_words *words,
         fputs(path, out);
     } else if (word == RAFT_WORD_HELPER_PORT) {
         fprintf(out, "%u", words->spec->helper_port);
+    } else if (word == RAFT_WORD_ELECTION_TIMEOUT) {
+        fprintf(out, "%" PRIu64, words->spec->election_timeout / US_PER_MS);
+    } else if (word == RAFT_WORD_HEARTBEAT) {
+        fprintf(out, "%" PRIu64, words->spec->heartbeat_interval / US_PER_MS);
     } else {
         write_node_list(out, words, word == RAFT_WORD_ALL);
     }
@@ -278,6 +285,22 @@ static void write_send_word(FILE *out, const struct expansion *expansion, enum r
     } else {
         (void)write_value(out, expansion->body, RAW, false); /* RAW refuses nothing. */
     }
+}
+
+static void write_successor_word(FILE *out, struct expansion *expansion, enum raft_word part,
+                                 bool is_in_string)
+{
+    const struct raft_recipe_words *words = expansion->words;
+    if (part != RAFT_WORD_SELF) {
+        write_node_word(out, words->spec, words->to != NULL ? words->to : words->node, part);
+        return;
+    }
+
+    /* The name comes from the server, so it is escaped like the text of a client. */
+    const char *self = words->to_self != NULL ? words->to_self : "1";
+    expansion->lacks_self |=
+        self[0] == 0 ||
+        !write_value(out, (struct raft_span){self, strlen(self)}, expansion->escape, is_in_string);
 }
 
 /* Writes the value of the word that was found at `at`. False: it is ordinary text here. */
@@ -314,7 +337,7 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         if (step != &words->recipe->transfer || found->part == RAFT_WORD_NONE) {
             return false;
         }
-        write_node_word(out, words->spec, words->to != NULL ? words->to : words->node, found->part);
+        write_successor_word(out, expansion, found->part, is_in_string);
         return true;
     case RAFT_WORD_OF_SETUP: {
         const struct raft_recipe_kept *kept = raft_recipe_find_kept(words->recipe, at);
@@ -538,6 +561,13 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "{setup.%s} (line %u) has no value yet, or cannot be passed safely",
                               expansion.kept, step->line);
+    }
+
+    if (expansion.lacks_self) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "{to.self} (line %u) has no value that can be passed safely; it "
+                              "requires a probe whose self rule has matched at the new leader",
+                              step->line);
     }
 
     if (expansion.refused != NULL) {

@@ -147,6 +147,7 @@ struct raft_spec_options {
     uint32_t nodes;                    /* 1..RAFT_NODES_MAX */
     const char *app;                   /* one of app/apps.h */
     const char *timing;                /* "fast", "lan", "wan", or times (timing.h) */
+    bool is_timing_inherited;          /* it is from the environment, so it configures no server */
     const char *transport;             /* "udp" or "tcp" */
     uint64_t seed;                     /* 0 = from the file, or random */
     uint16_t base_port; /* of n1, n2 gets the next one ..; 0 = any free ports. See spec_ports.c */

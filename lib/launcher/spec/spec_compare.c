@@ -284,6 +284,11 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
     return text[0] != 0;
 }
 
+bool raft_spec_has_same_recipe(const struct raft_spec *one, const struct raft_spec *other)
+{
+    return hash_recipe(1, one) == hash_recipe(1, other);
+}
+
 bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft_spec *stored,
                             char *text, size_t bytes)
 {
@@ -299,7 +304,7 @@ bool raft_spec_file_differs(const struct raft_spec_file *file, const struct raft
     }
 
     if ((file->given & RAFT_SPEC_GIVEN_RECIPE) != 0 &&
-        hash_recipe(1, &file->spec) != hash_recipe(1, stored)) {
+        !raft_spec_has_same_recipe(&file->spec, stored)) {
         snprintf(text, bytes, "%s recipe", stored->recipe[0] != 0 ? "a different" : "no");
         return true;
     }

@@ -140,7 +140,8 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
         program = run;
     }
 
-    raft_spec_find_folder(fields->file, folder);
+    const char *recipe_path = raft_spec_reading_of(fields)->recipe_path;
+    raft_spec_find_folder(recipe_path != NULL ? recipe_path : fields->file, folder);
     enum raft_error error =
         raft_spec_program_settle(folder, recipe, spec->program, why, sizeof why);
     if (error != RAFT_OK) {
@@ -265,13 +266,50 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
     }
 }
 
+static bool has_timing(const struct raft_tree *root)
+{
+    return raft_tree_find(root, "timing") != NULL ||
+           raft_tree_find(root, "election_timeout_ms") != NULL;
+}
+
+/* Adds the fields of a recipe that the file does not set itself. */
+static void add_recipe(struct raft_fields *fields, struct raft_tree *root, const char *path)
+{
+    static const char *const programs[] = {"run", "program", "embedded", "addresses"};
+    for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++) {
+        const struct raft_tree *own = raft_tree_find(root, programs[i]);
+        if (own != NULL) {
+            raft_fields_complain(fields, own,
+                                 "the file chooses its own program, so omit --like or this field");
+            return;
+        }
+    }
+
+    struct raft_tree *recipe = NULL;
+    if (raft_tree_read(path, &recipe, fields->message, fields->message_bytes) != RAFT_OK) {
+        fields->failed = true;
+        return;
+    }
+
+    bool keeps_timing = has_timing(root);
+    for (const struct raft_tree *at = recipe->first, *next; at != NULL; at = next) {
+        next = at->next;
+        bool is_timing =
+            strcmp(at->key, "election_timeout_ms") == 0 || strcmp(at->key, "heartbeat_ms") == 0;
+        if (raft_tree_find(root, at->key) == NULL && !(is_timing && keeps_timing)) {
+            raft_tree_move(root, recipe, at->key);
+        }
+    }
+    raft_tree_free(&recipe);
+}
+
 /* What the caller of load() expects in the file. */
 enum expected { ANY_FILE, COURSE_FILE, HOSTS_FILE };
 
-static enum raft_error load(const char *path, enum expected expected, struct raft_spec_file *file,
-                            char *message, size_t message_bytes)
+static enum raft_error load(const char *path, enum expected expected, const char *recipe_path,
+                            struct raft_spec_file *file, char *message, size_t message_bytes)
 {
-    struct raft_spec_reading reading = {.file = file};
+    struct raft_spec_reading reading = {.file = file, .recipe_path = recipe_path};
     struct raft_fields fields = {.file = strcmp(path, "-") == 0 ? "standard input" : path,
                                  .message = message,
                                  .message_bytes = message_bytes,
@@ -295,7 +333,18 @@ static enum raft_error load(const char *path, enum expected expected, struct raf
     fields.is_lenient = file->is_course;
     fields.form = file->is_course ? IN_COURSE : IN_FILE;
 
-    read_root(&fields, root);
+    /* Beside `run`, election_timeout_ms states the server's default. */
+    file->asks_for_timing = raft_tree_find(root, "run") == NULL
+                                ? has_timing(root)
+                                : raft_tree_find(root, "timing") != NULL;
+
+    if (recipe_path != NULL && root->kind == RAFT_TREE_MAP) {
+        add_recipe(&fields, root, recipe_path);
+    }
+    if (!fields.failed) {
+        read_root(&fields, root);
+    }
+
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : RAFT_OK;
 }
@@ -303,19 +352,26 @@ static enum raft_error load(const char *path, enum expected expected, struct raf
 enum raft_error raft_spec_load(const char *path, struct raft_spec_file *file, char *message,
                                size_t message_bytes)
 {
-    return load(path, ANY_FILE, file, message, message_bytes);
+    return load(path, ANY_FILE, NULL, file, message, message_bytes);
 }
 
 enum raft_error raft_spec_load_hosts(const char *path, struct raft_spec_file *file, char *message,
                                      size_t message_bytes)
 {
-    return load(path, HOSTS_FILE, file, message, message_bytes);
+    return load(path, HOSTS_FILE, NULL, file, message, message_bytes);
+}
+
+enum raft_error raft_spec_load_with_recipe(const char *path, const char *recipe_path,
+                                           struct raft_spec_file *file, char *message,
+                                           size_t message_bytes)
+{
+    return load(path, ANY_FILE, recipe_path, file, message, message_bytes);
 }
 
 enum raft_error raft_spec_course(const char *path, uint32_t index, struct raft_spec_file *file,
                                  char *message, size_t message_bytes)
 {
-    enum raft_error error = load(path, COURSE_FILE, file, message, message_bytes);
+    enum raft_error error = load(path, COURSE_FILE, NULL, file, message, message_bytes);
     if (error == RAFT_OK && index >= file->spec.nodes_count) {
         snprintf(message, message_bytes,
                  "%s: the file lists %u address%s (0..%u), so index %u is out of range", path,

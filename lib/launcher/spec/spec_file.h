@@ -55,12 +55,13 @@ enum { RAFT_SPEC_NOTICES_BYTES = 2048 };
 #define RAFT_STARTS_IGNORED "the start states are ignored: stdio nodes always start empty"
 
 struct raft_spec_file {
-    struct raft_spec spec;                          /* port 0 = to be chosen */
-    uint32_t given;                                 /* of enum raft_spec_given */
-    bool is_course;                                 /* it is a config.json */
-    bool has_starts;                                /* a node has a start state */
-    uint64_t without_http;                          /* bit i: spec.nodes[i] has no HTTP */
-    uint64_t with_host;                             /* bit i: the file names its host */
+    struct raft_spec spec; /* port 0 = to be chosen */
+    uint32_t given;        /* of enum raft_spec_given */
+    bool is_course;        /* it is a config.json */
+    bool asks_for_timing;  /* its timing is more than a recipe's description of its server */
+    bool has_starts;       /* a node has a start state */
+    uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
+    uint64_t with_host;    /* bit i: the file names its host */
     struct raft_start_state starts[RAFT_NODES_MAX]; /* of spec.nodes[i] */
     /* A hash of the settings, whatever their spelling or format; never 0. Stored as spec.file. */
     uint64_t digest;
@@ -76,11 +77,19 @@ enum raft_error raft_spec_load(const char *path, struct raft_spec_file *file, ch
 enum raft_error raft_spec_load_hosts(const char *path, struct raft_spec_file *file, char *message,
                                      size_t message_bytes) RAFT_MUST_USE;
 
+/* Reads a cluster file that has no program, and takes the fields that it lacks from a recipe. The
+ * caller has checked the recipe alone, so all messages name the cluster file. */
+enum raft_error raft_spec_load_with_recipe(const char *path, const char *recipe_path,
+                                           struct raft_spec_file *file, char *message,
+                                           size_t message_bytes) RAFT_MUST_USE;
+
 /* Reads a config.json and checks that it has a node with this index (from 0). */
 enum raft_error raft_spec_course(const char *path, uint32_t index, struct raft_spec_file *file,
                                  char *message, size_t message_bytes) RAFT_MUST_USE;
 
 void raft_spec_file_finish(struct raft_spec_file *file);
+
+bool raft_spec_has_same_recipe(const struct raft_spec *one, const struct raft_spec *other);
 
 /* Finds the first difference between a stored cluster and a file, such as "3 nodes, not 5"; false
  * if there is none. A cluster that was made from an equal file never differs, even if its members

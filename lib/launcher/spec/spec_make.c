@@ -116,7 +116,8 @@ static void choose_program(const struct raft_spec_options *options, struct raft_
 static enum raft_error choose_timing(const struct raft_spec_options *options,
                                      struct raft_spec *spec, char *message, size_t message_bytes)
 {
-    if (options->timing != NULL) {
+    bool is_ignored = options->is_timing_inherited && raft_recipe_takes_timing(spec);
+    if (options->timing != NULL && !is_ignored) {
         return raft_timing_read(options->timing, spec, message, message_bytes);
     }
     if (spec->timing[0] == 0) {
@@ -215,10 +216,6 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     }
 
     choose_transport(options, spec);
-    if (choose_timing(options, spec, message, message_bytes) != RAFT_OK) {
-        return RAFT_INVALID;
-    }
-
     spec->is_embedded |= options->is_embedded;
     choose_nodes(options, spec);
     choose_app(options, spec);
@@ -226,6 +223,11 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
     snprintf(spec->name, sizeof spec->name, "%s", options->name);
     spec->cluster = raft_random_system();
     choose_settings(options, spec);
+
+    if (choose_timing(options, spec, message, message_bytes) != RAFT_OK ||
+        raft_recipe_check_timing(spec, message, message_bytes) != RAFT_OK) {
+        return RAFT_INVALID;
+    }
 
     if (raft_spec_check_count(spec, message, message_bytes) != RAFT_OK ||
         check_project_links(spec, message, message_bytes) != RAFT_OK) {

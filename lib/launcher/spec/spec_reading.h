@@ -52,6 +52,7 @@ struct raft_spec_reading {
     struct raft_start_state *start;                 /* of that node; NULL while nodes are read */
     const struct raft_tree *faults;                 /* the list; NULL = none */
     const struct raft_tree *network;                /* the same */
+    const char *recipe_path;                        /* of the file with `run`; NULL = this one */
     const struct raft_tree *nodes[RAFT_NODES_MAX];  /* the value of each node */
     const struct raft_tree *starts[RAFT_NODES_MAX]; /* its start state; NULL = none */
 };

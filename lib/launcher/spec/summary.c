@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/words.h"
+#include "spec/recipe.h"
 #include "spec/timing.h"
 
 /* The name may end with a version, as python3.11 does. */
@@ -44,6 +45,32 @@ void raft_summary_program(const char *const *words, size_t count, char text[RAFT
     }
 }
 
+bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_SUMMARY_TEXT])
+{
+    if (raft_recipe_takes_timing(spec) && !raft_recipe_is_timing_overridden(spec)) {
+        raft_text_format(text, RAFT_SUMMARY_TEXT, "election timeout %" PRIu64 " ms",
+                         spec->election_timeout / 1000);
+        if (raft_recipe_takes_heartbeat(spec)) {
+            raft_text_append(text, RAFT_SUMMARY_TEXT, ", heartbeat %" PRIu64 " ms",
+                             spec->heartbeat_interval / 1000);
+        }
+        return true;
+    }
+
+    if (raft_spec_is_foreign(spec)) {
+        return false;
+    }
+
+    raft_text_format(text, RAFT_SUMMARY_TEXT,
+                     "election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64 " ms, %s",
+                     spec->election_timeout / 1000, raft_timing_longest(spec) / 1000,
+                     spec->heartbeat_interval / 1000, spec->pre_vote ? "pre-vote" : "no pre-vote");
+    if (spec->fast_failover) {
+        raft_text_append(text, RAFT_SUMMARY_TEXT, ", fast failover");
+    }
+    return true;
+}
+
 struct raft_summary raft_summary_read(const struct raft_paths *paths)
 {
     struct raft_summary summary = {.program = ""};
@@ -66,19 +93,12 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
     raft_words_finish(&words);
 
     if (!raft_spec_is_foreign(&spec)) {
-        raft_text_format(
-            summary.timing, sizeof summary.timing,
-            "election timeout %" PRIu64 "-%" PRIu64 " ms, heartbeat %" PRIu64 " ms, %s",
-            spec.election_timeout / 1000, raft_timing_longest(&spec) / 1000,
-            spec.heartbeat_interval / 1000, spec.pre_vote ? "pre-vote" : "no pre-vote");
-        if (spec.fast_failover) {
-            raft_text_append(summary.timing, sizeof summary.timing, ", fast failover");
-        }
+        (void)raft_summary_timing_at_start(&spec, summary.timing); /* It is known. */
         return summary;
     }
 
     /* Other programs have their own timers, of which raftctl's default says nothing. */
-    if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0) {
+    if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0 || raft_recipe_takes_timing(&spec)) {
         raft_text_format(summary.timing, sizeof summary.timing,
                          "election timeout %" PRIu64 " ms (as given to raftctl, not measured)",
                          spec.election_timeout / 1000);

@@ -27,4 +27,9 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths);
 /* Names the program of these words. */
 void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT]);
 
+/* Describes the timing that the nodes get if this process starts them, and so passes on its
+ * environment. False: they choose their own. */
+struct raft_spec;
+bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_SUMMARY_TEXT]);
+
 #endif

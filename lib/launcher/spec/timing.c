@@ -93,6 +93,14 @@ enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char 
     return RAFT_OK;
 }
 
+void raft_timing_copy(struct raft_spec *to, const struct raft_spec *from)
+{
+    memcpy(to->timing, from->timing, sizeof to->timing);
+    to->election_timeout = from->election_timeout;
+    to->election_timeout_max = from->election_timeout_max;
+    to->heartbeat_interval = from->heartbeat_interval;
+}
+
 raft_time raft_timing_default_heartbeat(raft_time election_timeout)
 {
     raft_time tenth = election_timeout / US_PER_MS / 10 * US_PER_MS; /* in whole milliseconds */

@@ -25,6 +25,8 @@ bool raft_timing_read_range(const char *text, struct raft_spec *spec);
 enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char *message,
                                  size_t message_bytes) RAFT_MUST_USE;
 
+void raft_timing_copy(struct raft_spec *to, const struct raft_spec *from);
+
 raft_time raft_timing_default_heartbeat(raft_time election_timeout);
 
 /* The slowest and the fastest rate of the cluster's clock, in parts per million of real time. */

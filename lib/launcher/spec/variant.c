@@ -53,6 +53,10 @@ static const struct {
 
 static bool has_effect(const struct raft_spec *spec, const struct raft_fields_row *row)
 {
+    if ((row->given & RAFT_SPEC_GIVEN_TIMING) != 0 && raft_recipe_takes_timing(spec)) {
+        return strcmp(row->name, "heartbeat_ms") != 0 || raft_recipe_takes_heartbeat(spec);
+    }
+
     unsigned nodes = (row->given & RAFT_SPEC_GIVEN_RECIPE) != 0 ? SERVERS : OWN;
     for (size_t i = 0; i < sizeof effects / sizeof effects[0]; i++) {
         if (strcmp(effects[i].field, row->name) == 0) {
@@ -256,6 +260,13 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
                 : "");
     }
 
+    if (row != NULL && (row->given & RAFT_SPEC_GIVEN_TIMING) != 0 &&
+        raft_recipe_is_timing_overridden(spec)) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "a flag or an environment variable of the server overrides the "
+                              "timing; remove it first");
+    }
+
     if (strcmp(field, "timing") == 0) {
         return raft_timing_read(value, spec, message, message_bytes);
     }
@@ -423,10 +434,12 @@ struct raft_json *raft_variant_settings(const struct raft_spec *spec)
     }
     raft_json_add_string(settings, "election_timeout_ms", text);
 
+    /* The environment of a running server is not known, and may have overridden its timing. */
     for (size_t i = 0; i < raft_spec_fields.count; i++) {
         const struct raft_fields_row *row = &raft_spec_fields.rows[i];
         bool is_left_out = (row->given & (RAFT_SPEC_GIVEN_SEED | RAFT_SPEC_GIVEN_RECIPE)) != 0 ||
-                           strcmp(row->name, "timing") == 0;
+                           strcmp(row->name, "timing") == 0 ||
+                           (row->given == RAFT_SPEC_GIVEN_TIMING && raft_spec_has_servers(spec));
         if (is_left_out || row->bytes == 0 || !is_in_files(row) || !has_effect(spec, row)) {
             continue;
         }

@@ -23,13 +23,14 @@
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
 #include "supervisor/supervisor_setup.h"
+#include "supervisor/waking.h"
 
 enum {
     ANSWER_MS = 2000, /* for a client to take its last answer */
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
     ADOPTED_MS = 10,  /* poll interval while an adopted node is starting */
     WAIT_MAX_MS = 60000,
-    DESCRIPTORS_MAX = 6 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
+    DESCRIPTORS_MAX = 7 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
@@ -82,6 +83,8 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
 
     /* Each run begins with the faults of the cluster file. A successor inherits them. */
+    supervisor.waking = raft_waking_open(supervisor.shm);
+
     bool is_new_run =
         !supervisor.is_successor || (options->start_all && !has_processes(&supervisor));
     if (is_new_run) {
@@ -119,6 +122,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     report_ready(options, "ok");
 
     run_loop(&supervisor);
+    raft_file_close(&supervisor.waking);
     raft_helper_end(&supervisor);
     raft_missed_clients_check_all(&supervisor);
 
@@ -282,6 +286,7 @@ static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *w
     add_descriptor(waiting, supervisor->signals, NULL);
     add_descriptor(waiting, supervisor->watch, NULL);
     add_descriptor(waiting, supervisor->owner, NULL);
+    add_descriptor(waiting, supervisor->waking, NULL);
     add_descriptor(waiting, supervisor->run_record.fd, NULL);
     add_descriptor(waiting, raft_helper_fd(supervisor), NULL);
     add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
@@ -300,6 +305,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
         handle_data_change(supervisor);
     } else if (fd == supervisor->owner) {
         handle_owner_end(supervisor);
+    } else if (fd == supervisor->waking) {
+        raft_waking_poll(fd, supervisor->shm);
     } else if (fd == supervisor->run_record.fd || fd == raft_helper_fd(supervisor)) {
         return; /* The end of the turn reads it. */
     } else if (child == NULL) {

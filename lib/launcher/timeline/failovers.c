@@ -118,6 +118,10 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             summary.transfer_count++;
             continue;
         }
+        if (one->cause == RAFT_FAILOVER_SUSPEND) {
+            summary.suspend_count++;
+            continue;
+        }
 
         durations[summary.count++] = one->duration_us;
         summary.worst_us = MAX(summary.worst_us, one->duration_us);
@@ -179,6 +183,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     add_ms(sums, "worst_ms", summary.count > 0, (int64_t)summary.worst_us);
     raft_json_add_count(sums, "approximate", summary.approximate_count);
     raft_json_add_count(sums, "transfers", summary.transfer_count);
+    raft_json_add_count(sums, "suspends", summary.suspend_count);
     raft_json_add_count(sums, "untimed", summary.untimed_count);
     raft_json_add_count(sums, "no_majority", summary.no_majority_count);
     add_ms(sums, "median_with_majority_ms", summary.count > summary.no_majority_count,

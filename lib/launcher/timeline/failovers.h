@@ -34,12 +34,14 @@ void raft_failovers_add(struct raft_failovers *failovers);
 /* Returns the failover that made the present leader; NULL = none, or the next one has begun. */
 const struct raft_failover *raft_failovers_present(const struct raft_failovers *failovers);
 
-/* The durations of failovers. Transfers and those without a time are left out. */
+/* The durations of failovers. Transfers, those that a suspend of the machine has caused, and those
+ * without a time are left out. */
 struct raft_failover_summary {
     size_t count;
     size_t approximate_count; /* of these */
     size_t no_majority_count; /* of these */
     size_t transfer_count;
+    size_t suspend_count;
     size_t untimed_count;
     uint64_t median_us;
     uint64_t majority_median_us; /* without those that waited for a majority, if any is left */

@@ -31,7 +31,9 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
 
     /* Without a supervisor, nothing reports that a node has exited. */
     bool has_lost_supervisor = view != NULL && !view->supervised && !outages->is_going_down;
-    if (has_lost_supervisor || outages->gap_end_ns >= timeline->begin) {
+    uint64_t from = timeline->begin - timeline->omitted_ns;
+    bool lacks_oldest = outages->has_forgotten && incidents->outage_summary.first == 0;
+    if (has_lost_supervisor || outages->gap_end_ns >= from || lacks_oldest) {
         return RAFT_INCIDENTS_MISSING_EVENTS;
     }
 
@@ -57,15 +59,16 @@ void raft_incidents_init(struct raft_incidents *incidents, const struct raft_tim
                          const struct raft_view *view)
 {
     const struct raft_failovers *failovers = &timeline->failovers;
-    *incidents = (struct raft_incidents){.outages = raft_timeline_outages(timeline, view),
-                                         .failover_summary =
-                                             raft_failovers_summarize(failovers, timeline->begin)};
-    incidents->outage_summary = raft_outage_summarize(&incidents->outages, timeline->begin);
+    uint64_t from = timeline->begin - timeline->omitted_ns;
+    *incidents =
+        (struct raft_incidents){.outages = raft_timeline_outages(timeline, view),
+                                .failover_summary = raft_failovers_summarize(failovers, from)};
+    incidents->outage_summary = raft_outage_summarize(&incidents->outages, from);
     incidents->list =
         raft_calloc(failovers->count + incidents->outages.count + 1, sizeof *incidents->list);
 
     size_t next = 0;
-    while (next < failovers->count && failovers->list[next].end.ns < timeline->begin) {
+    while (next < failovers->count && failovers->list[next].end.ns < from) {
         next++;
     }
 

@@ -36,7 +36,8 @@ struct raft_incidents {
     enum raft_incidents_coverage coverage;
 };
 
-/* Lists the incidents from timeline->begin on. `view` is as for raft_timeline_outages(). */
+/* Lists the incidents from timeline->begin on, and those of the omitted time before it. `view` is
+ * as for raft_timeline_outages(). */
 void raft_incidents_init(struct raft_incidents *incidents, const struct raft_timeline *timeline,
                          const struct raft_view *view);
 void raft_incidents_finish(struct raft_incidents *incidents);

@@ -101,7 +101,8 @@ static const char *describe_loss(const struct raft_outage_cause *cause)
                                          [RAFT_FAILOVER_CUT_OFF] = "was cut off",
                                          [RAFT_FAILOVER_NO_QUORUM] = "lost its quorum",
                                          [RAFT_FAILOVER_DISK] = "had a stalled disk",
-                                         [RAFT_FAILOVER_TRANSFER] = "began a transfer"};
+                                         [RAFT_FAILOVER_TRANSFER] = "began a transfer",
+                                         [RAFT_FAILOVER_SUSPEND] = "was suspended"};
     if (cause->loss == RAFT_FAILOVER_DOWN && cause->was_killed) {
         return "was killed";
     }
@@ -127,7 +128,9 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
         return;
     }
 
-    if (cause->callback.node != 0) {
+    if (!cause->is_stall && cause->loss == RAFT_FAILOVER_SUSPEND) {
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "timers expired while the machine was suspended");
+    } else if (cause->callback.node != 0) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
                          cause->callback.name, cause->callback.node,
                          (unsigned long long)cause->callback.took_us / 1000);

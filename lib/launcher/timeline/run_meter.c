@@ -17,17 +17,23 @@ void raft_run_meter_item(struct raft_run_meter *meter, const struct raft_archive
         return;
     }
 
+    raft_time time = raft_reading_waking_time(&timeline->reading, item->event.time);
     if (item->event.seq <= meter->after) {
-        meter->from = (struct raft_instant){item->event.time, timeline->end};
+        meter->from = (struct raft_instant){time, timeline->end};
         meter->first_failover = timeline->failovers.count;
     }
 
     if (meter->first_elected == 0 && timeline->outages.leader.id != 0) {
-        meter->first_elected = item->event.time;
+        meter->first_elected = time;
     }
     if (meter->first_served == 0 && timeline->outages.has_served) {
-        meter->first_served = item->event.time;
+        meter->first_served = time;
     }
+}
+
+static raft_time find_now(const struct raft_run_meter *meter, const struct raft_view *view)
+{
+    return raft_reading_waking_time(&meter->timeline.reading, view->now);
 }
 
 /* Returns how much of a period lies after the event from which the figures count. */
@@ -45,6 +51,11 @@ uint64_t raft_run_meter_outage_us(const struct raft_run_meter *meter,
 
 bool raft_run_meter_counts(const struct raft_run_meter *meter, const struct raft_failover *failover)
 {
+    /* A suspend counts as a freeze, which causes no election. */
+    if (failover->cause == RAFT_FAILOVER_SUSPEND) {
+        return false;
+    }
+
     /* Without its events, a change of the leader may have been a handover. */
     if (failover->cause == RAFT_FAILOVER_TRANSFER || failover->timing == RAFT_FAILOVER_UNTIMED) {
         return false;
@@ -118,7 +129,7 @@ static void allow_for_handovers(const struct raft_run_meter *meter, const struct
     const struct raft_succession *succession = &failovers->succession;
     if (succession->is_out && succession->is_transferring) {
         allow_for(figure, RAFT_BLIND_HANDOVER,
-                  clip_us(meter, succession->interruption.begin.cluster_us, view->now));
+                  clip_us(meter, succession->interruption.begin.cluster_us, find_now(meter, view)));
     }
 }
 
@@ -137,7 +148,7 @@ static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
 
     /* The first leader may be lost, or stall, before its first commit. */
     if (meter->first_elected != 0) {
-        raft_time served = meter->first_served != 0 ? meter->first_served : view->now;
+        raft_time served = meter->first_served != 0 ? meter->first_served : find_now(meter, view);
         allow_for(&figure, RAFT_BLIND_START, clip_us(meter, meter->first_elected, served));
     }
 

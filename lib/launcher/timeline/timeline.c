@@ -326,7 +326,8 @@ void raft_timeline_resume(struct raft_timeline *timeline, const struct raft_arch
         return;
     }
 
-    const struct raft_instant now = {state->view.now, timeline->end};
+    const struct raft_instant now = {raft_reading_waking_time(reading, state->view.now),
+                                     timeline->end};
     struct raft_succession *succession = &timeline->failovers.succession;
     if (raft_succession_resume(succession, reading, now)) {
         raft_failovers_add(&timeline->failovers);

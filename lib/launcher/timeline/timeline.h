@@ -71,12 +71,13 @@ struct raft_timeline_election {
 
 struct raft_timeline {
     struct raft_reading reading;
-    bool has_voters;    /* a server has shown other voters than all nodes */
-    bool has_others;    /* one of these voters was no node of the cluster */
-    uint64_t begin;     /* of the first event */
-    uint64_t end;       /* of the last one, or raft_timeline_end() */
-    uint64_t seq;       /* of the last event */
-    uint64_t contested; /* since when there are candidates; 0 = a leader was alone since */
+    bool has_voters;     /* a server has shown other voters than all nodes */
+    bool has_others;     /* one of these voters was no node of the cluster */
+    uint64_t begin;      /* of the first event */
+    uint64_t omitted_ns; /* before `begin`: the spans are forgotten, but not the incidents */
+    uint64_t end;        /* of the last one, or raft_timeline_end() */
+    uint64_t seq;        /* of the last event */
+    uint64_t contested;  /* since when there are candidates; 0 = a leader was alone since */
     struct raft_timeline_election won; /* the last election that was won */
     uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
     uint32_t nodes_count;
@@ -123,6 +124,9 @@ void raft_timeline_add_outages(const struct raft_timeline *timeline,
 
 /* The time from which on no span was forgotten. */
 uint64_t raft_timeline_known(const struct raft_timeline *timeline);
+
+/* Moves the beginning to that time. Returns false if nothing was forgotten. */
+bool raft_timeline_omit_forgotten(struct raft_timeline *timeline);
 
 /* Leaves it all 0. */
 void raft_timeline_free(struct raft_timeline *timeline);

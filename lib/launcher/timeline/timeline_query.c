@@ -67,10 +67,19 @@ uint64_t raft_timeline_known(const struct raft_timeline *timeline)
     return known;
 }
 
+bool raft_timeline_omit_forgotten(struct raft_timeline *timeline)
+{
+    uint64_t ns = raft_timeline_known(timeline) - timeline->begin;
+    timeline->begin += ns;
+    timeline->omitted_ns += ns;
+    return ns > 0;
+}
+
 struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
                                               const struct raft_view *view)
 {
-    const struct raft_instant now = {view != NULL ? view->now : timeline->end / 1000,
+    raft_time time = view != NULL ? view->now : timeline->end / 1000;
+    const struct raft_instant now = {raft_reading_waking_time(&timeline->reading, time),
                                      timeline->end};
 
     /* The cluster's clock goes on after the end of its run. */
@@ -82,7 +91,8 @@ struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeli
 void raft_timeline_add_outages(const struct raft_timeline *timeline,
                                const struct raft_outage_list *list, struct raft_json *json)
 {
-    const struct raft_outage_summary summary = raft_outage_summarize(list, timeline->begin);
+    const struct raft_outage_summary summary =
+        raft_outage_summarize(list, timeline->begin - timeline->omitted_ns);
     struct raft_json *rows = raft_json_add_array(json, "outages");
     for (size_t i = summary.first; i < list->count; i++) {
         raft_json_add(rows, NULL, raft_outage_json(raft_outage_at(list, i), timeline->begin));

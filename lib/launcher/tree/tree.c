@@ -40,6 +40,30 @@ void raft_tree_free(struct raft_tree **tree)
     *tree = NULL;
 }
 
+void raft_tree_move(struct raft_tree *to, struct raft_tree *from, const char *key)
+{
+    struct raft_tree **source = &from->first;
+    while (*source != NULL && strcmp((*source)->key, key) != 0) {
+        source = &(*source)->next;
+    }
+
+    struct raft_tree *field = *source;
+    if (field == NULL) {
+        return;
+    }
+    *source = field->next;
+    from->count--;
+
+    struct raft_tree **end = &to->first;
+    while (*end != NULL) {
+        end = &(*end)->next;
+    }
+    *end = field;
+    field->next = NULL;
+    field->parent = to;
+    field->position = to->count++;
+}
+
 const struct raft_tree *raft_tree_find(const struct raft_tree *map, const char *key)
 {
     const struct raft_tree *at = map != NULL && map->kind == RAFT_TREE_MAP ? map->first : NULL;

@@ -73,6 +73,9 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
 
 void raft_tree_free(struct raft_tree **tree); /* NULL is allowed */
 
+/* Moves a field of the map `from`, if it has it, to the end of the map `to`. */
+void raft_tree_move(struct raft_tree *to, struct raft_tree *from, const char *key);
+
 /* Returns a field of a map; NULL if there is none or the value is no map. */
 const struct raft_tree *raft_tree_find(const struct raft_tree *map, const char *key);
 

@@ -77,7 +77,8 @@ static void take_callback(struct raft_outages *outages, const struct raft_readin
         &outages->callbacks[outages->callbacks_count++ % RAFT_OUTAGE_CALLBACKS];
     *callback = (struct raft_outage_callback){
         .node = event->node,
-        .begin_us = event->time - MIN(event->time, event->callback.began_ago_us),
+        .begin_us = raft_reading_waking_time(
+            reading, event->time - MIN(event->time, event->callback.began_ago_us)),
         .took_us = event->callback.took_us};
     memcpy(callback->name, event->data.kind, sizeof callback->name - 1);
 
@@ -111,6 +112,7 @@ static void join(struct raft_outage *whole, const struct raft_outage *part)
     whole->begin = first.begin;
     whole->cause = first.cause;
     whole->is_approximate = first.is_approximate;
+    whole->spans_suspend = first.spans_suspend && second.spans_suspend;
 }
 
 /* Joins an outage with the last ones of the list that it overlaps. Returns how many are left. */
@@ -150,7 +152,13 @@ static void close_outage(struct raft_outages *outages, struct raft_instant end,
         return;
     }
 
+    /* The leader has counted a suspend as a wait, which would otherwise not have been reported. */
+    if (outage->spans_suspend && raft_outage_us(outage) < STALL_US) {
+        return;
+    }
+
     if (outages->count == OUTAGES_MAX) {
+        outages->has_forgotten = true;
         outages->count /= 2;
         memmove(outages->list, outages->list + outages->count, outages->count * sizeof *outage);
     }
@@ -274,16 +282,20 @@ static void take_election(struct raft_outages *outages, const struct raft_succes
 
 /* -- what the leader reports --------------------------------------------------------------------*/
 
-static void take_stall(struct raft_outages *outages, const struct raft_shm_event *event,
-                       struct raft_instant now)
+static void take_stall(struct raft_outages *outages, const struct raft_reading *reading,
+                       const struct raft_shm_event *event, struct raft_instant now)
 {
     const struct raft_sides *nodes = &event->data.nodes;
     struct raft_outage part = {.cause = {.leader = event->node,
                                          .is_stall = true,
                                          .reason = (enum raft_shm_stall_reason)event->stall.reason,
                                          .nodes_count = nodes->nodes_count},
-                               .begin = raft_succession_go_back(now, event->stall.waited_us)};
+                               .begin =
+                                   raft_succession_go_back(reading, now, event->stall.waited_us)};
     memcpy(part.cause.nodes, nodes->ids, sizeof part.cause.nodes);
+
+    part.spans_suspend =
+        part.begin.cluster_us <= reading->suspends.last_at && reading->suspends.last_at != 0;
 
     /* The event gets its time a moment after the node has measured the wait. A wait that begins
      * with a commit must not seem to reach back over it. */
@@ -296,15 +308,16 @@ static void take_stall(struct raft_outages *outages, const struct raft_shm_event
 }
 
 /* Extends the last outage to this commit, if a repair has ended it while the entry was waiting. */
-static void take_late_commit(struct raft_outages *outages, const struct raft_shm_event *event,
-                             struct raft_instant now)
+static void take_late_commit(struct raft_outages *outages, const struct raft_reading *reading,
+                             const struct raft_shm_event *event, struct raft_instant now)
 {
     if (outages->is_open || outages->count == 0) {
         return;
     }
 
     struct raft_outage *last = &outages->list[outages->count - 1];
-    bool was_waiting = is_before(raft_succession_go_back(now, event->stall.waited_us), last->end);
+    bool was_waiting =
+        is_before(raft_succession_go_back(reading, now, event->stall.waited_us), last->end);
     if (last->ending == RAFT_OUTAGE_LEADER && was_waiting) {
         last->end = now;
         last->ending = RAFT_OUTAGE_COMMIT;
@@ -312,8 +325,8 @@ static void take_late_commit(struct raft_outages *outages, const struct raft_shm
 }
 
 /* Returns whether the event says that the leader has committed an entry. */
-static bool take_report(struct raft_outages *outages, const struct raft_shm_event *event,
-                        struct raft_instant now)
+static bool take_report(struct raft_outages *outages, const struct raft_reading *reading,
+                        const struct raft_shm_event *event, struct raft_instant now)
 {
     uint32_t change = event->data.change;
     if (change != RAFT_SHM_CHANGE_STALLED && change != RAFT_SHM_CHANGE_UNSTALLED &&
@@ -327,12 +340,12 @@ static bool take_report(struct raft_outages *outages, const struct raft_shm_even
     }
 
     if (change == RAFT_SHM_CHANGE_STALLED) {
-        take_stall(outages, event, now);
+        take_stall(outages, reading, event, now);
         return false;
     }
 
     if (change == RAFT_SHM_CHANGE_READY && event->stall.waited_us > 0) {
-        take_late_commit(outages, event, now);
+        take_late_commit(outages, reading, event, now);
     }
 
     outages->is_stalled = false;
@@ -396,7 +409,7 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
                         const struct raft_reading *reading, const struct raft_shm_event *event,
                         uint64_t ns)
 {
-    const struct raft_instant now = {event->time, ns};
+    const struct raft_instant now = {raft_reading_waking_time(reading, event->time), ns};
     if (outages->is_going_down) {
         return;
     }
@@ -425,7 +438,7 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
     if (event->node == outages->leader.id && event->type == RAFT_SHM_EVENT_PROCESS) {
         outages->was_killed |= raft_shm_has_ended(event) && event->process.exit_signal == SIGKILL;
     } else if (event->node == outages->leader.id && !outages->ignores_stalls) {
-        has_committed = take_report(outages, event, now);
+        has_committed = take_report(outages, reading, event, now);
     }
 
     /* The leader takes writes if it works, is ready and is not stalled. If it commits before that,

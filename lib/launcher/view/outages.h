@@ -13,7 +13,7 @@
  * leader reports that an entry was still waiting at that time.
  *
  * The start of a run, a transfer that succeeds in time, and the end of a run are no outages.
- * Durations are in cluster time, so a freeze adds nothing.
+ * Durations are in waking time (reading.h), so neither a freeze nor a suspend adds anything.
  */
 #ifndef RAFT_VIEW_OUTAGES_H
 #define RAFT_VIEW_OUTAGES_H
@@ -61,6 +61,7 @@ struct raft_outage_cause {
 struct raft_outage {
     struct raft_outage_cause cause;
     bool is_approximate; /* it counts from when the leader was last seen to work */
+    bool spans_suspend;  /* it is only a stall, during which the machine was suspended */
     struct raft_instant begin;
     struct raft_instant end; /* the present, if it lasts */
     enum raft_outage_ending ending;
@@ -73,6 +74,7 @@ struct raft_outages {
     size_t room;
     struct raft_outage *list; /* those that have ended, the oldest first; owned. A full list loses
                                  its older half */
+    bool has_forgotten;       /* that has happened */
     bool is_open;
     struct raft_outage open; /* has no end yet */
 

@@ -8,6 +8,8 @@
  */
 #include "view/reading.h"
 
+#include <sys/param.h>
+
 #include "faults/split.h"
 #include "raft/config.h"
 #include "raft/effect.h"
@@ -471,6 +473,28 @@ static void take_freeze(struct raft_reading *reading, const struct raft_shm_even
     }
 }
 
+static void take_suspend(struct raft_reading *reading, const struct raft_shm_event *event)
+{
+    if (event->suspend.id == reading->suspends.last_id) {
+        return;
+    }
+
+    raft_time woken = raft_reading_waking_time(reading, event->time);
+    reading->suspends.last_id = event->suspend.id;
+    reading->suspends.last_us = MIN(event->suspend.cluster_us, woken);
+    reading->suspends.last_at = woken - reading->suspends.last_us;
+    reading->suspends.total_us += reading->suspends.last_us;
+}
+
+raft_time raft_reading_waking_time(const struct raft_reading *reading, raft_time time)
+{
+    time -= MIN(time, reading->suspends.total_us - reading->suspends.last_us);
+    if (time <= reading->suspends.last_at) {
+        return time;
+    }
+    return time - MIN(time - reading->suspends.last_at, reading->suspends.last_us);
+}
+
 static void take_node_event(struct raft_reading *reading, struct raft_reading_node *node,
                             const struct raft_shm_event *event)
 {
@@ -530,6 +554,8 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
         raft_cuts_of_event(event, &reading->cuts);
     } else if (event->type == RAFT_SHM_EVENT_FREEZE) {
         take_freeze(reading, event);
+    } else if (change == RAFT_SHM_CHANGE_SUSPENDED) {
+        take_suspend(reading, event);
     } else if (change == RAFT_SHM_CHANGE_BEGUN) {
         reading->members = raft_shm_members_of(event);
     }

@@ -63,6 +63,12 @@ struct raft_reading {
     raft_term term;             /* of the newest leader */
     struct raft_config members; /* as the supervisor has shown them; count 0 = it has not */
     struct raft_cuts cuts;
+    struct {
+        uint64_t total_us; /* in cluster time */
+        uint64_t last_id;
+        uint64_t last_us;  /* its part of the total */
+        raft_time last_at; /* in waking time; 0 = there was none */
+    } suspends;            /* of the machine */
     uint32_t nodes_count;
     struct raft_reading_node nodes[RAFT_NODES_MAX]; /* a node keeps its place */
 };
@@ -72,6 +78,10 @@ void raft_reading_begin(struct raft_reading *reading, const struct raft_view *vi
 
 /* Events come in the order of seq. */
 void raft_reading_event(struct raft_reading *reading, const struct raft_shm_event *event);
+
+/* Converts a cluster time to "waking time", which stands still while the machine is suspended. The
+ * time must not precede the last suspend but one. */
+raft_time raft_reading_waking_time(const struct raft_reading *reading, raft_time time);
 
 /* Events are missing: all nodes become unknown. */
 void raft_reading_gap(struct raft_reading *reading);

@@ -47,10 +47,14 @@ struct step {
     struct raft_instant now;
 };
 
-struct raft_instant raft_succession_go_back(struct raft_instant now, uint64_t us)
+struct raft_instant raft_succession_go_back(const struct raft_reading *reading,
+                                            struct raft_instant now, uint64_t us)
 {
-    us = MIN(us, now.cluster_us);
-    return (struct raft_instant){now.cluster_us - us, now.ns - MIN(us * 1000, now.ns)};
+    raft_time time = now.cluster_us + reading->suspends.total_us;
+    us = MIN(us, time);
+
+    raft_time then = MIN(raft_reading_waking_time(reading, time - us), now.cluster_us);
+    return (struct raft_instant){then, now.ns - MIN(us * 1000, now.ns)};
 }
 
 /* The times of two processes may be out of order. */
@@ -124,7 +128,7 @@ static void update_voter(struct raft_succession *succession, const struct step *
     } else if (ago_us != 0 && !voter->has_contact) {
         voter->has_contact = true;
         if (ago_us != RAFT_SHM_NEVER_HEARD) { /* Else its former process may have heard it. */
-            voter->until = raft_succession_go_back(step->now, ago_us);
+            voter->until = raft_succession_go_back(step->reading, step->now, ago_us);
         }
     } else if (did_support) {
         voter->until = step->now;
@@ -176,6 +180,12 @@ find_deciding_voter(const struct raft_succession *succession, const struct step 
 
 /* -- interruptions ------------------------------------------------------------------------------*/
 
+/* Returns whether less than an election timeout has passed since a time; 0 = never. */
+static bool is_recent(const struct step *step, raft_time since)
+{
+    return since != 0 && measure_us(since, step->now.cluster_us) < step->reading->election_timeout;
+}
+
 /* Returns the act by which this event has stopped the leader; UNKNOWN = it is none. */
 static enum raft_failover_cause find_act(const struct raft_succession *succession,
                                          const struct step *step)
@@ -212,6 +222,16 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
         is_trace(event, RAFT_TRACE_CONFIG_ADOPTED)) {
         return RAFT_FAILOVER_NO_QUORUM;
     }
+
+    /* A server does not report that it hands over, but its successor reports the request. */
+    if (is_recent(step, succession->asked_us)) {
+        return RAFT_FAILOVER_TRANSFER;
+    }
+
+    /* The clocks of the nodes run during a suspend, so their timers have expired after it. */
+    if (is_recent(step, step->reading->suspends.last_at)) {
+        return RAFT_FAILOVER_SUSPEND;
+    }
     return RAFT_FAILOVER_UNKNOWN;
 }
 
@@ -232,7 +252,7 @@ static struct raft_instant date_act(const struct raft_succession *succession,
 
     /* A killed process may take long to exit. */
     if (step->event->type == RAFT_SHM_EVENT_PROCESS) {
-        return raft_succession_go_back(step->now, step->event->data.killed_ago_us);
+        return raft_succession_go_back(step->reading, step->now, step->event->data.killed_ago_us);
     }
 
     return step->now;
@@ -387,7 +407,8 @@ static void note_leader_event(struct raft_succession *succession, const struct s
         succession->has_hung_disk = true;
     } else if (event->data.change == RAFT_SHM_CHANGE_STALLED) {
         succession->is_stalled = true;
-        succession->stall = raft_succession_go_back(step->now, event->stall.waited_us);
+        succession->stall =
+            raft_succession_go_back(step->reading, step->now, event->stall.waited_us);
     } else if (event->data.change == RAFT_SHM_CHANGE_UNSTALLED) {
         succession->is_stalled = false;
     }
@@ -413,6 +434,19 @@ static bool can_elect(const struct step *step, bool counts_starting)
         }
     }
     return !knows_voters || raft_reach_can_elect(&reach);
+}
+
+/* Returns whether the event may have changed the members, who runs, or which links are cut. */
+static bool may_change_majority(const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    const struct raft_reading_node *node = raft_reading_find(step->reading, event->node);
+    if (node == NULL || !raft_shm_is_own_act(event)) {
+        return true;
+    }
+
+    return node->state.process != node->before.process || is_trace(event, RAFT_TRACE_WON) ||
+           is_trace(event, RAFT_TRACE_CONFIG_ADOPTED) || is_trace(event, RAFT_TRACE_CONFIG_DROPPED);
 }
 
 /* A server may run long before its probe shows a role. So the wait for nodes that are starting
@@ -537,6 +571,7 @@ static void watch_leader(struct raft_succession *succession, const struct step *
         note_leader_event(succession, step);
     } else if (is_trace(step->event, RAFT_TRACE_TRANSFER_ASKED)) {
         succession->transferee = step->event->node;
+        succession->asked_us = step->now.cluster_us;
     }
 
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
@@ -552,7 +587,11 @@ static void watch_leader(struct raft_succession *succession, const struct step *
     }
     succession->is_out = !works;
 
-    update_majority(succession, step);
+    /* Without a majority, most events are those of elections, and the search is cubic. */
+    if (succession->majority != RAFT_MAJORITY_MISSING || !succession->is_out ||
+        may_change_majority(step)) {
+        update_majority(succession, step);
+    }
     note_election(succession, step);
 }
 
@@ -640,7 +679,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
     bool is_its_role = step->event->type == RAFT_SHM_EVENT_ROLE && step->event->node == winner->id;
     uint32_t ago_us = is_its_role ? step->event->data.elected_ago_us : 0;
     struct raft_instant elected =
-        keep_in_term(succession, raft_succession_go_back(step->now, ago_us));
+        keep_in_term(succession, raft_succession_go_back(step->reading, step->now, ago_us));
 
     if (has_predecessor) {
         succession->last = make_failover(succession, step, leader, elected);
@@ -708,7 +747,7 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
                            const struct raft_shm_event *event, uint64_t ns)
 {
     struct step step = {reading, raft_reading_find(reading, succession->leader.id), event,
-                        (struct raft_instant){event->time, ns}};
+                        (struct raft_instant){raft_reading_waking_time(reading, event->time), ns}};
     succession->is_new = false;
     succession->has_recovered = false;
 
@@ -749,7 +788,8 @@ void raft_succession_gap(struct raft_succession *succession)
 bool raft_succession_resume(struct raft_succession *succession, const struct raft_reading *reading,
                             struct raft_instant now)
 {
-    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .time = now.cluster_us};
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                         .time = now.cluster_us + reading->suspends.total_us};
     bool has_ended = raft_succession_event(succession, reading, &event, now.ns);
 
     if (succession->is_out) {

@@ -12,7 +12,8 @@
  *
  * outages.h adds what this does not see: whether a working leader commits.
  *
- * Durations are in cluster time, like the election timeout, so a freeze does not count.
+ * Durations are in cluster time, like the election timeout, so a freeze does not count. Neither
+ * does a suspend of the machine: every cluster_us is a waking time (reading.h).
  */
 #ifndef RAFT_VIEW_SUCCESSION_H
 #define RAFT_VIEW_SUCCESSION_H
@@ -29,7 +30,8 @@
     X(CUT_OFF, "cut_off", "cut off")                                                               \
     X(NO_QUORUM, "no_quorum", "lost quorum")                                                       \
     X(DISK, "disk", "stalled disk")                                                                \
-    X(TRANSFER, "transfer", "handed over")
+    X(TRANSFER, "transfer", "handed over")                                                         \
+    X(SUSPEND, "suspend", "suspended")
 
 enum raft_failover_cause {
 #define X(name, text, words) RAFT_FAILOVER_##name,
@@ -48,8 +50,10 @@ struct raft_instant {
     uint64_t ns; /* by the caller's clock */
 };
 
-/* Returns the instant that was this cluster time earlier, if the clock has had its normal rate. */
-struct raft_instant raft_succession_go_back(struct raft_instant now, uint64_t us);
+/* Returns the instant that was this cluster time before the reading's last event, which was at
+ * `now`, if the clock has had its normal rate. */
+struct raft_instant raft_succession_go_back(const struct raft_reading *reading,
+                                            struct raft_instant now, uint64_t us);
 
 struct raft_leadership {
     raft_id id;     /* 0 = none */
@@ -89,6 +93,7 @@ struct raft_succession {
     bool has_left; /* it was seen down or in another role */
     bool is_transferring;
     raft_id transferee;        /* the node that it has asked to take over; 0 = none was seen */
+    raft_time asked_us;        /* when that node has reported the request; 0 = it has not */
     bool has_hung_disk;        /* that is why it hands over */
     bool is_stalled;           /* it has reported that it commits nothing */
     struct raft_instant stall; /* since then */

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "shm/event_text.h"
 #include "shm/layout.h"
+#include "shm/suspend.h"
 
 /* How long readers wait for an event that is being written. A writer needs microseconds, or some
  * tenths of a second under heavy load. A writer that was stopped may never finish. */
@@ -107,8 +108,8 @@ static void claim_records(struct raft_shm_ring_cell *cell, uint64_t head, uint32
 }
 
 /* The parts are published first: an event that can be seen is complete. */
-uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
-                              const struct raft_shm_event *event)
+static uint64_t publish(struct raft_shm *shm, uint32_t ring, const struct raft_shm_event *event,
+                        uint64_t real, raft_time now)
 {
     ASSERT(shm->writable && ring < RAFT_SHM_RINGS);
     struct raft_shm_table *table = shm->table;
@@ -117,8 +118,8 @@ uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
     uint64_t head = read_head(cell);
 
     struct raft_shm_event filled = *event;
-    filled.real = raft_shm_wall_stored(shm);
-    filled.time = raft_shm_now(shm);
+    filled.real = real;
+    filled.time = now;
     raft_shm_event_text(event, filled.text, sizeof filled.text);
     uint32_t count = 1 + cut_parts(&filled, parts);
 
@@ -141,6 +142,36 @@ uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
     atomic_store_explicit(&cell->head, head + count, memory_order_release);
     raft_shm_ring_now(shm); /* Rings the "bell", which wakes the readers. */
     return seq;
+}
+
+bool raft_shm_report_suspend(struct raft_shm *shm, uint32_t ring)
+{
+    struct raft_shm_event event;
+    uint64_t asleep;
+    if (!raft_shm_find_suspend(shm, &event, &asleep)) {
+        return false;
+    }
+
+    /* The header changes last, so that no other writer can skip the report and overtake it. */
+    publish(shm, ring, &event, raft_shm_wall_stored(shm), raft_shm_now(shm));
+    uint64_t reported = event.suspend.id;
+    (void)atomic_compare_exchange_strong(&shm->table->header.asleep, &reported, asleep);
+    return true;
+}
+
+uint64_t raft_shm_event_write(struct raft_shm *shm, uint32_t ring,
+                              const struct raft_shm_event *event)
+{
+    uint64_t real;
+    raft_time now;
+
+    /* The times are read first, so that they include no suspend that is reported later. */
+    do {
+        real = raft_shm_wall_stored(shm);
+        now = raft_shm_now(shm);
+    } while (raft_shm_report_suspend(shm, ring));
+
+    return publish(shm, ring, event, real, now);
 }
 
 uint64_t raft_shm_seq(const struct raft_shm *shm)

@@ -26,6 +26,12 @@ static inline bool raft_shm_is_freezing_hit(const struct raft_shm_event *event)
     return event->data.change == RAFT_SHM_CHANGE_HIT && event->data.action == RAFT_BREAK_FREEZE;
 }
 
+/* Has the machine slept while the cluster's clock ran? */
+static inline bool raft_shm_is_suspend(const struct raft_shm_event *event)
+{
+    return event->data.change == RAFT_SHM_CHANGE_SUSPENDED && event->suspend.cluster_us != 0;
+}
+
 /* PROCESS */
 static inline bool raft_shm_has_ended(const struct raft_shm_event *event)
 {

@@ -122,6 +122,8 @@ struct raft_shm_header {
     alignas(RAFT_SHM_LINE) raft_shm_word next_seq; /* the last seq in use */
     alignas(RAFT_SHM_LINE) _Atomic uint32_t bell;  /* futex */
     raft_shm_word rung;                            /* CLOCK_BOOTTIME ns of the last ring */
+    raft_shm_word asleep; /* CLOCK_BOOTTIME - CLOCK_MONOTONIC in ns, as far as events have reported
+                             it (suspend.h); 0 = suspends are not reported */
 };
 
 struct raft_shm_table {
@@ -217,6 +219,11 @@ raft_time raft_shm_clock_at(const struct raft_shm_clock *clock, uint64_t real);
 void raft_shm_client_room_write(const struct raft_shm *shm, uint32_t slot, size_t offset,
                                 const void *data, size_t bytes);
 void raft_shm_client_room_read(const struct raft_shm *shm, uint32_t slot, void *data, size_t bytes);
+
+/* Makes the event for a suspend that no event has reported yet; false = there is none. Store
+ * *asleep in the header after that event is written. */
+bool raft_shm_find_suspend(const struct raft_shm *shm, struct raft_shm_event *event,
+                           uint64_t *asleep);
 
 /* Rings the bell without the limit of raft_shm_ring. */
 void raft_shm_ring_now(struct raft_shm *shm);

@@ -215,6 +215,11 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     facts->now = now;
     facts->rules.is_exact = true; /* The protocol is known, so the rules can be stricter. */
 
+    /* A leader does not show that it hands over, or gives up, so only its successor reports it. */
+    if (common->meaning.type == RAFT_MESSAGE_TIMEOUT_NOW && !is_sent) {
+        NOTIFY(facts, trace, RAFT_TRACE_TRANSFER_ASKED, common->from, 0, 0);
+    }
+
     /* The observers also see a message that is not judged, or that is kept from the rules. */
     if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);

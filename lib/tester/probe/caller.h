@@ -67,6 +67,7 @@ struct raft_probe_caller {
     const struct raft_probe_host *host;
     void *context;   /* of the host */
     bool *is_set_up; /* `setup` has succeeded; the owner shares this with the other nodes */
+    const struct raft_probe_reading *reading; /* knows how each node names itself; may be NULL */
     bool (*leads)(const struct raft_probe_caller *caller); /* for certain */
     /* Returns the node that says it leads, although `setup` still hides its role; 0 = none. May be
      * NULL. */

@@ -472,7 +472,11 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     struct raft_recipe_order order;
     if (op == RAFT_PROBE_TRANSFER && raft_recipe_order_decode(command, &order)) {
-        caller->words.to = raft_spec_find(caller->words.spec, order.to);
+        const struct raft_spec_node *to = raft_spec_find(caller->words.spec, order.to);
+        bool knows_self = to != NULL && caller->reading != NULL;
+        caller->words.to = to;
+        caller->words.to_self =
+            knows_self ? caller->reading->selves[to - caller->words.spec->nodes] : "";
     }
 
     struct step_request *request = raft_malloc(sizeof *request);

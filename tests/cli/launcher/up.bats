@@ -10,6 +10,7 @@ teardown() { cluster_down; }
   run -0 raftctl up -d
   assert_line --regexp '^default: (healthy|degraded), leader n[1-3], term [0-9]+, commit [0-9]+, 3/3 up, quorum 2$'
   assert_line --regexp '^n3 +up '
+  assert_line --regexp '^timing: election timeout [0-9]+-[0-9]+ ms'
   assert_line --regexp '^up  seq [0-9]+$'
 }
 

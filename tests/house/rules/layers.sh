@@ -30,7 +30,7 @@ list_sources '\.[ch]' lib cmd | xargs -r awk '
     may["lib/launcher/live"] = "base raft"
     may["lib/launcher/notes"] = "base raft faults shm json live"
     may["lib/launcher/view"] = "base raft comms app faults shm json tree control spec live notes"
-    may["lib/launcher/archive"] = "base serializer shm view notes"
+    may["lib/launcher/archive"] = "base raft serializer shm view notes"
     may["lib/launcher/supervisor"] = "base disk raft comms app faults shm json tree control spec view archive notes"
     may["lib/launcher/timeline"] = "base raft comms app faults shm json control spec view live archive"
     may["lib/launcher/recording"] = "base raft comms app faults shm json control spec view live archive timeline notes"

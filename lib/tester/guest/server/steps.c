@@ -140,6 +140,7 @@ void raft_guest_steps_start(struct raft_guest_node *node)
         .host = &virtual_time,
         .context = node,
         .is_set_up = &servers->is_set_up,
+        .reading = &host->reading,
         .leads = leads,
         .find_leader = find_hidden_leader,
         .warn = trace,

@@ -12,6 +12,7 @@
 #include "archive/tail.h"
 #include "archive/writer.h"
 #include "base/random.h"
+#include "raft/effect.h"
 #include "recording/table.h"
 #include "shm/layout.h"
 
@@ -254,6 +255,36 @@ static void at_the_limit_routine_events_go_first(void **state)
     assert_true(tally.gaps == 1 && tally.resumes == 1);
 }
 
+static void repeated_pre_votes_do_not_push_out_a_command(void **state)
+{
+    const struct raft_shm_event round[] = {
+        {.type = RAFT_SHM_EVENT_TRACE, .node = 1, .trace.code = RAFT_TRACE_TIMEOUT},
+        {.type = RAFT_SHM_EVENT_TRACE, .node = 1, .trace.code = RAFT_TRACE_PRE_VOTE_STARTED},
+        {.type = RAFT_SHM_EVENT_SUBSTATE, .node = 1, .substate.state = RAFT_SUBSTATE_PRE_VOTE},
+        {.type = RAFT_SHM_EVENT_TRACE,
+         .node = 2,
+         .trace = {.code = RAFT_TRACE_VOTE_GRANTED, .peer = 1, .is_pre = 1}}};
+    (void)state;
+    replace_writer(LIMIT);
+    raft_shm_event_write(shm, 0, &(struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND});
+
+    /* Each event takes more than 32 bytes, so they exceed the limit. */
+    for (uint32_t i = 0; i < LIMIT / 32; i++) {
+        raft_shm_event_write(shm, 0, &round[i % 4]);
+        assert_true(i % 100 != 0 || raft_archive_write(writer, false));
+    }
+
+    const struct raft_archive_source source = present();
+    struct raft_archive *archive = raft_archive_open(&source);
+    assert_true(raft_archive_next(archive, &item));
+    assert_true(item.kind == RAFT_ARCHIVE_EVENT && item.event.type == RAFT_SHM_EVENT_COMMAND);
+    while (raft_archive_next(archive, &item)) {
+        assert_int_not_equal(item.kind, RAFT_ARCHIVE_GAP);
+    }
+    assert_true(raft_archive_thinned(archive) > 0);
+    raft_archive_close(&archive);
+}
+
 static void the_commit_index_is_flat_while_only_a_stale_leader_writes(void **state)
 {
     static const uint64_t history[] = {10, 20, 15, 0, 20, 30};
@@ -346,6 +377,7 @@ int main(void)
         TEST(what_the_rings_lose_while_writes_fail_is_one_gap),
         TEST(damage_costs_only_the_frames_that_it_hits),
         TEST(at_the_limit_routine_events_go_first),
+        TEST(repeated_pre_votes_do_not_push_out_a_command),
         TEST(the_commit_index_is_flat_while_only_a_stale_leader_writes),
         TEST(the_commit_index_follows_a_log_that_has_begun_again),
         TEST(a_verdict_outlasts_its_table),

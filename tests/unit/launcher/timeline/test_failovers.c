@@ -131,14 +131,14 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
     struct raft_json *json = raft_json_object();
     raft_failovers_add_json(&timeline.failovers, timeline.begin, json);
     char *text = raft_json_text(json);
-    assert_string_equal(text,
-                        "{\"failovers\":[{\"cause\":\"down\",\"old_leader\":\"n1\",\"old_term\":1,"
-                        "\"new_leader\":\"n1\",\"new_term\":3,\"begin_ms\":100.0,\"end_ms\":5700.0,"
-                        "\"first_candidate_ms\":300.0,\"duration_ms\":600.0,\"no_majority_ms\":0.0,"
-                        "\"approximate\":false}],"
-                        "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0,"
-                        "\"approximate\":0,\"transfers\":0,\"untimed\":0,\"no_majority\":0,"
-                        "\"median_with_majority_ms\":600.0}}");
+    assert_string_equal(
+        text, "{\"failovers\":[{\"cause\":\"down\",\"old_leader\":\"n1\",\"old_term\":1,"
+              "\"new_leader\":\"n1\",\"new_term\":3,\"begin_ms\":100.0,\"end_ms\":5700.0,"
+              "\"first_candidate_ms\":300.0,\"duration_ms\":600.0,\"no_majority_ms\":0.0,"
+              "\"approximate\":false}],"
+              "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0,"
+              "\"approximate\":0,\"transfers\":0,\"suspends\":0,\"untimed\":0,\"no_majority\":0,"
+              "\"median_with_majority_ms\":600.0}}");
     free(text);
     raft_json_free(&json);
     assert_non_null(raft_failovers_present(&timeline.failovers));

@@ -293,6 +293,85 @@ static void only_a_transfer_that_fails_is_an_outage(void **state)
     expect_list("[500 ms: n3 began a transfer; n3 leads again]");
 }
 
+static void a_handover_that_only_the_successor_reports_is_no_failover(void **state)
+{
+    (void)state;
+    begin_run(false);
+    trace(1000, 2, RAFT_TRACE_TRANSFER_ASKED, 1);
+    follow(1002, 1);
+    elect(1005, 2);
+    expect_list("");
+    assert_int_equal(timeline->failovers.list[0].cause, RAFT_FAILOVER_TRANSFER);
+
+    /* An old request explains nothing. */
+    trace(2000, 3, RAFT_TRACE_TRANSFER_ASKED, 2);
+    follow(9000, 2);
+    elect(9005, 3);
+    assert_int_equal(timeline->failovers.list[1].cause, RAFT_FAILOVER_UNKNOWN);
+}
+
+/* Two processes report that the machine has slept for the last minute. */
+static void wake(uint64_t ms)
+{
+    for (int i = 0; i < 2; i++) {
+        add(ms, (struct raft_shm_event){
+                    .type = RAFT_SHM_EVENT_CLUSTER,
+                    .suspend = {.id = ms, .real_us = 60000000, .cluster_us = 60000000},
+                    .data.change = RAFT_SHM_CHANGE_SUSPENDED});
+    }
+}
+
+static void a_suspend_lengthens_no_outage(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    wake(60300);
+    wake(120400);
+    expect_list("[300 ms: n1 was killed; ongoing]");
+
+    elect(120500, 2);
+    commit(120505, 2, RAFT_SHM_CHANGE_READY);
+    expect_list("[405 ms: n1 was killed; n2 commits]");
+    assert_int_equal(timeline->failovers.list[0].duration_us, 400000);
+}
+
+static void a_suspend_blames_no_node_and_enters_no_median(void **state)
+{
+    (void)state;
+    wake(62000);
+    stall(62001, 1, RAFT_SHM_STALL_UNSTORED);
+    commit(62005, 1, RAFT_SHM_CHANGE_UNSTALLED);
+    expect_list("");
+
+    wake(130000);
+    follow(130010, 1);
+    elect(130050, 2);
+    commit(130055, 2, RAFT_SHM_CHANGE_READY);
+    expect_list("[45 ms: timers expired while the machine was suspended; n2 commits]");
+
+    const struct raft_failover_summary summary = raft_failovers_summarize(&timeline->failovers, 0);
+    assert_true(summary.count == 0 && summary.suspend_count == 1);
+}
+
+static void a_full_chart_keeps_its_incidents(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(600, 2);
+    commit(605, 2, RAFT_SHM_CHANGE_READY);
+    process(700, 1, RAFT_SHM_PROCESS_UP);
+    for (uint64_t i = 0; i < RAFT_TIMELINE_SPANS; i++) {
+        process(1000 + 2 * i, 3, RAFT_SHM_PROCESS_PAUSED);
+        process(1001 + 2 * i, 3, RAFT_SHM_PROCESS_UP);
+    }
+
+    struct raft_incidents incidents;
+    assert_true(raft_timeline_omit_forgotten(timeline));
+    raft_incidents_init(&incidents, timeline, NULL);
+    assert_true(incidents.outage_summary.count == 1 && incidents.failover_summary.count == 1);
+    raft_incidents_finish(&incidents);
+}
+
 static void the_stall_of_a_replaced_leader_is_no_outage(void **state)
 {
     (void)state;
@@ -545,6 +624,10 @@ int main(void)
         TEST(isolated_followers_are_named_instead_of_the_leader),
         TEST(a_slow_callback_is_the_cause_unless_a_fault_is),
         TEST(only_a_transfer_that_fails_is_an_outage),
+        TEST(a_handover_that_only_the_successor_reports_is_no_failover),
+        TEST(a_suspend_lengthens_no_outage),
+        TEST(a_suspend_blames_no_node_and_enters_no_median),
+        TEST(a_full_chart_keeps_its_incidents),
         TEST(the_stall_of_a_replaced_leader_is_no_outage),
         TEST(the_end_of_a_run_is_no_outage_but_ends_one),
         TEST(the_start_of_a_run_ends_with_its_first_commit),

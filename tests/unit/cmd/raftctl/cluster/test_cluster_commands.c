@@ -271,7 +271,6 @@ static void up_refuses_each_setting_that_differs(void **state)
         {"up --lab . -- sh", "omit the arguments after --"},
         {"up --lab . --like etcd", "omit --like"},
         {"up -- sh {port} {prot}", "unknown placeholder {prot}"},
-        {"up --like etcd -f a", "--like and --file cannot be used together"},
         {"up --like ../etcd", "no recipe"}};
     (void)state;
     is_stopped = true;

@@ -105,8 +105,8 @@ static void rounds_that_are_over_count_as_the_longest_also_after_json(void **sta
     char text[FAILOVER_TEXT];
     FILE *file = tmpfile();
     (void)state;
-    made->rounds[0] =
-        (struct failover_round){.split_votes = 6, .is_over = true, .ms = {NAN, INFINITY, NAN, NAN}};
+    made->rounds[0] = (struct failover_round){
+        .split_votes = 6, .outcome = FAILOVER_OVER, .ms = {NAN, INFINITY, NAN, NAN}};
     for (uint32_t i = 1; i < made->count; i++) {
         made->rounds[i] = (struct failover_round){.ms = {NAN, 1000.25 - 100 * i, NAN, NAN}};
     }
