@@ -19,6 +19,7 @@
 #include "gate/gate.h"
 #include "inject/fault_make.h"
 #include "record/diagram.h"
+#include "timeline/election_flows.h"
 
 enum { POLL_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };
 
@@ -65,16 +66,14 @@ const struct command command_trace = {
 
 struct trace {
     struct call *call;
-    struct raft_fault links;                /* no fault, only a set of links; kind "" = all */
-    raft_id ids[RAFT_NODES_MAX];            /* the nodes that the links were made for, by slot */
-    uint32_t types;                         /* mask of 1 << type; 0 = all */
-    uint64_t messages_left;                 /* messages to print */
-    uint64_t end;                           /* wall time of its end, in ns; 0 = it goes on */
-    bool is_empty;                          /* no message was shown yet */
-    bool has_hidden;                        /* heartbeats or successful replies were hidden */
-    struct diagram *diagram;                /* NULL = print */
-    struct raft_timeline_election election; /* --election */
-    uint64_t reached; /* --election: bit id % 64 = the new leader has sent to this node */
+    struct raft_fault links;     /* no fault, only a set of links; kind "" = all */
+    raft_id ids[RAFT_NODES_MAX]; /* the nodes that the links were made for, by slot */
+    uint32_t types;              /* mask of 1 << type; 0 = all */
+    uint64_t messages_left;      /* messages to print */
+    uint64_t end;                /* wall time of its end, in ns; 0 = it goes on */
+    bool is_empty;               /* no message was shown yet */
+    bool has_hidden;             /* heartbeats or successful replies were hidden */
+    struct diagram *diagram;     /* NULL = print */
 };
 
 static bool is_on_link(const struct trace *trace, const struct raft_message *message)
@@ -273,48 +272,6 @@ static void show_flow(void *context, const struct raft_message_flow *flow)
     trace->messages_left--;
 }
 
-/* Selects the messages of the election: those before the win, late votes, and the first append of
- * the new leader to each node. */
-static void show_election_flow(void *context, const struct raft_message_flow *flow)
-{
-    enum { SAME_STEP_NS = 2000000 }; /* between a message and an event of one step */
-    struct trace *trace = context;
-    const struct raft_timeline_election *election = &trace->election;
-    const struct raft_message *message = &flow->message;
-    uint64_t to = UINT64_C(1) << message->to % 64;
-
-    if (election->begin == 0 || flow->sent + SAME_STEP_NS < election->begin) {
-        return;
-    }
-
-    bool is_before_win = election->won == 0 || flow->sent < election->won;
-    bool is_first_append = !is_before_win && message->type == RAFT_MESSAGE_APPEND &&
-                           message->from == election->leader && (trace->reached & to) == 0;
-    bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
-                        message->to == election->leader && message->term <= election->term;
-
-    if (is_first_append) {
-        trace->reached |= to;
-    }
-    if (is_before_win || is_first_append || is_late_vote) {
-        show_flow(trace, flow);
-    }
-}
-
-/* Whether this node (0 = any) may have lost records from after `time`: its ring has wrapped, and
- * its oldest record is not older than that. */
-static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time)
-{
-    struct raft_shm_messages_cursor cursor = {.lost = 0};
-    struct raft_shm_message oldest;
-    bool is_found = false;
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        is_found |= raft_shm_messages_read(shm, slot, &cursor, &oldest, 1) == 1 &&
-                    oldest.number > 1 && oldest.real >= time && (id == 0 || oldest.node == id);
-    }
-    return is_found;
-}
-
 static void read_roles(const struct call *call, struct raft_timeline *timeline)
 {
     const struct raft_archive_source source = run_present(call);
@@ -328,8 +285,7 @@ static void read_roles(const struct call *call, struct raft_timeline *timeline)
 }
 
 /* Shows the messages of the last election, which the nodes have recorded. */
-static void read_election(struct trace *trace, struct raft_flows *flows,
-                          struct raft_timeline *timeline)
+static void read_election(struct trace *trace, struct raft_timeline *timeline)
 {
     const char *unread = explain_unread_messages(trace->call);
     if (unread != NULL) {
@@ -337,23 +293,17 @@ static void read_election(struct trace *trace, struct raft_flows *flows,
     }
 
     read_roles(trace->call, timeline);
-    trace->election = raft_timeline_election(timeline);
+    const struct raft_timeline_election election = raft_timeline_election(timeline);
 
-    const struct raft_flows_source source = {trace->call->shm, trace->call->view,
-                                             show_election_flow, trace};
-    if (is_overwritten(source.shm, trace->election.leader, trace->election.won)) {
-        trace->reached = UINT64_MAX; /* The oldest appends that are left may not be its first. */
-    }
-    raft_flows_read(flows, &source, RAFT_FLOWS_PAST);
-
-    if (trace->election.begin != 0 && is_overwritten(source.shm, 0, trace->election.begin)) {
+    const struct raft_flows_source source = {trace->call->shm, trace->call->view, show_flow, trace};
+    if (!raft_election_flows_read(&election, &source)) {
         call_warn(trace->call,
                   "older records were overwritten, so some election messages may be missing");
     }
 
     if (trace->is_empty) {
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
-              trace->election.begin == 0
+              election.begin == 0
                   ? "no election was recorded"
                   : "no matching messages from the last election are still in the record",
               raft_view_can(trace->call->view, RAFT_CAN_MANAGE) ? "campaign n1" : "restart all");
@@ -532,7 +482,7 @@ static int run_trace(struct call *call)
     trace.diagram = svg != NULL ? diagram_create(call->view) : NULL;
 
     if (is_past) {
-        read_election(&trace, &flows, &timeline);
+        read_election(&trace, &timeline);
     } else {
         follow(&trace, &flows, shm);
         read_roles(call, &timeline);

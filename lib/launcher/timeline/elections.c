@@ -263,7 +263,15 @@ static void store_answer(struct raft_candidacy *candidacy, const struct raft_ans
         return;
     }
 
+    /* An answer to a repeated request does not change an election that is over. */
+    bool is_decided =
+        !answer->has_arrived && (candidacy->is_elected || !is_open(&candidacy->ending));
+    if (is_decided && stored->answer != RAFT_ANSWER_NONE) {
+        return;
+    }
+
     *stored = *answer;
+    stored->is_late = is_decided;
 }
 
 /* Handles a candidate's report that an answer has reached it. */
@@ -405,6 +413,7 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
     /* A request for votes continues the attempt that its pre-votes began. */
     if (is_pre || own->tries == 0) {
         own->attempt_seq = elections->seq;
+        own->attempt_real = event->real;
     }
 
     own->has_requested_votes |= !is_pre;
@@ -498,7 +507,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
-        if (own != NULL) {
+        if (own != NULL && !own->is_elected) { /* A program may count on after its win. */
             take_arrived_answer(own, event);
         }
         break;

@@ -29,6 +29,7 @@ struct raft_answered {
     raft_id voter;
     bool is_pre;
     bool has_arrived;
+    bool is_late;    /* it was given only after the candidacy was decided */
     bool has_reason; /* the voter has reported `reason` */
     bool is_full;    /* GRANTED: the voter's disk was full */
     enum raft_answer answer;
@@ -85,12 +86,13 @@ struct raft_candidacy {
     raft_id id;
     raft_term term;
     uint64_t begin;
-    uint64_t asked;       /* when its last round of votes or pre-votes began */
-    uint64_t end;         /* 0 = it still lasts */
-    uint64_t until;       /* if elected: when it stopped leading; 0 = it still leads */
-    uint64_t attempt_seq; /* the event that began its last attempt, with that one's pre-votes */
-    uint64_t end_seq;     /* the event at `end`. Unlike time, seq also advances during a freeze */
-    uint32_t tries;       /* rounds of pre-votes */
+    uint64_t asked;        /* when its last round of votes or pre-votes began */
+    uint64_t end;          /* 0 = it still lasts */
+    uint64_t until;        /* if elected: when it stopped leading; 0 = it still leads */
+    uint64_t attempt_seq;  /* the event that began its last attempt, with that one's pre-votes */
+    uint64_t attempt_real; /* the `real` of that event */
+    uint64_t end_seq;      /* the event at `end`. Unlike time, seq also advances during a freeze */
+    uint32_t tries;        /* rounds of pre-votes */
     bool has_requested_votes; /* real votes were asked for: the term had begun */
     bool is_elected;
     bool is_after_change;       /* the members had changed, so its voters are not known */

@@ -342,11 +342,14 @@ void raft_flows_read(struct raft_flows *flows, const struct raft_flows_source *s
     for (; count < flows->reader.count && flows->reader.list[count].real < settled; count++) {
         const struct raft_shm_message *record = &flows->reader.list[count];
         if (record->kind == RAFT_SHM_SENT) {
-            raft_flows_add(flows, true, &record->message, record->real)->wait =
-                (struct raft_flows_wait){.sent = record->real, .sent_time = record->time};
+            struct raft_message_flow *flow =
+                raft_flows_add(flows, true, &record->message, record->real);
+            flow->wait = (struct raft_flows_wait){.sent = record->real, .sent_time = record->time};
+            flow->sent_order = count;
         } else if (record->kind == RAFT_SHM_RECEIVED) {
-            const struct raft_message_flow *flow =
+            struct raft_message_flow *flow =
                 raft_flows_add(flows, false, &record->message, record->real);
+            flow->received_order = count;
             if (end != RAFT_FLOWS_PAST) {
                 source->handler(source->context, flow);
             }

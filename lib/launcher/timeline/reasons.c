@@ -493,6 +493,7 @@ static void explain_missing_timers(const struct raft_view *view, struct raft_rea
 /* Names the voter whose election timer ends first. This explanation always applies. */
 static bool explain_timeout(const struct present *present, struct raft_reason *reason)
 {
+    enum { REAL_RATE_PPM = 1000000 };
     const struct raft_view *view = present->view;
     const struct raft_view_node *first = find_first_timer(view);
     if (first == NULL) {
@@ -503,7 +504,9 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     uint64_t deadline_us = first->node.election_deadline;
     uint64_t left_us = deadline_us > view->now ? deadline_us - view->now : 0;
     reason->kind = RAFT_REASON_TIMEOUT;
-    SAY("No heartbeats: n%u starts an election in %" PRIu64 " ms.", first->id, left_us / 1000);
+    bool is_slow = view->rate != 0 && view->rate < REAL_RATE_PPM;
+    SAY("No heartbeats: n%u starts an election in %" PRIu64 " ms%s.", first->id, left_us / 1000,
+        is_slow ? " of slowed time" : "");
     explain_previous_leader(&present->elections->leader, reason);
     return true;
 }

@@ -170,10 +170,15 @@ static void update_election(struct raft_timeline *timeline, const struct raft_sh
     bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
     if (is_role && event->role.to != RAFT_ROLE_FOLLOWER && timeline->contested == 0) {
         timeline->contested = time;
+        timeline->contested_real = event->real;
     }
     if (is_role && event->role.to == RAFT_ROLE_LEADER) {
-        timeline->won = (struct raft_timeline_election){timeline->contested, time, event->node,
-                                                        event->role.term};
+        timeline->won = (struct raft_timeline_election){.begin = timeline->contested,
+                                                        .won = time,
+                                                        .leader = event->node,
+                                                        .term = event->role.term,
+                                                        .begin_real = timeline->contested_real,
+                                                        .won_real = event->real};
         timeline->contested = 0;
     } else if (!has_node_in(timeline, RAFT_READING_PRE_VOTE) &&
                !has_node_in(timeline, RAFT_READING_CANDIDATE) &&
@@ -185,7 +190,9 @@ static void update_election(struct raft_timeline *timeline, const struct raft_sh
 struct raft_timeline_election raft_timeline_election(const struct raft_timeline *timeline)
 {
     bool goes_on = timeline->contested != 0 && !has_node_in(timeline, RAFT_READING_LEADER);
-    return goes_on ? (struct raft_timeline_election){.begin = timeline->contested} : timeline->won;
+    const struct raft_timeline_election open = {.begin = timeline->contested,
+                                                .begin_real = timeline->contested_real};
+    return goes_on ? open : timeline->won;
 }
 
 /* As the first event of a node, does it show that the node has not run before? */

@@ -67,6 +67,8 @@ struct raft_timeline_election {
     uint64_t won;   /* 0 = it goes on */
     raft_id leader;
     raft_term term;
+    uint64_t begin_real; /* the same two moments by the clock of the recorded messages */
+    uint64_t won_real;
 };
 
 struct raft_timeline {
@@ -78,6 +80,7 @@ struct raft_timeline {
     uint64_t end;        /* of the last one, or raft_timeline_end() */
     uint64_t seq;        /* of the last event */
     uint64_t contested;  /* since when there are candidates; 0 = a leader was alone since */
+    uint64_t contested_real;
     struct raft_timeline_election won; /* the last election that was won */
     uint64_t forgotten; /* last change of the nodes that made room for others; 0 = none did */
     uint32_t nodes_count;

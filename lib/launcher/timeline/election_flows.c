@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Selects the recorded messages of one election (election_flows.h).
+ */
+#include "timeline/election_flows.h"
+
+struct selection {
+    const struct raft_timeline_election *election;
+    const struct raft_flows_source *source;
+    uint64_t reached; /* bit id % 64 = the new leader has sent an append to this node */
+};
+
+static void select_flow(void *context, const struct raft_message_flow *flow)
+{
+    struct selection *selection = context;
+    const struct raft_timeline_election *election = selection->election;
+    const struct raft_message *message = &flow->message;
+    uint64_t to = UINT64_C(1) << message->to % 64;
+
+    if (flow->sent + RAFT_ELECTION_SAME_STEP_NS < election->begin_real) {
+        return;
+    }
+
+    bool is_before_win = election->won == 0 || flow->sent < election->won_real;
+    bool is_first_append = !is_before_win && message->type == RAFT_MESSAGE_APPEND &&
+                           message->from == election->leader && (selection->reached & to) == 0;
+    bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
+                        message->to == election->leader && message->term <= election->term;
+
+    if (is_first_append) {
+        selection->reached |= to;
+    }
+    if (is_before_win || is_first_append || is_late_vote) {
+        selection->source->handler(selection->source->context, flow);
+    }
+}
+
+/* Whether this node (0 = any) may have lost records from after `time`: its ring has wrapped, and
+ * its oldest record is not older than that. */
+static bool is_overwritten(const struct raft_shm *shm, raft_id id, uint64_t time)
+{
+    struct raft_shm_messages_cursor cursor = {.lost = 0};
+    struct raft_shm_message oldest;
+    bool is_found = false;
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        is_found |= raft_shm_messages_read(shm, slot, &cursor, &oldest, 1) == 1 &&
+                    oldest.number > 1 && oldest.real >= time && (id == 0 || oldest.node == id);
+    }
+    return is_found;
+}
+
+bool raft_election_flows_read(const struct raft_timeline_election *election,
+                              const struct raft_flows_source *source)
+{
+    if (election->begin == 0) {
+        return true;
+    }
+
+    /* The oldest appends that are left may not be the leader's first. */
+    struct selection selection = {.election = election, .source = source};
+    if (is_overwritten(source->shm, election->leader, election->won_real)) {
+        selection.reached = UINT64_MAX;
+    }
+
+    const struct raft_flows_source all = {source->shm, source->view, select_flow, &selection};
+    struct raft_flows flows = {.count = 0};
+    raft_flows_read(&flows, &all, RAFT_FLOWS_PAST);
+    raft_flows_free(&flows);
+
+    return !is_overwritten(source->shm, 0, election->begin_real);
+}
