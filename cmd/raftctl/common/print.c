@@ -105,7 +105,7 @@ static void print_cell(const struct table *table, uint32_t i, int width, FILE *f
 static int find_width(FILE *file)
 {
     struct winsize size = {.ws_col = 0};
-    const char *top = getenv("RAFTCTL_IN_TOP"); /* An older dashboard sets it to 1. */
+    const char *top = getenv("RAFTCTL_IN_TOP"); /* `web` has no width, and sets 1. */
     uint64_t width = 0;
     if (top != NULL && raft_text_number(top, &width) && width > 1 && width <= UINT16_MAX) {
         return (int)width;

@@ -189,6 +189,10 @@ static int run_web(struct call *call)
     int signals = catch_signals();
     web->stream.file.paths = &call->paths;
 
+    /* As in the dashboard, the output of a command is shown after its end. A remark that the
+     * cluster is frozen would be outdated by then. */
+    setenv("RAFTCTL_IN_TOP", "1", 1);
+
     do {
         bool is_new_recording = web_stream_read(&web->stream, call);
         if (is_new_recording) {

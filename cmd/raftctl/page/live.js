@@ -13,8 +13,11 @@ const pollMs = { commanding: 200, watching: 500, failed: 2000 };
 const behindMs = 10000;
 const behindMost = 40;
 const quietStepsMost = 30;
+// A button that turns into its opposite ignores clicks for this long after a click.
+const switchRestMs = 800;
+const restartNoticeMs = 120000;
 const live = { headers: {}, present: null, trouble: "", lines: 0, steps: null, ends: new Map(), shown: "", shownSteps: null, marks: "", known: [], hurry: () => {},
-  waiting: new Map(), write: null, clicks: 0, isClicked: false, hasChosen: false, pace: { most: 0, goal: 0, since: 0 } };
+  waiting: new Map(), answer: null, started: 0, restart: "", write: null, clicks: 0, isClicked: false, hasChosen: false, pace: { most: 0, goal: 0, since: 0 } };
 const lists = {};
 const buttons = [];
 
@@ -39,23 +42,38 @@ function goToNow() {
   go(lastStep(), true);
 }
 
-function showAnswer({ text, error, running }, wait = "..") {
-  $("answer").textContent = readable("", (error || text).split(/\s*\n\s*/).join(" · ")) + (running ? wait : "");
-  $("answer").classList.toggle("bad", Boolean(error));
+// The first line of an error says what failed. The others describe the cluster at that time, so they are left out once it has changed.
+function showAnswer(answer, { wait = "..", isOutdated = false } = {}) {
+  const lines = (answer.error || answer.text).split(/\s*\n\s*/);
+  live.answer = answer;
+  $("answer").textContent = readable("", (isOutdated ? lines.slice(0, 1) : lines).join(" · ")) + (answer.running ? wait : "");
+  $("answer").classList.toggle("bad", Boolean(answer.error) && !isOutdated);
+}
+
+function describeWait(word) {
+  if (!word.startsWith("write")) return "...";
+  if (!leaderOf(live.steps.world)) return " · The write is waiting for a leader.";
+  return live.present.frozen ? " · The write is waiting for Thaw or Step." : "...";
 }
 
 // Returns whether the command has succeeded. A command acts on the present, so the page goes there first.
 async function act(word, more = {}) {
   let answer = { error: "No response: is raftctl web still running?" };
-  Object.assign(live, { write: null, clicks: live.clicks + 1, isClicked: true, hasChosen: live.hasChosen || Boolean(more.node) });
+  Object.assign(live, { restart: "", write: null, clicks: live.clicks + 1, isClicked: true, hasChosen: live.hasChosen || Boolean(more.node) });
+  const { clicks } = live;
+  const { started_ms: started } = live.present;
   goToNow();
   try {
     const body = JSON.stringify({ word, ...more, wait: false });
     answer = await (await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body })).json();
   } catch { /* The answer says so. */ }
-  showAnswer(answer, word.startsWith("write") && !leaderOf(live.steps.world) ? " · The write is waiting for a leader." : "...");
+  showAnswer(answer, { wait: describeWait(word) });
   live.hurry();
-  if (answer.running) showAnswer(answer = await new Promise((done) => live.waiting.set(answer.number, done)));
+  if (!answer.running) return !answer.error;
+
+  answer = await new Promise((done) => live.waiting.set(answer.number, done));
+  // The answer of a cluster that has been stopped since says nothing about the present one.
+  if (live.present.runs && live.present.started_ms === started) showAnswer(answer, { isOutdated: live.clicks !== clicks });
   return !answer.error;
 }
 
@@ -139,6 +157,14 @@ function fillList(list, options, first) {
   list.value = options.some((one) => one.value === value) ? value : first ?? options[0].value;
 }
 
+// The second click of a pair would undo the first one. The button is not disabled meanwhile, because it would lose the focus.
+function pressSwitch({ currentTarget: button, detail }, onclick) {
+  if (detail > 1 || button.ariaDisabled === "true") return;
+  button.ariaDisabled = "true";
+  setTimeout(() => { button.ariaDisabled = "false"; }, switchRestMs);
+  onclick();
+}
+
 function showButtons() {
   if (!key) return;
   const held = live.present.nodes.flatMap(listWaiting).filter((item) => item.name);
@@ -153,7 +179,7 @@ function showButtons() {
   describeButtons().forEach((group, g) => group.forEach(([text, onclick, isPossible = true, style], b) => {
     const button = buttons[g][b] ??= add($("acts").children[g], "button", "", style);
     if (button.textContent !== text) button.textContent = text;
-    Object.assign(button, { onclick, disabled: !isPossible || live.trouble !== "" });
+    Object.assign(button, { onclick: style === "switch" ? (event) => pressSwitch(event, onclick) : onclick, disabled: !isPossible || live.trouble !== "" });
   }));
 }
 
@@ -275,6 +301,12 @@ function takeLines([first, ...lines]) {
     if (key && live.present) showAnswer({ text: "" });
     Object.assign(live, { lines: 0, write: null, hasChosen: false });
   }
+  if (present.runs && live.started && present.started_ms !== live.started) {
+    live.restart = `A new run began at ${new Date(present.started_ms).toLocaleTimeString()}. The steps of the earlier run are no longer shown.`;
+    setTimeout(() => { if (live.started === present.started_ms) live.restart = ""; }, restartNoticeMs);
+  }
+  if (present.runs) live.started = present.started_ms;
+  if (live.answer && live.present?.frozen && !present.frozen) showAnswer(live.answer, { isOutdated: true });
   live.present = present;
   live.lines += lines.length;
   for (const item of lines.map((line) => JSON.parse(line, readable))) {
@@ -301,7 +333,19 @@ async function ask() {
   }
 }
 
+// The outage is the figure of `raftctl timeline`.
+function showNews() {
+  const { outage } = live.present ?? {};
+  const length = outage && (outage.is_ongoing ? `Outage for ${outage.length}` : `Last outage ${outage.length}`);
+  const texts = { outage: outage ? readable("", `${length}: ${outage.cause}`) : "", restart: live.restart };
+  for (const [id, text] of Object.entries(texts)) {
+    if ($(id).textContent !== text) $(id).textContent = text;
+  }
+  $("outage").classList.toggle("bad", Boolean(outage?.is_ongoing));
+}
+
 function update(trouble, sentence) {
+  showNews();
   const isNew = live.steps !== live.shownSteps;
   const state = JSON.stringify([live.lines, trouble, live.present?.nodes]);
   if (key && trouble !== live.trouble) showAnswer({ text: sentence });
@@ -333,6 +377,8 @@ async function watch() {
 const key = takeKey();
 $("stage").insertAdjacentHTML("afterend", '<svg id="marks" aria-hidden="true"></svg>');
 $("next").after(Object.assign(document.createElement("button"), { id: "now", textContent: "Now", title: "Key End", onclick: goToNow }));
+$("clock").before(Object.assign(document.createElement("span"), { id: "outage" }));
+$("tell").prepend(Object.assign(document.createElement("p"), { id: "restart" }));
 add($("verdict"), "span", "raftctl check prints the proof.", "dim");
 $("tell").tabIndex = 0; // On a phone it scrolls.
 $("legend").insertAdjacentHTML("beforeend", marksLegend());

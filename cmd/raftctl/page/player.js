@@ -234,6 +234,8 @@ function reserveWords(film) {
 
 function fit() {
   if (!now.film) return;
+  // On a phone the page grows with the nodes, so that each row has room for its three lines.
+  document.documentElement.style.setProperty("--stage", `${28 + 56 * min(now.film.nodes.length, rowsMost)}px`);
   reserveWords(now.film);
   drawTrack(now.film);
   now.width = $("stage").clientWidth;
@@ -325,6 +327,7 @@ function fillFrames(film) {
 function press(event) {
   const { film, goal } = now;
   const name = event.target.tagName;
+  if (document.querySelector("dialog[open]")) return;
   // Above and below the player, the keys scroll the page.
   const { top, bottom } = $("player").getBoundingClientRect();
   if (!film || event.ctrlKey || event.altKey || event.metaKey || name === "SELECT" || bottom < innerHeight / 2 || top > innerHeight / 2) return;

@@ -29,6 +29,7 @@
 #include "recording/table.h"
 #include "spec/summary.h"
 #include "supervisor/spawn.h"
+#include "timeline/timeline.h"
 #include "top/table.h"
 
 enum {
@@ -48,6 +49,8 @@ struct web_stream {
     struct raft_summary summary;
     struct raft_recording_table table;
     struct raft_view_checks checks; /* of that table; live is NULL before the first one */
+    struct raft_archive *events;    /* of that table, for the timeline; owned */
+    struct raft_timeline timeline;
     struct raft_recording_stream *lines;
     char *data; /* lines of JSON */
     size_t bytes;

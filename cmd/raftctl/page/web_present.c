@@ -3,8 +3,10 @@
  * web: the present state of the cluster, as far as the recording does not show it.
  */
 #include "base/clock.h"
+#include "base/units.h"
 #include "control/control.h"
 #include "page/web.h"
+#include "record/incident_table.h"
 
 enum { CACHE_MS = 100 }; /* how long web->nodes is reused */
 enum { HELD_TIMEOUT_MS = 1000 };
@@ -83,12 +85,14 @@ char *web_present(struct web *web, bool has_key)
 
     raft_json_add_count(json, "run", web->stream.run);
     raft_json_add_bool(json, "runs", web->stream.table.shm != NULL && view_runs(view));
+    raft_json_add_count(json, "started_ms", view->cluster.created / NS_PER_MS);
     raft_json_add_bool(json, "exists", call_exists(web->call));
     raft_json_add_bool(json, "is_elsewhere", raft_view_is_connected(view));
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
     raft_json_add(json, "nodes", web->nodes);
     add_logs(view, raft_json_add_array(json, "logs"));
+    incident_table_add_last_outage(&web->stream.timeline, view, json);
     raft_json_add_string(json, "program", web->stream.summary.program);
     raft_json_add_string(json, "timing", web->stream.summary.timing);
 

@@ -33,6 +33,8 @@ void web_stream_close(struct web_stream *stream)
     raft_recording_stream_free(&stream->lines);
     raft_recording_table_free(&stream->table);
     raft_view_checks_finish(&stream->checks);
+    raft_archive_close(&stream->events);
+    raft_timeline_free(&stream->timeline);
     top_table_close(&stream->file);
     free(stream->data);
     free(stream->offsets);
@@ -55,6 +57,15 @@ static void add_line(struct web_stream *stream, const char *text)
     stream->last_line_ms = raft_clock_ms();
 }
 
+static void read_timeline(struct web_stream *stream)
+{
+    struct raft_archive_item item;
+    while (raft_archive_next(stream->events, &item)) {
+        raft_timeline_item(&stream->timeline, &item);
+    }
+    stream->timeline.end = raft_timeline_order(&stream->timeline, raft_shm_wall(stream->table.shm));
+}
+
 /* Records the new events, and appends the finished steps to `data`. is_last: the status table is
  * gone or replaced, so the recording ends. */
 static void add_new_lines(struct web_stream *stream, const struct raft_view *view, bool is_last)
@@ -65,6 +76,7 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
     if (stream->table.shm != NULL) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
         raft_recording_table_read(&stream->table, view, is_last || !view_runs(view));
+        read_timeline(stream);
     }
 
     if (is_busy || stream->table.shm == NULL) {
@@ -113,6 +125,11 @@ static void begin_recording(struct web_stream *stream, const struct call *call)
     const struct raft_archive_source source = {
         .data = call->paths.data, .shm = stream->file.shm, .skips_routine = true};
     raft_recording_table_begin(&stream->table, &source, call->view);
+
+    raft_archive_close(&stream->events);
+    raft_timeline_free(&stream->timeline);
+    stream->events = raft_archive_open(&source);
+    raft_reading_begin(&stream->timeline.reading, call->view);
     stream->summary = raft_summary_read(&call->paths);
 
     raft_view_checks_finish(&stream->checks);

@@ -357,3 +357,19 @@ void incident_table_add_json(const struct raft_timeline *timeline, const struct 
 
     raft_incidents_finish(&incidents);
 }
+
+void incident_table_add_last_outage(const struct raft_timeline *timeline,
+                                    const struct raft_view *view, struct raft_json *json)
+{
+    const struct raft_outage_list list = raft_timeline_outages(timeline, view);
+    if (list.count == 0) {
+        return;
+    }
+
+    const struct raft_incident last = {.outage = raft_outage_at(&list, list.count - 1)};
+    const struct cells cells = make_cells(&last);
+    struct raft_json *outage = raft_json_add_object(json, "outage");
+    raft_json_add_string(outage, "length", cells.outage);
+    raft_json_add_string(outage, "cause", cells.cause);
+    raft_json_add_bool(outage, "is_ongoing", raft_outage_find_present(&list) != NULL);
+}

@@ -102,6 +102,13 @@ PYTHON
   HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/follow" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
 }
 
+@test "on a phone, the pages show the true outage, take one of two clicks, and drop outdated answers" {
+  require_browser
+  cluster_up 9
+  start_web
+  HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/everyday" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
+}
+
 @test "the recording has the end of all nodes after each down" {
   cluster_up 3
   start_web

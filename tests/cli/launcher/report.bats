@@ -135,7 +135,7 @@ tell() {
 @test "a story's page tells a clock's jump and a thaw before what follows from them" {
   run -0 tell 'clock n2 +1s' 'run for 50ms' 'clock n1 +1s' 'run for 10ms'
   assert_output --regexp "The clock of n2 jumps forwards by 1000 ms.*n2 times out.*By its own clock"
-  refute_output --partial "no heartbeat for 1"
+  refute_output --partial "timer expired 1"
   run -0 tell 'freeze n1' 'run for 400ms' 'thaw n1' 'run for 10ms'
   assert_output --regexp "n1 resumes.*n1 stops leading"
 }

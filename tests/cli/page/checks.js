@@ -168,9 +168,12 @@
   const checkRates = () => {
     const { length_ms, gaps } = data;
     const points = [[0, 100], [500, 150], [1000, 150], [2000, 170]];
-    const rates = (length) => listRates(points, { from: 0, to: 2600 }, length).map((one) => one.rate).join();
+    const rates = (length) => listRates(points, { from: 0, to: 2600 }, length, []).map((one) => one.rate).join();
     data.length_ms = 2600;
     check("commits a second", rates(500), "100,0,20,20,0");
+    const outages = [{ from: 250, to: 1500 }];
+    const around = listRates(flattenOutages(points, outages), { from: 0, to: 2000 }, 500, outages);
+    check("an outage has no commits", around.map((one) => `${one.from}:${one.rate}`).join(), "0:200,250:0,500:0,1000:0,1500:40");
     data.gaps = [{ begin_ms: 1100, end_ms: 1900 }];
     check("a gap has no rate", rates(500), "100,0,0");
     Object.assign(data, { length_ms, gaps });

@@ -33,7 +33,7 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
     }
 
     if (fact->silence_ms > 0) {
-        WHY("It had heard no heartbeat for %" PRIu64 " ms. ", fact->silence_ms);
+        WHY("Its timer expired %" PRIu64 " ms after the last heartbeat. ", fact->silence_ms);
     }
 
     if (fact->earlier_candidate != 0) {

@@ -121,13 +121,14 @@ static void an_election_has_the_reasons_that_were_seen(void **state)
     const struct raft_fact refusal =
         FACT(ANSWER, 4, .peer = 2, .refusal = 1 + RAFT_VOTE_REASON_LEADER, .leader_heard = 8);
     (void)state;
-    expect(timeout, asks, "for 300 ms. The timer of n6 had 40 ms left. A candidate");
+    expect(timeout, asks,
+           "300 ms after the last heartbeat. The timer of n6 had 40 ms left. A candidate");
     nodes[2].side = 1;
-    expect(timeout, asks, "for 300 ms. A candidate");
+    expect(timeout, asks, "300 ms after the last heartbeat. A candidate");
     expect(refusal, "n4 refuses to vote for n2.", "its leader 7 ms ago");
     nodes[2].side = 0;
     nodes[1].role = RAFT_SCENE_LEADER;
-    expect(timeout, asks, "for 300 ms. A candidate");
+    expect(timeout, asks, "300 ms after the last heartbeat. A candidate");
     expect(refusal, "n4 refuses to vote for n2.", "a leader itself");
     expect(FACT(ASK, 2, .term = 4, .cause = RAFT_FACT_COMMAND), "n2 begins an election for term 4.",
            "raftctl campaign");
