@@ -17,14 +17,14 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PICTURES = f'{HERE}/../pictures'
-COLUMNS, LINES = 104, 32
+COLUMNS, LINES = 120, 40
 CELL_X, CELL_Y, MARGIN = 8.4, 17, 14  # pixels
 BACKGROUND, TEXT = '#10151c', '#d3dae3'
 COLOURS = {31: '#ff7b72', 32: '#56d364', 33: '#e3b341', 34: '#79c0ff', 35: '#d2a8ff', 36: '#4fd1d9',
            90: '#8b949e'}
 # The colours that the dashboard chooses out of 256.
 MANY = {'196': '31', '28': '32', '130': '33', '27': '34', '133': '35', '30': '36', '243': '90'}
-STILL = 4  # the frame that is shown where nothing moves
+STILL = 6  # the frame that is shown where nothing moves
 
 
 class Terminal:
@@ -55,6 +55,15 @@ class Terminal:
         sys.exit(f'the dashboard never showed: {pattern}\n' + '\n'.join(self.capture()))
 
 
+def record_replay(terminal):
+    """Returns the last picture of each step, with more time to read it than the dashboard gives."""
+    steps = {}
+    while found := re.search(r'step (\d+) of', '\n'.join(screen := terminal.capture())):
+        steps[found[1]] = screen
+        time.sleep(0.05)
+    return [(screen, 1.8) for screen in steps.values()]
+
+
 def record(raftctl, folder):
     """Plays the scene; returns pairs of a screen and its seconds, and a small screen. Writes report.html."""
     def run(*words):
@@ -71,13 +80,11 @@ def record(raftctl, folder):
             time.sleep(3.5)
             run('start', 'down')
         time.sleep(4)
-        frames = [(terminal.until('healthy'), 3)]
+        frames = [(terminal.until('healthy(?s:.*)a: replay'), 2)]
         terminal.keys('K')
-        frames.append((terminal.until('down .* killed'), 1.5))
-        frames.append((terminal.until('4/5 up +leader n(?s:.*)uncommitted, t = term'), 1.5))
-        for seconds in 1.5, 3:
-            time.sleep(1.5)
-            frames.append((terminal.capture(), seconds))
+        terminal.until('replay of a')
+        frames += record_replay(terminal)
+        frames.append((terminal.until('a: replay'), 3))
         terminal.tmux('resize-window', '-x', '80', '-y', '24')
         small = terminal.until('commits/s (.*\n)+.*q detach')
         terminal.tmux('resize-window', '-x', str(COLUMNS), '-y', str(LINES))
@@ -113,6 +120,14 @@ def split_runs(line, style):
     return runs, style
 
 
+def draw_dots(text, x, y):
+    """The dots of the Braille characters in a text, as a path."""
+    places = [(0, 0), (0, 1), (0, 2), (1, 0), (1, 1), (1, 2), (0, 3), (1, 3)]  # by bit
+    return ''.join(f'M{x + (found.start() + 0.25 + across / 2) * CELL_X:.1f} {y + (down + 0.5) * CELL_Y / 4:.1f}h0'
+                   for found in re.finditer('[⠁-⣿]', text)
+                   for bit, (across, down) in enumerate(places) if ord(found[0]) >> bit & 1)
+
+
 def draw_line(runs, row):
     """One line as SVG. textLength keeps the columns straight in every font."""
     parts, y = [], MARGIN + row * CELL_Y
@@ -127,7 +142,9 @@ def draw_line(runs, row):
             high = (ord(bars[1]) - ord('▁') + 1) * CELL_Y / 8
             parts.append(f'<path d="M{x + bars.start() * CELL_X:.1f} {y + CELL_Y}v-{high:.1f}'
                          f'h{len(bars[0]) * CELL_X:.1f}v{high:.1f}"/>')
-        text = re.sub('[▁-█]', ' ', text)
+        if dots := draw_dots(text, x, y):  # Many fonts lack Braille, or give it another width.
+            parts.append(f'<path class="l" stroke="{colour}" d="{dots}"/>')
+        text = re.sub('[▁-█⠁-⣿]', ' ', text)
         shown = text.strip(' ')
         if not shown:
             continue
@@ -166,9 +183,10 @@ def draw(frames, columns, still):
         begin += seconds
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width:.0f} {height:.0f}" '
             f'width="{width:.0f}" height="{height:.0f}" fill="{TEXT}" xml:space="preserve">\n'
-            '<title>raftctl top: the leader of five nodes is killed and another one takes over</title>\n'
+            '<title>raftctl top: the leader of five nodes is killed, and the election is replayed</title>\n'
             '<style>text{font:14px monospace;white-space:pre}.b{font-weight:bold}.d{opacity:.6}\n'
             f'path{{fill:{COLOURS[36]};shape-rendering:crispEdges}}\n'
+            '.l{stroke-width:2.2;stroke-linecap:round;shape-rendering:auto}\n'
             f'{style}@media(prefers-reduced-motion){{g{{animation:none!important}}}}'
             '</style>\n'
             f'<rect width="100%" height="100%" rx="8" fill="{BACKGROUND}"/>\n'

@@ -31,10 +31,21 @@ bool explain_find(const struct call *call, struct raft_reason *reason)
     return is_found;
 }
 
+void explain_slow_motion(const struct raft_view *view, const char *indent, FILE *file)
+{
+    if (view->rate != 0 && view->rate < REAL_RATE_PPM) {
+        fprintf(file, "%sTime is slowed down to rate %g; restore it with: raftctl -c %s rate 1\n",
+                indent, (double)view->rate / REAL_RATE_PPM, view->name);
+    }
+}
+
 raft_id explain_cause(const struct call *call)
 {
     struct raft_reason frozen;
     struct raft_reason reason;
+
+    /* Slow motion alone can make a healthy cluster miss a time limit. */
+    explain_slow_motion(call->view, "  ", stderr);
     if (!explain_find(call, &reason)) {
         return 0;
     }

@@ -16,6 +16,9 @@ bool explain_find(const struct call *call, struct raft_reason *reason);
  * node whose failure it has printed, or 0. */
 raft_id explain_cause(const struct call *call);
 
+/* Prints a line if the cluster's time is slowed down. */
+void explain_slow_motion(const struct raft_view *view, const char *indent, FILE *file);
+
 /* Prints the reason, then each other node of `only` (NULL = all) that has trouble. */
 void explain_status(const struct call *call, const struct raft_target *only);
 

@@ -15,6 +15,7 @@ enum { TOP_HELD_MAX = 256 };
 struct top_needs {
     bool held;     /* the held messages */
     bool messages; /* the newest messages of a running cluster, in the same list */
+    bool replay;   /* the messages of the last election; only a terminal can play them */
     bool usage;    /* the uptime, CPU load and memory of the nodes */
 };
 
@@ -31,6 +32,8 @@ struct top_log {
 struct top_held {
     raft_id node; /* at which it waits */
     struct raft_gate_message message;
+    bool is_pre; /* of a request for a vote or its answer, at a frozen node */
+    bool is_granted;
     char title[24]; /* its name, if the node has sent words in place of message.raft */
 };
 

@@ -248,6 +248,8 @@ static void store_message(struct remote *remote, const struct raft_json *row)
     held->message.is_kept = raft_json_bool(row, "kept", false);
     held->message.peer = raft_text_node(raft_json_string(row, "peer", ""));
     held->message.type = find_type(raft_json_string(row, "type", ""));
+    held->is_pre = raft_json_bool(row, "pre", false);
+    held->is_granted = raft_json_bool(row, "ok", false);
 
     /* Only Raft's own messages have a summary. */
     const char *summary = raft_json_string(row, "summary", NULL);

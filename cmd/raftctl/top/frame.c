@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <wchar.h>
 
 #include "base/array.h"
@@ -158,8 +159,19 @@ void top_pen_rune(struct top_pen *pen, uint8_t style, uint32_t rune)
 
 void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count)
 {
-    for (int i = 0; i < count; i++) {
+    /* Only the two ends can cut a wide character, so the cells between them are filled directly. */
+    if (count > 0) {
         top_pen_rune(pen, style, rune);
+    }
+
+    struct top_cell *row = top_frame_at(pen->frame, 0, pen->y);
+    int end = MIN(pen->end, pen->frame->width) - 1;
+    for (int i = 1; i < count; i++) {
+        if (row != NULL && i + 1 < count && pen->x > 0 && pen->x < end) {
+            row[pen->x++] = (struct top_cell){.rune = rune, .style = style};
+        } else {
+            top_pen_rune(pen, style, rune);
+        }
     }
 }
 

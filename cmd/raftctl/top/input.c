@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "top/edit.h"
+#include "top/replay/pane.h"
 #include "top/requests.h"
 #include "top/scenes.h"
 
@@ -188,6 +189,8 @@ static void open_page(struct top_model *model, enum top_act act)
     }
 
     model->text.scroll = 0;
+    top_edit_set(&model->search, "");
+    model->is_searching = false;
 }
 
 /* Each press takes a pane to the next of its states: normal, enlarged, hidden. */
@@ -251,6 +254,7 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
     const char *notice = "";
     if (term != 0) {
         model->shown_term = term;
+        model->replay.state = TOP_REPLAY_ENDED;
         model->mode = TOP_MODE_NODES;
         keep_only_enlarged(model, TOP_PANE_VOTES);
     } else if (model->shown_term == 0) {
@@ -261,6 +265,53 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
         notice = "this is the first recorded election (e: a later one, Esc: the present)";
     }
     snprintf(model->notice, sizeof model->notice, "%s", notice);
+}
+
+/* Enlarges the Votes pane if the ring needs that. Returns false if even that is too small. */
+static bool reveal_ring(struct top_model *model)
+{
+    enum top_pane enlarged = model->enlarged;
+    model->shown_term = 0;
+    model->mode = TOP_MODE_NODES;
+    keep_only_enlarged(model, TOP_PANE_VOTES);
+    if (!top_replay_is_open(model)) {
+        model->enlarged = TOP_PANE_VOTES;
+    }
+    if (top_replay_is_open(model)) {
+        return true;
+    }
+
+    model->enlarged = enlarged;
+    snprintf(model->notice, sizeof model->notice, "the ring of nodes does not fit on this screen");
+    return false;
+}
+
+/* Plays the replay or one of its steps. In a frozen cluster, shows the held messages instead. */
+static void open_replay(struct top_model *model, uint32_t key)
+{
+    if (key == 'a' && top_model_is_frozen(model) && !model->simulated) {
+        model->held_ring.is_shown = true;
+        model->held_ring.is_shown = reveal_ring(model);
+        return;
+    }
+
+    if (!top_replay_exists(model)) {
+        snprintf(model->notice, sizeof model->notice, "%s",
+                 top_model_is_frozen(model) && !model->simulated
+                     ? "there is no replay while time is frozen (a: the held messages, f: thaw)"
+                     : "no replay is available for the last election (e: the votes)");
+        return;
+    }
+
+    if (key == 'a') {
+        top_replay_start(&model->replay);
+    } else {
+        top_replay_step(&model->replay, key == '>');
+    }
+
+    if (!reveal_ring(model)) {
+        model->replay.state = TOP_REPLAY_ENDED;
+    }
 }
 
 /* %n in a command stands for the selected node. */
@@ -305,6 +356,9 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
         return;
     case TOP_ACT_ELECTION:
         choose_election(model, key->key == 'e', request);
+        return;
+    case TOP_ACT_REPLAY:
+        open_replay(model, key->key);
         return;
     case TOP_ACT_FILTER:
         open_edit(model, TOP_MODE_FILTER, model->filter);
@@ -355,11 +409,17 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     }
 }
 
-/* Restores an enlarged pane, or else cancels a command that runs or waits. Else clears the tags,
- * the filter and the last result, and shows the newest events and election. */
+/* Ends a replay and restores an enlarged pane, or else cancels a command that runs or waits. Else
+ * clears the tags, the filter and the last result, and shows the newest events and election. */
 static void press_escape(struct top_model *model, struct top_request *request)
 {
-    if (model->enlarged != TOP_PANE_NODES) {
+    bool ends_replay = top_replay_is_open(model);
+    if (ends_replay) {
+        model->replay.state = TOP_REPLAY_ENDED;
+        model->held_ring.is_shown = false;
+    }
+
+    if (ends_replay || model->enlarged != TOP_PANE_NODES) {
         model->enlarged = TOP_PANE_NODES;
         model->shown_term = 0;
         return;
@@ -500,13 +560,32 @@ static int scroll_lines_of_key(uint32_t key)
     }
 }
 
+/* The search takes effect with each key. Enter keeps it, and Esc clears it. */
+static void press_search(struct top_model *model, uint32_t key)
+{
+    model->text.scroll = 0;
+    if (key == TOP_KEY_ENTER || key == '\n') {
+        model->is_searching = false;
+    } else if (key == TOP_KEY_ESCAPE || key == KEY_CTRL_C) {
+        model->is_searching = false;
+        top_edit_set(&model->search, "");
+    } else {
+        top_edit_key(&model->search, key);
+    }
+}
+
 /* Esc and q close the page, Ctrl-C ends the dashboard. The view limits the scroll. */
 static void press_page(struct top_model *model, uint32_t key, struct top_request *request)
 {
     bool is_opening_key = (model->mode == TOP_MODE_HELP && key == '?') ||
                           (model->mode == TOP_MODE_MORE && key == 'm');
 
-    if (key == TOP_KEY_ESCAPE || key == 'q' || is_opening_key) {
+    if (model->mode == TOP_MODE_HELP && model->is_searching) {
+        press_search(model, key);
+    } else if (model->mode == TOP_MODE_HELP && key == '/') {
+        model->is_searching = true;
+        top_edit_set(&model->search, "");
+    } else if (key == TOP_KEY_ESCAPE || key == 'q' || is_opening_key) {
         model->mode = TOP_MODE_NODES;
     } else if (key == KEY_CTRL_C) {
         request->want = TOP_WANT_DETACH;

@@ -27,6 +27,9 @@ static const struct top_key keys[] = {
      .ignores_tags = true},
     {'e', "explain the next election", .act = TOP_ACT_ELECTION},
     {'E', "explain the previous election", .act = TOP_ACT_ELECTION},
+    {'a', "replay the last change of leader", "trace --election", .act = TOP_ACT_REPLAY},
+    {'>', "its next step (also Right)", .act = TOP_ACT_REPLAY},
+    {'<', "its previous step (also Left)", .act = TOP_ACT_REPLAY},
     {'m', "links, votes, checks and messages", .act = TOP_ACT_MORE},
     {'l', "the node's log file", "logs %n", .act = TOP_ACT_LOGS, .ignores_tags = true},
     {'/', "filter the events (PageUp: older)", "events", .act = TOP_ACT_FILTER},
@@ -131,6 +134,10 @@ static uint32_t normalise_key(uint32_t key)
         return 'j';
     case TOP_KEY_UP:
         return 'k';
+    case TOP_KEY_RIGHT:
+        return '>';
+    case TOP_KEY_LEFT:
+        return '<';
     case '\n':
         return TOP_KEY_ENTER;
     case '=': /* It shares a key with + on many keyboards. */

@@ -8,15 +8,18 @@
 #include <sys/param.h>
 
 #include "top/panes.h"
+#include "top/replay/pane.h"
 #include "top/scenes.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
+enum { HUGE = 180 }; /* Half of this width is enough for the logs with the links, or the checks. */
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
 
 /* These heights include the border. */
 enum { LIST_ROWS_MIN = 3, LIST_ROWS_GOOD = 8, EVENT_ROWS_MIN = 6 }; /* of events or messages */
 enum { VOTES_ROWS_MIN = 8, VOTES_ROWS_GOOD = 10 }; /* beside the commits and the failovers */
-enum { GRAPH_ROWS_MIN = 5, GRAPH_ROWS_GOOD = 7 };  /* of those two side by side */
+enum { VOTES_ROWS_MAX = 16, CHECKS_ROWS = RAFT_LIVE_COUNT + TOP_BORDER_ROWS };
+enum { GRAPH_ROWS_MIN = 5, GRAPH_ROWS_GOOD = 7 }; /* of those two side by side */
 
 /* -- fixed places ------------------------------------------------------------------------------ */
 
@@ -86,20 +89,30 @@ static void add_votes_tier(int width, int rows, struct top_layout *layout)
     stack_pane(layout, TOP_PANE_COMMITS, TOP_PANE_FAILOVERS, rows / 2);
 }
 
-/* In a large screen the logs have their own tier, and the votes reach up beside the roles. */
+/* In a large screen the logs have their own tier, and the votes reach up beside the roles. In a
+ * huge one they also reach up beside the logs, which gives the ring room above the grid. */
 static void add_large_middle(const struct top_model *model, int width, int spare,
                              struct top_layout *layout)
 {
     int rows = count_node_rows(model);
-    add_pane(layout, TOP_PANE_LOGS, width, rows);
+    int left = width - measure_right(width);
+    bool is_huge = width >= HUGE && left - measure_links(model) >= TOP_NODES_WIDTH;
+
+    add_pane(layout, TOP_PANE_LOGS, is_huge ? left : width, rows);
     if (model->view.nodes_count <= LINKS_NODES_MAX) {
         split_pane(layout, TOP_PANE_LOGS, TOP_PANE_LINKS, measure_links(model));
     }
 
-    add_pane(layout, TOP_PANE_ROLES, width - measure_right(width), rows);
-    add_votes_tier(width, MIN(spare, VOTES_ROWS_GOOD), layout);
-    layout->boxes[TOP_PANE_VOTES].y -= rows;
-    layout->boxes[TOP_PANE_VOTES].rows += rows;
+    add_pane(layout, TOP_PANE_ROLES, left, rows);
+
+    /* The commits and the failovers share the rows that the checks do not need. */
+    int wanted = is_huge ? spare + EVENT_ROWS_MIN - CHECKS_ROWS : 0;
+    wanted = MAX(VOTES_ROWS_GOOD, MIN(wanted, VOTES_ROWS_MAX));
+    add_votes_tier(width, MIN(spare, wanted), layout);
+
+    int above = is_huge ? 2 * rows : rows;
+    layout->boxes[TOP_PANE_VOTES].y -= above;
+    layout->boxes[TOP_PANE_VOTES].rows += above;
 }
 
 /* Adds the tiers between the nodes and the events, as many as the height allows. */
@@ -131,8 +144,9 @@ static void add_middle(const struct top_model *model, int width, int bottom,
 }
 
 /* Fills the remaining rows with the events, and with the logs or the votes if they have no place.
- */
-static void add_events(int width, int bottom, struct top_layout *layout)
+ * Otherwise a huge screen shows the checks there. */
+static void add_events(const struct top_model *model, int width, int bottom,
+                       struct top_layout *layout)
 {
     int rows = bottom - layout->end;
     bool logs_fit = width >= NORMAL_WIDTH && rows >= layout->boxes[TOP_PANE_NODES].rows;
@@ -143,6 +157,8 @@ static void add_events(int width, int bottom, struct top_layout *layout)
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
     } else if (votes_fit && layout->boxes[TOP_PANE_VOTES].rows == 0) {
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_right(width));
+    } else if (width >= HUGE && rows >= CHECKS_ROWS && model->has_checks) {
+        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_CHECKS, measure_right(width));
     }
 }
 
@@ -157,7 +173,7 @@ static void add_fixed_places(const struct top_model *model, int width, int botto
     add_pane(layout, TOP_PANE_NODES, width,
              MIN(count_rows_with_clients(model), bottom - layout->end - LIST_ROWS_MIN));
     add_middle(model, width, bottom, layout);
-    add_events(width, bottom, layout);
+    add_events(model, width, bottom, layout);
 }
 
 /* -- what the user has asked for --------------------------------------------------------------- */
@@ -279,6 +295,11 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
         wanted = top_pane_votes_rows(model, width, false);
     }
 
+    /* The nodes also give way to the ring of a replay. */
+    if (pane == TOP_PANE_VOTES && top_replay_wants_pane(model)) {
+        wanted = MAX(wanted, top_replay_rows_min(model, width) + TOP_BORDER_ROWS);
+    }
+
     int node_rows = count_rows_with_clients(model);
     if (layout->end + node_rows + wanted <= bottom) {
         add_pane(layout, TOP_PANE_NODES, width, node_rows);
@@ -327,8 +348,7 @@ static void add_more(const struct top_model *model, int width, int height,
         add_pane(layout, TOP_PANE_VOTES, width, top_pane_votes_rows(model, width, true));
     }
 
-    add_pane(layout, TOP_PANE_CHECKS, width,
-             model->has_checks ? RAFT_LIVE_COUNT + TOP_BORDER_ROWS : 0);
+    add_pane(layout, TOP_PANE_CHECKS, width, model->has_checks ? CHECKS_ROWS : 0);
 
     int free_rows = height - layout->end;
     add_pane(layout, TOP_PANE_MESSAGES, width,

@@ -12,6 +12,7 @@
 #include "top/edit.h"
 #include "top/keys.h"
 #include "top/panes.h"
+#include "top/replay/pane.h"
 #include "top/requests.h"
 #include "top/scenes.h"
 #include "top/timers.h"
@@ -444,17 +445,17 @@ struct hint {
 static const struct hint *choose_hints(const struct top_model *model)
 {
     static const struct hint running[] = {
-        {'K', "kill leader"}, {'s', "start"},  {'W', "load"},   {'e', "votes"}, {'i', "isolate"},
-        {'H', "heal"},        {'-', "slower"}, {'+', "faster"}, {'X', "kill"},  {'f', "freeze"},
-        {'m', "more"},        {'w', "write"},  {'p', "pause"},  {'u', "undo"},  {':', "command"},
-        {'G', "scenes"},      {0, NULL}};
+        {'K', "kill leader"}, {'s', "start"},  {'a', "replay"}, {'W', "load"},   {'e', "votes"},
+        {'i', "isolate"},     {'H', "heal"},   {'-', "slower"}, {'+', "faster"}, {'X', "kill"},
+        {'f', "freeze"},      {'m', "more"},   {'w', "write"},  {'p', "pause"},  {'u', "undo"},
+        {':', "command"},     {'G', "scenes"}, {0, NULL}};
     static const struct hint slow[] = {
         {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
         {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
         {'m', "more"},    {'u', "undo"},   {':', "command"},     {0, NULL}};
     static const struct hint frozen[] = {
         {'.', "step"}, {'f', "thaw"},  {TOP_KEY_TAB, "messages"}, {'w', "write"}, {'e', "votes"},
-        {'m', "more"}, {'b', "break"}, {':', "command"},          {0, NULL}};
+        {'m', "more"}, {'b', "break"}, {':', "command"},          {'a', "ring"},  {0, NULL}};
     static const struct hint simulated[] = {{'.', "step"},
                                             {',', "back"},
                                             {'n', "next part"},
@@ -519,6 +520,9 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
 {
     if (key->act == TOP_ACT_HEAL) {
         return model->view.faults.used == 0;
+    }
+    if (key->act == TOP_ACT_REPLAY) {
+        return !top_replay_exists(model) && !top_model_is_frozen(model);
     }
     if (key->act == TOP_ACT_SCENE) {
         return !top_scenes_are_offered(model);

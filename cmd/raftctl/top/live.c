@@ -15,6 +15,7 @@
 #include "spec/spec.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
+#include "top/replay/loader.h"
 #include "top/table.h"
 #include "top/tap.h"
 #include "top/timers.h"
@@ -39,6 +40,7 @@ struct top_live {
     bool is_slow;     /* time was slowed down at the last read */
     bool was_frozen;  /* at a read since the last start in `clients` */
     struct top_tap tap;
+    struct top_loader loader;
     struct raft_view_checks checks;
 };
 
@@ -88,6 +90,7 @@ static void follow_use(struct top_live *live, struct top_model *model)
     top_actions_destroy(&live->clients);
     live->clients = top_actions_create(name);
     live->is_frozen = false;
+    live->loader = (struct top_loader){.has_looked = false};
     model->waiting[0] = '\0';
     top_model_switch(model, name);
 }
@@ -171,6 +174,10 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         top_tap_close(&live->tap);
     }
 
+    if (needs->replay) {
+        top_loader_read(&live->loader, live->table.shm, model);
+    }
+
     top_model_update(model, top_table_time(&live->table));
 }
 
@@ -178,6 +185,10 @@ static bool has_changed(void *context)
 {
     const struct top_live *live = context;
     if (live->has_news) {
+        return true;
+    }
+
+    if (!live->is_frozen && top_loader_is_due(&live->loader, live->table.shm)) {
         return true;
     }
 

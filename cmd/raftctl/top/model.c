@@ -162,6 +162,12 @@ void top_model_update(struct top_model *model, uint64_t real)
         model->mode = TOP_MODE_NODES;
     }
 
+    if (top_model_is_frozen(model) && !model->simulated) {
+        top_held_ring_update(&model->held_ring, &model->view, &model->details);
+    } else {
+        model->held_ring = (struct top_held_ring){.is_shown = false};
+    }
+
     select_held(model);
     top_eventlog_filter(&model->log, model->filter);
     (void)raft_sides_of_network(&model->view.faults, model->view.now, &model->sides);
@@ -205,6 +211,8 @@ void top_model_forget(struct top_model *model)
 {
     raft_timeline_free(&model->timeline);
     raft_elections_free(&model->elections);
+    top_script_free(&model->replay.script);
+    model->replay.state = TOP_REPLAY_ENDED;
     memset(&model->rates, 0, sizeof model->rates);
     top_eventlog_finish(&model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);

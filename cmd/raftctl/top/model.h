@@ -20,6 +20,8 @@
 #include "top/pane_table.h"
 #include "top/paper.h"
 #include "top/rates.h"
+#include "top/replay/held.h"
+#include "top/replay/replay.h"
 #include "top/usage.h"
 #include "view/view.h"
 
@@ -121,6 +123,8 @@ struct top_model {
     enum top_pane enlarged; /* TOP_PANE_NODES = none */
     bool is_hidden[TOP_PANE_COUNT];
     struct top_paper paper;
+    struct top_replay replay;
+    struct top_held_ring held_ring;
     uint32_t scene; /* whose steps are shown (scenes.h), from 1; 0 = none */
     raft_id selected;
     raft_id typed_number;           /* the digits that were just pressed; 0 = none */
@@ -134,6 +138,8 @@ struct top_model {
     struct top_edit edit;
     struct top_edit last_command; /* Up brings it back */
     char filter[TOP_EDIT_BYTES];
+    struct top_edit search; /* the help page shows only the lines with this text */
+    bool is_searching;      /* the keys edit that text */
     raft_term shown_term;   /* whose election the user has chosen; 0 = the newest one */
     uint64_t asked_rate;    /* by the last key for the speed, in parts per million */
     uint64_t asked_rate_at; /* `real` at that key */

@@ -38,12 +38,10 @@ static uint64_t find_highest(const struct top_model *model, const struct top_box
     return highest;
 }
 
-/* Draws one row of the graph; row 0 is the lowest. */
-static void draw_row(const struct top_model *model, const struct top_box *box, int row, int rows,
-                     struct top_pen *pen)
+/* Draws one row of a graph that reaches up to the rate `top`; row 0 is the lowest. */
+static void draw_row(const struct top_model *model, const struct top_box *box, uint64_t top,
+                     int row, int rows, struct top_pen *pen)
 {
-    uint64_t top = find_highest(model, box);
-    top = MAX(top, TOP_LOAD_RATE_MIN);
     static const char ascii[] = "_.:-=+*#";
 
     while (pen->x < pen->end) {
@@ -92,7 +90,7 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
     for (int row = 0; row < rows; row++) {
         pen = top_pane_row(frame, box, rows - 1 - row);
         pen.x += top_pane_name_width(model);
-        draw_row(model, box, row, rows, &pen);
+        draw_row(model, box, top, row, rows, &pen);
     }
 }
 
@@ -107,7 +105,7 @@ void top_pane_commits_line(const struct top_model *model, struct top_frame *fram
         struct top_pen pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         struct top_pen label = pen;
         pen.x += top_pane_name_width(model);
-        draw_row(model, box, 0, 1, &pen);
+        draw_row(model, box, top, 0, 1, &pen);
 
         label.x--; /* It begins in the margin, and covers the oldest columns. */
         top_pen_text(&label, TOP_DIM, " commits/s ");

@@ -25,6 +25,10 @@ enum { NAMES_PANE_WIDTH_MIN = 100, NOTES_PANE_WIDTH_MIN = 78 };
 /* A timer is a bar, with the time beside it if that leaves room for a note. */
 enum { SHORT_TIMER = 6, LONG_TIMER = 17, TIME_WIDTH = 8, NOTE_WIDTH = 15 };
 
+/* In a wide pane the bar grows by half of the columns beyond TOP_USAGE_WIDTH. The rest are for the
+ * notes. The width depends only on the pane, so that the columns stand still. */
+enum { TIMER_GROWTH_MAX = 24 };
+
 /* Writes a value, or leaves "-" if it is unknown. */
 typedef void write_function(const struct raft_view *view, const struct raft_view_node *node,
                             char *text);
@@ -99,7 +103,7 @@ struct row_parts {
 static void draw_timer(const struct raft_view *view, const struct raft_view_node *node,
                        const struct row_parts *parts, const char *note, struct top_pen *pen)
 {
-    bool is_long = parts->timer_width == LONG_TIMER;
+    bool is_long = parts->timer_width >= LONG_TIMER;
     bool has_note = note[0] != '\0';
 
     raft_time left = 0;
@@ -113,7 +117,7 @@ static void draw_timer(const struct raft_view *view, const struct raft_view_node
 
     uint8_t style = node->id == parts->first_timer ? TOP_YELLOW | TOP_BOLD : TOP_PLAIN;
     pen->x += GAP;
-    top_timer_draw(view, left, is_long ? LONG_TIMER - TIME_WIDTH : SHORT_TIMER,
+    top_timer_draw(view, left, is_long ? parts->timer_width - TIME_WIDTH : SHORT_TIMER,
                    style != TOP_PLAIN ? style : TOP_CYAN, pen);
 
     if (is_long || (!has_note && pen->x + TIME_WIDTH <= pen->end)) {
@@ -361,6 +365,10 @@ static struct row_parts draw_titles(const struct top_model *model, const struct 
                               .timer_width =
                                   measure_timers(&model->view, pen->end - pen->x, note_width),
                               .first_timer = top_timer_first(&model->view)};
+    if (parts.timer_width == LONG_TIMER && box->width > TOP_USAGE_WIDTH) {
+        parts.timer_width += MIN((box->width - TOP_USAGE_WIDTH) / 2, TIMER_GROWTH_MAX);
+    }
+
     if (parts.timer_width > 0) {
         char title[48];
         int length = snprintf(title, sizeof title, " timeout, n%u next ", parts.first_timer);
@@ -374,6 +382,18 @@ static struct row_parts draw_titles(const struct top_model *model, const struct 
     parts.has_usage = parts.timer_width != SHORT_TIMER && shows_usage(model, box, pen->x - 1);
     top_pen_text(pen, TOP_DIM, parts.has_usage ? usage_titles : "");
     return parts;
+}
+
+/* Turns the selected row into a bar. Words that had a colour become bold. */
+static void highlight_row(struct top_pen pen)
+{
+    for (int x = pen.x - 1; x <= pen.end; x++) {
+        struct top_cell *cell = top_frame_at(pen.frame, x, pen.y);
+        if (cell != NULL) {
+            bool has_colour = (cell->style & TOP_COLOUR_MASK) != TOP_PLAIN;
+            cell->style = TOP_CYAN | TOP_REVERSE | (has_colour ? TOP_BOLD : 0);
+        }
+    }
 }
 
 void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
@@ -403,6 +423,10 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         top_pen_field(&pen, top_roles[raft_timeline_state(node)].style, top_words_role(node),
                       ROLE_WIDTH);
         draw_details(model, node, box, &parts, &pen);
+
+        if (node->id == model->selected && model->mode != TOP_MODE_HELD) {
+            highlight_row(top_pane_row(frame, box, row));
+        }
     }
 
     if ((uint32_t)row < model->view.nodes_count) {

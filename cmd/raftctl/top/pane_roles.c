@@ -101,6 +101,54 @@ static void draw_node_row(const struct top_model *model, raft_id id, uint64_t le
     }
 }
 
+/* The history does not show when a node's vote changed, so only its present role is named. */
+static void name_non_voter(const struct top_model *model, const struct raft_view_node *node,
+                           uint64_t length, struct top_pen pen)
+{
+    int columns = 0;
+    while (columns < pen.end - pen.x &&
+           top_pane_role_at(model, node->id, (uint32_t)columns, length) == RAFT_TIMELINE_FOLLOWER) {
+        columns++;
+    }
+
+    const char *name = top_words_role(node);
+    const struct top_role *role = &top_roles[RAFT_TIMELINE_FOLLOWER];
+    pen.x = pen.end - columns;
+    top_pen_repeat(&pen, TOP_DIM, pen.frame->utf8 ? role->rune : (uint32_t)role->ascii, columns);
+
+    if (columns > (int)strlen(name) + 1) {
+        pen.x = pen.end - (int)strlen(name) - 1;
+        top_pen_text(&pen, TOP_DIM, name);
+    }
+}
+
+/* A removed node has no row, so its time as a leader is drawn below the others, with its name. */
+static void draw_removed_leader(const struct top_model *model, raft_id id, uint64_t length,
+                                struct top_pen pen)
+{
+    const struct top_role *role = &top_roles[RAFT_TIMELINE_LEADER];
+    int left = pen.x;
+    int first = pen.end;
+    int last = 0;
+    for (int x = left; x < pen.end; x++) {
+        if (top_pane_role_at(model, id, (uint32_t)(pen.end - 1 - x), length) ==
+            RAFT_TIMELINE_LEADER) {
+            pen.x = x;
+            top_pen_rune(&pen, role->style, pen.frame->utf8 ? role->rune : (uint32_t)role->ascii);
+            first = MIN(first, x);
+            last = x;
+        }
+    }
+    if (first == pen.end) {
+        return;
+    }
+
+    char name[32];
+    int width = snprintf(name, sizeof name, " n%u, removed ", id);
+    pen.x = first - width >= left ? first - width : MIN(last + 1, pen.end - width);
+    top_pen_text(&pen, TOP_PLAIN, name);
+}
+
 uint32_t top_pane_roles_legend(uint32_t states, struct top_pen *pen)
 {
     uint32_t left_out = 0;
@@ -134,11 +182,25 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     for (const struct raft_view_node *node; (node = top_pane_node(model, box, row)); row++) {
         struct top_pen pen = top_pane_row(frame, box, row);
         top_pane_name(model, node->id, &pen);
+        struct top_pen line = pen;
         draw_node_row(model, node->id, length, &pen, &shown);
+
+        if (!raft_view_is_voter(node) && raft_view_is_up(node)) {
+            name_non_voter(model, node, length, line);
+        }
     }
 
     struct top_pen pen = top_pane_row(frame, box, row); /* the lower border, for the legend */
     pen.x--; /* Its outer blanks may be in the margins. */
     pen.end++;
     (void)top_pane_roles_legend(shown.drawn & ~shown.named, &pen); /* The help has the rest. */
+
+    for (uint32_t i = 0; i < model->timeline.nodes_count; i++) {
+        raft_id id = model->timeline.nodes[i].id;
+        if (raft_view_find(&model->view, id) == NULL) {
+            pen = top_pane_row(frame, box, row);
+            pen.x += top_pane_name_width(model);
+            draw_removed_leader(model, id, length, pen);
+        }
+    }
 }

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "timeline/reasons.h"
 #include "top/panes.h"
+#include "top/replay/pane.h"
 #include "top/vote_grid.h"
 
 static void write_sentence(struct top_flow *flow, uint8_t style, const char *text)
@@ -100,7 +101,8 @@ static void write_refusals(const struct top_model *model, const struct raft_cand
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         const struct raft_answered *answer = &candidacy->answers[i];
         bool is_in_grid = answer->is_pre != candidacy->has_requested_votes;
-        if (!is_in_grid || !answer->has_reason || (quoted >> answer->reason & 1) != 0) {
+        if (!is_in_grid || answer->is_late || !answer->has_reason ||
+            (quoted >> answer->reason & 1) != 0) {
             continue;
         }
 
@@ -143,7 +145,7 @@ static void write_candidacy(const struct raft_candidacy *candidacy, struct top_f
         raft_text_join(text, sizeof text, " ", "End of n%u's %s: %s.", candidacy->id,
                        candidacy->is_elected ? "leadership" : "candidacy", ending);
     }
-    write_sentence(flow, TOP_DIM, text);
+    write_sentence(flow, TOP_PLAIN, text);
 }
 
 static void write_background(const struct top_model *model, const struct raft_round *round,
@@ -159,9 +161,9 @@ static void write_background(const struct top_model *model, const struct raft_ro
     }
 
     raft_reasons_timer(round->list[0], text, sizeof text);
-    write_sentence(flow, TOP_DIM, text);
+    write_sentence(flow, TOP_PLAIN, text);
     raft_reasons_former(round->list[0], text, sizeof text);
-    write_sentence(flow, TOP_DIM, round->list[0]->former.id != 0 ? text : "");
+    write_sentence(flow, TOP_PLAIN, round->list[0]->former.id != 0 ? text : "");
 
     for (uint32_t i = 0; i < round->count && !was_refused(round); i++) {
         write_refusals(model, round->list[i], flow);
@@ -232,6 +234,15 @@ int top_pane_votes_rows(const struct top_model *model, int width, bool has_backg
     return flow.pen.y + TOP_BORDER_ROWS;
 }
 
+/* Returns what the keys do, for the upper border. */
+static const char *name_keys(const struct top_model *model)
+{
+    if (model->shown_term != 0) {
+        return "E: earlier, e: later, Esc: present";
+    }
+    return top_replay_exists(model) ? "a: replay  e, E: other elections" : "e, E: other elections";
+}
+
 void top_pane_votes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
@@ -250,13 +261,24 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     }
     top_pane_border(frame, box, title, is_chosen);
 
-    struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
+    int ring_rows = top_replay_rows(model, box);
+    if (ring_rows > 0) {
+        top_replay_draw(model, frame, box, ring_rows);
+    }
+
+    int first = ring_rows > 0 ? ring_rows + 1 : 0;
+    struct top_flow flow =
+        top_flow_at(top_pane_row(frame, box, first), box->rows - TOP_BORDER_ROWS - first);
     write_essentials(model, &round, &flow);
     write_background(model, &round, &flow);
 
+    /* An open replay has written its own border. */
+    if (ring_rows > 0 && top_replay_wants_pane(model)) {
+        return;
+    }
+
     if (round.count > 0 && model->mode != TOP_MODE_MORE) {
-        top_pane_note(frame, box, false,
-                      is_chosen ? "E: earlier, e: later, Esc: present" : "e, E: other elections");
+        top_pane_note(frame, box, false, name_keys(model));
     }
 
     /* A pane that is as wide as the screen is enlarged already. */

@@ -366,7 +366,9 @@ static void put_rows(struct top_screen *screen, const struct top_frame *frame)
         move(y, 0);
         clrtoeol(); /* A wide character could otherwise blank its new neighbour. */
         for (int x = 0; x < frame->width; x++) {
-            put_cell(screen, x, y, &row[x]);
+            if (!are_equal(&row[x], &(struct top_cell){.rune = ' '}, 1)) {
+                put_cell(screen, x, y, &row[x]);
+            }
         }
     }
 

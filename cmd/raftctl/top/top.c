@@ -21,6 +21,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "common/explain.h"
 #include "common/print.h"
 #include "control/exits.h"
 #include "top/bundled.h"
@@ -29,12 +30,14 @@
 #include "top/live.h"
 #include "top/panes.h"
 #include "top/plain.h"
+#include "top/replay/pane.h"
 #include "top/screen.h"
 #include "top/session.h"
 #include "top/view.h"
 
 enum {
     DRAW_GAP_MS = 100,   /* between frames, and between looks for changes */
+    MOTION_GAP_MS = 50,  /* between frames in which only the replay moves */
     DIGIT_GAP_MS = 1000, /* After a longer pause, a digit begins a new number of a node. */
     TENTH_MS = 100,      /* the unit of -d */
     DEFAULT_TENTHS = 10, /* one update a second */
@@ -55,6 +58,7 @@ struct top {
     int signals;                /* signalfd */
     uint64_t update_ms;         /* when the next regular update is due */
     uint64_t drawn_ms;          /* when the last frame was drawn */
+    uint64_t played_ms;         /* up to which the replay has been played; 0 = it stands still */
     bool needs_redraw;          /* draw at once, such as after a key or a result */
     bool done;
     uint32_t frames;
@@ -385,7 +389,7 @@ static void handle_signals(struct top *top)
 
 /* -- the loop ---------------------------------------------------------------------------------- */
 
-static void draw(struct top *top, uint64_t now_ms)
+static void draw(struct top *top)
 {
     int width = 0;
     int height = 0;
@@ -406,10 +410,34 @@ static void draw(struct top *top, uint64_t now_ms)
     }
 
     top_screen_draw(top->screen, &top->frame);
-    top->drawn_ms = now_ms;
-    top->needs_redraw = false;
-    top->frames++;
-    top->done |= top->options->frames != 0 && top->frames >= top->options->frames;
+}
+
+/* Lets the time of a visible replay pass. Returns true if its picture has changed. */
+static bool play_replay(struct top *top, uint64_t now_ms)
+{
+    struct top_replay *replay = &top->model.replay;
+    struct top_held_ring *held = &top->model.held_ring;
+    bool is_running = held->is_shown ? held->travel_ms > 0 : top_replay_is_running(replay);
+    if (!is_running || !top_replay_is_open(&top->model)) {
+        top->played_ms = 0;
+        return false;
+    }
+
+    if (top->played_ms == 0) {
+        top->played_ms = now_ms;
+    }
+
+    uint64_t passed_ms = now_ms - top->played_ms;
+    if (passed_ms < MOTION_GAP_MS) {
+        return false;
+    }
+
+    top->played_ms = now_ms;
+    if (held->is_shown) {
+        held->travel_ms -= MIN(passed_ms, held->travel_ms);
+        return true;
+    }
+    return top_replay_advance(replay, passed_ms);
 }
 
 /* Reads the table and draws a frame if they are due. */
@@ -432,8 +460,16 @@ static void refresh_screen(struct top *top)
         top->source.read(top->source.context, &top->needs, &top->model);
     }
 
+    /* A frame that only moves the replay neither delays the next read nor counts for -n. */
+    bool has_moved = play_replay(top, now_ms);
     if (is_due || top->needs_redraw) {
-        draw(top, now_ms);
+        draw(top);
+        top->drawn_ms = now_ms;
+        top->needs_redraw = false;
+        top->frames++;
+        top->done |= top->options->frames != 0 && top->frames >= top->options->frames;
+    } else if (has_moved) {
+        draw(top);
     }
 }
 
@@ -444,6 +480,9 @@ static int choose_timeout(const struct top *top)
     uint64_t escape_ms = escape_deadline_ms(top);
     until = MIN(until, top->update_ms);
     until = MIN(until, escape_ms);
+    if (top->played_ms != 0) {
+        until = MIN(until, top->played_ms + MOTION_GAP_MS);
+    }
     return until > now_ms ? (int)(until - now_ms) : 0;
 }
 
@@ -494,6 +533,7 @@ static void print_end(const struct top *top)
     } else {
         printf("detached: cluster %s keeps running (raftctl -c %s top reattaches, down stops it)\n",
                name, name);
+        explain_slow_motion(&top->model.view, "", stdout);
     }
 }
 
@@ -521,6 +561,7 @@ static int run_screen(struct top *top)
     }
 
     if (top->screen) {
+        top->needs.replay = true;
         run_loop(top);
         top_screen_close(&top->screen);
         if (top->exit_code == EXIT_DONE && top->live) {

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 #include "top/panes.h"
@@ -103,6 +104,49 @@ static int draw_more(const struct top_model *model, struct top_frame *frame, int
     return layout.end + y - 1;
 }
 
+/* Adds a part of a row of the screen, without the blanks at its end. */
+static void copy_row(struct top_pen pen, char *text, size_t bytes)
+{
+    size_t length = strlen(text);
+    for (; pen.x < pen.end && length + TOP_CELL_BYTES < bytes; pen.x++) {
+        length += top_cell_encode(top_frame_at(pen.frame, pen.x, pen.y), text + length);
+    }
+
+    while (length > 0 && text[length - 1] == ' ') {
+        length--;
+    }
+    text[length] = '\0';
+}
+
+/* Draws the lines of the help that contain the search text, in either case. */
+static int draw_found_help(const struct top_model *model, struct top_frame *frame, int y)
+{
+    struct top_frame all = {.utf8 = frame->utf8};
+    top_frame_reset(&all, frame->width, TOP_FRAME_HEIGHT_MAX);
+    int count = MIN(top_page_help(model, &all, 0), all.height);
+    int first = y;
+
+    for (int row = 0; row < count; row++) {
+        char text[TOP_FRAME_WIDTH_MAX * TOP_CELL_BYTES] = "";
+        copy_row(top_pen_at(&all, 0, row), text, sizeof text);
+        if (strcasestr(text, model->search.text) == NULL) {
+            continue;
+        }
+
+        struct top_cell *cells = top_frame_at(frame, 0, y++);
+        if (cells != NULL) {
+            memcpy(cells, top_frame_at(&all, 0, row), (size_t)all.width * sizeof *cells);
+        }
+    }
+    top_frame_finish(&all);
+
+    if (y == first) {
+        struct top_pen pen = top_pen_at(frame, 1, y++);
+        top_pen_text(&pen, TOP_PLAIN, "No line of the help contains this text.");
+    }
+    return y;
+}
+
 /* Draws a page that scrolls below its title. `draw` works like the top_page_*() functions. */
 static void draw_page(const struct top_model *model, struct top_frame *frame, const char *title,
                       int (*draw)(const struct top_model *, struct top_frame *, int))
@@ -126,7 +170,8 @@ static void draw_page(const struct top_model *model, struct top_frame *frame, co
     if (scroll_max > 0) {
         snprintf(keys, sizeof keys, "  %d-%d of %d  j/k scroll", first + 1, first + rows, count);
     }
-    raft_text_append(keys, sizeof keys, "  Esc back ");
+    raft_text_append(keys, sizeof keys, "%s  Esc back ",
+                     model->mode == TOP_MODE_HELP ? "  / search" : "");
 
     struct top_pen pen = top_pen_at(frame, 0, 0);
     top_pen_format(&pen, TOP_BOLD | TOP_REVERSE, " %s%*s", title, frame->width, "");
@@ -139,7 +184,11 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
 {
     char title[TOP_TITLE_BYTES];
     top_frame_reset(frame, width, height);
-    if (model->mode == TOP_MODE_HELP) {
+    if (model->mode == TOP_MODE_HELP && (model->is_searching || model->search.length > 0)) {
+        raft_text_format(title, sizeof title, "Search the help: /%s%s", model->search.text,
+                         model->is_searching ? "_" : "");
+        draw_page(model, frame, title, draw_found_help);
+    } else if (model->mode == TOP_MODE_HELP) {
         draw_page(model, frame, "Keys, and the commands that they run", top_page_help);
     } else if (model->mode == TOP_MODE_INSPECT) {
         snprintf(title, sizeof title, "n%u of %s  (Left, Right: another node)", model->selected,
@@ -168,20 +217,6 @@ void top_view_needs(const struct top_model *model, int width, int height, struct
     needs->messages = !needs->held && layout.boxes[TOP_PANE_MESSAGES].rows > 0;
     needs->usage =
         model->mode == TOP_MODE_INSPECT || layout.boxes[TOP_PANE_NODES].width >= TOP_USAGE_WIDTH;
-}
-
-/* Adds a part of a row of the screen, without the blanks at its end. */
-static void copy_row(struct top_pen pen, char *text, size_t bytes)
-{
-    size_t length = strlen(text);
-    for (; pen.x < pen.end && length + TOP_CELL_BYTES < bytes; pen.x++) {
-        length += top_cell_encode(top_frame_at(pen.frame, pen.x, pen.y), text + length);
-    }
-
-    while (length > 0 && text[length - 1] == ' ') {
-        length--;
-    }
-    text[length] = '\0';
 }
 
 void top_view_copy(const struct top_model *model, struct top_frame *frame, char *text, size_t bytes)

@@ -24,6 +24,8 @@ enum ballot {
     BALLOT_YES,
     BALLOT_PENDING,
     BALLOT_NOT_COUNTED,
+    BALLOT_LATE_YES,
+    BALLOT_LATE_NO,
     BALLOT_DISK_FULL,
     BALLOT_NO,
     BALLOT_VOTED,
@@ -46,6 +48,8 @@ static const struct {
     [BALLOT_YES] = {TOP_GREEN, {"yes", "yes", "yes", "yes", "Y"}},
     [BALLOT_PENDING] = {TOP_GREEN, {"yes, on its way", "yes, sent", "(yes)", "(yes)", "y"}},
     [BALLOT_NOT_COUNTED] = {TOP_GREEN, {"yes, not counted", "uncounted", "(yes)", "(yes)", "y"}},
+    [BALLOT_LATE_YES] = {TOP_DIM, {"yes, late", "late", "late", "late", "y"}},
+    [BALLOT_LATE_NO] = {TOP_DIM, {"no, late", "no, late", "no", "no", "n"}},
     [BALLOT_DISK_FULL] = {TOP_RED, {"yes, but disk full", "disk full", "full", "full", "y"}},
     [BALLOT_NO] = {TOP_YELLOW, {"no", "no", "no", "no", "n"}},
     [BALLOT_VOTED] = {TOP_YELLOW, {"no: voted", "for", "for", "no", "n"}},
@@ -126,14 +130,17 @@ static enum ballot classify_refusal(const struct raft_candidacy *candidacy,
 }
 
 /* For a vote that the candidate was not seen to count. */
-static enum ballot classify_grant(const struct raft_candidacy *candidacy,
+static enum ballot classify_grant(const struct vote_grid *grid,
+                                  const struct raft_candidacy *candidacy,
                                   const struct raft_answered *seen)
 {
     if (seen != NULL && seen->is_full) {
         return BALLOT_DISK_FULL;
     }
+
+    /* It is not known which votes a program has counted if some could not be read. */
     if (candidacy->is_elected) {
-        return BALLOT_YES;
+        return grid->model->elections.has_unread ? BALLOT_YES : BALLOT_LATE_YES;
     }
     return candidacy->end == 0 ? BALLOT_PENDING : BALLOT_NOT_COUNTED;
 }
@@ -164,14 +171,20 @@ static struct vote_cell find_cell(const struct vote_grid *grid,
     }
 
     struct vote_cell cell = {BALLOT_VOTED, find_chosen(grid, voter)};
-    if (answer == RAFT_ANSWER_NONE) {
-        cell.ballot = classify_silence(grid->model, candidacy, voter);
+    enum ballot silence = classify_silence(grid->model, candidacy, voter);
+
+    /* A node that did not run has taken no part, whatever it answers after the election. */
+    bool was_absent = silence == BALLOT_PAUSED || silence == BALLOT_DOWN;
+    bool has_missed = was_absent && candidacy->end != 0 && (seen == NULL || seen->is_late);
+
+    if (answer == RAFT_ANSWER_NONE || has_missed) {
+        cell.ballot = silence;
     } else if (answer == RAFT_ANSWER_COUNTED) {
         cell.ballot = BALLOT_YES;
     } else if (answer == RAFT_ANSWER_GRANTED) {
-        cell.ballot = classify_grant(candidacy, seen);
+        cell.ballot = classify_grant(grid, candidacy, seen);
     } else if (seen != NULL && seen->answer == RAFT_ANSWER_REFUSED) {
-        cell.ballot = classify_refusal(candidacy, seen);
+        cell.ballot = seen->is_late ? BALLOT_LATE_NO : classify_refusal(candidacy, seen);
     }
     return cell;
 }
@@ -213,7 +226,7 @@ static void write_result(const struct vote_grid *grid, const struct raft_candida
         votes = raft_reasons_received(node, candidacy);
     }
 
-    /* A leader stops counting at its majority, but its row shows the later votes too. */
+    /* The row may show votes of a program that were not read. */
     uint32_t shown = 0;
     for (uint32_t i = 0; i < grid->voters_count && candidacy->is_elected; i++) {
         if (find_cell(grid, candidacy, grid->voters[i]).ballot == BALLOT_YES) {

@@ -495,6 +495,56 @@ static void the_links_pane_shows_normal_delays(void **state)
     check_shown(180, "normal delays in ms", true);
 }
 
+static int count_cells(int y, uint8_t style, uint32_t rune)
+{
+    int count = 0;
+    for (int x = 0; x < tf_frame.width; x++) {
+        const struct top_cell *cell = top_frame_at(&tf_frame, x, y);
+        count += (cell->style & style) == style && (rune == 0 || cell->rune == rune) ? 1 : 0;
+    }
+    return count;
+}
+
+static void a_huge_screen_has_a_selection_bar_and_long_timers(void **state)
+{
+    (void)state;
+    enum { FIRST_ROW = 4 };
+    tf_begin(5);
+    tf_update();
+    free(tf_draw(200, 50));
+    assert_int_equal(count_cells(FIRST_ROW + 2, TOP_REVERSE, 0), 198);
+    assert_int_equal(count_cells(FIRST_ROW + 1, TOP_REVERSE, 0), 0);
+    assert_true(count_cells(FIRST_ROW + 1, 0, '=') > 20);
+}
+
+static void the_roles_name_a_learner_and_keep_a_removed_leader(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_model.view.leader = 5;
+    tf_history();
+    tf_model.view.leader = 3;
+    tf_model.view.nodes_count = 4;
+    tf_node(2)->member = RAFT_MEMBER_LEARNER;
+    tf_update();
+    tf_expect(160, 48, "..learner. |", true);
+    tf_expect(160, 48, " n5, removed ===", true);
+}
+
+static void a_slash_searches_the_help(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    tf_type("?/QUORUM");
+    tf_expect(80, 24, "With check-quorum", true);
+    tf_expect(80, 24, "select the next node", false);
+    tf_type("x");
+    tf_expect(80, 24, "No line", true);
+    expect_nothing(TOP_KEY_ESCAPE);
+    tf_expect(80, 24, "select the next node", true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -518,6 +568,9 @@ int main(void)
         cmocka_unit_test_setup(no_half_of_a_wide_character_is_left, set_up),
         cmocka_unit_test_setup(the_substate_of_a_busy_node_stands_still, set_up),
         cmocka_unit_test_setup(a_kill_shows_as_a_time_and_a_dip, set_up),
+        cmocka_unit_test_setup(a_huge_screen_has_a_selection_bar_and_long_timers, set_up),
+        cmocka_unit_test_setup(the_roles_name_a_learner_and_keep_a_removed_leader, set_up),
+        cmocka_unit_test_setup(a_slash_searches_the_help, set_up),
         cmocka_unit_test_setup(modes_never_hide_the_health, set_up),
         cmocka_unit_test_setup(a_wide_screen_shows_the_load_between_two_samples_of_a_process,
                                set_up),

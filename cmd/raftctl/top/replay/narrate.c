@@ -1,0 +1,584 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Walks through the steps of a script, follows the state of each node, and writes the statuses and
+ * the sentences. A "round" is the pre-votes or the votes of one campaign.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/assert.h"
+#include "base/text.h"
+#include "top/replay/script.h"
+
+#define SAY(...)    raft_text_join(story->step->text, RAFT_REASONS_TEXT, " ", __VA_ARGS__)
+#define RESULT(...) raft_text_join(story->step->result, RAFT_REASONS_TEXT, " ", __VA_ARGS__)
+
+enum role { FOLLOWER, LEARNER, TIMED_OUT, PRE_CANDIDATE, CANDIDATE, LEADER, CUT_OFF, DOWN, PAUSED };
+
+struct actor {
+    enum role role;
+    raft_term term;                             /* 0 = not known */
+    const struct top_script_campaign *campaign; /* its own last one; NULL = none */
+    const struct top_script_campaign *chosen;   /* that it has voted for; NULL = none */
+    uint32_t votes;                             /* in its present round */
+    uint32_t awaited;                           /* votes that it will still count in that round */
+};
+
+struct story {
+    struct top_script *script;
+    const struct top_script_record *record;
+    struct actor actors[TOP_RING_NODES_MAX]; /* by place */
+    uint32_t number;                         /* of the step */
+    struct top_script_step *step;
+};
+
+static struct raft_nodes_text name_nodes(const struct story *story, uint32_t mask)
+{
+    const struct top_script *script = story->script;
+    return raft_text_nodes(script->ids, script->nodes_count, mask, RAFT_NODES_SENTENCE);
+}
+
+static bool is_one(uint32_t mask)
+{
+    return (mask & (mask - 1)) == 0;
+}
+
+/* Returns "3 of 5", or "3" if the number of voters is not known. */
+static const char *write_count(const struct actor *actor, const char *joint, char text[32])
+{
+    snprintf(text, 32, "%u", actor->votes);
+    if (actor->campaign->voters != 0) {
+        raft_text_append(text, 32, "%s%u", joint, actor->campaign->voters);
+    }
+    return text;
+}
+
+/* -- statuses ---------------------------------------------------------------------------------- */
+
+static struct top_ring_node describe_actor(const struct story *story, uint32_t place)
+{
+    static const struct {
+        const char *name;
+        uint8_t style;
+    } roles[] = {
+        [FOLLOWER] = {"follower", TOP_PLAIN},  [LEARNER] = {"no vote", TOP_PLAIN},
+        [TIMED_OUT] = {"timeout!", TOP_BOLD},  [PRE_CANDIDATE] = {"pre-vote", TOP_BOLD},
+        [CANDIDATE] = {"candidate", TOP_BOLD}, [LEADER] = {"leader", TOP_GREEN | TOP_BOLD},
+        [CUT_OFF] = {"cut off", TOP_RED},      [DOWN] = {"down", TOP_RED},
+        [PAUSED] = {"paused", TOP_MAGENTA},
+    };
+
+    const struct actor *actor = &story->actors[place];
+    uint8_t style = roles[actor->role].style;
+    if (actor->role >= TIMED_OUT && actor->role <= CANDIDATE) {
+        style |= actor->campaign->colour;
+    }
+
+    /* Followers are grey, so that the candidates stand out. */
+    struct top_ring_node node = {.id = story->script->ids[place],
+                                 .style = style != TOP_PLAIN ? style : TOP_DIM,
+                                 .status_style = style};
+    snprintf(node.status, sizeof node.status, "%s", roles[actor->role].name);
+
+    /* A vote has the colour of its candidate. */
+    if (actor->role == FOLLOWER && actor->chosen != NULL) {
+        bool has_won = story->actors[actor->chosen->place].role == LEADER;
+        node.status_style = has_won ? TOP_GREEN : actor->chosen->colour;
+        snprintf(node.status, sizeof node.status, "voted n%u", actor->chosen->candidacy.id);
+    }
+
+    if (actor->campaign == NULL) {
+        return node;
+    }
+
+    /* The count of an earlier term would look like one of this term. */
+    const struct raft_candidacy *own = &actor->campaign->candidacy;
+    if (actor->role == CANDIDATE && own->term < story->step->term && !own->is_elected) {
+        node.status_style = actor->campaign->colour;
+        snprintf(node.status, sizeof node.status, "lost term %u", (unsigned)own->term);
+        return node;
+    }
+
+    char count[32];
+    if (actor->role >= PRE_CANDIDATE && actor->role <= LEADER) {
+        raft_text_append(node.status, sizeof node.status, " %s", write_count(actor, "/", count));
+    } else if (actor->role == TIMED_OUT &&
+               actor->campaign->candidacy.trigger.kind != RAFT_TRIGGER_TIMEOUT) {
+        snprintf(node.status, sizeof node.status, "campaigns");
+    }
+    return node;
+}
+
+static void describe_actors(const struct story *story, struct top_ring_node nodes[])
+{
+    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+        nodes[place] = describe_actor(story, place);
+    }
+}
+
+/* Sets who runs, as it was when a candidate asked. */
+static void take_absent(struct story *story, const struct raft_candidacy *candidacy)
+{
+    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+        struct actor *actor = &story->actors[place];
+        if (actor->role == DOWN || actor->role == PAUSED) {
+            actor->role = FOLLOWER;
+        }
+
+        for (uint32_t i = 0; i < candidacy->absent_count; i++) {
+            if (candidacy->absent[i].id == story->script->ids[place]) {
+                actor->role = candidacy->absent[i].is_paused ? PAUSED : DOWN;
+            }
+        }
+    }
+}
+
+/* -- the first step ---------------------------------------------------------------------------- */
+
+static bool was_cut_off(const struct story *story)
+{
+    const struct raft_failovers *failovers = &story->record->timeline->failovers;
+    return story->script->is_failover &&
+           failovers->list[failovers->count - 1].cause == RAFT_FAILOVER_CUT_OFF;
+}
+
+static void tell_loss(struct story *story, const struct raft_elected *former, struct actor *actor)
+{
+    SAY("n%u led term %" PRIu64 ".", former->id, former->term);
+    if (was_cut_off(story)) {
+        RESULT("The leader is lost: it is cut off from the majority.");
+        actor->role = CUT_OFF;
+    } else if (former->ending.kind != RAFT_ENDING_NONE) {
+        RESULT("The leader is lost: %s.", raft_reasons_end(&former->ending));
+        actor->role = FOLLOWER;
+    }
+}
+
+static void tell_beginning(struct story *story)
+{
+    const struct top_script *script = story->script;
+    const struct raft_candidacy *first = &script->campaigns[0].candidacy;
+    struct actor removed = {.role = LEADER};
+    struct actor *former = &removed;
+
+    for (uint32_t place = 0; place < script->nodes_count; place++) {
+        const struct raft_view_node *node = &story->record->view->nodes[place];
+        story->actors[place].role = raft_view_is_voter(node) ? FOLLOWER : LEARNER;
+        if (node->id == first->former.id) {
+            former = &story->actors[place];
+        }
+    }
+
+    take_absent(story, first);
+    *former = (struct actor){.role = LEADER, .term = first->former.term};
+    describe_actors(story, story->step->before);
+
+    if (first->former.id == 0) {
+        SAY("There is no leader yet.");
+    } else {
+        tell_loss(story, &first->former, former);
+    }
+
+    take_absent(story, first);
+    describe_actors(story, story->step->after);
+}
+
+/* -- what the nodes do in a step --------------------------------------------------------------- */
+
+static void tell_trigger(struct story *story, const struct raft_candidacy *candidacy)
+{
+    const struct raft_trigger *trigger = &candidacy->trigger;
+    char why[RAFT_REASONS_TEXT];
+    raft_reasons_start(candidacy, why, sizeof why);
+
+    if (trigger->kind != RAFT_TRIGGER_TIMEOUT) {
+        SAY("n%u campaigns%s%s.", candidacy->id, why[0] != '\0' ? ", because " : "", why);
+    } else if (trigger->next != 0 && trigger->silence_ms > 0) {
+        SAY("n%u's election timer expires first, after %" PRIu64 " ms without a heartbeat.",
+            candidacy->id, trigger->silence_ms);
+    } else {
+        SAY("n%u's election timer expires.", candidacy->id);
+    }
+
+    if (candidacy->tries > 1) {
+        SAY("This is its attempt %u.", candidacy->tries);
+    }
+}
+
+static void tell_timers(struct story *story)
+{
+    const struct top_script *script = story->script;
+    const struct raft_candidacy *last = NULL;
+    uint32_t expired = 0;
+    bool are_timeouts = true;
+
+    for (size_t i = 0; i < script->campaigns_count; i++) {
+        const struct top_script_campaign *campaign = &script->campaigns[i];
+        if (campaign->timer_step == story->number) {
+            last = &campaign->candidacy;
+            expired |= 1U << campaign->place;
+            are_timeouts &= last->trigger.kind == RAFT_TRIGGER_TIMEOUT;
+            take_absent(story, last);
+            story->actors[campaign->place].role = TIMED_OUT;
+            story->actors[campaign->place].campaign = campaign;
+        }
+    }
+    if (last == NULL) {
+        return;
+    }
+
+    /* A vote of an earlier term would look like one of this term. */
+    story->step->term = MAX(story->step->term, last->term);
+    for (struct actor *actor = story->actors; actor < story->actors + script->nodes_count;
+         actor++) {
+        if (actor->chosen != NULL && actor->chosen->candidacy.term < last->term) {
+            actor->chosen = NULL;
+        }
+    }
+
+    if (is_one(expired)) {
+        tell_trigger(story, last);
+    } else if (are_timeouts) {
+        SAY("The election timers of %s expire.", name_nodes(story, expired).text);
+    } else {
+        SAY("%s campaign at the same time.", name_nodes(story, expired).text);
+    }
+}
+
+static const struct raft_answered *find_answer(const struct story *story,
+                                               const struct top_script_message *message)
+{
+    const struct top_script *script = story->script;
+    return raft_elections_answer(&script->campaigns[message->campaign].candidacy,
+                                 script->ids[message->from], message->is_pre);
+}
+
+static bool is_counted(const struct story *story, const struct top_script_message *message)
+{
+    const struct raft_answered *answer = find_answer(story, message);
+    return message->kind == TOP_SCRIPT_YES && message->fate == TOP_SCRIPT_ARRIVES &&
+           answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
+}
+
+static bool is_in_round(const struct story *story, const struct top_script_message *message)
+{
+    const struct top_script_campaign *campaign = &story->script->campaigns[message->campaign];
+    const struct actor *actor = &story->actors[campaign->place];
+    return actor->campaign == campaign &&
+           actor->role == (message->is_pre ? PRE_CANDIDATE : CANDIDATE);
+}
+
+static void begin_round(struct story *story, const struct top_script_message *request)
+{
+    const struct top_script *script = story->script;
+    const struct top_script_campaign *campaign = &script->campaigns[request->campaign];
+    struct actor *actor = &story->actors[request->from];
+    *actor = (struct actor){.role = request->is_pre ? PRE_CANDIDATE : CANDIDATE,
+                            .term = request->is_pre ? request->term - 1 : request->term,
+                            .campaign = campaign};
+
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (is_in_round(story, message) && message->to == request->from &&
+            is_counted(story, message)) {
+            actor->awaited++;
+        }
+    }
+
+    /* The own vote of a candidate that removes itself from the members does not count. */
+    bool counts_itself =
+        raft_elections_votes(&campaign->candidacy, request->is_pre) > actor->awaited;
+    actor->votes = counts_itself ? 1 : 0;
+}
+
+static void tell_requests(struct story *story, bool is_pre)
+{
+    const struct top_script *script = story->script;
+    uint32_t askers = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (message->leaves != story->number || message->kind != TOP_SCRIPT_REQUEST ||
+            message->is_pre != is_pre) {
+            continue;
+        }
+
+        askers |= 1U << message->from;
+        if (!is_in_round(story, message)) {
+            begin_round(story, message);
+        }
+    }
+    if (askers == 0) {
+        return;
+    }
+
+    struct raft_nodes_text names = name_nodes(story, askers);
+    if (is_pre && is_one(askers)) {
+        SAY("%s first asks who would vote for it (pre-vote).", names.text);
+    } else if (is_pre) {
+        SAY("%s first ask who would vote for them (pre-vote).", names.text);
+    } else if (is_one(askers)) {
+        SAY("%s votes for itself and asks the others for their votes.", names.text);
+    } else {
+        SAY("%s each vote for themselves and ask for votes.", names.text);
+    }
+}
+
+static void take_sent_answer(struct story *story, const struct top_script_message *message)
+{
+    struct actor *actor = &story->actors[message->from];
+    bool has_woken = actor->role == DOWN || actor->role == PAUSED;
+    bool has_new_term = !message->is_pre && message->term > actor->term;
+
+    if (has_woken || has_new_term) {
+        *actor = (struct actor){.role = FOLLOWER, .term = has_new_term ? message->term : 0};
+    }
+    if (!message->is_pre && message->kind == TOP_SCRIPT_YES) {
+        actor->chosen = &story->script->campaigns[message->campaign];
+    }
+}
+
+static void tell_grants(struct story *story, uint32_t campaign, bool is_pre)
+{
+    const struct top_script *script = story->script;
+    uint32_t voters = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (message->leaves == story->number && message->kind == TOP_SCRIPT_YES &&
+            message->campaign == campaign && message->is_pre == is_pre) {
+            voters |= 1U << message->from;
+        }
+    }
+
+    const char *verb = is_one(voters) ? "votes" : "vote";
+    if (voters != 0) {
+        SAY("%s %s for n%u.", name_nodes(story, voters).text, is_pre ? "would vote" : verb,
+            script->campaigns[campaign].candidacy.id);
+    }
+}
+
+/* Tells the answers that leave in this step. The refusals are grouped by their reasons. */
+static void tell_answers(struct story *story)
+{
+    enum { NO_REASON = RAFT_VOTE_REASON_REPAIRING + 1, REASONS };
+    static const char *const reasons[REASONS] = {
+        [RAFT_VOTE_REASON_TERM] = ": the candidate's term is too old",
+        [RAFT_VOTE_REASON_VOTED] = ": already voted in this term",
+        [RAFT_VOTE_REASON_LOG] = ": the candidate's log is behind",
+        [RAFT_VOTE_REASON_LEADER] = ": there still seems to be a leader",
+        [RAFT_VOTE_REASON_REPAIRING] = ": the voter's log is under repair",
+        [NO_REASON] = ""};
+
+    const struct top_script *script = story->script;
+    uint32_t refusers[REASONS] = {0};
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        bool is_answer = message->kind == TOP_SCRIPT_YES || message->kind == TOP_SCRIPT_NO;
+        if (message->leaves != story->number || !is_answer) {
+            continue;
+        }
+
+        take_sent_answer(story, message);
+        const struct raft_answered *answer = find_answer(story, message);
+        if (message->kind == TOP_SCRIPT_NO) {
+            bool has_reason = answer != NULL && answer->has_reason;
+            refusers[has_reason ? (int)answer->reason : NO_REASON] |= 1U << message->from;
+        }
+    }
+
+    for (uint32_t i = 0; i < script->campaigns_count; i++) {
+        if (script->campaigns[i].timer_step < story->number) {
+            tell_grants(story, i, true);
+            tell_grants(story, i, false);
+        }
+    }
+
+    for (size_t i = 0; i < REASONS; i++) {
+        if (refusers[i] != 0) {
+            SAY("No from %s%s.", name_nodes(story, refusers[i]).text, reasons[i]);
+        }
+    }
+}
+
+static void tell_appends(struct story *story)
+{
+    const struct top_script *script = story->script;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (message->leaves == story->number && message->kind == TOP_SCRIPT_APPEND) {
+            SAY("n%u's first append tells the others that it leads.", script->ids[message->from]);
+            return;
+        }
+    }
+}
+
+/* -- what follows at the end of a step --------------------------------------------------------- */
+
+static void count_vote(struct story *story, const struct top_script_message *message)
+{
+    struct actor *actor = &story->actors[message->to];
+    const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
+    char count[32];
+
+    actor->votes++;
+    if (--actor->awaited > 0) {
+        return;
+    }
+
+    if (message->is_pre && candidacy->has_requested_votes) {
+        RESULT("With %s pre-votes, n%u may begin term %" PRIu64 ".",
+               write_count(actor, " of ", count), candidacy->id, candidacy->term);
+    } else if (!message->is_pre && candidacy->is_elected) {
+        RESULT("n%u wins: %s is a majority.", candidacy->id, write_count(actor, " of ", count));
+        actor->role = LEADER;
+    }
+}
+
+static bool is_late(const struct story *story, const struct top_script_message *message)
+{
+    if (message->kind == TOP_SCRIPT_YES) {
+        return !is_counted(story, message);
+    }
+
+    /* A candidate reports only the refusals that reach it in time, but not all of those. */
+    const struct raft_answered *answer = find_answer(story, message);
+    bool is_reported = answer != NULL && answer->has_arrived;
+    return message->kind == TOP_SCRIPT_NO && !is_reported && !is_in_round(story, message);
+}
+
+static void take_append(struct story *story, const struct top_script_message *message)
+{
+    struct actor *actor = &story->actors[message->to];
+    if (actor->role != LEARNER && actor->term <= message->term) {
+        actor->role = FOLLOWER;
+        actor->term = message->term;
+    }
+}
+
+static void tell_arrivals(struct story *story)
+{
+    struct top_script *script = story->script;
+    uint32_t late = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        struct top_script_message *message = &script->messages[i];
+        if (message->ends != story->number || message->fate != TOP_SCRIPT_ARRIVES) {
+            continue;
+        }
+
+        message->is_late = is_late(story, message);
+        if (message->is_late) {
+            late |= 1U << message->from;
+        } else if (message->kind == TOP_SCRIPT_APPEND) {
+            take_append(story, message);
+        } else if (message->kind == TOP_SCRIPT_YES && is_in_round(story, message)) {
+            count_vote(story, message);
+        }
+    }
+
+    if (late != 0) {
+        RESULT("%s %s too late to count.", name_nodes(story, late).text,
+               is_one(late) ? "is" : "are");
+    }
+}
+
+/* Returns the last step in which a request or an answer of this term's votes leaves. */
+static uint32_t find_last_step(const struct top_script *script, raft_term term)
+{
+    uint32_t last = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (!message->is_pre && script->campaigns[message->campaign].candidacy.term == term) {
+            last = MAX(last, message->leaves);
+        }
+    }
+    return last;
+}
+
+/* Says that nobody has won the term, once its last message has travelled. */
+static void tell_failure(struct story *story)
+{
+    raft_term term = story->step->term;
+    if (term >= story->script->term || find_last_step(story->script, term) != story->number) {
+        return;
+    }
+
+    struct raft_round round;
+    raft_elections_round(story->record->elections, term, story->record->view->voters, &round);
+    if (round.result == RAFT_RESULT_ELECTED) {
+        return;
+    }
+
+    RESULT("%s", round.result == RAFT_RESULT_SPLIT ? "Split vote: nobody" : "Nobody");
+    if (round.voters != 0) {
+        RESULT("gets the %u votes needed.", round.voters / 2 + 1);
+    } else {
+        RESULT("gets a majority.");
+    }
+}
+
+/* -- the last step ----------------------------------------------------------------------------- */
+
+static void tell_end(struct story *story)
+{
+    const struct top_script *script = story->script;
+    const struct top_script_campaign *winner = &script->campaigns[script->winner];
+    uint32_t counted = 0;
+    uint32_t late = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (message->campaign != script->winner || message->is_pre) {
+            continue;
+        }
+
+        if (is_counted(story, message)) {
+            counted |= 1U << message->from;
+        } else if (message->is_late && message->kind == TOP_SCRIPT_YES) {
+            late |= 1U << message->from;
+        }
+    }
+
+    uint32_t votes = raft_elections_votes(&winner->candidacy, false);
+    if (votes > (uint32_t)__builtin_popcount(counted)) {
+        counted |= 1U << winner->place;
+    }
+
+    char count[32];
+    const struct actor won = {.campaign = winner, .votes = votes};
+    SAY("n%u leads term %" PRIu64 ", elected by %s: %s votes.", winner->candidacy.id, script->term,
+        name_nodes(story, counted).text, write_count(&won, " of ", count));
+    if (late != 0) {
+        SAY("The vote%s of %s came after the win.", is_one(late) ? "" : "s",
+            name_nodes(story, late).text);
+    }
+
+    story->step->term = script->term;
+    describe_actors(story, story->step->before);
+    describe_actors(story, story->step->after);
+}
+
+void top_script_narrate(struct top_script *script, const struct top_script_record *record)
+{
+    script->steps = raft_calloc(script->steps_count, sizeof *script->steps);
+    struct story story = {.script = script, .record = record, .step = script->steps};
+    tell_beginning(&story);
+
+    for (story.number = 1; story.number + 1 < script->steps_count; story.number++) {
+        story.step = &script->steps[story.number];
+        story.step->term = script->steps[story.number - 1].term;
+
+        tell_timers(&story);
+        tell_requests(&story, true);
+        tell_requests(&story, false);
+        tell_answers(&story);
+        tell_appends(&story);
+        describe_actors(&story, story.step->before);
+
+        tell_arrivals(&story);
+        tell_failure(&story);
+        describe_actors(&story, story.step->after);
+    }
+
+    story.step = &script->steps[script->steps_count - 1];
+    tell_end(&story);
+}

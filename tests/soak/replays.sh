@@ -1,0 +1,11 @@
+#!/bin/bash
+# SPDX-License-Identifier: MIT
+# replays [COUNT [SEED]]
+#     compares the dashboard's replays with trace --election in random sequences (30) of faults; needs tmux
+
+# shellcheck source=tests/soak/common.bash
+source "$(dirname "$0")/common.bash"
+type -P tmux >/dev/null || fail "install tmux"
+make_work_folder
+
+RAFTCTL_BIN=$raftctl RAFTCTL_HOME=$work/home "$root/tests/soak/systems/replays" "$work/tmux" "$@"
