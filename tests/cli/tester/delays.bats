@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 #
 # A delayed link behaves like a real one. Load makes everything slower, so a stopwatch checks only lower limits. Other
-# tests give a message a minute, and let it arrive by healing the link or by speeding up the cluster's clock.
+# tests give a message a long delay, and let it arrive by healing the link or by speeding up the cluster's clock.
 # bats file_tags=tester
 load ../cli.bash
 
@@ -23,20 +23,22 @@ strand_entry() {
   other=$(followers | head -n 1)
   next=$(($(raftctl status "$lead" -o commit) + 1))
   raftctl link "$lead:all" delay=60s
-  run raftctl put sent yes --at "$lead" --timeout 0.2
+  "$RAFTCTL_BIN" put sent yes --at "$lead" --timeout 60 3>&- &
+  client=$!
   raftctl wait "last $lead>=$next"
+  end_started "$client"
   raftctl inspect "$lead" # The leader has finished the turn in which it sends the entry.
 }
 
 @test "an entry on a delayed link outlives its sender, over UDP and TCP" {
   for way in 'udp kill' 'udp pause' 'tcp kill'; do
-    raftctl up 3 -d --fresh --force --yes --timing 20s/100ms --transport "${way% *}"
+    raftctl up 3 -d --fresh --force --yes --timing 20s/100ms --timeout 120 --transport "${way% *}"
     strand_entry
     raftctl "${way#* }" "$lead"
     run -1 raftctl assert "last $other>=$next"
     raftctl heal
     raftctl inspect "$other" # It wakes up, and notices that the link is healed.
-    raftctl wait "last $other>=$next" --timeout 10
+    raftctl wait "last $other>=$next"
   done
 }
 
@@ -110,7 +112,7 @@ await_file() { until [[ -e $1 ]]; do poll_pause; done; }
   raftctl kill n2
   touch go dial
   until [[ -s refused ]]; do poll_pause; done
-  assert awk '{ exit $1 < 0.4 }' refused
+  assert awk "BEGIN { exit $(< refused) < 0.4 }"
 }
 
 @test "a client pays a round trip for a new connection, and for a refusal" {

@@ -309,6 +309,19 @@ static void the_sender_repeats_a_delayed_datagram_only_for_a_new_receiver(void *
     expect_at(1, 'b');
 }
 
+/* An older relay would drop it. The announcement of an earlier process does not count. */
+static void a_delayed_datagram_stays_here_unless_its_receiver_is_a_keeper(void **state)
+{
+    (void)state;
+    start_keeper(7);
+    raft_shm_keeper_announce(shm, 1, 5);
+    set_fault(true, RAFT_LINK_DELAY, DELAY_US);
+    send_from(0, 'a');
+    pass(DELAY_US);
+    raft_relay_run_datagrams(relays[0]);
+    expect_at(1, 'a');
+}
+
 static void a_full_queue_is_reported_once(void **state)
 {
     (void)state;
@@ -417,6 +430,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             the_sender_repeats_a_delayed_datagram_only_for_a_new_receiver, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(
+            a_delayed_datagram_stays_here_unless_its_receiver_is_a_keeper, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_port_belongs_to_the_best_claim, set_up, tear_down),
         cmocka_unit_test_setup_teardown(each_address_of_a_number_has_its_own_claim, set_up,
                                         tear_down),
