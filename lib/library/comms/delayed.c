@@ -118,17 +118,16 @@ bool raft_delayed_pop_packet(struct raft_delayed *delayed, raft_time now,
                              struct raft_delayed_room *room, struct raft_delayed_item *item,
                              struct raft_packet *packet)
 {
-    /* A received packet may hold values that do not survive a second encoding. It is dropped. */
-    while (raft_delayed_pop(delayed, now, item, room->bytes)) {
-        const struct raft_span datagram = {room->bytes, item->bytes};
-        struct raft_datagram_header header;
-        if (raft_datagram_open(datagram, &header) == RAFT_DROP_NONE &&
-            raft_datagram_decode(serializer, datagram, &header, packet, room->entries) ==
-                RAFT_DROP_NONE) {
-            return true;
-        }
+    if (!raft_delayed_pop(delayed, now, item, room->bytes)) {
+        return false;
     }
-    return false;
+
+    /* A received packet may hold values that do not survive a second encoding. It is dropped. */
+    const struct raft_span datagram = {room->bytes, item->bytes};
+    struct raft_datagram_header header;
+    return raft_datagram_open(datagram, &header) == RAFT_DROP_NONE &&
+           raft_datagram_decode(serializer, datagram, &header, packet, room->entries) ==
+               RAFT_DROP_NONE;
 }
 
 /* Changes no place after `at`, so the caller can continue its scan of the heap. */
