@@ -55,7 +55,9 @@ function listRates(points, part, length, outages) {
     return end > begin ? low + (high - low) * clamp((ms - begin) / (end - begin), 0, 1) : high;
   };
   const rates = [];
-  const [[first], [second]] = points; // The first point may lie between two half seconds.
+  // The first point and the bounds of the outages may lie between two half seconds.
+  const [first] = points[0];
+  const [second] = points.find(([ms]) => ms > first && !outages.some((one) => one.from === ms || one.to === ms)) ?? points[1];
   for (let n = floor((max(part.from, first) - second) / length); second + n * length < part.to; n++) {
     const [from, to] = [max(second + n * length, first), min(second + (n + 1) * length, data.length_ms)];
     // A short rest at either end would give a rate by chance.

@@ -189,7 +189,7 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
                          model->is_searching ? "_" : "");
         draw_page(model, frame, title, draw_found_help);
     } else if (model->mode == TOP_MODE_HELP) {
-        draw_page(model, frame, "Keys, and the commands that they run", top_page_help);
+        draw_page(model, frame, "Keys and their commands", top_page_help);
     } else if (model->mode == TOP_MODE_INSPECT) {
         snprintf(title, sizeof title, "n%u of %s  (Left, Right: another node)", model->selected,
                  model->name);
