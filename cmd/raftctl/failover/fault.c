@@ -7,7 +7,7 @@
 #include "base/words.h"
 #include "faults/line.h"
 
-static const struct fault_verb {
+static const struct bench_verb {
     const struct command *command;
     const char *of_leader; /* its arguments, before and after the leader; NULL = it needs a line */
     const char *after;
@@ -23,7 +23,7 @@ struct parsed {
     struct options options;
 };
 
-static const struct fault_verb *find_verb(const char *text)
+static const struct bench_verb *find_verb(const char *text)
 {
     size_t bytes = strcspn(text, " ,");
     for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++) {
@@ -139,7 +139,7 @@ struct failover_fault failover_fault_read(const struct call *call, const char *o
                                           const char *text)
 {
     text += strspn(text, " ");
-    const struct fault_verb *verb = find_verb(text);
+    const struct bench_verb *verb = find_verb(text);
     const char *rest = text + strcspn(text, " ,");
     bool is_line = rest[strspn(rest, " ")] != 0;
     if (verb == NULL || rest[0] == ',' || (!is_line && verb->of_leader == NULL)) {
@@ -214,7 +214,7 @@ void failover_fault_write(const struct failover_fault *fault, raft_id leader,
     if (fault->is_line) {
         append(line, FAILOVER_TEXT, "%s", fault->name + strlen(name));
     } else {
-        const struct fault_verb *verb = find_verb(name);
+        const struct bench_verb *verb = find_verb(name);
         append(line, FAILOVER_TEXT, " %sn%u%s", verb->of_leader, leader, verb->after);
     }
 }
