@@ -162,12 +162,12 @@ END
   assert_output --partial healthy
 }
 
-@test "each installed recipe is valid, says how it reads, and has at most 13 lines before cas and setup" {
+@test "each installed recipe is valid, says how it reads, and has at most 13 lines before its optional steps" {
   local file
   for file in "$CHECKOUT"/clusters/recipes/*.yaml; do
     sed 's/^run: [^ ]*/run: env/; /^package:/d' "$file" | raftctl config -
     grep -qE '^(reads: (linearizable|stale)$|list:)' "$file"
     [[ ! $file =~ /(nomad|rabbitmq|vault).yaml ]] || continue # They have long files of settings.
-    assert [ "$(sed -E '/^(#|tuning:|notice:)/d; /^(cas|setup):/,$d' "$file" | wc -l)" -le 13 ]
+    assert [ "$(sed -E '/^(#|tuning:|notice:)/d; /^(cas|after_start|setup):/,$d' "$file" | wc -l)" -le 13 ]
   done
 }
