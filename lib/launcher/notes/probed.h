@@ -53,7 +53,7 @@ struct raft_note_probed {
     bool may_repeat_terms; /* the recipe has the rule `new_group` */
 
     /* The progress of `after_start`. A note outlasts the process that has written it. */
-    uint64_t process; /* see raft_note_probed_process(); 0 = an older version has written it */
+    uint64_t process;                       /* see raft_note_probed_process() */
     char unfinished[RAFT_NOTE_VALUE_BYTES]; /* the step that has not succeeded yet, and why */
     struct raft_note_ports unanswered; /* local ones that it has dialled while no node had them */
 

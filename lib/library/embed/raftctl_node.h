@@ -4,9 +4,11 @@
  *
  *     struct raftctl_config config = {.size = sizeof config, .cluster = "orders", .id = 1,
  *                                     .members = "1=10.0.0.1:9100 2=10.0.0.2:9100 3=10.0.0.3:9100",
- *                                     .directory = "/var/lib/orders", .key_file =
- * "/etc/orders.key", .apply = apply, ...}; struct raftctl_node *node = raftctl_open(&config, why,
- * sizeof why); raftctl_call(node, "deposit 5", 9, 5000, result, &bytes); raftctl_close(node);
+ *                                     .directory = "/var/lib/orders",
+ *                                     .key_file = "/etc/orders.key", .apply = apply, ...};
+ *     struct raftctl_node *node = raftctl_open(&config, why, sizeof why);
+ *     raftctl_call(node, "deposit 5", 9, 5000, result, &bytes);
+ *     raftctl_close(node);
  *
  * Each node has the same app: functions that change and read the program's state. A command that
  * any node gets runs once on all of them, in the same order.

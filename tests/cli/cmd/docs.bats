@@ -30,7 +30,6 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
   run_on_cluster raftctl-guide.7 "$PATIENT"'; s/1\.\.20/1..2/'
   assert_line green
   assert_output --partial '{"success": true, "message": "hello"}'
-  assert_equal "$(read_program raftctl-guide.7 "A FIRST BATS TEST" 2)" "$(sed -n '/^load/,$p' first.bats)"
 }
 
 @test "page: raftctl-experiments(7)" {

@@ -13,7 +13,7 @@ catalogue=$root/tests/soak/mutants/catalogue
   "$work/mutate" check "$catalogue" "$root" || true
   awk '/^M[0-9]/ { id = $1 } $1 == "file" { print id, $2 }' "$catalogue" | while read -r id file; do
     "$work/mutate" apply "$catalogue" "$id" "$root" >"$work/mutant.c" 2>/dev/null || continue
-    cc -std=c11 -D_GNU_SOURCE -DRAFT_NAMED_EVENTS -fsyntax-only -Werror=implicit-function-declaration \
+    cc -std=c11 -D_GNU_SOURCE -fsyntax-only -Werror=implicit-function-declaration \
       -iquote "$root/${file%/*}" \
       -I"$root"/lib/{library,launcher,simulator,tester} -I"$root/cmd/raftctl" -I"$build" "$work/mutant.c" 2>/dev/null ||
       echo "$id: $file does not compile with this edit"
