@@ -4,7 +4,7 @@
  */
 #include "timeline/election_flows.h"
 
-struct selection {
+struct flow_selection {
     const struct raft_timeline_election *election;
     const struct raft_flows_source *source;
     uint64_t reached; /* bit id % 64 = the new leader has sent an append to this node */
@@ -12,7 +12,7 @@ struct selection {
 
 static void select_flow(void *context, const struct raft_message_flow *flow)
 {
-    struct selection *selection = context;
+    struct flow_selection *selection = context;
     const struct raft_timeline_election *election = selection->election;
     const struct raft_message *message = &flow->message;
     uint64_t to = UINT64_C(1) << message->to % 64;
@@ -57,7 +57,7 @@ bool raft_election_flows_read(const struct raft_timeline_election *election,
     }
 
     /* The oldest appends that are left may not be the leader's first. */
-    struct selection selection = {.election = election, .source = source};
+    struct flow_selection selection = {.election = election, .source = source};
     if (is_overwritten(source->shm, election->leader, election->won_real)) {
         selection.reached = UINT64_MAX;
     }

@@ -37,12 +37,12 @@ bool raft_base64_get(struct raft_span text, void *to, size_t *bytes)
                              sodium_base64_VARIANT_ORIGINAL) == 0;
 }
 
-void raft_base16_put(struct raft_span from, char *to)
+void raft_serializer_put_hex(struct raft_span from, char *to)
 {
     (void)sodium_bin2hex(to, 2 * from.bytes + 1, from.data, from.bytes); /* It returns `to`. */
 }
 
-bool raft_base16_get(struct raft_span text, void *to)
+bool raft_serializer_get_hex(struct raft_span text, void *to)
 {
     return sodium_hex2bin(to, text.bytes / 2, text.data, text.bytes, NULL, NULL, NULL) == 0;
 }

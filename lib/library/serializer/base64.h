@@ -23,9 +23,9 @@ char *raft_base64_text(struct raft_span from);
 bool raft_base64_get(struct raft_span text, void *to, size_t *bytes);
 
 /* Writes two lower-case digits for each byte, and a NUL byte. */
-void raft_base16_put(struct raft_span from, char *to);
+void raft_serializer_put_hex(struct raft_span from, char *to);
 
 /* Decodes a text into half of its length. False: it does not consist of pairs of digits. */
-bool raft_base16_get(struct raft_span text, void *to);
+bool raft_serializer_get_hex(struct raft_span text, void *to);
 
 #endif

@@ -32,7 +32,7 @@ struct canvas {
 };
 
 /* The part of the line between two nodes that the nodes do not cover. */
-struct path {
+struct ring_path {
     struct point from;
     struct point to;
     int samples; /* enough to meet every Braille dot */
@@ -118,7 +118,7 @@ static void draw_nodes(struct canvas *canvas)
 
 /* -- arrows ------------------------------------------------------------------------------------ */
 
-static struct point find_point(const struct path *path, double share)
+static struct point find_point(const struct ring_path *path, double share)
 {
     return (struct point){path->from.x + (path->to.x - path->from.x) * share,
                           path->from.y + (path->to.y - path->from.y) * share};
@@ -135,7 +135,7 @@ static bool has_oncoming(const struct top_ring *ring, const struct top_ring_arro
 }
 
 /* Returns the share of the way at which a line from one end has left the texts of that node. */
-static double find_exit(const struct canvas *canvas, const struct path *path, bool is_from_end)
+static double find_exit(const struct canvas *canvas, const struct ring_path *path, bool is_from_end)
 {
     double exit = 0;
     for (int i = 0; i < path->samples * 2 / 5; i++) {
@@ -152,9 +152,9 @@ static double find_exit(const struct canvas *canvas, const struct path *path, bo
 }
 
 /* Call it while only the nodes are drawn. */
-static struct path find_path(const struct canvas *canvas, const struct top_ring_arrow *arrow)
+static struct ring_path find_path(const struct canvas *canvas, const struct top_ring_arrow *arrow)
 {
-    struct path path = {canvas->places[arrow->from], canvas->places[arrow->to], 0};
+    struct ring_path path = {canvas->places[arrow->from], canvas->places[arrow->to], 0};
     double across = path.to.x - path.from.x;
     double down = (path.to.y - path.from.y) * CELL_ASPECT;
     double length = fmax(hypot(across, down), 1);
@@ -168,11 +168,12 @@ static struct path find_path(const struct canvas *canvas, const struct top_ring_
         path.to = (struct point){path.to.x + shift.x, path.to.y + shift.y};
     }
 
-    return (struct path){find_point(&path, find_exit(canvas, &path, false)),
-                         find_point(&path, 1 - find_exit(canvas, &path, true)), path.samples};
+    return (struct ring_path){find_point(&path, find_exit(canvas, &path, false)),
+                              find_point(&path, 1 - find_exit(canvas, &path, true)), path.samples};
 }
 
-static uint32_t choose_head(const struct top_ring_arrow *arrow, const struct path *path, bool utf8)
+static uint32_t choose_head(const struct top_ring_arrow *arrow, const struct ring_path *path,
+                            bool utf8)
 {
     double across = path->to.x - path->from.x;
     double down = (path->to.y - path->from.y) * CELL_ASPECT;
@@ -191,7 +192,7 @@ static uint32_t choose_head(const struct top_ring_arrow *arrow, const struct pat
 
 /* A head that would cover another one stays behind it. Returns the share of the way to the head. */
 static double draw_head(const struct canvas *canvas, const struct top_ring_arrow *arrow,
-                        const struct path *path)
+                        const struct ring_path *path)
 {
     for (int i = (int)(arrow->share * path->samples); i >= 0; i--) {
         double share = (double)i / path->samples;
@@ -221,7 +222,7 @@ static bool has_room(const struct canvas *canvas, struct point middle, int lengt
 /* Writes a text behind the head, as near to its usual place as possible. It is on the line, or so
  * many columns beside it. */
 static bool write_label(const struct canvas *canvas, const struct top_ring_arrow *arrow,
-                        const struct path *path, const char *text, int aside)
+                        const struct ring_path *path, const char *text, int aside)
 {
     enum { TRIES = 24 };
     double usual = arrow->share * (arrow->is_answer ? 0.4 : 0.55);
@@ -241,7 +242,7 @@ static bool write_label(const struct canvas *canvas, const struct top_ring_arrow
 
 /* A short link with several messages has no room for all marks on its line. */
 static bool write_mark(const struct canvas *canvas, const struct top_ring_arrow *arrow,
-                       const struct path *path)
+                       const struct ring_path *path)
 {
     static const int asides[] = {0, 1, -1, 2, -2};
     const char text[] = {arrow->mark, '\0'};
@@ -254,7 +255,7 @@ static bool write_mark(const struct canvas *canvas, const struct top_ring_arrow 
 }
 
 static void draw_line(const struct canvas *canvas, const struct top_ring_arrow *arrow,
-                      const struct path *path, double end)
+                      const struct ring_path *path, double end)
 {
     static const uint8_t dots[2][4] = {{0x01, 0x02, 0x04, 0x40}, {0x08, 0x10, 0x20, 0x80}};
     bool is_steep = fabs(path->to.y - path->from.y) * CELL_ASPECT > fabs(path->to.x - path->from.x);
@@ -279,7 +280,7 @@ static void draw_line(const struct canvas *canvas, const struct top_ring_arrow *
 }
 
 static void draw_label(const struct canvas *canvas, const struct top_ring_arrow *arrow,
-                       const struct path *path, char *legend, size_t legend_bytes)
+                       const struct ring_path *path, char *legend, size_t legend_bytes)
 {
     /* With more arrows than this, words would hide the lines. */
     const struct top_ring *ring = canvas->ring;
@@ -304,7 +305,7 @@ void top_ring_draw(const struct top_ring *ring, struct top_pen pen, int rows, ch
                    size_t legend_bytes)
 {
     struct canvas canvas = {.ring = ring, .pen = pen, .rows = rows};
-    struct path paths[TOP_RING_ARROWS_MAX];
+    struct ring_path paths[TOP_RING_ARROWS_MAX];
     double ends[TOP_RING_ARROWS_MAX];
     uint32_t count = ring->arrows_count;
     legend[0] = '\0';

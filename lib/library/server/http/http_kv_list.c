@@ -29,7 +29,7 @@ static void add_key(struct raft_json *keys, struct raft_span key)
 static void add_cursor(struct raft_json *json, struct raft_span cursor)
 {
     char digits[CURSOR_DIGITS_MAX + 1];
-    raft_base16_put(cursor, digits);
+    raft_serializer_put_hex(cursor, digits);
     raft_json_add_string(json, "cursor", cursor.bytes > 0 ? digits : NULL);
 }
 
@@ -60,7 +60,8 @@ static bool read_cursor(const struct raft_http_call *call, uint8_t cursor[RAFT_K
     char digits[CURSOR_DIGITS_MAX + 1] = "";
     size_t count = raft_http_parameter(call, "cursor", digits, CURSOR_DIGITS_MAX);
     *bytes = count / 2;
-    return count <= CURSOR_DIGITS_MAX && raft_base16_get((struct raft_span){digits, count}, cursor);
+    return count <= CURSOR_DIGITS_MAX &&
+           raft_serializer_get_hex((struct raft_span){digits, count}, cursor);
 }
 
 /* Refuses the call and returns false unless the node runs the built-in key-value app. */
