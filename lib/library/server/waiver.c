@@ -124,6 +124,20 @@ void raft_waiver_recall(struct raft_server *server)
     raft_shm_warning_write(server->options.shm, server->options.slot, RAFT_SHM_UNVERIFIED, "");
 }
 
+/* An abandoned backup begins anew after the next start, with a longer log. A node that restarts
+ * often would therefore never compact that log. */
+void raft_waiver_await_backup(struct raft_server *server)
+{
+    if (server->waiver.backup == NULL) {
+        return;
+    }
+
+    /* A node that has failed keeps its data as it is. */
+    if (!server->has_failed && raft_node_digest_mismatch(server->node).index == 0) {
+        raft_server_log_drain(server->log_thread);
+    }
+}
+
 void raft_waiver_finish(struct raft_server *server)
 {
     /* The log's thread may have completed the backup, although the node has not heard of that. */

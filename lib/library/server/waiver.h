@@ -36,6 +36,9 @@ struct raft_server_waiver {
 /* Gives the stored waiver to the node, before its start. */
 void raft_waiver_recall(struct raft_server *server);
 
+/* Waits for a backup that is under way, and for its snapshot. Call it when the loop has ended. */
+void raft_waiver_await_backup(struct raft_server *server);
+
 /* Call it when the log's thread has ended. */
 void raft_waiver_finish(struct raft_server *server);
 

@@ -2,6 +2,7 @@
  *
  * A program without raftctl whose restore does not rebuild its state: at once, in pieces, on disk.
  */
+#include <inttypes.h>
 #include <semaphore.h>
 
 #include "unit/library/embed/join_fixture.h"
@@ -14,6 +15,7 @@ struct program {
     uint32_t error; /* that restore adds to the count */
     bool is_large;
     bool is_on_disk;
+    bool has_no_digest;
     sem_t failed;
 };
 
@@ -93,6 +95,10 @@ static struct raftctl_node *try_program(struct program *program, uint32_t id)
                                     .restore = read_image,
                                     .digest = hash_count,
                                     .failed = note_failure};
+    if (program->has_no_digest) {
+        config.digest = NULL;
+    }
+
     if (program->is_on_disk) {
         config.applied = find_applied;
         config.recall = recall_result;
@@ -188,6 +194,46 @@ static void a_wrong_state_on_disk_is_refused_after_a_restart_too(void **state)
     raftctl_close(leader);
 }
 
+static void close_finishes_a_backup_and_its_snapshot(void **state)
+{
+    static const char command[1 << 20];
+    struct raft_shm_node record;
+    char path[PATH_MAX];
+    (void)state;
+
+    /* The entries after the snapshot make the backup last longer than the node takes to stop. */
+    struct program program = {.is_large = true, .has_no_digest = true};
+    struct raftctl_node *node = open_with_snapshot(&program);
+    for (int i = 0; i < 15; i++) {
+        assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, NULL, NULL),
+                         RAFTCTL_NO_ROOM);
+    }
+    raft_server_read_record(node->server, &record);
+    const raft_index unverified = record.snapshot_index;
+    raftctl_close(node);
+
+    program = (struct program){.is_large = false, .has_no_digest = true};
+    node = try_program(&program, 1);
+    assert_int_equal(ask(node), 3 + 15 * sizeof command);
+    assert_int_equal(raft_server_post(node->server, take_snapshot, NULL), RAFT_OK);
+    assert_int_equal(ask(node), 3 + 15 * sizeof command);
+    raftctl_close(node);
+
+    (void)snprintf(path, sizeof path, "%s/n1/unverified-%" PRIu64 ".backup", directory, unverified);
+    assert_int_equal(unlink(path), 0);
+
+    node = try_program(&program, 1);
+    do {
+        assert_int_equal(ask(node), 3 + 15 * sizeof command);
+        raft_server_read_record(node->server, &record);
+    } while (record.snapshot_index == 0);
+    assert_true(record.snapshot_index > unverified);
+    raftctl_close(node);
+
+    (void)snprintf(path, sizeof path, "%s/n1/saved_states", directory);
+    assert_int_equal(unlink(path), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make_directory, remove_nodes)
@@ -195,6 +241,7 @@ int main(void)
         TEST(a_wrong_restore_fails_the_open_and_keeps_the_data),
         TEST(a_wrong_restore_in_pieces_ends_the_node),
         TEST(a_wrong_state_on_disk_is_refused_after_a_restart_too),
+        TEST(close_finishes_a_backup_and_its_snapshot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
