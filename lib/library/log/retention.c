@@ -107,6 +107,19 @@ bool raft_retention_add(const struct raft_retention *retention, uint64_t number,
     return write_list(retention, &list);
 }
 
+bool raft_retention_has_smaller_loss(const struct raft_retention *retention, uint64_t number,
+                                     uint64_t lost_bytes)
+{
+    struct kept_backups list = read_list(retention);
+    for (uint32_t i = 0; i < list.count; i++) {
+        struct kept_backup *row = &list.rows[i];
+        if (row->number == number) {
+            return row->lost_bytes < lost_bytes && find_file(retention, row);
+        }
+    }
+    return false;
+}
+
 /* Of equal losses it chooses the oldest, because the later states may already lack its data. */
 static const struct kept_backup *find_largest_loss(const struct kept_backup *rows, uint32_t count)
 {

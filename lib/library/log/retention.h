@@ -28,6 +28,10 @@ struct raft_retention {
 bool raft_retention_add(const struct raft_retention *retention, uint64_t number,
                         uint64_t lost_bytes);
 
+/* Whether this backup exists, and is listed with a smaller loss. */
+bool raft_retention_has_smaller_loss(const struct raft_retention *retention, uint64_t number,
+                                     uint64_t lost_bytes);
+
 /* Deletes the listed backups that need not stay. Call it when a new one is complete. */
 void raft_retention_prune(const struct raft_retention *retention);
 

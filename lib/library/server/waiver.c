@@ -61,12 +61,10 @@ static bool find_directory(const struct raft_server *server, char directory[PATH
     return raft_side_file_path(server->errors, ".", directory);
 }
 
-/* Lists the backup before it is written, so that it counts even if the process is killed right
- * after that. A file that exists already is either listed, or must never be deleted. */
 static void list_backup(const struct raft_server *server, raft_index index, uint64_t lost_bytes)
 {
     char path[PATH_MAX];
-    if (find_backup(server, index, path) || !find_directory(server, path)) {
+    if (!find_directory(server, path)) {
         return;
     }
 
@@ -79,6 +77,32 @@ static void list_backup(const struct raft_server *server, raft_index index, uint
     }
 }
 
+/* Lists the backup before it is written, so that it counts even if the process is killed right
+ * after that. A file that exists already is either listed, or must never be deleted. */
+static void list_future_backup(const struct raft_server *server, raft_index index,
+                               uint64_t lost_bytes)
+{
+    char path[PATH_MAX];
+    if (!find_backup(server, index, path)) {
+        list_backup(server, index, lost_bytes);
+    }
+}
+
+/* A process may have ended between a backup and the snapshot that follows it. That file lacks the
+ * later entries, and is ranked by the loss of that start. */
+static bool is_backup_outdated(const struct raft_server *server, raft_index index,
+                               uint64_t lost_bytes)
+{
+    char directory[PATH_MAX];
+    if (!find_directory(server, directory)) {
+        return false;
+    }
+
+    struct raft_retention retention;
+    raft_unverified_retention(directory, &retention);
+    return raft_retention_has_smaller_loss(&retention, index, lost_bytes);
+}
+
 static void prune_backups(const struct raft_server *server)
 {
     char directory[PATH_MAX];
@@ -87,6 +111,18 @@ static void prune_backups(const struct raft_server *server)
         raft_unverified_retention(directory, &retention);
         raft_retention_prune(&retention);
     }
+}
+
+/* Frees the backup. A complete one is listed again, because it may have replaced an older file. */
+static void conclude_backup(struct raft_server *server)
+{
+    struct raft_server_waiver *waiver = &server->waiver;
+    if (raft_log_backup_result(waiver->backup) == RAFT_OK) {
+        list_backup(server, waiver->backup_index, waiver->lost_bytes);
+    }
+
+    raft_log_backup_free(&waiver->backup);
+    prune_backups(server);
 }
 
 /* A state that could not be measured may have lost everything. */
@@ -142,8 +178,7 @@ void raft_waiver_finish(struct raft_server *server)
 {
     /* The log's thread may have completed the backup, although the node has not heard of that. */
     if (server->waiver.backup != NULL) {
-        raft_log_backup_free(&server->waiver.backup);
-        prune_backups(server);
+        conclude_backup(server);
     }
 }
 
@@ -247,7 +282,7 @@ static void update_warning(struct raft_server *server)
 
     /* The next process may write the backup without measuring the state again. */
     if (has_shrunk) {
-        list_backup(server, index, count_lost_bytes(&shrinkage));
+        list_future_backup(server, index, count_lost_bytes(&shrinkage));
     }
 
     struct raft_shm_sentence warning = {""};
@@ -331,12 +366,14 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
 
     char path[PATH_MAX];
     raft_log_backup_free(&waiver->backup);
-    if (find_backup(server, state.snapshot.index, path)) {
+    const struct raft_shrinkage shrinkage = raft_node_shrinkage(server->node);
+    waiver->lost_bytes = count_lost_bytes(&shrinkage);
+    if (find_backup(server, state.snapshot.index, path) &&
+        !is_backup_outdated(server, state.snapshot.index, waiver->lost_bytes)) {
         return NULL;
     }
 
-    const struct raft_shrinkage shrinkage = raft_node_shrinkage(server->node);
-    list_backup(server, state.snapshot.index, count_lost_bytes(&shrinkage));
+    list_future_backup(server, state.snapshot.index, waiver->lost_bytes);
 
     const struct raft_log_description description = describe_backup(server);
     waiver->backup = raft_log_backup_create(server->options.log, &state, &description, path);
@@ -385,6 +422,5 @@ void raft_waiver_end_backup(struct raft_server *server)
         "saved the unverified snapshot and its log as %s. If data is missing, copy that "
         "file now, because later starts may replace it",
         path);
-    raft_log_backup_free(&waiver->backup);
-    prune_backups(server);
+    conclude_backup(server);
 }

@@ -5,8 +5,9 @@
  * and state_shrunk, and warns of it.
  *
  * Before any other snapshot is stored, the log's thread saves this one and the entries after it as
- * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server never overwrites
- * a backup, and keeps three of them (log/retention.h).
+ * unverified-INDEX.backup. If that fails, the new snapshot is dropped. The server keeps three
+ * backups (log/retention.h). It overwrites only one of its own, and only if a later start has lost
+ * more of the same snapshot.
  *
  * A user who creates the file accept_empty lets the node start with a state that seems to be empty.
  * The file is meant for one snapshot, so the server deletes it when that has been replaced.
@@ -30,6 +31,7 @@ struct raft_server_waiver {
     bool is_started;                /* `accepted` is set */
     struct raft_log_backup *backup; /* under way, or failed; NULL = none */
     raft_index backup_index;        /* of its snapshot */
+    uint64_t lost_bytes;            /* of that snapshot's state */
     uint64_t retry_ms; /* of a failed backup, by raft_clock_ms(); 0 = it has not failed */
 };
 

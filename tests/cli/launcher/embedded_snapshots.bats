@@ -229,7 +229,7 @@ try_failing() {
   assert_output --partial 'n3 has ended: restore loaded nothing'
 }
 
-@test "embedded: the backup of an unverified snapshot is never replaced" {
+@test "embedded: the backup of an unverified snapshot is not replaced after the same loss" {
   serve 1 blind
   store_rows
   switch blind half
@@ -497,6 +497,35 @@ lose() {
   raftctl call tick
   raftctl snapshot n1 --keep 0
   raftctl backup saved/nightly
+}
+
+@test "embedded: a backup whose snapshot was not replaced is renewed after a larger loss" {
+  serve 1 blind
+  mkdir saved
+  raftctl call 'fill 100'
+  raftctl snapshot n1 --keep 0
+  switch blind half
+  raftctl call tick
+
+  # The node is killed after this backup, and before it has stored the next snapshot.
+  local backup key
+  backup=$(raftctl path)/n1/unverified-$(< "$(find_files state_shrunk)").backup
+  raftctl backup early
+  mv early "$backup"
+  for key in a b c d; do raftctl call "put $key stored"; done
+  for _ in 1 2 3 4; do
+    lose forgetful
+    raftctl call 'fill 4'
+    raftctl snapshot n1 --keep 0
+  done
+
+  assert_equal "$(find_files '*.backup' | wc -l)" 3
+  run -0 raftctl status
+  assert_output --partial "restore $backup "
+  cp "$backup" worst
+  build blind
+  raftctl restore worst --yes
+  assert_rows a b c d
 }
 
 @test "embedded: a node and backup keep the two newest unverified states, the worst loss, and all other files" {
