@@ -8,7 +8,7 @@
 # `bats --jobs`. Its clusters stop even if the test is killed. The library requires bats 1.2.1 or later.
 #
 #   cluster_home              creates an empty home; cluster_up calls it if necessary
-#   cluster_up [N] [OPTION..] runs `raftctl up`, which also reads ./raftctl.yaml, and waits for a leader
+#   cluster_up [N] [OPTION..] runs `raftctl up` with the project's raftctl.yaml, and waits for a leader
 #   cluster_down              stops the test's commands and clusters, and removes its home. It fails the test after
 #                             a violated invariant, a crash or a warning (see `raftctl help allow`), and if a
 #                             process, a socket or a lock is left. It keeps the logs of a failed test
@@ -58,7 +58,8 @@ cluster_home() {
 cluster_up() {
   [[ -n ${CLUSTER_HOME:-} && $CLUSTER_HOME == "${RAFTCTL_HOME:-}" ]] || cluster_home || return 1
   # The timing is for this command only: a later `up` refuses one that the cluster does not have.
-  RAFTCTL_TIMING=${RAFTCTL_TIMING:-${RAFTCTL_TEST_TIMING:-}} raftctl up --detach "$@" > /dev/null
+  RAFTCTL_TIMING=${RAFTCTL_TIMING:-${RAFTCTL_TEST_TIMING:-}} \
+    RAFTCTL_TEST_DIRECTORY=${RAFTCTL_TEST_DIRECTORY-${BATS_TEST_DIRNAME:-.}} raftctl up --detach "$@" > /dev/null
 }
 
 # The proxy keeps none of the caller's output streams, because $(...), `run` and bats wait until those are closed.
@@ -87,9 +88,21 @@ cluster_processes() {
   return 0
 }
 
+# bash lists a job that has exited until the test waits for it. An exit code above 128 comes from a signal.
+_raftctl_record_failed_jobs() {
+  local job check='(wait_for|(raftctl|RAFTCTL_BIN)[^ ]* (-q |-c [^ ]+ )*(wait|assert|chaos)) '
+  LC_ALL=C jobs > "$CLUSTER_HOME/.jobs"
+  while read -r job; do
+    if [[ $job =~ $check && $job =~ ^[^\ ]+\ +Exit\ ([0-9]+)\ +(.*) ]] && ((BASH_REMATCH[1] < 128)); then
+      echo "cluster_down: ${BASH_REMATCH[2]} failed unnoticed, with exit code ${BASH_REMATCH[1]}; add: wait \$!"
+    fi
+  done < "$CLUSTER_HOME/.jobs" >> "$CLUSTER_HOME/.test-warnings"
+}
+
 # Ends the commands that a test has left in the background, such as `raftctl load &`.
 _raftctl_end_commands() {
   local pid words
+  _raftctl_record_failed_jobs
   for pid in $(cluster_processes); do
     [[ $(readlink "/proc/$pid/exe") == */raftctl ]] || continue
     words=$(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline") || continue

@@ -56,7 +56,7 @@ def _await_start(process: subprocess.Popen[Any]) -> None:
 class Cluster:
     """Runs raftctl in one home. `env` is its environment."""
 
-    def __init__(self, home: Path, ports: Path) -> None:
+    def __init__(self, home: Path, ports: Path, tests: Path = Path()) -> None:
         self.env = {name: value for name, value in os.environ.items() if name not in DEFAULTS}
         self.env["RAFTCTL_HOME"] = str(home)
         self.env["RAFTCTL_OWNER"] = str(os.getpid())  # The clusters stop even if pytest is killed.
@@ -66,6 +66,7 @@ class Cluster:
             self.env["RAFTCTL_TIMEOUT"] = timeout
         self._warnings_file = home / ".test-warnings"
         self.env["RAFTCTL_TEST_WARNINGS"] = str(self._warnings_file)
+        self._tests = tests
         self._started: list[tuple[subprocess.Popen[Any], tuple[object, ...]]] = []
 
     def _command(self, words: tuple[object, ...]) -> list[str]:
@@ -120,7 +121,12 @@ class Cluster:
         timing = self.env.get("RAFTCTL_TEST_TIMING")
         if timing and "RAFTCTL_TIMING" not in self.env:
             words = ("--timing", timing, *words)  # The last value of an option counts.
-        self("up", "--detach", *words)
+
+        self.env["RAFTCTL_TEST_DIRECTORY"] = str(self._tests)  # It leads to raftctl.yaml.
+        try:
+            self("up", "--detach", *words)
+        finally:
+            del self.env["RAFTCTL_TEST_DIRECTORY"]
 
     def leader(self) -> str:
         while True:  # The leader may be gone before the second command.
@@ -148,14 +154,23 @@ class Cluster:
         folder.mkdir(parents=True, exist_ok=True)
         print(self.run("review", "--", "keep", folder).stderr, end="")
 
+    def _record(self, mistake: str) -> None:
+        with self._warnings_file.open("a", encoding="utf-8") as file:
+            print(f"{mistake}; check the result of its wait()", file=file)
+
     def stop_commands(self) -> None:
         """Stops the commands that start() has started."""
         for process, words in self._started:
+            if process.returncode is not None:  # The test has seen its result.
+                continue
+
             _await_start(process)  # Otherwise, a mistyped command could end without a complaint.
             line = " ".join(map(str, words))
-            if process.poll() is None and re.match(r"(-q |-c \S+ )*(wait|assert) ", line):
-                with self._warnings_file.open("a", encoding="utf-8") as file:
-                    print(f"raftctl {line} was still running, so it has checked nothing", file=file)
+            code = process.poll()
+            if code is None and re.match(r"(-q |-c \S+ )*(wait|assert) ", line):
+                self._record(f"raftctl {line} was still running, so it has checked nothing")
+            elif code in range(1, 128) and re.match(r"(-q |-c \S+ )*(wait|assert|chaos)\b", line):
+                self._record(f"raftctl {line} failed unnoticed, with exit code {code}")
 
             process.terminate()
             process.send_signal(signal.SIGCONT)  # A paused client gets SIGTERM only when it runs.
@@ -212,7 +227,9 @@ def _provide_home(request: pytest.FixtureRequest,
                   tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
     base = tmp_path_factory.getbasetemp()
     shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
-    made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports")
+    test = request.node if request.scope == "function" else request.session.items[0]
+    tests = Path(test.reportinfo()[0]).parent
+    made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports", tests)
     failures_before = request.session.testsfailed
     yield made
     _finish(made, request, has_failed=request.session.testsfailed > failures_before)

@@ -21,6 +21,7 @@ export RAFTCTL_BIN=${RAFTCTL_BIN:-$CHECKOUT/build/bin/raftctl}
 export RAFTCTL_SHOW_LOGS=1
 export RAFTCTL_TEST_ARTIFACTS=${RAFTCTL_BUILD:-$CHECKOUT/build}/failures
 unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
+RAFTCTL_TEST_DIRECTORY= # The checkout may be part of a project that has a raftctl.yaml.
 # shellcheck source=clusters/testing/raftctl.bash
 source "$CHECKOUT/clusters/testing/raftctl.bash"
 _raftctl_end_commands() { :; } # A command that is left fails our tests.

@@ -58,13 +58,9 @@ static bool find_file_in(const char *directory, char file[PATH_MAX])
     return false;
 }
 
-static bool find_file_above(char file[PATH_MAX])
+/* Finds the cluster file of the nearest parent that has one. It overwrites `directory`. */
+static bool find_file_in_parents(char *directory, char file[PATH_MAX])
 {
-    char directory[PATH_MAX];
-    if (getcwd(directory, sizeof directory) == NULL || find_file_in(directory, file)) {
-        return false;
-    }
-
     for (char *slash; (slash = strrchr(directory, '/')) != NULL;) {
         *slash = 0;
         if (find_file_in(directory, file)) {
@@ -72,6 +68,15 @@ static bool find_file_above(char file[PATH_MAX])
         }
     }
     return false;
+}
+
+static bool find_file_above(char file[PATH_MAX])
+{
+    char directory[PATH_MAX];
+    if (getcwd(directory, sizeof directory) == NULL || find_file_in(directory, file)) {
+        return false;
+    }
+    return find_file_in_parents(directory, file);
 }
 
 bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX])
@@ -231,14 +236,26 @@ static bool was_created_outside(const struct call *call, const char *file)
 }
 
 /* A parent directory such as /tmp may contain the files of other users. */
-static bool is_own_file(const char *file)
+static bool is_own_file(const char *file, const char *directory)
 {
     struct stat status;
     struct stat here;
-    if (stat(file, &status) != 0 || !S_ISREG(status.st_mode) || stat(".", &here) != 0) {
+    if (stat(file, &status) != 0 || !S_ISREG(status.st_mode) || stat(directory, &here) != 0) {
         return false;
     }
     return status.st_uid == geteuid() || status.st_uid == here.st_uid;
+}
+
+bool project_find_file_of_test(char file[PATH_MAX])
+{
+    const char *tests = getenv(PROJECT_TESTS_VARIABLE);
+    char directory[PATH_MAX];
+    if (tests == NULL || realpath(tests, directory) == NULL) {
+        return false;
+    }
+
+    bool is_found = find_file_in(directory, file) || find_file_in_parents(directory, file);
+    return is_found && is_own_file(file, tests);
 }
 
 /* An invalid file may name any cluster. A file without a name describes the current one. */
@@ -257,7 +274,8 @@ static bool may_name_other(const char *file, const char *cluster)
 static void protect_without_cluster(const struct call *call, const char *verb)
 {
     char file[PATH_MAX];
-    if (options_given(&call->options, "cluster") || !find_file_above(file) || !is_own_file(file)) {
+    if (options_given(&call->options, "cluster") || !find_file_above(file) ||
+        !is_own_file(file, ".")) {
         return;
     }
 

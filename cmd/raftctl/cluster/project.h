@@ -27,6 +27,12 @@ bool project_find_origin(const struct raft_paths *paths, char path[PATH_MAX]);
 
 bool project_was_created_from(const struct raft_paths *paths, const char *file);
 
+/* The directory of a test. The test libraries and `raftctl test` set it for their `up` only. */
+#define PROJECT_TESTS_VARIABLE "RAFTCTL_TEST_DIRECTORY"
+
+/* Finds the nearest cluster file in or above that directory, unless it belongs to a stranger. */
+bool project_find_file_of_test(char file[PATH_MAX]);
+
 /* Returns whether there is a project whose cluster differs from that of the call. */
 bool project_find_other(const struct call *call, struct project *project);
 

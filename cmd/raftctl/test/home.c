@@ -68,6 +68,8 @@ static bool remove_files(const struct test_home *home)
 
 int test_home_remove(const struct call *call, struct test_home *home)
 {
+    unsetenv("RAFTCTL_TEST_WARNINGS"); /* That file is in the home. */
+
     int code = EXIT_DONE;
     if (!remove_files(home)) {
         code = complain(call, EXIT_FALSE, "cannot remove %s: %s", home->path, strerror(errno));

@@ -102,12 +102,33 @@ def test_typo(cluster):
 def test_forgotten(cluster):
     cluster.up(1)
     cluster.start("wait", "term>=1000", "--timeout", "10m")
+
+def test_unnoticed(cluster):
+    import os
+    cluster.up(1)
+    assert cluster.start("assert", "no-leader", "down n1").wait() == 1
+    os.waitid(os.P_PID, cluster.start("assert", "down n1").pid, os.WEXITED | os.WNOWAIT)
 END
   run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
-  assert_output --partial '3 passed, 3 errors'
+  assert_output --partial '4 passed, 4 errors'
   assert_output --partial 'cluster default is UNSAFE'
   assert_output --partial 'raftctl load --rte 50: rejected'
   assert_output --partial 'was still running'
+  assert_output --partial 'raftctl assert down n1 failed unnoticed'
+  refute_output --partial 'no-leader down n1 failed unnoticed'
+}
+
+@test "the fixtures for pytest find the project's raftctl.yaml from any working directory" {
+  mkdir -p shop/tests
+  cp "$testing/raftctl_pytest.py" shop/tests/conftest.py
+  echo 'app: bank' > shop/raftctl.yaml
+  cat > shop/tests/test_app.py << 'END'
+def test_project(cluster, session_cluster):
+    for each in cluster, session_cluster:
+        each.up(1)
+        assert "bank" in each("ls")
+END
+  run -0 as_user /usr/bin/python3 -m pytest -q --basetemp homes shop/tests
 }
 
 @test "the clusters of pytest's fixtures stop when it is killed" {

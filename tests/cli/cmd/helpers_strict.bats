@@ -96,6 +96,22 @@ END
   assert [ ! -e ran ]
 }
 
+@test "a test finds its project's raftctl.yaml from any working directory" {
+  mkdir -p shop/test
+  printf '%s\n' 'name: shop' 'nodes: 2' 'app: bank' > shop/raftctl.yaml
+  write_tests shop/test/my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "project" { cluster_up 1; raftctl down; cluster_up 1; raftctl status | grep '^shop: '; raftctl ls | grep bank; }
+ATtest "separate" { cluster_up 1 -c other; raftctl ls | grep kv; }
+END
+  run -0 as_user "$BATS_ROOT/bin/bats" --tap shop/test
+
+  cd shop/test
+  run -0 as_user "$BATS_ROOT/bin/bats" --tap -f project my.bats
+  run -0 as_user "$RAFTCTL_BIN" test 1 -- sh -c 'raftctl allow unused && raftctl ls'
+  assert_output --partial bank
+}
+
 @test "a cluster from setup_suite keeps its logs after a failed test" {
   write_tests setup_suite.bash << 'END'
 setup_suite() { cluster_up 1; }
@@ -117,4 +133,18 @@ ATtest "forgets" {
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
   assert_line --regexp '^# .*wait term>=1000 .* still running'
+}
+
+@test "an assert that has failed in the background fails the test, unless the test has seen that" {
+  write_tests my.bats << 'END'
+setup() { cluster_up 1; }
+teardown() { cluster_down; }
+await_job() { tail --pid=$! -s 0.01 -f /dev/null; }
+ATtest "forgets" { raftctl assert down n1 3>&- & await_job; }
+ATtest "expects" { raftctl assert down n1 3>&- & await_job; wait $! || [ $? = 1 ]; }
+ATtest "holds" { raftctl assert up n1 3>&- & await_job; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds"
+  assert_line --regexp '^# .*assert down n1 .* failed unnoticed, with exit code 1'
 }
