@@ -23,6 +23,7 @@ struct actor {
     const struct top_script_campaign *campaign; /* its own last one; NULL = none */
     const struct top_script_campaign *chosen;   /* that it has voted for; NULL = none */
     uint32_t votes;                             /* in its present round */
+    uint32_t counted;                           /* the others whose votes are among those */
     uint32_t awaited;                           /* votes that it will still count in that round */
 };
 
@@ -32,6 +33,7 @@ struct story {
     struct actor actors[TOP_RING_NODES_MAX]; /* by place */
     uint32_t number;                         /* of the step */
     struct top_script_step *step;
+    raft_term begun; /* the highest term that a candidate has reached */
 };
 
 static struct raft_nodes_text name_nodes(const struct story *story, uint32_t mask)
@@ -278,6 +280,7 @@ static void begin_round(struct story *story, const struct top_script_message *re
     *actor = (struct actor){.role = request->is_pre ? PRE_CANDIDATE : CANDIDATE,
                             .term = request->is_pre ? request->term - 1 : request->term,
                             .campaign = campaign};
+    story->begun = MAX(story->begun, actor->term);
 
     for (size_t i = 0; i < script->messages_count; i++) {
         const struct top_script_message *message = &script->messages[i];
@@ -358,10 +361,32 @@ static void tell_grants(struct story *story, uint32_t campaign, bool is_pre)
     }
 }
 
-/* Tells the answers that leave in this step. The refusals are grouped by their reasons. */
-static void tell_answers(struct story *story)
+enum { NO_REASON = RAFT_VOTE_REASON_REPAIRING + 1, REASONS };
+
+/* Returns who refuses a candidate for this reason in this step. */
+static uint32_t find_refusers(const struct story *story, uint32_t candidate, int reason,
+                              bool is_pre)
 {
-    enum { NO_REASON = RAFT_VOTE_REASON_REPAIRING + 1, REASONS };
+    const struct top_script *script = story->script;
+    uint32_t refusers = 0;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        if (message->leaves != story->number || message->kind != TOP_SCRIPT_NO ||
+            message->to != candidate || message->is_pre != is_pre) {
+            continue;
+        }
+
+        const struct raft_answered *answer = find_answer(story, message);
+        bool has_reason = answer != NULL && answer->has_reason;
+        if ((has_reason ? (int)answer->reason : NO_REASON) == reason) {
+            refusers |= 1U << message->from;
+        }
+    }
+    return refusers;
+}
+
+static void tell_refusals(struct story *story, int reason, bool is_pre)
+{
     static const char *const reasons[REASONS] = {
         [RAFT_VOTE_REASON_TERM] = ": the candidate's term is too old",
         [RAFT_VOTE_REASON_VOTED] = ": already voted in this term",
@@ -370,20 +395,39 @@ static void tell_answers(struct story *story)
         [RAFT_VOTE_REASON_REPAIRING] = ": the voter's log is under repair",
         [NO_REASON] = ""};
 
-    const struct top_script *script = story->script;
-    uint32_t refusers[REASONS] = {0};
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        bool is_answer = message->kind == TOP_SCRIPT_YES || message->kind == TOP_SCRIPT_NO;
-        if (message->leaves != story->number || !is_answer) {
+    char clauses[RAFT_REASONS_TEXT] = "";
+    uint32_t candidates = 0;
+    uint32_t all = 0;
+    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+        uint32_t refusers = find_refusers(story, place, reason, is_pre);
+        if (refusers == 0) {
             continue;
         }
 
-        take_sent_answer(story, message);
-        const struct raft_answered *answer = find_answer(story, message);
-        if (message->kind == TOP_SCRIPT_NO) {
-            bool has_reason = answer != NULL && answer->has_reason;
-            refusers[has_reason ? (int)answer->reason : NO_REASON] |= 1U << message->from;
+        const char *verb = is_one(refusers) ? "refuses" : "refuse";
+        raft_text_join(clauses, sizeof clauses, "; ", "%s %s n%u", name_nodes(story, refusers).text,
+                       is_pre ? "would refuse" : verb, story->script->ids[place]);
+        candidates++;
+        all |= refusers;
+    }
+
+    /* More than two clauses would push the result out of the caption. */
+    if (candidates > 2) {
+        SAY("No from %s%s.", name_nodes(story, all).text, reasons[reason]);
+    } else if (candidates > 0) {
+        SAY("%s%s.", clauses, reasons[reason]);
+    }
+}
+
+/* Tells the answers that leave in this step. The refusals are grouped by their reasons. */
+static void tell_answers(struct story *story)
+{
+    const struct top_script *script = story->script;
+    for (size_t i = 0; i < script->messages_count; i++) {
+        const struct top_script_message *message = &script->messages[i];
+        bool is_answer = message->kind == TOP_SCRIPT_YES || message->kind == TOP_SCRIPT_NO;
+        if (message->leaves == story->number && is_answer) {
+            take_sent_answer(story, message);
         }
     }
 
@@ -394,10 +438,9 @@ static void tell_answers(struct story *story)
         }
     }
 
-    for (size_t i = 0; i < REASONS; i++) {
-        if (refusers[i] != 0) {
-            SAY("No from %s%s.", name_nodes(story, refusers[i]).text, reasons[i]);
-        }
+    for (int reason = 0; reason < REASONS; reason++) {
+        tell_refusals(story, reason, true);
+        tell_refusals(story, reason, false);
     }
 }
 
@@ -415,24 +458,47 @@ static void tell_appends(struct story *story)
 
 /* -- what follows at the end of a step --------------------------------------------------------- */
 
-static void count_vote(struct story *story, const struct top_script_message *message)
+static void tell_win(struct story *story, const struct actor *actor)
+{
+    bool counts_itself = actor->votes > (uint32_t)__builtin_popcount(actor->counted);
+    const char *itself = is_one(actor->counted) ? "itself and " : "itself, ";
+    char count[32];
+    RESULT("n%u wins with %s%s: %s is a majority.", actor->campaign->candidacy.id,
+           counts_itself ? itself : "", name_nodes(story, actor->counted).text,
+           write_count(actor, " of ", count));
+}
+
+/* Returns whether the vote completes a majority of pre-votes. */
+static bool count_vote(struct story *story, const struct top_script_message *message)
 {
     struct actor *actor = &story->actors[message->to];
     const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
-    char count[32];
 
     actor->votes++;
+    actor->counted |= 1U << message->from;
     if (--actor->awaited > 0) {
+        return false;
+    }
+
+    if (!message->is_pre && candidacy->is_elected) {
+        tell_win(story, actor);
+        actor->role = LEADER;
+    }
+    return message->is_pre && candidacy->has_requested_votes;
+}
+
+static void tell_passed(struct story *story, uint32_t passed)
+{
+    if (!is_one(passed)) {
+        RESULT("%s each have a majority of pre-votes.", name_nodes(story, passed).text);
         return;
     }
 
-    if (message->is_pre && candidacy->has_requested_votes) {
-        RESULT("With %s pre-votes, n%u may begin term %" PRIu64 ".",
-               write_count(actor, " of ", count), candidacy->id, candidacy->term);
-    } else if (!message->is_pre && candidacy->is_elected) {
-        RESULT("n%u wins: %s is a majority.", candidacy->id, write_count(actor, " of ", count));
-        actor->role = LEADER;
-    }
+    const struct actor *actor = &story->actors[__builtin_ctz(passed)];
+    const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
+    char count[32];
+    RESULT("With %s pre-votes, n%u may begin term %" PRIu64 ".", write_count(actor, " of ", count),
+           candidacy->id, candidacy->term);
 }
 
 static bool is_late(const struct story *story, const struct top_script_message *message)
@@ -460,6 +526,7 @@ static void tell_arrivals(struct story *story)
 {
     struct top_script *script = story->script;
     uint32_t late = 0;
+    uint32_t passed = 0;
     for (size_t i = 0; i < script->messages_count; i++) {
         struct top_script_message *message = &script->messages[i];
         if (message->ends != story->number || message->fate != TOP_SCRIPT_ARRIVES) {
@@ -472,10 +539,13 @@ static void tell_arrivals(struct story *story)
         } else if (message->kind == TOP_SCRIPT_APPEND) {
             take_append(story, message);
         } else if (message->kind == TOP_SCRIPT_YES && is_in_round(story, message)) {
-            count_vote(story, message);
+            passed |= count_vote(story, message) ? 1U << message->to : 0;
         }
     }
 
+    if (passed != 0) {
+        tell_passed(story, passed);
+    }
     if (late != 0) {
         RESULT("%s %s too late to count.", name_nodes(story, late).text,
                is_one(late) ? "is" : "are");
@@ -572,6 +642,7 @@ void top_script_narrate(struct top_script *script, const struct top_script_recor
         tell_requests(&story, false);
         tell_answers(&story);
         tell_appends(&story);
+        story.step->is_before_term = story.begun < story.step->term;
         describe_actors(&story, story.step->before);
 
         tell_arrivals(&story);

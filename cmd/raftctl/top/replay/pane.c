@@ -253,7 +253,8 @@ void top_replay_draw(const struct top_model *model, struct top_frame *frame,
     raft_term term = replay->script.steps[step].term;
     struct top_pen corner = pen;
     if (term != 0) {
-        top_pen_format(&corner, TOP_BOLD, "term %" PRIu64, term);
+        const char *before = replay->script.steps[step].is_before_term ? "before " : "";
+        top_pen_format(&corner, TOP_BOLD, "%sterm %" PRIu64, before, term);
     }
 
     char legend[TOP_TITLE_BYTES];

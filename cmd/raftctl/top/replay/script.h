@@ -50,6 +50,7 @@ struct top_script_campaign {
 
 struct top_script_step {
     raft_term term;                                  /* that is contested; 0 = none yet */
+    bool is_before_term;                             /* no candidate has begun that term yet */
     struct top_ring_node before[TOP_RING_NODES_MAX]; /* while the messages travel */
     struct top_ring_node after[TOP_RING_NODES_MAX];
     char text[RAFT_REASONS_TEXT];   /* what the nodes do */

@@ -220,6 +220,26 @@ static void a_split_vote_shows_all_its_terms(void **state)
     compare_steps("top_replay_split", 120, 40);
 }
 
+static void rivals_that_pass_their_pre_votes_share_a_sentence(void **state)
+{
+    (void)state;
+    begin(5);
+    time_out(1, 8, PRE_VOTE);
+    time_out(5, 8, PRE_VOTE);
+    struct raft_message_flow *requests[] = {find_last(1, 2), find_last(1, 4), find_last(5, 2),
+                                            find_last(5, 4)};
+    for (size_t i = 0; i < 4; i++) {
+        count(answer(requests[i], true), 2 + i % 2);
+    }
+    campaign(5, 8, VOTE);
+    campaign(1, 8, VOTE);
+    time_out(1, 9, VOTE);
+    win(9);
+
+    assert_string_equal(tf_model.replay.script.steps[3].result,
+                        "n1 and n5 each have a majority of pre-votes.");
+}
+
 static void repeated_requests_and_attempts_are_drawn_once(void **state)
 {
     (void)state;
@@ -378,6 +398,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_plain_election_shows_each_act_in_turn),
         cmocka_unit_test(a_split_vote_shows_all_its_terms),
+        cmocka_unit_test(rivals_that_pass_their_pre_votes_share_a_sentence),
         cmocka_unit_test(repeated_requests_and_attempts_are_drawn_once),
         cmocka_unit_test(a_node_receives_in_its_own_order),
         cmocka_unit_test(a_win_without_its_recorded_votes_keeps_the_grid),
