@@ -230,7 +230,8 @@ static void check_recipe(struct sim_search *search, struct sim_run *run)
         *run = (struct sim_run){.verdict = SIM_REFUSED};
         raft_text_format(run->text, sizeof run->text,
                          "get never returned what put wrote, even without faults: check the "
-                         "recipe's ok, value and missing rules (see raftctl help recipes)\n%s",
+                         "recipe's ok, value and missing rules (see raftctl help recipes)\n"
+                         "if the server cannot read a key, remove get from the recipe\n%s",
                          proof.text);
     }
 }
@@ -287,7 +288,8 @@ static bool run_without_faults(struct sim_search *search, const char *story)
         run = (struct sim_run){.verdict = SIM_REFUSED,
                                .text = "the program is too slow in virtual time: the run without "
                                        "faults did not finish within a minute, or within --for\n"
-                                       "if it waits in a busy loop, add a short sleep to the loop"};
+                                       "if it waits in a busy loop, add a short sleep to the loop; "
+                                       "otherwise allow more time with a longer --for, such as 5m"};
     } else if (run.counts.hash != again.counts.hash) {
         run = (struct sim_run){.verdict = SIM_REFUSED, .text = SIM_UNREPEATABLE};
     }

@@ -189,6 +189,9 @@ static void write_rules(FILE *out)
 {
     (void)fputs(
         "\n"
+        "# If the server cannot read a key, omit get. sim then still writes, but it cannot find\n"
+        "# lost writes.\n"
+        "#\n"
         "# In a request, {key} and {value} are the client's; in sim, both are small numbers.\n"
         "# {request_number} is new for each request, so use it for a client or request id. Use\n"
         "# the port on which the server takes clients: {port}, {port2} and so on, as in run\n"

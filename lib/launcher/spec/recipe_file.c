@@ -126,8 +126,11 @@ static bool selects_key(const struct raft_tree *step)
 /* A request that does not send its key and values would make a correct server look unsafe. */
 static void check_sends(struct raft_fields *fields, const struct raft_tree *step)
 {
-    /* A queue has no keys. Another server may have only one value, so it gets only a notice. */
-    bool needs_key = raft_tree_find(step->parent, "list") == NULL;
+    /* A queue has no keys, and they matter only if a step reads them. Another server may have only
+     * one value, so it gets only a notice. */
+    bool is_read =
+        raft_tree_find(step->parent, "get") != NULL || raft_tree_find(step->parent, "cas") != NULL;
+    bool needs_key = is_read && raft_tree_find(step->parent, "list") == NULL;
 
     if (strcmp(step->key, "get") != 0 && !sends_word(step, "{value}", "{value64}")) {
         raft_fields_complain(fields, step,

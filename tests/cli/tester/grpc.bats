@@ -153,6 +153,7 @@ END
   sed -i "s/value: \.value/value: '(.+)'/" grpc_raft.yaml
   run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 "${subject[@]}"
   assert_line --partial 'get never returned'
+  assert_line --partial 'if the server cannot read a key, remove get'
 
   sed -i '/^reads:/d' grpc_raft.yaml
   run -11 raftctl sim --nodes 3 --seeds 1..1 --for 600 "${subject[@]}"

@@ -436,6 +436,9 @@ static void a_request_without_the_key_gets_a_notice(void **state)
         "cas: {tcp: 80, send: '{key} {old64} {value}', ok: x}");
     assert_string_equal(file.notices, "");
 
+    use("put: {http: 'POST 80/append', body: '{value}', ok: x}");
+    assert_string_equal(file.notices, "");
+
     use("get: {http: 'GET 80/dump', value: '.data.{key}'}");
     assert_string_equal(file.notices, "");
 }
