@@ -30,16 +30,34 @@ strand_entry() {
   raftctl inspect "$lead" # The leader has finished the turn in which it sends the entry.
 }
 
+# outlives FAULT..: the entry arrives although the fault hits its sender.
+outlives() {
+  strand_entry
+  raftctl "$@" "$lead"
+  run -1 raftctl assert "last $other>=$next"
+  raftctl heal
+  raftctl inspect "$other" # It wakes up, and notices that the link is healed.
+  raftctl wait "last $other>=$next"
+}
+
 @test "an entry on a delayed link outlives its sender, over UDP and TCP" {
   for way in 'udp kill' 'udp pause' 'tcp kill'; do
     raftctl up 3 -d --fresh --force --yes --timing 20s/100ms --timeout 120 --transport "${way% *}"
-    strand_entry
-    raftctl "${way#* }" "$lead"
-    run -1 raftctl assert "last $other>=$next"
-    raftctl heal
-    raftctl inspect "$other" # It wakes up, and notices that the link is healed.
-    raftctl wait "last $other>=$next"
+    outlives "${way#* }"
   done
+}
+
+@test "an entry on a delayed link outlives a power cut of its sender" {
+  require_processor
+  raftctl up 3 -d --timing 20s/100ms --timeout 120 --disk-faults
+  outlives kill --power
+}
+
+# bats test_tags=needs:etcd
+@test "an entry of etcd on a delayed link outlives its sender" {
+  require_pidfd_getfd
+  raftctl up 3 -d --like etcd --timing 20s/100ms --timeout 120
+  outlives kill
 }
 
 @test "fast failover learns of a crash only after the link's delay" {

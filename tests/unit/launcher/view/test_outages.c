@@ -2,6 +2,7 @@
  *
  * Outages, from the events of three nodes of which n1 leads term 1. Times are in ms.
  */
+#include <dlfcn.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -12,6 +13,7 @@
 #include <cmocka.h>
 
 #include "base/text.h"
+#include "shm/reach.h"
 #include "timeline/incidents.h"
 #include "timeline/run_meter.h"
 #include "view/condition_term.h"
@@ -22,6 +24,18 @@ static struct raft_view view;
 static uint64_t frozen_ms; /* real time that is no cluster time */
 static bool reports_stalls;
 static raft_term term;
+static unsigned searches; /* for a node that could be elected */
+
+/* Takes the place of the shared library's function, to count its calls. */
+bool raft_reach_can_elect(const struct raft_reach *reach)
+{
+    bool (*search)(const struct raft_reach *);
+    *(void **)&search = dlsym(RTLD_NEXT, "raft_reach_can_elect");
+    assert_non_null(search);
+
+    searches++;
+    return search(reach);
+}
 
 static void add(uint64_t ms, struct raft_shm_event event)
 {
@@ -260,6 +274,24 @@ static void the_cause_names_the_voters_that_were_missing_longest(void **state)
 
     view.now += 5000000;
     expect_list("[6910 ms: n1 was killed; no majority for part of the time; ongoing]");
+}
+
+/* A search is cubic in the nodes, and without a majority they ask for votes without end. */
+static void futile_elections_cause_no_search_for_a_majority(void **state)
+{
+    (void)state;
+    process(1000, 1, RAFT_SHM_PROCESS_DOWN);
+    process(1000, 2, RAFT_SHM_PROCESS_DOWN);
+
+    searches = 0;
+    for (uint64_t ms = 1500; ms < 9000; ms += 500) {
+        trace(ms, 3, RAFT_TRACE_TIMEOUT, 0);
+        follow(ms, 3);
+    }
+    assert_int_equal(searches, 0);
+
+    process(9000, 2, RAFT_SHM_PROCESS_STARTING);
+    assert_true(searches > 0);
 }
 
 static void isolated_followers_are_named_instead_of_the_leader(void **state)
@@ -621,6 +653,7 @@ int main(void)
         TEST(a_stall_that_reaches_back_over_a_repair_joins_that_outage),
         TEST(an_outage_outlasts_its_repair_while_an_entry_waits),
         TEST(the_cause_names_the_voters_that_were_missing_longest),
+        TEST(futile_elections_cause_no_search_for_a_majority),
         TEST(isolated_followers_are_named_instead_of_the_leader),
         TEST(a_slow_callback_is_the_cause_unless_a_fault_is),
         TEST(only_a_transfer_that_fails_is_an_outage),
