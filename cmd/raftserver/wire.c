@@ -26,6 +26,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/reader.h"
+#include "base/units.h"
 #include "etcd/etcd.h"
 #include "probes.h"
 #include "raft/known.h"
@@ -35,7 +36,8 @@
 /* A probe's answer may be older than the messages, so it overrules them only after differing for
  * LATE_MS. A higher term cannot be old: HIGHER_TERM_MS only lets earlier messages arrive. */
 enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
-enum { LOOK_MS = 200 }; /* between two looks for the marker; each verdict looks too */
+enum { SILENT_HEARTBEATS = 3 }; /* etcd's election timeout spans at least five */
+enum { LOOK_MS = 200 };         /* between two looks for the marker; each verdict looks too */
 
 struct wire_link {
     struct raft_etcd_flow flow;
@@ -408,15 +410,18 @@ static uint64_t overrule_delay_ms(const struct raft_node_status *probed)
 }
 
 /* A leader that has lost all connections appends entries that no message shows. So if nothing was
- * sent for LATE_MS after a connection ended, a leader's log counts as unknown. */
+ * sent for a while after a connection ended, a leader's log counts as unknown. */
 static void check_silence(uint64_t now)
 {
     if (wire.closed_ms == 0 || adapter_is_frozen()) {
         return;
     }
 
-    if (now < wire.closed_ms + LATE_MS) {
-        raft_probe_wake(probes.asker, (uint32_t)(wire.closed_ms + LATE_MS - now));
+    /* An idle leader sends nothing but heartbeats, even if it has connections. */
+    uint64_t heartbeat_ms = adapter.common.options.core.heartbeat_interval / US_PER_MS;
+    uint64_t silent_at = wire.closed_ms + MAX(LATE_MS, SILENT_HEARTBEATS * heartbeat_ms);
+    if (now < silent_at) {
+        raft_probe_wake(probes.asker, (uint32_t)(silent_at - now));
     } else {
         raft_etcd_note_silence(adapter.common.facts);
     }

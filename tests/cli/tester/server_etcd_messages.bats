@@ -190,6 +190,19 @@ up_with_failing_etcd() {
   raftctl check
 }
 
+@test "etcd: the log of a leader stays known between slow heartbeats, although a connection has ended" {
+  require_pidfd_getfd
+  raftctl up 3 -d --like etcd --timing 10s/2s --timeout 120
+  must_put colour blue
+  wait_for converged
+  raftctl kill follower
+
+  # The fault only lets the time of a heartbeat pass.
+  seq=$(seq_of link all delay=1ms --for 2s)
+  raftctl wait 'event fault .*ended by itself' --after "$seq"
+  wait_for converged
+}
+
 @test "etcd: the log of a leader without connections is unknown" {
   require_pidfd_getfd
   cluster_up 3 --like etcd
