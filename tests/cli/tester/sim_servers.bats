@@ -281,3 +281,27 @@ END
   run -11 raftctl sim --story loop.story -f loop.yaml
   assert_output --partial 'open files'
 }
+
+@test "sim: a server learns of a closed port only after the delays of its links" {
+  cat > knock.py << 'END'
+import socket, sys, time
+own, peer = ((host, int(port)) for host, port in (a.split(",")[0].split(":") for a in sys.argv[2:4]))
+listener, udp = socket.create_server(own), socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(own)
+udp.connect(peer)
+time.sleep(1 if sys.argv[1] == "1" else 60)
+for name, knock in ("tcp", lambda: socket.create_connection(peer)), ("udp", lambda: udp.recv(udp.send(b"?"))):
+    began = time.monotonic()
+    try:
+        knock()
+    except ConnectionRefusedError:
+        print(f"{name} refused after {time.monotonic() - began:.1f} s", flush=True)
+time.sleep(60)
+END
+  printf '%s\n' 'nodes 3' 'network n1>n2 delay=300ms' 'start all' 'link n2>n1 delay=500ms' 'run for 500ms' 'kill n2' \
+    'run for 3s' > s.story
+  subject=(-- /usr/bin/python3 knock.py {id} {host}:{port} {peers})
+  play 0 --trace
+  assert_line --partial 'tcp refused after 0.8 s'
+  assert_line --partial 'udp refused after 0.8 s'
+}

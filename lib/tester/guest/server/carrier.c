@@ -33,6 +33,7 @@ struct carrier_end {
     bool has_ended;  /* the peer has got its END */
     bool is_blocked; /* its timer also fires when the link opens */
     bool has_waited; /* for the missing segments of a dead peer */
+    bool has_asked;  /* its timer awaits the answer of a dead peer's kernel to a segment */
     struct carrier_segment *first;
     struct carrier_segment *last;
     uint64_t sent; /* counts its segments */
@@ -48,9 +49,19 @@ struct carrier_connection {
     struct carrier_end ends[2]; /* by is_of_opener */
 };
 
+/* The answer to a datagram for a closed port, while it is under way. */
+struct carrier_refusal {
+    struct carrier_refusal *next;
+    raft_id node;
+    raft_id peer;
+    raft_time sent; /* the datagram, on the clock of the node */
+    struct raft_frame answer;
+};
+
 struct raft_carrier {
     struct raft_carrier_host host;
     struct carrier_connection *connections; /* the newest first */
+    struct carrier_refusal *refusals;
     bool has_closed;
 };
 
@@ -83,8 +94,19 @@ static void free_connection(const struct raft_carrier *carrier,
     free(connection);
 }
 
+static void drop_refusal(struct carrier_refusal **link)
+{
+    struct carrier_refusal *refusal = *link;
+    *link = refusal->next;
+    free(refusal);
+}
+
 void raft_carrier_destroy(struct raft_carrier **carrier)
 {
+    while (*carrier != NULL && (*carrier)->refusals != NULL) {
+        drop_refusal(&(*carrier)->refusals);
+    }
+
     while (*carrier != NULL && (*carrier)->connections != NULL) {
         struct carrier_connection *connection = (*carrier)->connections;
         (*carrier)->connections = connection->next;
@@ -150,6 +172,75 @@ static bool has_open_link(const struct raft_carrier *carrier,
         return host->is_open(host->context, peer->node, end->node);
     }
     return host->is_open(host->context, end->node, peer->node);
+}
+
+/* Returns how long the links delay the news of a closed port, which either answers a packet of the
+ * node or comes unasked. Timers add it when they are read, so that a healed link delays nothing. */
+static raft_time find_news_delay(const struct raft_carrier *carrier, raft_id id, raft_id peer,
+                                 bool is_answer)
+{
+    const struct raft_carrier_host *host = &carrier->host;
+    if (id == peer) {
+        return 0;
+    }
+
+    raft_time back = host->delay(host->context, peer, id);
+    return is_answer ? host->delay(host->context, id, peer) + back : back;
+}
+
+/* -- refused datagrams ------------------------------------------------------------------------- */
+
+void raft_carrier_refuse(struct raft_carrier *carrier, raft_id id, raft_id peer,
+                         const struct raft_frame *answer)
+{
+    const struct raft_carrier_host *host = &carrier->host;
+    if (find_news_delay(carrier, id, peer, true) == 0) {
+        host->give(host->context, id, answer, NULL);
+        return;
+    }
+
+    struct carrier_refusal *refusal = raft_malloc(sizeof *refusal);
+    *refusal = (struct carrier_refusal){.next = carrier->refusals,
+                                        .node = id,
+                                        .peer = peer,
+                                        .sent = host->now(host->context, id),
+                                        .answer = *answer};
+    carrier->refusals = refusal;
+    host->reschedule(host->context, id);
+}
+
+static raft_time find_refusal_due(const struct raft_carrier *carrier,
+                                  const struct carrier_refusal *refusal, raft_id id)
+{
+    if (refusal->node != id) {
+        return NEVER;
+    }
+    return refusal->sent + find_news_delay(carrier, id, refusal->peer, true);
+}
+
+static void give_refusals(struct raft_carrier *carrier, raft_id id, raft_time now)
+{
+    struct carrier_refusal **link = &carrier->refusals;
+    while (*link != NULL) {
+        if (find_refusal_due(carrier, *link, id) <= now) {
+            carrier->host.give(carrier->host.context, id, &(*link)->answer, NULL);
+            drop_refusal(link);
+        } else {
+            link = &(*link)->next;
+        }
+    }
+}
+
+static void forget_refusals(struct raft_carrier *carrier, raft_id id)
+{
+    struct carrier_refusal **link = &carrier->refusals;
+    while (*link != NULL) {
+        if ((*link)->node == id) {
+            drop_refusal(link);
+        } else {
+            link = &(*link)->next;
+        }
+    }
 }
 
 /* -- segments ---------------------------------------------------------------------------------- */
@@ -233,6 +324,7 @@ static void send_segment(struct raft_carrier *carrier, struct carrier_connection
     segment->is_held_up = !has_open_link(carrier, connection, side);
     end->is_blocked |= segment->is_held_up;
     if (end->due == NEVER) {
+        end->has_asked = peer->is_dead;
         set_timer(carrier, end, peer->is_dead ? carrier->host.round_trip : RAFT_CARRIER_RETRY_US);
     }
 
@@ -399,6 +491,8 @@ static void outlive(struct raft_carrier *carrier, struct carrier_connection *con
 
 void raft_carrier_end_process(struct raft_carrier *carrier, raft_id id)
 {
+    forget_refusals(carrier, id);
+
     for (struct carrier_connection *connection = carrier->connections; connection != NULL;
          connection = connection->next) {
         for (int side = 0; side < 2; side++) {
@@ -429,7 +523,16 @@ static raft_time find_due(const struct raft_carrier *carrier,
     if (end->node != id || end->is_dead || connection->is_closed) {
         return NEVER;
     }
-    return end->is_blocked && has_open_link(carrier, connection, side) ? 0 : end->due;
+
+    if (end->is_blocked && has_open_link(carrier, connection, side)) {
+        return 0;
+    }
+
+    const struct carrier_end *peer = &connection->ends[!side];
+    if (!peer->is_dead || end->due == NEVER) {
+        return end->due;
+    }
+    return end->due + find_news_delay(carrier, id, peer->node, end->has_asked);
 }
 
 raft_time raft_carrier_due(const struct raft_carrier *carrier, raft_id id)
@@ -441,6 +544,12 @@ raft_time raft_carrier_due(const struct raft_carrier *carrier, raft_id id)
         raft_time of_acceptor = find_due(carrier, connection, false, id);
         due = MIN(due, MIN(of_opener, of_acceptor));
     }
+
+    for (const struct carrier_refusal *refusal = carrier->refusals; refusal != NULL;
+         refusal = refusal->next) {
+        raft_time of_refusal = find_refusal_due(carrier, refusal, id);
+        due = MIN(due, of_refusal);
+    }
     return due;
 }
 
@@ -448,22 +557,33 @@ static void run_timer(struct raft_carrier *carrier, struct carrier_connection *c
                       bool side)
 {
     struct carrier_end *end = &connection->ends[side];
+    const struct carrier_end *peer = &connection->ends[!side];
+    bool was_blocked = end->is_blocked;
     end->is_blocked = !has_open_link(carrier, connection, side);
     back_off(carrier, end);
     if (end->is_blocked) {
         return;
     }
 
-    if (connection->ends[!side].is_dead) {
-        outlive(carrier, connection, side);
-    } else {
+    if (!peer->is_dead) {
         resend(carrier, connection, side);
+        return;
     }
+
+    /* The link has only just opened, so the news has yet to cross it. */
+    if (was_blocked && find_news_delay(carrier, end->node, peer->node, end->has_asked) > 0) {
+        set_timer(carrier, end, 0);
+        return;
+    }
+
+    outlive(carrier, connection, side);
 }
 
 void raft_carrier_run(struct raft_carrier *carrier, raft_id id)
 {
     raft_time now = carrier->host.now(carrier->host.context, id);
+    give_refusals(carrier, id, now);
+
     for (struct carrier_connection *connection = carrier->connections; connection != NULL;
          connection = connection->next) {
         for (int side = 0; side < 2; side++) {

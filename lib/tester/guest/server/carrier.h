@@ -13,7 +13,7 @@
  *
  * After a process has ended, its peers get the last frames of its kernel. They get a reset instead
  * if some of its segments are lost, or if its host has lost power. All of that waits until the host
- * can be reached.
+ * can be reached, and then takes the link's delay.
  */
 #ifndef RAFT_GUEST_SERVER_CARRIER_H
 #define RAFT_GUEST_SERVER_CARRIER_H
@@ -46,6 +46,8 @@ struct raft_carrier_host {
     void (*give)(void *context, raft_id to, const struct raft_frame *frame, const void *data);
     /* Returns whether the link is neither cut nor held, and both hosts work. */
     bool (*is_open)(void *context, raft_id from, raft_id to);
+    /* Returns the delay that the network and the faults add to a link at present. */
+    raft_time (*delay)(void *context, raft_id from, raft_id to);
     bool (*is_up)(void *context, raft_id id);
     raft_time (*now)(void *context, raft_id id); /* on the clock of this node */
     /* The result of raft_carrier_due() for this node may have changed. */
@@ -71,6 +73,11 @@ void raft_carrier_open(struct raft_carrier *carrier, raft_id from, raft_id to,
 /* Takes any other frame of TCP. Drops it unless it fits an end that this node has. */
 void raft_carrier_send(struct raft_carrier *carrier, raft_id from, const struct raft_frame *frame,
                        const void *data);
+
+/* Gives a node the answer to its datagram for a closed port of `peer`, after the delays of both
+ * directions. */
+void raft_carrier_refuse(struct raft_carrier *carrier, raft_id id, raft_id peer,
+                         const struct raft_frame *answer);
 
 /* Takes a packet that has arrived. */
 void raft_carrier_receive(struct raft_carrier *carrier, const struct raft_carrier_packet *packet);

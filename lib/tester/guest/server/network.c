@@ -85,6 +85,18 @@ static bool is_open(void *guest, raft_id from, raft_id to)
            !raft_faults_is_cut(&sim->faults, sim->now, from, to);
 }
 
+static raft_time find_delay(void *guest, raft_id from, raft_id to)
+{
+    struct raft_sim *sim = ((struct raft_guest *)guest)->sim;
+    raft_time delay = sim->links[from * (raft_sim_nodes(sim) + 1) + to].delay;
+
+    struct raft_link link;
+    if (raft_topology_link(&sim->topology, &sim->faults, sim->now, from, to, &link)) {
+        delay += link.quality[RAFT_LINK_DELAY];
+    }
+    return delay;
+}
+
 static bool is_up(void *guest, raft_id id)
 {
     return raft_guest_host_of(find_node(guest, id))->is_up;
@@ -107,6 +119,7 @@ struct raft_carrier *raft_guest_create_carrier(struct raft_guest *guest)
                                      .post = post_segments,
                                      .give = give,
                                      .is_open = is_open,
+                                     .delay = find_delay,
                                      .is_up = is_up,
                                      .now = read_clock,
                                      .reschedule = reschedule};
@@ -194,7 +207,7 @@ static void send_datagram(struct raft_guest_node *node, const struct raft_frame 
     bool is_closed =
         to == 0 || (!is_up(guest, to) && is_open(guest, self, to) && is_open(guest, to, self));
     if (is_closed && raft_frame_refuse(frame, &answer)) {
-        raft_guest_give_frame(node, &answer, NULL);
+        raft_carrier_refuse(guest->servers->carrier, self, to != 0 ? to : self, &answer);
     }
 }
 

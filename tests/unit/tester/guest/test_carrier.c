@@ -14,6 +14,7 @@
 #include "guest/server/carrier.h"
 
 enum { OPENER = 1, ACCEPTOR = 2, PACKETS_MAX = 32, ROUND_TRIP_US = 1000 };
+enum { FORTH_US = 300000, BACK_US = 500000 }; /* the delays of a slow link, from the opener */
 
 static struct {
     struct raft_carrier *carrier;
@@ -21,6 +22,7 @@ static struct {
     size_t posted;
     char given[ACCEPTOR + 1][128]; /* by node: the data, and a word for each other frame */
     bool is_cut;
+    bool is_slow;
     bool is_acceptor_down;
     int open_taps;
     raft_time now;
@@ -36,11 +38,10 @@ static void post(void *context, raft_id from, raft_id to, const struct raft_carr
 
 static void give(void *context, raft_id to, const struct raft_frame *frame, const void *data)
 {
-    static const char *const words[] = {[RAFT_FRAME_OPEN] = "<open>",
-                                        [RAFT_FRAME_ACCEPT] = "<accept>",
-                                        [RAFT_FRAME_DATA] = "",
-                                        [RAFT_FRAME_END] = "<end>",
-                                        [RAFT_FRAME_RESET] = "<reset>"};
+    static const char *const words[] = {
+        [RAFT_FRAME_OPEN] = "<open>",   [RAFT_FRAME_ACCEPT] = "<accept>",
+        [RAFT_FRAME_DATA] = "",         [RAFT_FRAME_END] = "<end>",
+        [RAFT_FRAME_RESET] = "<reset>", [RAFT_FRAME_UNREACHABLE] = "<unreachable>"};
     (void)context;
     raft_text_append(world.given[to], sizeof world.given[to], "%s%.*s", words[frame->kind],
                      (int)frame->bytes, frame->bytes > 0 ? (const char *)data : "");
@@ -50,6 +51,15 @@ static bool is_open(void *context, raft_id from, raft_id to)
 {
     (void)context, (void)from, (void)to;
     return !world.is_cut;
+}
+
+static raft_time find_delay(void *context, raft_id from, raft_id to)
+{
+    (void)context, (void)to;
+    if (!world.is_slow) {
+        return 0;
+    }
+    return from == OPENER ? FORTH_US : BACK_US;
 }
 
 static bool is_up(void *context, raft_id id)
@@ -100,6 +110,7 @@ static int create_world(void **state)
                                            .post = post,
                                            .give = give,
                                            .is_open = is_open,
+                                           .delay = find_delay,
                                            .is_up = is_up,
                                            .now = read_clock,
                                            .reschedule = reschedule,
@@ -264,6 +275,63 @@ static void a_crash_after_a_lost_segment_resets_the_stream(void **state)
     assert_string_equal(world.given[OPENER], "<reset>");
 }
 
+static void the_end_of_a_crashed_peer_follows_its_data_over_a_slow_link(void **state)
+{
+    (void)state;
+    connect_nodes();
+    world.is_slow = true;
+    send_frame(ACCEPTOR, RAFT_FRAME_DATA, "a");
+    raft_carrier_end_process(world.carrier, ACCEPTOR);
+    send_frame(ACCEPTOR, RAFT_FRAME_END, "");
+
+    deliver(0);
+    assert_int_equal(run_timer(OPENER), BACK_US + ROUND_TRIP_US);
+    assert_string_equal(world.given[OPENER], "a<end>");
+
+    send_frame(OPENER, RAFT_FRAME_DATA, "b");
+    assert_int_equal(run_timer(OPENER), FORTH_US + BACK_US + ROUND_TRIP_US);
+    assert_string_equal(world.given[OPENER], "a<end><reset>");
+}
+
+static void a_refusal_crosses_a_slow_link_only_after_a_cut_has_ended(void **state)
+{
+    (void)state;
+    world.is_acceptor_down = world.is_slow = world.is_cut = true;
+    send_frame(OPENER, RAFT_FRAME_OPEN, "");
+    (void)run_timer(OPENER);
+
+    world.is_cut = false;
+    assert_int_equal(run_timer(OPENER), 0);
+    assert_string_equal(world.given[OPENER], "");
+    assert_int_equal(run_timer(OPENER), FORTH_US + BACK_US);
+    assert_string_equal(world.given[OPENER], "<reset>");
+}
+
+static void a_healed_link_no_longer_delays_a_refusal(void **state)
+{
+    (void)state;
+    world.is_acceptor_down = world.is_slow = true;
+    send_frame(OPENER, RAFT_FRAME_OPEN, "");
+
+    world.is_slow = false;
+    assert_int_equal(run_timer(OPENER), ROUND_TRIP_US);
+    assert_string_equal(world.given[OPENER], "<reset>");
+}
+
+static void a_refused_datagram_takes_a_round_trip_and_ends_with_its_sender(void **state)
+{
+    const struct raft_frame answer = {.kind = RAFT_FRAME_UNREACHABLE};
+    (void)state;
+    world.is_slow = true;
+    raft_carrier_refuse(world.carrier, OPENER, ACCEPTOR, &answer);
+    assert_int_equal(run_timer(OPENER), FORTH_US + BACK_US);
+    assert_string_equal(world.given[OPENER], "<unreachable>");
+
+    raft_carrier_refuse(world.carrier, OPENER, ACCEPTOR, &answer);
+    raft_carrier_end_process(world.carrier, OPENER);
+    assert_int_equal(raft_carrier_due(world.carrier, OPENER), UINT64_MAX);
+}
+
 static void a_node_cannot_send_on_the_end_of_another(void **state)
 {
     const struct raft_frame frame = {
@@ -287,6 +355,10 @@ int main(void)
         TEST(a_node_that_is_down_refuses_only_over_an_open_link),
         TEST(a_crash_ends_the_stream_and_further_data_resets_it),
         TEST(a_crash_after_a_lost_segment_resets_the_stream),
+        TEST(the_end_of_a_crashed_peer_follows_its_data_over_a_slow_link),
+        TEST(a_refusal_crosses_a_slow_link_only_after_a_cut_has_ended),
+        TEST(a_healed_link_no_longer_delays_a_refusal),
+        TEST(a_refused_datagram_takes_a_round_trip_and_ends_with_its_sender),
         TEST(a_node_cannot_send_on_the_end_of_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
