@@ -6,6 +6,13 @@
 source "${BASH_SOURCE[0]%/*}/raftctl.bash"
 unset -f raftctl
 
+# Only a test's own process knows its jobs, so it lists them for the cluster_down of a shared cluster.
+# The trap has one line and calls no function, or bats would blame it for a failed teardown.
+if [[ $0 == */bats-exec-test && -n ${RAFTCTL_TEST_WARNINGS:-} ]]; then
+  _RAFTCTL_JOBS=$RAFTCTL_TEST_WARNINGS.jobs.$$
+  trap '[[ ${FUNCNAME:-} != teardown ]] || LC_ALL=C jobs 2> /dev/null > "$_RAFTCTL_JOBS" || true' RETURN
+fi
+
 _raftctl_put_in_path() {
   local program folder
   if ! program=$(type -P "$RAFTCTL_BIN"); then

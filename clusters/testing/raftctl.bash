@@ -91,12 +91,12 @@ cluster_processes() {
 # bash lists a job that has exited until the test waits for it. An exit code above 128 comes from a signal.
 _raftctl_record_failed_jobs() {
   local job check='(wait_for|(raftctl|RAFTCTL_BIN)[^ ]* (-q |-c [^ ]+ )*(wait|assert|chaos)) '
-  LC_ALL=C jobs > "$CLUSTER_HOME/.jobs"
+  LC_ALL=C jobs > "$CLUSTER_HOME/.test-warnings.jobs.$$"
   while read -r job; do
     if [[ $job =~ $check && $job =~ ^[^\ ]+\ +Exit\ ([0-9]+)\ +(.*) ]] && ((BASH_REMATCH[1] < 128)); then
       echo "cluster_down: ${BASH_REMATCH[2]} failed unnoticed, with exit code ${BASH_REMATCH[1]}; add: wait \$!"
     fi
-  done < "$CLUSTER_HOME/.jobs" >> "$CLUSTER_HOME/.test-warnings"
+  done < <(cat "$CLUSTER_HOME"/.test-warnings.jobs.*) >> "$CLUSTER_HOME/.test-warnings"
 }
 
 # Ends the commands that a test has left in the background, such as `raftctl load &`.

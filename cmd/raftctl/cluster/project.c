@@ -246,16 +246,61 @@ static bool is_own_file(const char *file, const char *directory)
     return status.st_uid == geteuid() || status.st_uid == here.st_uid;
 }
 
-bool project_find_file_of_test(char file[PATH_MAX])
+/* Finds the nearest cluster file in or above an absolute path, unless it is a stranger's. */
+static bool find_own_file(const char *start, char file[PATH_MAX])
 {
-    const char *tests = getenv(PROJECT_TESTS_VARIABLE);
     char directory[PATH_MAX];
-    if (tests == NULL || realpath(tests, directory) == NULL) {
+    raft_text_format(directory, sizeof directory, "%s", start);
+    bool is_found = find_file_in(directory, file) || find_file_in_parents(directory, file);
+    return is_found && is_own_file(file, start);
+}
+
+/* Restores the symbolic links through which the user's shell has entered the working directory. */
+static void spell_as_shell(const char *path, char spelled[PATH_MAX])
+{
+    char here[PATH_MAX];
+    char *logical = get_current_dir_name();
+    if (logical != NULL && getcwd(here, sizeof here) != NULL && is_within(path, here)) {
+        raft_text_format(spelled, PATH_MAX, "%s%s", logical, path + strlen(here));
+    } else {
+        raft_text_format(spelled, PATH_MAX, "%s", path);
+    }
+    free(logical);
+}
+
+bool project_is_nested(const char *inner, const char *outer)
+{
+    char inner_real[PATH_MAX];
+    char outer_real[PATH_MAX];
+    if (realpath(inner, inner_real) == NULL || realpath(outer, outer_real) == NULL ||
+        strcmp(inner_real, outer_real) == 0) {
         return false;
     }
 
-    bool is_found = find_file_in(directory, file) || find_file_in_parents(directory, file);
-    return is_found && is_own_file(file, tests);
+    *strrchr(outer_real, '/') = 0;
+    return is_within(inner_real, outer_real);
+}
+
+bool project_find_file_of_test(char file[PATH_MAX])
+{
+    const char *tests = getenv(PROJECT_TESTS_VARIABLE);
+    char real[PATH_MAX];
+    if (tests == NULL || realpath(tests, real) == NULL) {
+        return false;
+    }
+
+    /* A link may lead out of the project to shared tests, or into the project from outside. */
+    char spelled[PATH_MAX];
+    spell_as_shell(tests[0] == '/' ? tests : real, spelled);
+    if (!find_own_file(spelled, file)) {
+        return find_own_file(real, file);
+    }
+
+    char of_target[PATH_MAX];
+    if (find_own_file(real, of_target) && project_is_nested(of_target, file)) {
+        raft_text_format(file, PATH_MAX, "%s", of_target);
+    }
+    return true;
 }
 
 /* An invalid file may name any cluster. A file without a name describes the current one. */

@@ -33,6 +33,9 @@ bool project_was_created_from(const struct raft_paths *paths, const char *file);
 /* Finds the nearest cluster file in or above that directory, unless it belongs to a stranger. */
 bool project_find_file_of_test(char file[PATH_MAX]);
 
+/* Is `inner` another cluster file than `outer`, in or below the directory of `outer`? */
+bool project_is_nested(const char *inner, const char *outer);
+
 /* Returns whether there is a project whose cluster differs from that of the call. */
 bool project_find_other(const struct call *call, struct project *project);
 

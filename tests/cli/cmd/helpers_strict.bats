@@ -112,6 +112,28 @@ END
   assert_output --partial bank
 }
 
+@test "a test finds its project through a symbolic link, and refuses the file of an enclosing project" {
+  mkdir -p mono/shop/test mono/shared
+  echo 'app: kv' > mono/raftctl.yaml
+  echo 'app: bank' > mono/shop/raftctl.yaml
+  write_tests mono/shared/my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "project" { cluster_up 1; raftctl ls | grep bank; }
+END
+  cp mono/shared/my.bats mono/shop/test
+  ln -s ../shared mono/shop/outward
+  ln -s shop/test mono/inward
+  run -0 as_user "$BATS_ROOT/bin/bats" --tap mono/shop/outward mono/inward
+
+  cd mono
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap shop/test
+  assert_output --partial 'mono/shop/raftctl.yaml, but the working directory has its own'
+
+  cd shop/outward
+  run -0 as_user "$RAFTCTL_BIN" test 1 -- sh -c 'raftctl allow unused && raftctl ls'
+  assert_output --partial bank
+}
+
 @test "a cluster from setup_suite keeps its logs after a failed test" {
   write_tests setup_suite.bash << 'END'
 setup_suite() { cluster_up 1; }
@@ -147,4 +169,18 @@ END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
   assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds"
   assert_line --regexp '^# .*assert down n1 .* failed unnoticed, with exit code 1'
+}
+
+@test "an assert that has failed in the background fails a file whose tests share a cluster" {
+  write_tests my.bats << 'END'
+setup_file() { cluster_up 1; }
+teardown_file() { cluster_down; }
+await_job() { tail --pid=$! -s 0.01 -f /dev/null; }
+ATtest "forgets" { raftctl assert down n1 3>&- & await_job; }
+ATtest "expects" { raftctl assert no-leader down n1 3>&- & await_job; wait $! || [ $? = 1 ]; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "ok 1 forgets,ok 2 expects,not ok 3 teardown_file failed"
+  assert_line --regexp '^# .*assert down n1 .* failed unnoticed'
+  refute_line --regexp 'no-leader .* failed unnoticed'
 }
