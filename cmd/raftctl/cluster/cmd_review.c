@@ -4,9 +4,9 @@
  * libraries in clusters/testing.
  *
  *     review            records the violated invariants and the crashes (common/test_review.h)
- *     review verdict    prints what was recorded, and exits with the verdict
- * (common/test_verdict.h) review crashes    prints only the recorded crashes review keep DIR saves
- * the logs and a report in an existing directory (common/test_keep.h)
+ *     review verdict    prints what was recorded, and exits with the verdict (test_verdict.h)
+ *     review crashes    prints only the recorded crashes
+ *     review keep DIR   saves the logs and a report in an existing directory (test_keep.h)
  */
 #include <string.h>
 
