@@ -199,7 +199,7 @@ write_history() {
   assert_output --partial "saved, line 1: byte 1 of the line (ff) is not UTF-8"
   sed '4s/^/\x00\x00\x00\x00/' history > saved
   run -2 raftctl check --history saved
-  assert_output --partial "saved, line 4: byte 1 of the line is zero"
+  assert_output --partial "saved, line 4: byte 1 of the line (00) is not UTF-8"
 }
 
 @test "check --history names the line that is wrong, and a file that cannot be used" {
