@@ -88,7 +88,7 @@ static enum raft_error check_and_read(int fd, const char *path, struct raft_keys
 
     snprintf(message, message_bytes,
              "the key %s has %lld bytes, expected %d (or %d for two keys): restore the previous "
-             "file, or remove it while all nodes are down",
+             "file, or replace it while all nodes are down",
              path, (long long)status.st_size, RAFT_KEY_BYTES, 2 * RAFT_KEY_BYTES);
     return RAFT_INVALID;
 }
@@ -101,7 +101,7 @@ enum raft_error raft_key_read(const char *path, struct raft_keys *keys, char *me
         int reason = errno;
         snprintf(message, message_bytes,
                  "the key %s cannot be read (%s): restore it, or give all nodes a new one while "
-                 "they are down",
+                 "they are down. Create a key with " RAFT_KEY_COMMAND,
                  path, strerror(reason));
         return raft_error_of_errno(reason);
     }

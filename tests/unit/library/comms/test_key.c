@@ -178,6 +178,7 @@ static void what_is_no_key_is_refused(void **state)
 {
     struct place *place = *state;
     check(place, RAFT_NOT_FOUND, "cannot be read (No such file or directory): restore it");
+    assert_non_null(strstr(place->message, "head -c 32 /dev/urandom"));
     write_bytes(place, 0, 0600);
     check(place, RAFT_INVALID, "has 0 bytes, expected 32");
     write_bytes(place, RAFT_KEY_BYTES - 1, 0600);
