@@ -193,8 +193,9 @@ int main(int, char **argv)
     char why[256];
     raft_server *server;
     raft_server_config config = raft_server_defaults();
-    const raft_shm_event event = {0, 0, 0, RAFT_SHM_EVENT_ROLE, 1, 2, 3, 4, 5, "as in 0.4", {}};
-    config.cluster = event.a == 2 && event.d == 5 ? "plus" : "";
+    raft_shm_event event = {};
+    event.role.term = 5;
+    config.cluster = event.numbers[2] == 5 ? "plus" : "";
     config.working_dir = argv[1];
     config.self.id = 1;
     config.self.endpoint = "127.0.0.1:0x";
