@@ -34,10 +34,10 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
                            "most bugs of the log need writes.");
     }
 
-    if (!search->has_file) {
+    if (!search->survey.has_file) {
         add_sentence(list, "Store the term, the vote and the log in the node's directory, so that "
                            "they survive a restart.");
-    } else if (search->may_cut_power && !search->plan.cuts_power) {
+    } else if (search->survey.may_cut_power && !search->plan.cuts_power) {
         add_sentence(list, "Add --faults all,power to test power cuts, because the program was not "
                            "seen to sync its files.");
     }
@@ -52,8 +52,8 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
 /* Libraries keep thousands of entries behind a snapshot, so no follower of a search needs one. */
 static void advise_on_installs(const struct sim_search *search, struct raft_json *list)
 {
-    bool lacks_install = search->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] == 0;
-    if (search->server != NULL && lacks_install && search->plan.nodes > 1) {
+    bool lacks_install = search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] == 0;
+    if (search->subject.server != NULL && lacks_install && search->plan.nodes > 1) {
         add_sentence(list, "Make the server keep only a few log entries after a snapshot, unless "
                            "it already does, because no follower was seen to install one.");
     }
@@ -66,7 +66,7 @@ static void advise_on_snapshots(const struct sim_search *search, struct raft_jso
         return;
     }
 
-    if (search->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0) {
+    if (search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0) {
         advise_on_installs(search, list);
     } else if (abilities == NULL && is_lab(search)) {
         add_sentence(list, "Use --snapshot-every 3 once Snapshot() is implemented, because no "
@@ -77,7 +77,7 @@ static void advise_on_snapshots(const struct sim_search *search, struct raft_jso
     } else if (!abilities->has_snapshot) {
         add_sentence(list, "Add a snapshot step to the recipe, unless the server already takes a "
                            "snapshot about every 10 entries, because no snapshot was seen.");
-    } else if (search->planned[RAFT_HUNT_RESTORED_SNAPSHOT] > 0) {
+    } else if (search->tally.planned[RAFT_HUNT_RESTORED_SNAPSHOT] > 0) {
         add_sentence(list, "Try the recipe's snapshot step with raftctl snapshot, because it never "
                            "succeeded in the search.");
     }
@@ -107,10 +107,10 @@ static void advise_on_length(const struct sim_search *search, struct raft_json *
 static void advise_on_faults(const struct sim_search *search, struct raft_json *list)
 {
     char text[400] = "";
-    if (search->unchecked_files[0] != '\0') {
+    if (search->tally.unchecked_files[0] != '\0') {
         append(text, sizeof text,
                "Test the syncs with plain writes, because the power cuts could not check %s.",
-               search->unchecked_files);
+               search->tally.unchecked_files);
         add_sentence(list, text);
     }
 
@@ -135,12 +135,12 @@ static void advise_on_faults(const struct sim_search *search, struct raft_json *
 struct raft_json *sim_list_advice(const struct sim_search *search)
 {
     struct raft_json *list = raft_json_array();
-    bool has_few_runs = search->counts.runs < SIM_FEW_RUNS;
-    if (search->worst.verdict != SIM_HELD || !search->is_search) {
+    bool has_few_runs = search->tally.counts.runs < SIM_FEW_RUNS;
+    if (search->tally.worst.verdict != RAFT_SEARCH_HELD || !search->is_search) {
         return list;
     }
 
-    if (search->guest != NULL && search->counts.runs > 0) {
+    if (search->subject.guest != NULL && search->tally.counts.runs > 0) {
         advise_on_basics(search, list);
         advise_on_snapshots(search, list);
         advise_on_recipe(search, list);

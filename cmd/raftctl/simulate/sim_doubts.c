@@ -5,25 +5,16 @@
  * doubts. A run with a doubt has not passed.
  */
 #include <inttypes.h>
-#include <string.h>
 
 #include "simulate/sim_search.h"
 
-void sim_note_doubt(struct sim_search *search, const struct sim_run *run, bool is_counted)
+void sim_warn_unchecked(const struct sim_search *search)
 {
-    struct sim_doubt *doubt = &search->doubts[run->doubt.check];
-    if (run->doubt.text[0] == '\0') {
-        return;
-    }
-
-    /* The lowest seed stays, so that the order of the runs does not matter. */
-    if (doubt->runs == 0 || run->seed < doubt->seed) {
-        doubt->seed = run->seed;
-        memcpy(doubt->text, run->doubt.text, sizeof doubt->text);
-    }
-
-    if (is_counted) {
-        doubt->runs++;
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        const char *why = search->tally.unchecked[check];
+        if (search->tally.worst.verdict == RAFT_SEARCH_HELD && why[0] != '\0') {
+            call_warn(search->call, "not checked: %s: %s", raft_live_name(check), why);
+        }
     }
 }
 
@@ -31,7 +22,7 @@ void sim_name_doubts(const struct sim_search *search, char *text, size_t bytes)
 {
     const char *before = "; in doubt: ";
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (search->doubts[check].text[0] != '\0') {
+        if (search->tally.doubts[check].text[0] != '\0') {
             append(text, bytes, "%s%s", before, raft_live_name(check));
             before = ", ";
         }
@@ -42,7 +33,7 @@ struct raft_json *sim_list_doubts(const struct sim_search *search)
 {
     struct raft_json *list = raft_json_array();
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const struct sim_doubt *doubt = &search->doubts[check];
+        const struct raft_search_doubt *doubt = &search->tally.doubts[check];
         char text[2 * RAFT_LIVE_WHY_BYTES] = "";
         if (doubt->text[0] == '\0') {
             continue;
@@ -51,7 +42,7 @@ struct raft_json *sim_list_doubts(const struct sim_search *search)
         append(text, sizeof text, "%s", raft_live_name(check));
         if (doubt->runs > 0) {
             append(text, sizeof text, ", in %" PRIu64 " of %" PRIu64 " runs (seed %" PRIu64 ")",
-                   doubt->runs, search->counts.runs, doubt->seed);
+                   doubt->runs, search->tally.counts.runs, doubt->seed);
         }
         append(text, sizeof text, ": %s", doubt->text);
         raft_json_add_string(list, NULL, text);

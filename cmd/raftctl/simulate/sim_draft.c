@@ -204,10 +204,11 @@ static void ask_for_proto(const struct sim_search *search)
 static void make_outline(const struct sim_search *search, struct sim_outline *outline)
 {
     const struct raft_spec *spec = search->spec;
-    *outline = (struct sim_outline){.protocol = *raft_guest_server_protocol(search->server),
-                                    .lacks_leader = search->counts.elections == 0 &&
-                                                    !sim_is_finding(search->worst.verdict)};
-    sim_find_ports(search->server, has_file(search->call), &outline->ports);
+    *outline =
+        (struct sim_outline){.protocol = *raft_guest_server_protocol(search->subject.server),
+                             .lacks_leader = search->tally.counts.elections == 0 &&
+                                             !raft_search_is_finding(search->tally.worst.verdict)};
+    sim_find_ports(search->subject.server, has_file(search->call), &outline->ports);
     if (search->plan.election_timeout > SLOW_ELECTION_US) {
         outline->election_timeout = search->plan.election_timeout;
     }
@@ -225,21 +226,21 @@ static void make_outline(const struct sim_search *search, struct sim_outline *ou
  * leader was not seen. */
 static bool may_help(const struct sim_search *search)
 {
-    const struct sim_run *worst = &search->worst;
-    if (search->lacks_nodes) { /* It would list too few of them. */
+    const struct raft_search_run *worst = &search->tally.worst;
+    if (search->survey.lacks_nodes) { /* It would list too few of them. */
         return false;
     }
 
     /* The cause of the failure is known, and a recipe would not remove it. */
-    if (search->refuses_votes ||
-        (search->failed_without_faults && link_hint_has_missed(&search->links))) {
+    if (search->survey.refuses_votes ||
+        (search->survey.has_failed && link_hint_has_missed(&search->links))) {
         return false;
     }
 
-    if (worst->verdict == SIM_REFUSED) {
-        return worst->subject == RAFT_CHECK_LIVENESS && search->counts.elections == 0;
+    if (worst->verdict == RAFT_SEARCH_REFUSED) {
+        return worst->subject == RAFT_CHECK_LIVENESS && search->tally.counts.elections == 0;
     }
-    return worst->verdict != SIM_FAILED;
+    return worst->verdict != RAFT_SEARCH_FAILED;
 }
 
 void sim_offer_recipe(const struct sim_search *search)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The end of a search: settles its verdict, shrinks a finding, and saves it as a story and a page.
- * A finding is a run that shows a bug; search->worst is the run that is reported.
+ * A finding is a run that shows a bug; search->tally.worst is the run that is reported.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -9,121 +9,34 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/units.h"
 #include "player/player.h"
+#include "search/shrink.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"
 
 enum { SHRINK_SECONDS = 60, HEAD_LINES = 2, FILES_MAX = 1000 };
 
-struct shrinking {
-    struct sim_search *search;
-    double end;          /* sim_report_clock() */
-    double play_seconds; /* of the shortest story that fails */
-    bool is_late;        /* the time for shrinking is used up */
-};
-
-/* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
-static void note_alarm(int number)
-{
-    if (raft_guest_is_interrupted == 0) {
-        raft_guest_is_interrupted = number;
-    }
-}
-
-/* A run of a program that takes longer is cut short. */
-static void play_within(struct sim_search *search, const char *story, double seconds,
-                        struct sim_run *run)
-{
-    const struct sigaction action = {.sa_handler = note_alarm, .sa_flags = SA_RESTART};
-
-    /* Adds 1 us, because a time of 0 would turn the timer off. */
-    long us = 1 + (long)(seconds * 1e6);
-    sigaction(SIGALRM, &action, NULL);
-    setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
-
-    sim_play(search, story, NULL, run);
-    alarm(0);
-    if (raft_guest_is_interrupted == SIGALRM) {
-        raft_guest_is_interrupted = 0;
-    }
-}
-
-/* Plays a candidate of the shrinker. If it breaks the same rule, its run becomes search->worst. */
-static bool still_fails(void *context, const char *story)
-{
-    struct shrinking *shrinking = context;
-    struct sim_search *search = shrinking->search;
-    struct sim_run run;
-    char text[80] = "";
-    double begin = sim_report_clock();
-
-    /* The result is played twice more: for the verdict, and for the page. */
-    double left = shrinking->end - begin - 2 * shrinking->play_seconds;
-    shrinking->is_late = left <= 0;
-    if (shrinking->is_late || raft_guest_is_interrupted) {
-        return false;
-    }
-
-    append(text, sizeof text, "shrunk to %u lines, at most %.0f s left", search->worst.line,
-           shrinking->end - begin);
-    sim_show_progress(search, text);
-
-    play_within(search, story, left, &run);
-    run.seed = search->worst.seed;
-
-    bool is_same = sim_is_same_finding(search, &run, &search->worst);
-    if (is_same) {
-        search->worst = run;
-        shrinking->play_seconds = sim_report_clock() - begin;
-    }
-    return is_same;
-}
-
 /* Sets finding->story. Returns false if a replay of it does not fail in exactly the same way. */
-static bool shrink(struct shrinking *shrinking, const char *story, struct sim_finding *finding)
+static bool shrink(const struct sim_search *search, struct raft_search_shrinking *shrinking,
+                   const char *story, struct sim_finding *finding)
 {
-    struct sim_search *search = shrinking->search;
     const struct call *call = search->call;
-    struct raft_hunt_shrink how = {
-        .fails = still_fails, .context = shrinking, .played = search->worst.line};
-    bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
-    struct sim_run again;
-
-    /* Only a worker has seen whether the start script varies in this story. */
-    if (raft_virtual_has_script(search->program)) {
-        sim_play(search, story, NULL, &again);
-    }
-
-    raft_virtual_allow_skipping(search->program, true);
-    finding->story = raft_hunt_shrink(&how, story);
-    raft_virtual_allow_skipping(search->program, false);
-    finding->steps = how.steps;
-
-    sim_show_progress(search, "");
-    finding->is_shrunk_partly = shrinking->is_late || raft_guest_is_interrupted || how.is_exhausted;
+    raft_search_shrink(shrinking, story);
+    finding->story = shrinking->story;
+    finding->steps = shrinking->steps;
+    finding->is_shrunk_partly = shrinking->is_partial;
     if (finding->is_shrunk_partly) {
         say(call, "the story may contain unnecessary steps: shrinking ended early");
     }
 
+    bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     FILE *trace = call->json ? stderr : stdout;
-    search->is_examined = true;
-    sim_play(search, finding->story, is_traced ? trace : NULL, &again);
-
-    if (again.verdict == SIM_REFUSED) {
-        again.seed = search->worst.seed;
-        search->worst = again;
-        return false;
-    }
-
-    /* An interrupt has cut the replay, so it cannot show that the finding does not repeat. */
-    return raft_guest_is_interrupted || (sim_is_same_finding(search, &again, &search->worst) &&
-                                         again.counts.hash == search->worst.counts.hash);
+    return raft_search_confirm(shrinking, is_traced ? trace : NULL);
 }
 
 /* Chooses unused file names: the user may keep an earlier finding as a test. */
@@ -155,7 +68,7 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
     char message[1024];
 
     /* The player gets the network only from a guest, and would show another run. */
-    if (search->guest == NULL && search->topology.count > 0) {
+    if (search->subject.guest == NULL && search->subject.topology.count > 0) {
         return false;
     }
 
@@ -167,12 +80,12 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
         append(story, room, count++ < HEAD_LINES ? "%.*s" : "# %.*s%.*s", bytes, line, bytes, line);
     }
 
-    struct raft_player *player =
-        raft_player_open_guest(story, raft_guest_nodes(search->guest), message, sizeof message);
+    struct raft_player *player = raft_player_open_guest(
+        story, raft_guest_nodes(search->subject.guest), message, sizeof message);
     quiet.quiet = true;
-    bool is_written =
-        player != NULL && !raft_guest_is_interrupted &&
-        report_sim(&quiet, player, search->guest, finding->path, finding->page) == EXIT_DONE;
+    bool is_written = player != NULL && !raft_guest_is_interrupted &&
+                      report_sim(&quiet, player, search->subject.guest, finding->path,
+                                 finding->page) == EXIT_DONE;
 
     if (is_written && raft_guest_is_interrupted) { /* The page may show only a part of the run. */
         (void)unlink(finding->page);
@@ -190,7 +103,7 @@ static void write_story(const struct sim_search *search, bool has_names,
            search->words);
     FILE *out = has_names ? fopen(finding->path, "wxe") : NULL;
     if (out != NULL) {
-        sim_print_lines(out, "# ", search->worst.text, 1);
+        sim_print_lines(out, "# ", search->tally.worst.text, 1);
         (void)fprintf(out, "# %.400s\n%s", finding->again, finding->story);
     }
 
@@ -224,38 +137,42 @@ static void save(const struct sim_search *search, double play_seconds, struct si
     write_story(search, has_names, finding);
 }
 
-/* story: NULL = that of the seed. A finding that does not repeat becomes SIM_REFUSED. */
+/* story: NULL = that of the seed. A finding that does not repeat becomes RAFT_SEARCH_REFUSED. */
 static void shrink_and_save(struct sim_search *search, const char *story,
                             struct sim_finding *finding)
 {
-    struct sim_run *worst = &search->worst;
-    double begin = sim_report_clock();
+    struct raft_search_run *worst = &search->tally.worst;
+    double begin = raft_search_clock();
     double seconds = search->shrink_seconds > 0 ? search->shrink_seconds : SHRINK_SECONDS;
-    struct shrinking shrinking = {.search = search, .end = begin + seconds};
+    struct raft_search_shrinking shrinking = {.subject = &search->subject,
+                                              .run = worst,
+                                              .end = begin + seconds,
+                                              .is_exact = search->tally.keeps_going,
+                                              .listener = search->listener};
 
     say(search->call,
-        search->failed_without_faults ? "the run without faults fails"
-                                      : "seed %" PRIu64
-                                        " fails; shrinking its story for at most %g s",
+        search->survey.has_failed ? "the run without faults fails"
+                                  : "seed %" PRIu64 " fails; shrinking its story for at most %g s",
         worst->seed, (double)(uint64_t)(seconds * MS_PER_S + 0.5) / MS_PER_S);
 
-    char *seed_story = story == NULL ? sim_write_seed(search, worst->seed) : NULL;
-    shrinking.play_seconds = worst->seconds;
+    char *seed_story =
+        story == NULL ? raft_search_write_seed(&search->subject, &search->plan, worst->seed) : NULL;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
-    bool may_be_cut = search->time != 0 && raft_guest_is_interrupted;
+    bool may_be_cut = search->plan.duration != 0 && raft_guest_is_interrupted;
     if (seed_story != NULL && !may_be_cut) {
         story = seed_story;
     }
 
     bool has_story = story != NULL && story[0] != '\0';
-    if (has_story && shrink(&shrinking, story, finding)) {
+    if (has_story && shrink(search, &shrinking, story, finding)) {
         save(search, shrinking.play_seconds, finding);
         search->has_page |= finding->page[0] != '\0';
     } else if (has_story) {
-        const struct sim_run seen = *worst;
-        if (seen.verdict != SIM_REFUSED) {
-            *worst = (struct sim_run){.seed = seen.seed, .verdict = SIM_REFUSED};
-            append(worst->text, sizeof worst->text, SIM_UNREPEATABLE "\nseen once: %s", seen.text);
+        const struct raft_search_run seen = *worst;
+        if (seen.verdict != RAFT_SEARCH_REFUSED) {
+            *worst = (struct raft_search_run){.seed = seen.seed, .verdict = RAFT_SEARCH_REFUSED};
+            append(worst->text, sizeof worst->text, RAFT_SEARCH_UNREPEATABLE "\nseen once: %s",
+                   seen.text);
         }
         free(finding->story);
         finding->story = NULL;
@@ -268,8 +185,9 @@ static void shrink_and_save(struct sim_search *search, const char *story,
  * user trace that. story: NULL = that of the seed. */
 static void save_unshrunk(struct sim_search *search, const char *story, struct sim_finding *finding)
 {
-    finding->story =
-        story != NULL ? raft_strdup(story) : sim_write_seed(search, search->worst.seed);
+    finding->story = story != NULL ? raft_strdup(story)
+                                   : raft_search_write_seed(&search->subject, &search->plan,
+                                                            search->tally.worst.seed);
     write_story(search, choose_names(search, finding), finding);
 
     finding->page[0] = '\0';
@@ -279,55 +197,57 @@ static void save_unshrunk(struct sim_search *search, const char *story, struct s
 
 static bool can_shrink(const struct sim_search *search)
 {
-    if (!sim_is_finding(search->worst.verdict) || search->is_interrupted) {
+    if (!raft_search_is_finding(search->tally.worst.verdict) || search->is_interrupted) {
         return false;
     }
 
     /* Our Raft runs in this process, so a replay of its crash would end raftctl. */
-    return search->guest != NULL || search->worst.verdict != SIM_CRASHED;
+    return search->subject.guest != NULL || search->tally.worst.verdict != RAFT_SEARCH_CRASHED;
 }
 
 /* If most runs have held, the search passes, and its summary names those that were cut short. */
 static bool have_most_held(const struct sim_search *search)
 {
-    return !search->lacks_first_seed && search->verdicts[SIM_HELD] >= search->verdicts[SIM_CUT];
+    return !search->tally.lacks_first_seed &&
+           search->tally.verdicts[RAFT_SEARCH_HELD] >= search->tally.verdicts[RAFT_SEARCH_CUT];
 }
 
 /* A program whose elections were not seen may have no Raft at all, and must not pass. */
 static void refuse_pass_without_election(struct sim_search *search)
 {
-    struct sim_run *worst = &search->worst;
-    if (worst->verdict != SIM_HELD || search->counts.elections != 0) {
+    struct raft_search_run *worst = &search->tally.worst;
+    if (worst->verdict != RAFT_SEARCH_HELD || search->tally.counts.elections != 0) {
         return;
     }
 
-    worst->verdict = SIM_UNSEEN;
+    worst->verdict = RAFT_SEARCH_UNSEEN;
     append(worst->text, sizeof worst->text,
            "no election was seen in the messages, so only the responses were checked, not the Raft "
            "invariants; see %s",
-           sim_find_help(search));
+           raft_search_find_help(&search->subject));
 }
 
 void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding)
 {
-    *finding = (struct sim_finding){.found_after = sim_report_clock() - search->begin};
+    *finding = (struct sim_finding){.found_after = raft_search_clock() - search->tally.begin};
     (void)fflush(stdout); /* The seeds that have failed come first. */
 
     /* Ctrl-C ends only the shrinking: the story is still saved. */
-    const struct sigaction action = {.sa_handler = sim_note_interrupt, .sa_flags = SA_RESTART};
+    const struct sigaction action = {.sa_handler = raft_search_note_interrupt,
+                                     .sa_flags = SA_RESTART};
     (void)sigaction(SIGINT, &action, NULL);
 
-    struct sim_run *worst = &search->worst;
+    struct raft_search_run *worst = &search->tally.worst;
     if (can_shrink(search)) {
         shrink_and_save(search, story, finding);
     } else if (worst->has_hit_limit && !search->is_interrupted) {
         save_unshrunk(search, story, finding);
-    } else if (worst->verdict == SIM_CUT && have_most_held(search)) {
-        *worst = (struct sim_run){.seed = worst->seed, .verdict = SIM_HELD};
+    } else if (worst->verdict == RAFT_SEARCH_CUT && have_most_held(search)) {
+        *worst = (struct raft_search_run){.seed = worst->seed, .verdict = RAFT_SEARCH_HELD};
     }
 
     search->is_interrupted = raft_guest_is_interrupted;
-    if (search->guest != NULL && !search->is_interrupted) {
+    if (search->subject.guest != NULL && !search->is_interrupted) {
         refuse_pass_without_election(search);
     }
 }

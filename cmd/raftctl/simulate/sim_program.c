@@ -188,7 +188,7 @@ static int read_plan(struct sim_search *search)
     plan->snapshot_every = (uint32_t)options_number(&call->options, "snapshot-every", 0);
     plan->draws_four = plan->draws_five = !options_given(&call->options, "nodes");
     plan->draws_service = options_given(&call->options, "lab");
-    plan->has_cas = !has_program(call); /* sim_first_runs() asks a program. */
+    plan->has_cas = !has_program(call); /* The survey asks a program. */
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
@@ -201,12 +201,12 @@ static int read_plan(struct sim_search *search)
 
     plan->cuts_power = plan->tears_writes || (list.named.kinds & RAFT_FAULT_BIT(POWER)) != 0;
     /* The files of a lab are written by our Persister, so a cut would test only that. */
-    search->may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 && has_program(call) &&
-                            !options_given(&call->options, "lab");
+    search->survey.may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 &&
+                                   has_program(call) && !options_given(&call->options, "lab");
 
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
-    search->time = options_number(&call->options, "time", 0) * US_PER_MS;
+    search->plan.duration = options_number(&call->options, "time", 0) * US_PER_MS;
 
     /* 0 seconds would mean the default, so --shrink 0 becomes one microsecond. */
     if (options_given(&call->options, "shrink")) {
@@ -234,8 +234,8 @@ static int read_plan(struct sim_search *search)
         raft_check_text(without, plan->without, sizeof plan->without);
     }
 
-    if (!raft_program_names_add(&search->names, options_text(&call->options, "fields", ""), wrong,
-                                sizeof wrong)) {
+    if (!raft_program_names_add(&search->subject.names, options_text(&call->options, "fields", ""),
+                                wrong, sizeof wrong)) {
         return complain(call, EXIT_USAGE, "--fields: %s", wrong);
     }
 
@@ -245,11 +245,12 @@ static int read_plan(struct sim_search *search)
 /* -- the program ------------------------------------------------------------------------------- */
 
 /* Ends a search that could not begin. */
-static void end_unstarted(struct sim_search *search, enum sim_verdict verdict, const char *text)
+static void end_unstarted(struct sim_search *search, enum raft_search_verdict verdict,
+                          const char *text)
 {
-    search->begin = sim_report_clock();
-    search->worst.verdict = verdict;
-    append(search->worst.text, sizeof search->worst.text, "%s", text);
+    search->tally.begin = raft_search_clock();
+    search->tally.worst.verdict = verdict;
+    append(search->tally.worst.text, sizeof search->tally.worst.text, "%s", text);
     sim_print_unstarted(search);
 }
 
@@ -271,13 +272,13 @@ static int open_program(struct sim_search *search)
     }
 
     if (code != EXIT_DONE) {
-        end_unstarted(search, SIM_FAILED, "the lab solution failed to build");
+        end_unstarted(search, RAFT_SEARCH_FAILED, "the lab solution failed to build");
     } else {
         if (search->spec != NULL) {
             sim_prepare_spec(search, &end);
         } else {
             const char *folder = options_text(options, "folder", NULL);
-            search->program = raft_virtual_prepare(
+            search->subject.program = raft_virtual_prepare(
                 &(struct raft_virtual_options){
                     .argv = argv, .folder = folder, .watcher = &search->watcher},
                 &end);
@@ -285,23 +286,24 @@ static int open_program(struct sim_search *search)
 
         /* The program runs in turns with this process, which is faster on one core. */
         int core = sched_getcpu();
-        sim_pin(core > 0 ? (size_t)core : 0);
-        search->guest = search->program != NULL ? sim_open_guest(search, &end) : NULL;
+        raft_search_pin(core > 0 ? (size_t)core : 0);
+        search->subject.guest =
+            search->subject.program != NULL ? raft_search_open_guest(&search->subject, &end) : NULL;
     }
 
     free((void *)argv);
-    if (code != EXIT_DONE || search->guest != NULL) {
+    if (code != EXIT_DONE || search->subject.guest != NULL) {
         return code;
     }
 
     search->lacks_placeholders = end.cause == RAFT_VIRTUAL_SOCKETS &&
                                  (search->spec == NULL || !raft_spec_has_recipe(search->spec));
-    search->worst.has_written_link = end.cause == RAFT_VIRTUAL_LINK;
+    search->tally.worst.has_written_link = end.cause == RAFT_VIRTUAL_LINK;
 
     /* These causes say that it cannot run in virtual time; the others are failures. */
     bool is_refused = end.cause >= RAFT_VIRTUAL_OVERWORKED && end.cause < RAFT_VIRTUAL_NO_PROGRAM;
-    end_unstarted(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
-    return sim_refuse(search, is_refused ? SIM_REFUSED : SIM_FAILED, end.text);
+    end_unstarted(search, is_refused ? RAFT_SEARCH_REFUSED : RAFT_SEARCH_FAILED, end.text);
+    return sim_refuse(search, is_refused ? RAFT_SEARCH_REFUSED : RAFT_SEARCH_FAILED, end.text);
 }
 
 /* -- what is played ---------------------------------------------------------------------------- */
@@ -311,28 +313,28 @@ static int open_program(struct sim_search *search)
  * that is no finding. */
 static void try_other_seeds(struct sim_search *search, const char *story, FILE *out)
 {
-    const struct sim_run first = search->worst;
-    struct sim_run run = first;
-    while (!sim_is_finding(run.verdict) && search->seed_offset + 1 < first.tries) {
+    const struct raft_search_run first = search->tally.worst;
+    struct raft_search_run run = first;
+    while (!raft_search_is_finding(run.verdict) && search->subject.seed_offset + 1 < first.tries) {
         char text[64] = "";
-        search->seed_offset++;
-        append(text, sizeof text, "passed; trying seed %u of %u", search->seed_offset + 1,
+        search->subject.seed_offset++;
+        append(text, sizeof text, "passed; trying seed %u of %u", search->subject.seed_offset + 1,
                first.tries);
-        sim_show_progress(search, text);
+        raft_search_show_progress(&search->listener, text);
 
-        sim_play(search, story, NULL, &run);
-        if (run.verdict == SIM_HELD || sim_is_finding(run.verdict)) {
-            sim_count(search, &run);
+        raft_search_play(&search->subject, story, NULL, &run);
+        if (run.verdict == RAFT_SEARCH_HELD || raft_search_is_finding(run.verdict)) {
+            raft_search_count(&search->tally, &run);
         }
     }
 
-    sim_show_progress(search, "");
-    if (sim_is_finding(run.verdict)) {
+    raft_search_show_progress(&search->listener, "");
+    if (raft_search_is_finding(run.verdict)) {
         say(search->call, "the story passes with seed=%" PRIu64 ", but not with seed=%" PRIu64 "%s",
             first.seed, run.seed, out != NULL ? ":" : "");
 
         /* That try was silent. It is played again for its trace. */
-        sim_play(search, story, out, &run);
+        raft_search_play(&search->subject, story, out, &run);
         (void)fflush(stdout);
     }
 }
@@ -341,16 +343,16 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
  * program may do nothing at all, or the story may allow no election. */
 static void demand_election(struct sim_search *search)
 {
-    struct sim_run run;
+    struct raft_search_run run;
     char text[sizeof run.text] = "";
     char story[64] = "";
     append(story, sizeof story, "nodes %u\nstart all\nuntil lead within=60s\n", search->plan.nodes);
-    sim_play(search, story, NULL, &run);
+    raft_search_play(&search->subject, story, NULL, &run);
     if (run.counts.elections != 0) {
         return;
     }
 
-    if (run.checker[0] != '\0' && run.verdict != SIM_NOT_LIVE) {
+    if (run.checker[0] != '\0' && run.verdict != RAFT_SEARCH_NOT_LIVE) {
         append(text, sizeof text,
                "no election was seen in the story, and a run without faults ended before an "
                "election: %.*s",
@@ -359,21 +361,21 @@ static void demand_election(struct sim_search *search)
         append(text, sizeof text,
                "no election was seen in the messages, neither in the story nor in a run without "
                "faults; see %s",
-               sim_find_help(search));
+               raft_search_find_help(&search->subject));
     }
 
-    if (search->worst.tries > 1) { /* The story has tries=K. */
-        search->worst.verdict = SIM_UNSEEN;
-        append(search->worst.text, sizeof search->worst.text, "%s", text);
+    if (search->tally.worst.tries > 1) { /* The story has tries=K. */
+        search->tally.worst.verdict = RAFT_SEARCH_UNSEEN;
+        append(search->tally.worst.text, sizeof search->tally.worst.text, "%s", text);
     } else { /* A story of the user may test an earlier step. */
         call_warn(search->call, "%s", text);
     }
 }
 
 /* A story goes on after such a step, so it may pass without having tested anything. */
-static void note_misses(const struct sim_search *search, const struct sim_run *run)
+static void note_misses(const struct sim_search *search, const struct raft_search_run *run)
 {
-    if (run->misses == 0 || sim_is_finding(run->verdict)) {
+    if (run->misses == 0 || raft_search_is_finding(run->verdict)) {
         return;
     }
     say(search->call,
@@ -381,7 +383,7 @@ static void note_misses(const struct sim_search *search, const struct sim_run *r
         run->misses, raft_plural(run->misses));
 
     /* The waits of these steps are multiples of T, whose default suits the built-in nodes. */
-    if (search->has_timing && run->election_timeout < search->plan.election_timeout) {
+    if (search->survey.has_timing && run->election_timeout < search->plan.election_timeout) {
         say(search->call,
             "the story assumes a shorter election timeout than the recipe has; put T=%" PRIu64
             "ms into its nodes line",
@@ -393,18 +395,18 @@ static void note_misses(const struct sim_search *search, const struct sim_run *r
 static int shrink_story(struct sim_search *search, const char *story, const char *name)
 {
     struct sim_finding finding;
-    char *steps = raft_hunt_strip(story, search->worst.seed);
+    char *steps = raft_hunt_strip(story, search->tally.worst.seed);
     if (steps == NULL) {
         return complain(search->call, EXIT_USAGE,
                         "%s: --shrink needs a story that begins with a nodes line", name);
     }
 
     /* The story now names the seed that has failed, and its lines have other numbers. */
-    double begin = sim_report_clock();
-    search->seed_offset = 0;
-    search->is_examined = false;
-    sim_play(search, steps, NULL, &search->worst);
-    search->worst.seconds = sim_report_clock() - begin;
+    double begin = raft_search_clock();
+    search->subject.seed_offset = 0;
+    search->subject.is_examined = false;
+    raft_search_play(&search->subject, steps, NULL, &search->tally.worst);
+    search->tally.worst.seconds = raft_search_clock() - begin;
 
     sim_settle(search, steps, &finding);
     finding.found_after = 0; /* There was no search. */
@@ -414,20 +416,21 @@ static int shrink_story(struct sim_search *search, const char *story, const char
     return code;
 }
 
-/* Plays a story, and leaves its verdict in search->worst. out gets the trace; it may be NULL. */
+/* Plays a story, and leaves its verdict in search->tally.worst. out gets the trace; it may be NULL.
+ */
 static void judge_story(struct sim_search *search, const char *story, FILE *out)
 {
-    struct sim_run run;
-    sim_play(search, story, out, &run);
+    struct raft_search_run run;
+    raft_search_play(&search->subject, story, out, &run);
     (void)fflush(stdout); /* The messages follow the trace that they are about. */
-    sim_print_notices(search);
+    raft_search_tell_notices(&search->subject, &search->listener);
     note_misses(search, &run);
-    sim_count(search, &run);
+    raft_search_count(&search->tally, &run);
 
-    if (run.verdict == SIM_HELD) {
+    if (run.verdict == RAFT_SEARCH_HELD) {
         try_other_seeds(search, story, out);
     }
-    if (search->worst.verdict == SIM_HELD && search->counts.elections == 0) {
+    if (search->tally.worst.verdict == RAFT_SEARCH_HELD && search->tally.counts.elections == 0) {
         demand_election(search);
     }
 }
@@ -436,14 +439,14 @@ static void judge_story(struct sim_search *search, const char *story, FILE *out)
 static int open_judged(struct sim_search *search, const char *story, const char *name)
 {
     const struct call *call = search->call;
-    int code = sim_open_story(call, story, name, search->guest);
+    int code = sim_open_story(call, story, name, search->subject.guest);
     return sim_is_saved(call) ? sim_conclude_saved(call, sim_exit_code(search), code) : code;
 }
 
 static int run_story(struct sim_search *search, const char *name)
 {
     char *story = NULL;
-    search->is_examined = true;
+    search->subject.is_examined = true;
 
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
@@ -457,12 +460,12 @@ static int run_story(struct sim_search *search, const char *name)
         judge_story(search, story, out);
 
         sim_warn_unchecked(search);
-        if (shrinks && sim_is_finding(search->worst.verdict)) {
+        if (shrinks && raft_search_is_finding(search->tally.worst.verdict)) {
             code = shrink_story(search, story, name);
         } else {
             code = sim_print_story_result(search, name, NULL);
         }
-        sim_warn_always(search->call, search->worst.unchecked);
+        sim_warn_always(search->call, search->tally.worst.unchecked);
     }
 
     free(story);
@@ -474,16 +477,16 @@ static int run_story(struct sim_search *search, const char *name)
 static int conclude_groups(struct sim_search *search)
 {
     struct raft_json *findings = raft_json_array();
-    struct sim_run worst = {.verdict = SIM_HELD};
+    struct raft_search_run worst = {.verdict = RAFT_SEARCH_HELD};
     size_t place = 0;
 
-    for (uint32_t i = 0; i < search->groups_count; i++) {
-        const struct sim_group *group = &search->groups[i];
+    for (uint32_t i = 0; i < search->tally.groups_count; i++) {
+        const struct raft_search_group *group = &search->tally.groups[i];
         struct sim_finding finding;
-        raft_json_free(&search->details.exchange);
-        search->details = (struct sim_details){.causes = ""};
-        search->is_examined = false;
-        search->worst = group->first;
+        raft_json_free(&search->subject.details.exchange);
+        search->subject.details = (struct raft_search_details){.causes = ""};
+        search->subject.is_examined = false;
+        search->tally.worst = group->first;
 
         sim_settle(search, NULL, &finding);
         finding.found_after = group->found_after;
@@ -491,13 +494,13 @@ static int conclude_groups(struct sim_search *search)
         raft_json_add(findings, NULL, sim_report_finding(search, &finding));
         free(finding.story);
 
-        if (sim_rank(search->worst.verdict) > sim_rank(worst.verdict)) {
-            worst = search->worst;
+        if (raft_search_rank(search->tally.worst.verdict) > raft_search_rank(worst.verdict)) {
+            worst = search->tally.worst;
             place = i;
         }
     }
 
-    search->worst = worst;
+    search->tally.worst = worst;
     return sim_print_findings(search, findings, place);
 }
 
@@ -513,7 +516,7 @@ static int conclude_worst(struct sim_search *search, const char *story)
 
 int sim_conclude(struct sim_search *search, const char *story)
 {
-    bool has_groups = story == NULL && search->groups_count > 0;
+    bool has_groups = story == NULL && search->tally.groups_count > 0;
     int code = has_groups ? conclude_groups(search) : conclude_worst(search, story);
     sim_offer_recipe(search);
     return code;
@@ -523,12 +526,13 @@ static int run_seed(struct sim_search *search, uint64_t seed)
 {
     const struct call *call = search->call;
     FILE *trace = call->json ? stderr : stdout;
-    struct sim_run run;
+    struct raft_search_run run;
     char name[32] = "";
     char *story =
-        sim_play_seed(search, seed, options_given(&call->options, "trace") ? trace : NULL, &run);
+        raft_search_play_seed(&search->subject, &search->plan, seed,
+                              options_given(&call->options, "trace") ? trace : NULL, &run);
     append(name, sizeof name, "seed %" PRIu64, seed);
-    sim_count(search, &run);
+    raft_search_count(&search->tally, &run);
 
     /* The trace was printed above, so the shrunk story does not print another one. */
     search->is_traced = true;
@@ -538,19 +542,46 @@ static int run_seed(struct sim_search *search, uint64_t seed)
     return code;
 }
 
+/* Tries a program without faults. Returns true if the search can begin. */
+static bool survey_program(struct sim_search *search)
+{
+    struct raft_search_survey *survey = &search->survey;
+    uint64_t ms = options_number(&search->call->options, "for", 0);
+    survey->seconds =
+        (unsigned)((ms > SIM_FOR_DEFAULT_MS && ms < INT_MAX ? ms : SIM_FOR_DEFAULT_MS) / MS_PER_S);
+    survey->has_own_members =
+        search->subject.server != NULL && !raft_recipe_passes_members(search->spec);
+    survey->listener = search->listener;
+
+    bool had_unclear_index = raft_program_from_zero(&search->subject.names, "unknown");
+    bool can_begin =
+        raft_search_survey_run(&search->subject, &search->plan, survey, &search->tally);
+
+    /* The printed commands must pass on what the survey has learnt. */
+    if (!had_unclear_index && raft_program_from_zero(&search->subject.names, "unknown")) {
+        sim_name_program(search);
+    }
+
+    if (can_begin && search->call->verbose) {
+        say(search->call, "%s: election timeout %" PRIu64 " ms, heartbeat %" PRIu64 " ms",
+            survey->has_measured ? "measured" : "assumed",
+            search->plan.election_timeout / US_PER_MS, search->plan.heartbeat / US_PER_MS);
+    }
+    return can_begin;
+}
+
 static int run_seeds(struct sim_search *search)
 {
     const struct options *options = &search->call->options;
     const char *range = options_text(options, "seeds", NULL);
     uint64_t first = options_number(options, "seed", raft_random_system() >> 32);
     uint64_t last = first + UINT32_MAX;
-    char first_story[256];
     if (range != NULL && !sim_parse_range(range, &first, &last)) {
         return complain(search->call, EXIT_USAGE, "--seeds expects a range A..B, not %s", range);
     }
 
-    if (search->guest != NULL && !sim_first_runs(search, first_story, sizeof first_story)) {
-        return sim_conclude(search, first_story);
+    if (search->subject.guest != NULL && !survey_program(search)) {
+        return sim_conclude(search, search->survey.story);
     }
     search->watcher.note = NULL; /* The nodes have all that they need. */
 
@@ -559,12 +590,20 @@ static int run_seeds(struct sim_search *search)
     }
 
     uint64_t ms = options_number(options, "for", range != NULL ? 0 : SIM_FOR_DEFAULT_MS);
-    raft_virtual_allow_skipping(search->program, true);
+    struct raft_search_job job = {.first = first,
+                                  .count = last - first + 1,
+                                  .cores = search->cores,
+                                  .listener = search->listener};
 
     /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
-    sim_play_seeds(search, first, last - first + 1,
-                   range != NULL && ms == 0 ? 0 : ((double)ms + 1e-3) / MS_PER_S);
-    raft_virtual_allow_skipping(search->program, false);
+    if (range == NULL || ms != 0) {
+        job.seconds = ((double)ms + 1e-3) / MS_PER_S;
+    }
+
+    raft_virtual_allow_skipping(search->subject.program, true);
+    raft_search_play_seeds(&search->subject, &search->plan, &job, &search->tally);
+    search->is_interrupted = raft_guest_is_interrupted;
+    raft_virtual_allow_skipping(search->subject.program, false);
     return sim_conclude(search, NULL);
 }
 
@@ -585,7 +624,10 @@ int sim_search_run(struct call *call)
     struct sim_search *search = raft_calloc(1, sizeof *search);
     search->call = call;
     search->is_search = story == NULL;
-    search->keeps_going = options_given(&call->options, "keep-going");
+    search->tally.keeps_going = options_given(&call->options, "keep-going");
+    search->subject.is_lab = options_given(&call->options, "lab");
+    search->subject.traces_messages = options_given(&call->options, "trace");
+    sim_listen(search);
     if (sched_getaffinity(0, sizeof search->cores, &search->cores) != 0) {
         CPU_SET(0, &search->cores);
     }
@@ -602,20 +644,20 @@ int sim_search_run(struct call *call)
         code = open_program(search);
     }
 
-    search->begin = sim_report_clock();
+    search->tally.begin = raft_search_clock();
     if (code == EXIT_DONE) {
         code = story != NULL ? run_story(search, story) : run_seeds(search);
     }
 
-    raft_guest_close(&search->guest);
-    if (search->server != NULL) {
-        raft_guest_server_release(&search->server);
+    raft_guest_close(&search->subject.guest);
+    if (search->subject.server != NULL) {
+        raft_guest_server_release(&search->subject.server);
     } else {
-        raft_virtual_release(&search->program);
+        raft_virtual_release(&search->subject.program);
     }
 
     free(search->spec);
-    raft_json_free(&search->details.exchange);
+    raft_json_free(&search->subject.details.exchange);
     free(search);
     return code;
 }

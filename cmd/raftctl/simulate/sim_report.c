@@ -3,7 +3,6 @@
  * Prints the result of one trial or of a range of seeds, as text or JSON.
  */
 #include "simulate/sim_report.h"
-#include "base/clock.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -20,11 +19,6 @@ static void print_failure(const struct raft_sim_trial *trial, const struct raft_
 static struct raft_json *describe(const struct raft_sim_trial *trial,
                                   const struct raft_sim_result *result, const char *choices);
 static void add_counts(struct raft_json *json, const struct raft_sim_counts *counts);
-
-double sim_report_clock(void)
-{
-    return (double)raft_clock_ns() / 1e9;
-}
 
 bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last)
 {

@@ -39,9 +39,6 @@ bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last);
 /* Returns the exit code for a verdict. */
 int sim_report_exit(enum raft_sim_verdict verdict);
 
-/* Returns the seconds of a monotonic clock, to measure the speed of a run. */
-double sim_report_clock(void);
-
 /* -- sim_crash.c: runs that end in a failed assertion -------------------------------------------*/
 
 /* Minimises the recording. Writes the choice log to the file, and the child's trace to FILE.txt.

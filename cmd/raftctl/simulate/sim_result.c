@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Prints the result of a search or of a program's story, as text or JSON, and gives its exit code.
- * search->worst is the run that is reported.
+ * search->tally.worst is the run that is reported.
  */
 #include <inttypes.h>
 #include <signal.h>
@@ -22,9 +22,14 @@ static const struct {
     const char *word;
     int code;
 } verdicts[] = {
-#define X(name, json, word, code) {json, word, EXIT_##code},
-    SIM_VERDICTS(X)
-#undef X
+    [RAFT_SEARCH_HELD] = {"held", "passed", EXIT_DONE},
+    [RAFT_SEARCH_CUT] = {"inconclusive", "cut short", EXIT_INCONCLUSIVE},
+    [RAFT_SEARCH_UNSAFE] = {"unsafe", "UNSAFE", EXIT_VIOLATED},
+    [RAFT_SEARCH_NOT_LIVE] = {"not live", "NOT LIVE", EXIT_NOT_LIVE},
+    [RAFT_SEARCH_CRASHED] = {"crashed", "CRASHED", EXIT_CRASHED},
+    [RAFT_SEARCH_UNSEEN] = {"inconclusive", "no Raft", EXIT_INCONCLUSIVE},
+    [RAFT_SEARCH_REFUSED] = {"inconclusive", "refused", EXIT_INCONCLUSIVE},
+    [RAFT_SEARCH_FAILED] = {"failed", "failed", EXIT_FALSE},
 };
 
 static const struct sim_finding no_finding;
@@ -72,7 +77,7 @@ static void hint_at_files(const struct sim_search *search, const char *errors)
     }
 }
 
-int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const char *text)
+int sim_refuse(const struct sim_search *search, enum raft_search_verdict verdict, const char *text)
 {
     int bytes = (int)strcspn(text, "\n");
     const char *fields = options_text(&search->call->options, "fields", NULL);
@@ -84,17 +89,18 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
     }
 
     /* Its nodes would compete for the same ports, or be too few, in real time too. */
-    if (search->lacks_placeholders || search->lacks_nodes) {
+    if (search->lacks_placeholders || search->survey.lacks_nodes) {
         return code;
     }
 
     /* Real time would not help, and would let the nodes write into the project. */
-    if (search->refuses_votes || search->worst.has_written_link) {
+    if (search->survey.refuses_votes || search->tally.worst.has_written_link) {
         return code;
     }
 
-    bool is_inconclusive = verdict == SIM_REFUSED || verdict == SIM_CUT;
-    bool has_no_leader = is_inconclusive && search->guest != NULL && search->counts.elections == 0;
+    bool is_inconclusive = verdict == RAFT_SEARCH_REFUSED || verdict == RAFT_SEARCH_CUT;
+    bool has_no_leader =
+        is_inconclusive && search->subject.guest != NULL && search->tally.counts.elections == 0;
     if (has_no_leader && link_hint_print(&search->links, "", "", stderr) &&
         link_hint_has_missed(&search->links)) {
         return code;
@@ -107,13 +113,13 @@ int sim_refuse(const struct sim_search *search, enum sim_verdict verdict, const 
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
                       fields != NULL ? " (with program_fields in a cluster file)" : "");
-    } else if (verdict == SIM_FAILED || text[bytes] != '\0') {
+    } else if (verdict == RAFT_SEARCH_FAILED || text[bytes] != '\0') {
         hint_at_files(search, text);
     }
     return code;
 }
 
-void sim_print_run(const struct sim_run *run)
+void sim_print_run(const struct raft_search_run *run)
 {
     printf("seed %" PRIu64 ": %s  %.1f s, %" PRIu64 " messages, hash %016" PRIx64 "%s", run->seed,
            verdicts[run->verdict].word, (double)run->counts.time / 1e6, run->counts.packets,
@@ -126,7 +132,7 @@ void sim_print_run(const struct sim_run *run)
             append(checks, sizeof checks, " %s", raft_live_name(check));
         }
     }
-    if (run->verdict == SIM_HELD && checks[0] != '\0') {
+    if (run->verdict == RAFT_SEARCH_HELD && checks[0] != '\0') {
         printf("  not checked:%s\n", checks);
     }
 }
@@ -135,15 +141,17 @@ void sim_print_run(const struct sim_run *run)
 static const struct raft_guest_report *find_report(const struct sim_search *search)
 {
     static const struct raft_guest_report none;
-    bool has_one = search->guest != NULL && sim_is_finding(search->worst.verdict);
-    return has_one && !search->is_interrupted ? raft_guest_report(search->guest) : &none;
+    bool has_one =
+        search->subject.guest != NULL && raft_search_is_finding(search->tally.worst.verdict);
+    return has_one && !search->is_interrupted ? raft_guest_report(search->subject.guest) : &none;
 }
 
 /* Returns the array of the messages that show the finding, or NULL. */
 static const struct raft_json *find_proof(const struct sim_search *search)
 {
-    return search->worst.verdict == SIM_NOT_LIVE ? search->details.exchange
-                                                 : find_report(search)->verdict.messages;
+    return search->tally.worst.verdict == RAFT_SEARCH_NOT_LIVE
+               ? search->subject.details.exchange
+               : find_report(search)->verdict.messages;
 }
 
 /* The files of a lab are those of our Persister, which syncs all that it has saved. */
@@ -158,7 +166,7 @@ static const char *find_crashes(const struct sim_search *search)
 }
 
 /* Has a node broken a rule about what a restart must keep? Rules count from 1 here. */
-static bool has_lost_state(const struct sim_run *run)
+static bool has_lost_state(const struct raft_search_run *run)
 {
     return run->rule != 0 && run->rule != 1 + RAFT_PROGRAM_RULE_LOG_CUT &&
            raft_adapter_rule(run->rule - 1)->check == RAFT_LIVE_PROMISES;
@@ -166,25 +174,25 @@ static bool has_lost_state(const struct sim_run *run)
 
 static struct sim_clues gather_clues(const struct sim_search *search)
 {
-    const struct sim_run *run = &search->worst;
+    const struct raft_search_run *run = &search->tally.worst;
     const struct raft_guest_report *report = find_report(search);
     struct sim_clues clues = {
-        .is_silent = run->verdict == SIM_NOT_LIVE && search->server == NULL &&
-                     raft_guest_is_silent(search->guest),
-        .is_server = search->server != NULL,
+        .is_silent = run->verdict == RAFT_SEARCH_NOT_LIVE && search->subject.server == NULL &&
+                     raft_guest_is_silent(search->subject.guest),
+        .is_server = search->subject.server != NULL,
         .has_wrong_answer = run->subject == RAFT_CHECK_ANSWERS,
         .has_lost_state = has_lost_state(run),
         .has_ended_in_restart = report->has_ended_in_restart,
-        .has_file = search->has_file || raft_guest_has_file(search->guest),
+        .has_file = search->survey.has_file || raft_guest_has_file(search->subject.guest),
         .has_crashed_in_save = find_crashes(search)[0] != '\0',
         .has_lost_data = find_losses(search)[0] != '\0',
         .has_logged_read = report->has_logged_read,
     };
 
-    if (search->failed_without_faults && run->verdict == SIM_NOT_LIVE) {
-        clues.missing_step = search->missing_step;
+    if (search->survey.has_failed && run->verdict == RAFT_SEARCH_NOT_LIVE) {
+        clues.missing_step = search->survey.missing_step;
     }
-    if (search->failed_without_faults && run->verdict == SIM_CRASHED) {
+    if (search->survey.has_failed && run->verdict == RAFT_SEARCH_CRASHED) {
         clues.lacks_input_file = strcasestr(report->errors, "no such file") != NULL;
     }
     return clues;
@@ -193,15 +201,15 @@ static struct sim_clues gather_clues(const struct sim_search *search)
 /* Returns whether the finding is a failure to get going, and not one under faults. */
 static bool may_miss_files(const struct sim_search *search)
 {
-    if (search->guest == NULL) {
+    if (search->subject.guest == NULL) {
         return false;
     }
 
     /* Nodes without their list of peers may each serve alone, and so contradict each other. */
-    if (search->counts.elections == 0) {
+    if (search->tally.counts.elections == 0) {
         return true;
     }
-    return search->failed_without_faults && search->worst.verdict == SIM_CRASHED;
+    return search->survey.has_failed && search->tally.worst.verdict == RAFT_SEARCH_CRASHED;
 }
 
 static void print_finding(const struct sim_search *search, const struct sim_finding *finding)
@@ -210,11 +218,11 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     const struct raft_json *messages = find_proof(search);
     char head[64] = "";
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
-           verdicts[search->worst.verdict].word, finding->found_after);
-    sim_print_lines(stdout, head, search->worst.text, 1);
+           verdicts[search->tally.worst.verdict].word, finding->found_after);
+    sim_print_lines(stdout, head, search->tally.worst.text, 1);
 
     /* A crash inside a save explains only lost state, or a finding without a rule of its own. */
-    if (search->worst.rule == 0 || has_lost_state(&search->worst)) {
+    if (search->tally.worst.rule == 0 || has_lost_state(&search->tally.worst)) {
         sim_print_lines(stdout, "  crash:   ", find_crashes(search), UINT32_MAX);
     }
 
@@ -222,12 +230,12 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     if (report->verdict.rule != NULL) {
         sim_print_lines(stdout, "  rule:    ", report->verdict.rule, 1);
     }
-    sim_print_lines(stdout, "  causes:  ", search->details.causes, ERROR_LINES);
+    sim_print_lines(stdout, "  causes:  ", search->subject.details.causes, ERROR_LINES);
     for (size_t i = 0; i < raft_json_count(messages); i++) {
         sim_print_lines(stdout, "  message: ", raft_json_string_at(messages, i), 1);
     }
-    sim_print_lines(stdout, "  node:    ", search->details.nodes, ERROR_LINES);
-    sim_print_lines(stdout, "  stack:   ", search->details.stacks, ERROR_LINES);
+    sim_print_lines(stdout, "  node:    ", search->subject.details.nodes, ERROR_LINES);
+    sim_print_lines(stdout, "  stack:   ", search->subject.details.stacks, ERROR_LINES);
     sim_print_lines(stdout, "  stderr:  ", report->errors, ERROR_LINES);
 
     bool has_hint = may_miss_files(search) && hint_at_project(search, report->errors, stdout);
@@ -235,7 +243,7 @@ static void print_finding(const struct sim_search *search, const struct sim_find
         return;
     }
 
-    if (search->guest != NULL) {
+    if (search->subject.guest != NULL) {
         struct sim_clues clues = gather_clues(search);
         clues.lacks_input_file &= !has_hint;
         sim_print_hints(&clues, finding->story);
@@ -255,7 +263,7 @@ static void add_text(struct raft_json *json, const char *key, const char *text)
 }
 
 static void add_unfinished(struct raft_json *list, const struct sim_search *search,
-                           const struct sim_unfinished *seeds)
+                           const struct raft_search_unfinished *seeds)
 {
     for (uint32_t i = 0; i < seeds->count; i++) {
         struct raft_json *seed = raft_json_add_object(list, NULL);
@@ -274,23 +282,23 @@ static struct raft_json *describe_finding(const struct sim_search *search,
 
     /* A run that held is no pass after an interruption, a doubt, or a wipe that ended its checks.
      */
-    bool is_unchecked = search->worst.unchecked[0] != '\0';
-    bool is_unsure =
-        search->worst.verdict == SIM_HELD && (is_unchecked || sim_exit_code(search) != EXIT_DONE);
-    enum sim_verdict verdict = is_unsure ? SIM_CUT : search->worst.verdict;
+    bool is_unchecked = search->tally.worst.unchecked[0] != '\0';
+    bool is_unsure = search->tally.worst.verdict == RAFT_SEARCH_HELD &&
+                     (is_unchecked || sim_exit_code(search) != EXIT_DONE);
+    enum raft_search_verdict verdict = is_unsure ? RAFT_SEARCH_CUT : search->tally.worst.verdict;
     raft_json_add_string(json, "verdict", verdicts[verdict].json);
 
-    add_text(json, "checker", search->worst.checker);
-    add_text(json, "broken", search->worst.text);
+    add_text(json, "checker", search->tally.worst.checker);
+    add_text(json, "broken", search->tally.worst.text);
     add_text(json, "rule", report->verdict.rule);
-    add_text(json, "causes", search->details.causes);
+    add_text(json, "causes", search->subject.details.causes);
     raft_note_add_messages(json, find_proof(search));
-    add_text(json, "stacks", search->details.stacks);
+    add_text(json, "stacks", search->subject.details.stacks);
     add_text(json, "stderr", report->errors);
     add_text(json, "crashed_at", find_crashes(search));
     add_text(json, "lost", find_losses(search));
 
-    sim_report_add_seed(json, "seed", search->worst.seed);
+    sim_report_add_seed(json, "seed", search->tally.worst.seed);
     raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);
     add_text(json, "story", finding->path);
     add_text(json, "page", finding->page);
@@ -324,8 +332,8 @@ static void copy_finding(struct raft_json *json, const struct raft_json *finding
 static void print_object_of(const struct sim_search *search, struct raft_json *findings,
                             const struct raft_json *worst, double found_after)
 {
-    const struct sim_counts *counts = &search->counts;
-    bool is_unchecked = search->worst.unchecked[0] != '\0';
+    const struct raft_search_counts *counts = &search->tally.counts;
+    bool is_unchecked = search->tally.worst.unchecked[0] != '\0';
     struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
 
     char subject[RAFT_SPEC_PROGRAM_BYTES];
@@ -334,9 +342,9 @@ static void print_object_of(const struct sim_search *search, struct raft_json *f
     copy_finding(json, worst);
 
     raft_json_add_count(json, "runs", counts->runs);
-    raft_json_add_count(json, "held", is_unchecked ? 0 : search->verdicts[SIM_HELD]);
+    raft_json_add_count(json, "held", is_unchecked ? 0 : search->tally.verdicts[RAFT_SEARCH_HELD]);
     raft_json_add_number(json, "virtual_seconds", (double)counts->time / 1e6);
-    raft_json_add_number(json, "seconds", sim_report_clock() - search->begin);
+    raft_json_add_number(json, "seconds", raft_search_clock() - search->tally.begin);
     raft_json_add_number(json, "search_seconds", found_after);
     raft_json_add_count(json, "requests", counts->requests);
     raft_json_add_count(json, "writes_kept", counts->kept);
@@ -347,8 +355,8 @@ static void print_object_of(const struct sim_search *search, struct raft_json *f
     raft_json_add_count(json, "power_cuts", counts->cuts);
     sim_report_add_hash(json, counts->hash);
 
-    add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->cut_off);
-    add_unfinished(raft_json_add_array(json, "cut_short"), search, &search->cut_short);
+    add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->tally.cut_off);
+    add_unfinished(raft_json_add_array(json, "cut_short"), search, &search->tally.cut_short);
     raft_json_add(json, "not_checked", sim_list_unchecked(search, true));
     raft_json_add(json, "doubts", sim_list_doubts(search));
     const struct coverage coverage = sim_coverage(search);
@@ -363,7 +371,7 @@ static void print_json(const struct sim_search *search, const struct sim_finding
 {
     struct raft_json *findings = raft_json_array();
     struct raft_json *worst = describe_finding(search, finding);
-    if (sim_is_finding(search->worst.verdict)) {
+    if (raft_search_is_finding(search->tally.worst.verdict)) {
         raft_json_add(findings, NULL, describe_finding(search, finding));
     }
 
@@ -381,7 +389,7 @@ void sim_print_unstarted(const struct sim_search *search)
 /* Says why there is no verdict, and how to play that run again. */
 static void print_no_verdict(const struct sim_search *search, const struct sim_finding *finding)
 {
-    const struct sim_run *worst = &search->worst;
+    const struct raft_search_run *worst = &search->tally.worst;
     (void)sim_refuse(search, worst->verdict, worst->text);
 
     if (finding->path[0] != '\0') {
@@ -389,7 +397,7 @@ static void print_no_verdict(const struct sim_search *search, const struct sim_f
     }
 
     /* Neither the run without faults nor a lack of elections belongs to one seed. */
-    if (search->failed_without_faults || worst->verdict == SIM_UNSEEN) {
+    if (search->survey.has_failed || worst->verdict == RAFT_SEARCH_UNSEEN) {
         return;
     }
 
@@ -407,26 +415,26 @@ int sim_exit_code(const struct sim_search *search)
 
     char doubts[200] = "";
     sim_name_doubts(search, doubts, sizeof doubts);
-    if (search->worst.verdict == SIM_HELD && doubts[0] != '\0') {
+    if (search->tally.worst.verdict == RAFT_SEARCH_HELD && doubts[0] != '\0') {
         return EXIT_INCONCLUSIVE;
     }
-    return verdicts[search->worst.verdict].code;
+    return verdicts[search->tally.worst.verdict].code;
 }
 
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding)
 {
-    enum sim_verdict verdict = search->worst.verdict;
+    enum raft_search_verdict verdict = search->tally.worst.verdict;
     sim_print_doubts(search);
 
     if (search->call->json) {
         print_json(search, finding);
-    } else if (sim_is_finding(verdict)) {
+    } else if (raft_search_is_finding(verdict)) {
         print_finding(search, finding);
     }
 
-    if (verdict != SIM_HELD && !sim_is_finding(verdict)) {
+    if (verdict != RAFT_SEARCH_HELD && !raft_search_is_finding(verdict)) {
         print_no_verdict(search, finding);
-    } else if (!search->call->json && !search->failed_without_faults) {
+    } else if (!search->call->json && !search->survey.has_failed) {
         sim_print_summary(search);
     } else if (!search->call->json) {
         sim_print_subject(search);
@@ -438,11 +446,11 @@ int sim_print_result(const struct sim_search *search, const struct sim_finding *
 struct raft_json *sim_report_finding(const struct sim_search *search,
                                      const struct sim_finding *finding)
 {
-    if (!sim_is_finding(search->worst.verdict)) {
+    if (!raft_search_is_finding(search->tally.worst.verdict)) {
         print_no_verdict(search, finding);
     } else if (!search->call->json) {
         char command[2 * PATH_MAX];
-        sim_write_command(search, search->worst.seed, command, sizeof command);
+        sim_write_command(search, search->tally.worst.seed, command, sizeof command);
         print_finding(search, finding);
         sim_print_lines(stdout, "Again: ", finding->path[0] == '\0' ? command : "", 1);
         printf("Seen in %" PRIu64 " run%s.\n\n", finding->runs, raft_plural(finding->runs));
@@ -452,15 +460,15 @@ struct raft_json *sim_report_finding(const struct sim_search *search,
 
 int sim_print_findings(const struct sim_search *search, struct raft_json *findings, size_t worst)
 {
-    if (search->ungrouped > 0) {
+    if (search->tally.ungrouped > 0) {
         call_warn(search->call,
                   "%" PRIu64 " more runs failed in other ways; only %d findings are reported",
-                  search->ungrouped, SIM_GROUPS_MAX);
+                  search->tally.ungrouped, RAFT_SEARCH_GROUPS_MAX);
     }
 
     if (search->call->json) {
         print_object_of(search, findings, raft_json_at(findings, worst),
-                        search->groups[worst].found_after);
+                        search->tally.groups[worst].found_after);
     } else {
         raft_json_free(&findings);
         sim_print_doubts(search);
@@ -472,7 +480,7 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
 int sim_print_story_result(const struct sim_search *search, const char *name,
                            const struct sim_finding *finding)
 {
-    const struct sim_run *run = &search->worst;
+    const struct raft_search_run *run = &search->tally.worst;
     if (finding == NULL) {
         finding = &no_finding;
     }
@@ -483,26 +491,26 @@ int sim_print_story_result(const struct sim_search *search, const char *name,
 
     if (search->call->json) {
         print_json(search, finding);
-    } else if (sim_is_finding(run->verdict)) {
+    } else if (raft_search_is_finding(run->verdict)) {
         print_finding(search, finding);
         sim_print_subject(search);
-    } else if (run->verdict == SIM_HELD && run->unchecked[0] != '\0') {
+    } else if (run->verdict == RAFT_SEARCH_HELD && run->unchecked[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s before wipe", name);
-    } else if (run->verdict == SIM_HELD && doubts[0] != '\0') {
+    } else if (run->verdict == RAFT_SEARCH_HELD && doubts[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s%s", name, doubts);
-    } else if (run->verdict == SIM_HELD) {
+    } else if (run->verdict == RAFT_SEARCH_HELD) {
         say(search->call, "no finding in %s", name);
         say(search->call,
             "it passed with %" PRIu64
             " seed%s, but different timing can hide a bug; search again: raftctl sim%s",
-            search->counts.runs, raft_plural(search->counts.runs), search->words);
+            search->tally.counts.runs, raft_plural(search->tally.counts.runs), search->words);
     }
 
-    if (run->verdict == SIM_FAILED && run->checker[0] == '\0') {
+    if (run->verdict == RAFT_SEARCH_FAILED && run->checker[0] == '\0') {
         return complain(search->call, EXIT_FALSE, "%s:%u: %s", name, run->line, run->text);
     }
 
-    return run->verdict == SIM_HELD || sim_is_finding(run->verdict)
+    return run->verdict == RAFT_SEARCH_HELD || raft_search_is_finding(run->verdict)
                ? sim_exit_code(search)
                : sim_refuse(search, run->verdict, run->text);
 }

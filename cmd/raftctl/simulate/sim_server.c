@@ -121,8 +121,8 @@ static void complete_plan(struct sim_search *search, uint32_t given)
     }
 
     /* A node that the file does not have would have perfect links. */
-    raft_spec_topology(spec, &search->topology);
-    if (search->topology.count > 0) {
+    raft_spec_topology(spec, &search->subject.topology);
+    if (search->subject.topology.count > 0) {
         plan->draws_four = plan->draws_five = false;
     }
 
@@ -140,7 +140,7 @@ static void complete_plan(struct sim_search *search, uint32_t given)
     plan->has_sockets = true;
     plan->draws_snapshots = false;
 
-    search->has_timing = (given & RAFT_SPEC_GIVEN_TIMING) != 0;
+    search->survey.has_timing = (given & RAFT_SPEC_GIVEN_TIMING) != 0;
     if (spec->election_timeout != 0) {
         plan->election_timeout = spec->election_timeout;
         plan->heartbeat = spec->heartbeat_interval;
@@ -170,7 +170,7 @@ static void plan_own_raft(struct sim_search *search)
     plan->has_cas = true;
     plan->election_timeout = search->spec->election_timeout;
     plan->heartbeat = search->spec->heartbeat_interval;
-    search->may_cut_power = false;
+    search->survey.may_cut_power = false;
 
     free(search->spec);
     search->spec = NULL;
@@ -197,8 +197,9 @@ void sim_read_spec(struct sim_search *search)
         return;
     }
 
-    search->names = (struct raft_program_names){0};
-    if (!raft_program_names_add(&search->names, search->spec->program_fields, why, sizeof why)) {
+    search->subject.names = (struct raft_program_names){0};
+    if (!raft_program_names_add(&search->subject.names, search->spec->program_fields, why,
+                                sizeof why)) {
         fatal(search->call, EXIT_USAGE, "program_fields: %s", why);
     }
 }
@@ -217,7 +218,7 @@ static void prepare_stdio_node(struct sim_search *search, struct raft_virtual_en
             .folder = keep_unless_empty(search->spec->program_folder),
             .links = &search->spec->project_links,
             .watcher = &search->watcher};
-        search->program = raft_virtual_prepare(&options, end);
+        search->subject.program = raft_virtual_prepare(&options, end);
     }
     raft_words_finish(&words);
 }
@@ -245,9 +246,9 @@ void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end)
         return;
     }
 
-    search->server = raft_guest_server_prepare(search->spec, &search->watcher, end);
-    if (search->server != NULL) {
-        search->program = raft_guest_server_program(search->server);
+    search->subject.server = raft_guest_server_prepare(search->spec, &search->watcher, end);
+    if (search->subject.server != NULL) {
+        search->subject.program = raft_guest_server_program(search->subject.server);
         search->plan.has_setup = sim_abilities(search)->has_setup;
         search->plan.has_snapshot = sim_abilities(search)->has_snapshot;
         search->plan.has_transfer = sim_abilities(search)->has_transfer;

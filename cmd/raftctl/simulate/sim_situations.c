@@ -25,19 +25,19 @@ static bool is_counted(const struct sim_search *search, enum raft_hunt_situation
 
 static bool is_rare(const struct sim_search *search, enum raft_hunt_situation situation)
 {
-    uint64_t reached = search->reached[situation];
+    uint64_t reached = search->tally.reached[situation];
     return is_counted(search, situation) &&
-           (reached == 0 || reached * RARE_SHARE < search->planned[situation]);
+           (reached == 0 || reached * RARE_SHARE < search->tally.planned[situation]);
 }
 
 static void print_situation(const struct sim_search *search, enum raft_hunt_situation situation)
 {
-    uint64_t planned = search->planned[situation];
+    uint64_t planned = search->tally.planned[situation];
     if (planned == 0) {
         printf("%s (in no story)", situations[situation].words);
     } else {
         printf("%s (in %" PRIu64 " of %" PRIu64 " run%s)", situations[situation].words,
-               search->reached[situation], planned, raft_plural(planned));
+               search->tally.reached[situation], planned, raft_plural(planned));
     }
 }
 
@@ -47,7 +47,7 @@ static void print_rare(const struct sim_search *search)
     uint32_t count = 0;
     for (unsigned pass = 0; pass < 2; pass++) {
         for (enum raft_hunt_situation i = 0; i < RAFT_HUNT_SITUATION_COUNT; i++) {
-            bool has_failed = search->planned[i] > 0;
+            bool has_failed = search->tally.planned[i] > 0;
             if (!is_rare(search, i) || has_failed != (pass == 0) || count++ >= NAMED_MAX) {
                 continue;
             }
@@ -70,7 +70,7 @@ void sim_print_situations(const struct sim_search *search)
     for (enum raft_hunt_situation i = 0; i < RAFT_HUNT_SITUATION_COUNT; i++) {
         if (is_counted(search, i)) {
             counted++;
-            reached += search->reached[i] > 0 ? 1 : 0;
+            reached += search->tally.reached[i] > 0 ? 1 : 0;
         }
     }
     if (counted == 0) {
@@ -104,8 +104,8 @@ void sim_add_situations(const struct sim_search *search, struct raft_json *json)
         struct raft_json *item = raft_json_add_object(list, NULL);
         raft_json_add_string(item, "name", situations[i].key);
         raft_json_add_string(item, "title", situations[i].words);
-        raft_json_add_count(item, "planned", search->planned[i]);
-        raft_json_add_count(item, "reached", search->reached[i]);
+        raft_json_add_count(item, "planned", search->tally.planned[i]);
+        raft_json_add_count(item, "reached", search->tally.reached[i]);
         raft_json_add_bool(item, "rare", is_rare(search, i));
     }
 }

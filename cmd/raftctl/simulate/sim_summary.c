@@ -21,18 +21,18 @@ static void add_item(const struct unchecked_list *list, const char *what, const 
 }
 
 /* Appends the seeds that could not make a check, unless no seed could. */
-static void name_seeds(const struct sim_search *search, const struct sim_unread *unread, char *text,
-                       size_t bytes)
+static void name_seeds(const struct sim_search *search, const struct raft_search_unread *unread,
+                       char *text, size_t bytes)
 {
-    if (unread->runs == search->counts.runs) {
+    if (unread->runs == search->tally.counts.runs) {
         return;
     }
 
-    for (uint64_t i = 0; i < unread->runs && i < SIM_SEEDS_NAMED; i++) {
+    for (uint64_t i = 0; i < unread->runs && i < RAFT_SEARCH_SEEDS_NAMED; i++) {
         append(text, bytes, "%s %" PRIu64, i == 0 ? "; seeds:" : ",", unread->seeds[i]);
     }
-    if (unread->runs > SIM_SEEDS_NAMED) {
-        append(text, bytes, " and %" PRIu64 " more", unread->runs - SIM_SEEDS_NAMED);
+    if (unread->runs > RAFT_SEARCH_SEEDS_NAMED) {
+        append(text, bytes, " and %" PRIu64 " more", unread->runs - RAFT_SEARCH_SEEDS_NAMED);
     }
 }
 
@@ -42,10 +42,10 @@ static void count_rules(const struct unchecked_list *list, const struct sim_sear
     uint32_t never = 0;
     uint32_t sometimes = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        uint64_t runs = search->unread[check].runs;
-        if (runs > 0 && runs < search->counts.runs) {
+        uint64_t runs = search->tally.unread[check].runs;
+        if (runs > 0 && runs < search->tally.counts.runs) {
             sometimes++;
-        } else if (search->unchecked[check][0] != '\0') {
+        } else if (search->tally.unchecked[check][0] != '\0') {
             never++;
         }
     }
@@ -72,16 +72,16 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *why = search->unchecked[check];
+        const char *why = search->tally.unchecked[check];
         if (why[0] == '\0') {
             continue;
         }
 
         raft_text_join(text, sizeof text, ", ", "%s", raft_live_name(check));
-        if (check + 1 == RAFT_LIVE_COUNT || strcmp(why, search->unchecked[check + 1]) != 0) {
+        if (check + 1 == RAFT_LIVE_COUNT || strcmp(why, search->tally.unchecked[check + 1]) != 0) {
             char reason[2 * RAFT_LIVE_WHY_BYTES] = "";
             append(reason, sizeof reason, "%s", why);
-            name_seeds(search, &search->unread[check], reason, sizeof reason);
+            name_seeds(search, &search->tally.unread[check], reason, sizeof reason);
             add_item(list, text, reason);
             text[0] = '\0';
         }
@@ -90,18 +90,18 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
 
 static bool lacks_requests(const struct sim_search *search)
 {
-    return search->server != NULL && sim_abilities(search)->no_requests[0] != '\0';
+    return search->subject.server != NULL && sim_abilities(search)->no_requests[0] != '\0';
 }
 
 static void add_reads(const struct unchecked_list *list, const struct sim_search *search)
 {
-    const struct sim_counts *counts = &search->counts;
+    const struct raft_search_counts *counts = &search->tally.counts;
     if (sim_lacks_reads(search)) {
         add_item(list, "linearizability and lost writes", "the recipe has no get step");
         return;
     }
 
-    if (search->server != NULL && sim_abilities(search)->has_stale_reads) {
+    if (search->subject.server != NULL && sim_abilities(search)->has_stale_reads) {
         add_item(list, "stale reads", "the recipe does not have reads: linearizable");
     }
 
@@ -116,15 +116,16 @@ static void add_reads(const struct unchecked_list *list, const struct sim_search
 
 static void add_ends(const struct unchecked_list *list, const struct sim_search *search)
 {
-    const struct sim_counts *counts = &search->counts;
+    const struct raft_search_counts *counts = &search->tally.counts;
     char text[100];
-    if (search->verdicts[SIM_CUT] > 0) {
+    if (search->tally.verdicts[RAFT_SEARCH_CUT] > 0) {
         (void)snprintf(text, sizeof text, "the ends of %" PRIu64 " runs that needed too much work",
-                       search->verdicts[SIM_CUT]);
+                       search->tally.verdicts[RAFT_SEARCH_CUT]);
         add_item(list, text, NULL);
     }
 
-    if (search->worst.unchecked[0] != '\0') { /* In a program's story only a wipe ends checks. */
+    if (search->tally.worst.unchecked[0] !=
+        '\0') { /* In a program's story only a wipe ends checks. */
         add_item(list, "safety after wipe", NULL);
     }
 
@@ -142,9 +143,10 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
 
 static void add_skipped(const struct unchecked_list *list, const struct sim_search *search)
 {
-    char why[2 * SIM_SKIPPED_BYTES] = "";
+    char why[2 * RAFT_SEARCH_SKIPPED_BYTES] = "";
     const char *end;
-    for (const char *line = search->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+    for (const char *line = search->tally.skipped; (end = strchr(line, '\n')) != NULL;
+         line = end + 1) {
         raft_text_join(why, sizeof why, "; ", "%.*s", (int)(end - line), line);
     }
 
@@ -161,7 +163,7 @@ static void add_size(const struct unchecked_list *list, const struct sim_search 
     bool is_drawn = nodes == 4 ? search->plan.draws_four : search->plan.draws_five;
     if (failure[0] != '\0') {
         add_item(list, name, failure);
-    } else if (is_drawn && (search->counts.sizes >> nodes & 1) == 0 && search->is_search) {
+    } else if (is_drawn && (search->tally.counts.sizes >> nodes & 1) == 0 && search->is_search) {
         add_item(list, name, "no seed selected this size");
     }
 }
@@ -173,14 +175,15 @@ static void add_cas(const struct unchecked_list *list, const struct sim_search *
         return;
     }
 
-    if (search->server != NULL && sim_abilities(search)->no_cas[0] != '\0') {
+    if (search->subject.server != NULL && sim_abilities(search)->no_cas[0] != '\0') {
         add_item(list, "cas", sim_abilities(search)->no_cas);
-    } else if (is_left_out && search->cas_crash[0] != '\0') {
-        add_item(list, list->has_reasons ? "cas" : "cas (a node crashes at it)", search->cas_crash);
-    } else if (is_left_out && search->server == NULL) {
+    } else if (is_left_out && search->survey.cas_crash[0] != '\0') {
+        add_item(list, list->has_reasons ? "cas" : "cas (a node crashes at it)",
+                 search->survey.cas_crash);
+    } else if (is_left_out && search->subject.server == NULL) {
         add_item(list, list->has_reasons ? "cas" : "cas (the program lacks it)",
                  "the program does not answer it with cas_ok or error 22");
-    } else if (!search->has_cas) {
+    } else if (!search->tally.has_cas) {
         add_item(list, "cas", "none got a result");
     }
 }
@@ -188,7 +191,7 @@ static void add_cas(const struct unchecked_list *list, const struct sim_search *
 /* Returns whether it is unknown if the nodes have taken, or installed, a snapshot. */
 static bool is_unknown(const struct sim_search *search, enum raft_situation situation)
 {
-    if (sim_sees_snapshots(search) || search->counts.situations[situation] > 0) {
+    if (sim_sees_snapshots(search) || search->tally.counts.situations[situation] > 0) {
         return false;
     }
     return situation == RAFT_SITUATION_SNAPSHOT_INSTALLED || !sim_abilities(search)->has_snapshot;
@@ -211,7 +214,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     uint64_t impossible = search->named_faults & ~raft_hunt_possible_faults(&search->plan);
     uint64_t left_out = sim_omitted_faults(search) | impossible;
     char text[400] = "the faults ";
-    if (search->counts.runs == 0) {
+    if (search->tally.counts.runs == 0) {
         add_item(&list, "all rules and answers (no run of the search has ended)", NULL);
         return list.texts;
     }
@@ -225,22 +228,22 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, text, NULL);
     }
 
-    add_size(&list, search, 5, search->without_five);
-    add_size(&list, search, 4, search->without_four);
+    add_size(&list, search, 5, search->survey.without_five);
+    add_size(&list, search, 4, search->survey.without_four);
     add_rules(&list, search);
     add_ends(&list, search);
     add_skipped(&list, search);
 
-    if (search->unchecked_files[0] != '\0') {
-        (void)snprintf(text, sizeof text, "the syncs of %s", search->unchecked_files);
+    if (search->tally.unchecked_files[0] != '\0') {
+        (void)snprintf(text, sizeof text, "the syncs of %s", search->tally.unchecked_files);
         add_item(&list, text, NULL);
     }
 
-    if (search->guest != NULL && search->lacks_absent && !lacks_requests(search) &&
+    if (search->subject.guest != NULL && search->survey.lacks_absent && !lacks_requests(search) &&
         !sim_lacks_reads(search)) {
         add_item(&list, "reads of a missing key",
-                 search->server != NULL ? "no response matched the recipe's missing rule"
-                                        : "none was answered with error 20");
+                 search->subject.server != NULL ? "no response matched the recipe's missing rule"
+                                                : "none was answered with error 20");
     }
 
     if (options_given(&search->call->options, "lab")) {
@@ -248,7 +251,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
                  "time, number and size of calls, size of the log");
         add_item(&list, "Kill(), the term from Start()", NULL);
     }
-    if (search->plan.draws_service && search->counts.slow == 0) {
+    if (search->plan.draws_service && search->tally.counts.slow == 0) {
         add_item(&list, "a slow service", "no run had service=slow");
     }
 
@@ -261,14 +264,14 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, "membership changes", "a search does not try them");
     }
 
-    if (search->guest != NULL) {
+    if (search->subject.guest != NULL) {
         add_cas(&list, search);
         add_item(&list,
                  has_reasons ? "races between threads that make no system call" : "data races",
                  NULL);
     }
-    if (search->guest != NULL && search->counts.cuts == 0 && search->unchecked_files[0] == '\0' &&
-        !options_given(&search->call->options, "lab")) {
+    if (search->subject.guest != NULL && search->tally.counts.cuts == 0 &&
+        search->tally.unchecked_files[0] == '\0' && !options_given(&search->call->options, "lab")) {
         add_item(&list, has_reasons ? "a missing fsync" : "fsync", "no power was cut");
     }
 
@@ -277,13 +280,13 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
 
 static const char *explain_no_snapshot(const struct sim_search *search)
 {
-    if (search->guest == NULL) {
+    if (search->subject.guest == NULL) {
         return "search longer";
     }
-    if (search->server != NULL && sim_abilities(search)->has_snapshot) {
+    if (search->subject.server != NULL && sim_abilities(search)->has_snapshot) {
         return "the recipe's snapshot step never succeeded, or no story had it";
     }
-    if (search->server != NULL) {
+    if (search->subject.server != NULL) {
         return "none was seen; add a snapshot step to the recipe";
     }
     if (options_given(&search->call->options, "lab")) {
@@ -294,13 +297,13 @@ static const char *explain_no_snapshot(const struct sim_search *search)
 
 static const char *explain_no_install(const struct sim_search *search)
 {
-    if (search->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
+    if (search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
         return explain_no_snapshot(search);
     }
-    if (search->guest == NULL) {
+    if (search->subject.guest == NULL) {
         return "a follower must fall behind a snapshot: search longer, with all faults";
     }
-    if (search->server != NULL) {
+    if (search->subject.server != NULL) {
         return "none was seen: search longer, with a server that discards most of its log at a "
                "snapshot";
     }
@@ -310,7 +313,7 @@ static const char *explain_no_install(const struct sim_search *search)
 
 struct coverage sim_coverage(const struct sim_search *search)
 {
-    const struct sim_counts *counts = &search->counts;
+    const struct raft_search_counts *counts = &search->tally.counts;
     struct coverage coverage = {.counts = {0}};
     const char **advice = coverage.advice;
     memcpy(coverage.counts, counts->situations, sizeof coverage.counts);
@@ -321,12 +324,12 @@ struct coverage sim_coverage(const struct sim_search *search)
     if (!is_unknown(search, RAFT_SITUATION_SNAPSHOT_INSTALLED)) {
         advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     }
-    if (search->guest == NULL) {
+    if (search->subject.guest == NULL) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
 
     /* The votes of a socket server are not probed. */
-    if (search->server == NULL) {
+    if (search->subject.server == NULL) {
         advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
             search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
     }
@@ -341,7 +344,7 @@ struct coverage sim_coverage(const struct sim_search *search)
 
 static void print_checked(const struct sim_search *search)
 {
-    const struct sim_counts *counts = &search->counts;
+    const struct raft_search_counts *counts = &search->tally.counts;
     bool is_verbose = search->call->verbose;
     struct raft_json *unchecked = sim_list_unchecked(search, is_verbose);
     size_t count = raft_json_count(unchecked);
@@ -378,7 +381,7 @@ static void print_checked(const struct sim_search *search)
 /* Prints " 3", " 3 or 5" or " 3, 4 or 5". */
 static void print_sizes(const struct sim_search *search)
 {
-    uint64_t left = search->counts.sizes;
+    uint64_t left = search->tally.counts.sizes;
     if (left == 0) {
         left = UINT64_C(1) << search->plan.nodes;
     }
@@ -391,7 +394,7 @@ static void print_sizes(const struct sim_search *search)
 }
 
 static void print_unfinished(const struct sim_search *search, const char *title,
-                             const struct sim_unfinished *seeds)
+                             const struct raft_search_unfinished *seeds)
 {
     char command[2 * PATH_MAX];
     if (seeds->count == 0) {
@@ -418,7 +421,7 @@ static void print_count(uint64_t count, const char *one, const char *several)
 /* Prints the rest of the first line: " with 3 nodes: 4.5 virtual seconds in 0.2 s, ..". */
 static void print_totals(const struct sim_search *search)
 {
-    const struct sim_counts *counts = &search->counts;
+    const struct raft_search_counts *counts = &search->tally.counts;
     printf(" with");
     print_sizes(search);
     printf(" node%s: ", raft_plural(search->plan.nodes));
@@ -429,7 +432,7 @@ static void print_totals(const struct sim_search *search)
     } else {
         printf("%.1f virtual minutes", minutes);
     }
-    printf(" in %.1f s", sim_report_clock() - search->begin);
+    printf(" in %.1f s", raft_search_clock() - search->tally.begin);
 
     print_count(counts->requests, "request", "requests");
     print_count(counts->elections, "election", "elections");
@@ -453,12 +456,12 @@ static void print_totals(const struct sim_search *search)
 /* Says why the pass of a program proves less than it seems to. */
 static void print_caveats(const struct sim_search *search)
 {
-    if (!search->has_file) {
+    if (!search->survey.has_file) {
         puts("  but the nodes stored nothing in their data directories: a restart would lose all "
              "data");
     }
 
-    if (search->counts.runs < SIM_FEW_RUNS) {
+    if (search->tally.counts.runs < SIM_FEW_RUNS) {
         puts("  but little was tried: many bugs need hundreds of runs");
     }
 }
@@ -475,12 +478,13 @@ void sim_print_subject(const struct sim_search *search)
 
 void sim_print_summary(const struct sim_search *search)
 {
-    uint64_t runs = search->counts.runs;
-    uint64_t failed = runs - search->verdicts[SIM_HELD] - search->verdicts[SIM_CUT];
+    uint64_t runs = search->tally.counts.runs;
+    uint64_t failed =
+        runs - search->tally.verdicts[RAFT_SEARCH_HELD] - search->tally.verdicts[RAFT_SEARCH_CUT];
     if (failed > 0) {
-        if (search->groups_count > 0) {
-            printf("%u distinct finding%s. ", search->groups_count,
-                   raft_plural(search->groups_count));
+        if (search->tally.groups_count > 0) {
+            printf("%u distinct finding%s. ", search->tally.groups_count,
+                   raft_plural(search->tally.groups_count));
         }
         printf("%" PRIu64 " of %" PRIu64 " runs failed", failed, runs);
         print_totals(search);
@@ -493,13 +497,13 @@ void sim_print_summary(const struct sim_search *search)
     }
     printf("No finding in %" PRIu64 " run%s", runs, raft_plural(runs));
     print_totals(search);
-    if (search->guest != NULL) {
+    if (search->subject.guest != NULL) {
         print_caveats(search);
     }
 
     print_checked(search);
-    print_unfinished(search, "Cut short for too much work", &search->cut_short);
-    print_unfinished(search, "Cut off by --for", &search->cut_off);
+    print_unfinished(search, "Cut short for too much work", &search->tally.cut_short);
+    print_unfinished(search, "Cut off by --for", &search->tally.cut_off);
     sim_print_subject(search);
 
     if (options_given(&search->call->options, "report")) {

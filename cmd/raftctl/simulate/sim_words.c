@@ -57,7 +57,8 @@ void sim_name_program(struct sim_search *search)
 
     char fields[sizeof search->words] = "";
     append(fields, sizeof fields, "%s", options_text(options, "fields", ""));
-    if (raft_program_from_zero(&search->names, "unknown")) { /* A replay may not learn it. */
+    if (raft_program_from_zero(&search->subject.names,
+                               "unknown")) { /* A replay may not learn it. */
         raft_text_join(fields, sizeof fields, " ", "from_zero=unknown");
     }
 
@@ -107,8 +108,9 @@ void sim_write_command(const struct sim_search *search, uint64_t seed, char *tex
     static const char *const names[] = {"nodes", "time", "faults", "snapshot-every", "without"};
     const struct options *options = &search->call->options;
     /* Without a program, only --for asks for a search. */
-    const char *form = search->guest != NULL ? "raftctl sim --seed %" PRIu64
-                                             : "raftctl sim --for 1h --seeds %" PRIu64 "..%" PRIu64;
+    const char *form = search->subject.guest != NULL ? "raftctl sim --seed %" PRIu64
+                                                     : "raftctl sim --for 1h --seeds %" PRIu64
+                                                       "..%" PRIu64;
     text[0] = '\0';
     append(text, bytes, form, seed, seed);
 

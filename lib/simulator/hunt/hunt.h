@@ -42,6 +42,7 @@ struct raft_hunt_plan {
     uint64_t faults;            /* allowed ones: mask of 1 << enum raft_sim_fault */
     raft_time election_timeout; /* the shortest one of the nodes: T= of the story */
     raft_time heartbeat;        /* beat= of the story */
+    raft_time duration;         /* the player adds sequels until a run is this long */
     uint32_t snapshot_every;    /* snapshot= of the story; 0 = none */
     uint32_t snapshot_stagger;  /* stagger= of the story; 0 = all nodes have one interval */
     char without[256];          /* without= of the story; "" = all checkers run */

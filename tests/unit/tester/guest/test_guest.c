@@ -209,13 +209,13 @@ static void hints_fit_the_checker_and_the_steps(void **state)
     open_guest(":", ":");
     parse("");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct sim_run run = {.verdict = SIM_UNSAFE};
-        search = (struct sim_search){.call = &call, .guest = guest, .name = "my"};
+        struct raft_search_run run = {.verdict = RAFT_SEARCH_UNSAFE};
+        search = (struct sim_search){.call = &call, .subject.guest = guest, .name = "my"};
         append(run.checker, sizeof run.checker, "%s", rows[i][0]);
         run.subject =
             strcmp(rows[i][0], "linearizability") == 0 ? RAFT_CHECK_ANSWERS : RAFT_CHECK_SAFETY;
         run.rule = strcmp(rows[i][0], "promises") == 0 ? 1 + RAFT_PROGRAM_RULE_LOG_KEPT : 0;
-        sim_count(&search, &run);
+        raft_search_count(&search.tally, &run);
         (void)snprintf(text, sizeof text, "nodes 3\nstart all\n%s\n", rows[i][1]);
         raft_guest_is_interrupted = 1;
         output_begin();

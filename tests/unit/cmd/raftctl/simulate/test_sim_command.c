@@ -22,19 +22,27 @@ static void begin_search(const char *words)
                                  .plan = {.nodes = 3, .faults = RAFT_HUNT_FAULTS},
                                  .name = "my",
                                  .words = " -- x"};
-    search.begin = sim_report_clock();
+    search.tally.begin = raft_search_clock();
+    sim_listen(&search);
 }
 
-static void count(uint64_t seed, enum sim_verdict verdict)
+static void play_seeds(struct raft_search_job job)
 {
-    struct sim_run run = {
+    job.cores = search.cores;
+    job.listener = search.listener;
+    raft_search_play_seeds(&search.subject, &search.plan, &job, &search.tally);
+}
+
+static void count(uint64_t seed, enum raft_search_verdict verdict)
+{
+    struct raft_search_run run = {
         .seed = seed,
         .verdict = verdict,
         .text = "why",
         .counts = {
             .time = 1500000, .packets = 2, .elections = 3, .crashes = 4, .requests = 5, .hash = 6}};
-    run.text[verdict == SIM_HELD ? 0 : 3] = '\0';
-    sim_count(&search, &run);
+    run.text[verdict == RAFT_SEARCH_HELD ? 0 : 3] = '\0';
+    raft_search_count(&search.tally, &run);
 }
 
 static int conclude(const char *story)
@@ -48,16 +56,17 @@ static int conclude(const char *story)
 static void the_worst_run_with_the_lowest_seed_is_kept(void **state)
 {
     static const int ranks[] = {
-        [SIM_HELD] = 0,    [SIM_CUT] = 1,    [SIM_UNSAFE] = 4,  [SIM_NOT_LIVE] = 3,
-        [SIM_CRASHED] = 3, [SIM_UNSEEN] = 2, [SIM_REFUSED] = 2, [SIM_FAILED] = 2};
+        [RAFT_SEARCH_HELD] = 0,     [RAFT_SEARCH_CUT] = 1,     [RAFT_SEARCH_UNSAFE] = 4,
+        [RAFT_SEARCH_NOT_LIVE] = 3, [RAFT_SEARCH_CRASHED] = 3, [RAFT_SEARCH_UNSEEN] = 2,
+        [RAFT_SEARCH_REFUSED] = 2,  [RAFT_SEARCH_FAILED] = 2};
     (void)state;
-    for (enum sim_verdict low = SIM_HELD; low <= SIM_FAILED; low++) {
-        for (enum sim_verdict high = SIM_HELD; high <= SIM_FAILED; high++) {
+    for (enum raft_search_verdict low = RAFT_SEARCH_HELD; low <= RAFT_SEARCH_FAILED; low++) {
+        for (enum raft_search_verdict high = RAFT_SEARCH_HELD; high <= RAFT_SEARCH_FAILED; high++) {
             begin_search("");
             count(8, high);
             count(7, low);
             count(9, high);
-            assert_int_equal(search.worst.seed, ranks[low] >= ranks[high] ? 7 : 8);
+            assert_int_equal(search.tally.worst.seed, ranks[low] >= ranks[high] ? 7 : 8);
         }
     }
 }
@@ -65,28 +74,34 @@ static void the_worst_run_with_the_lowest_seed_is_kept(void **state)
 static void each_verdict_has_its_exit_code(void **state)
 {
     static const struct {
-        enum sim_verdict verdicts[3];
+        enum raft_search_verdict verdicts[3];
         int code;
         const char *json;
         const char *text;
     } rows[] = {
-        {{SIM_HELD, SIM_HELD, SIM_HELD},
+        {{RAFT_SEARCH_HELD, RAFT_SEARCH_HELD, RAFT_SEARCH_HELD},
          0,
          "'verdict':'held'",
          "No finding in 3 runs with 3 nodes: 4.5 virtual seconds in "},
-        {{SIM_HELD, SIM_HELD, SIM_CUT},
+        {{RAFT_SEARCH_HELD, RAFT_SEARCH_HELD, RAFT_SEARCH_CUT},
          0,
          "'not_checked':['the ends of 1 runs that needed too much work','lost writes (no write",
          " s, 15 requests, 9 elections, 12 crashes.\nNot tried: snapshots taken, snapshots "
          "installed (search longer)\nNot checked: the ends of 1 runs"},
-        {{SIM_HELD, SIM_CUT, SIM_CUT},
+        {{RAFT_SEARCH_HELD, RAFT_SEARCH_CUT, RAFT_SEARCH_CUT},
          11,
          "'verdict':'inconclusive'",
          "raftctl: sim: why\n  test it in real time: raftctl up 3 -d -- x && raftctl chaos\nthis "
          "run used --seed 2\n"},
-        {{SIM_HELD, SIM_HELD, SIM_REFUSED}, 11, "'verdict':'inconclusive'", "--seed 3\n"},
-        {{SIM_HELD, SIM_HELD, SIM_FAILED}, 1, "'verdict':'failed'", "raftctl: sim: why\n"},
-        {{SIM_CUT, SIM_CRASHED, SIM_HELD},
+        {{RAFT_SEARCH_HELD, RAFT_SEARCH_HELD, RAFT_SEARCH_REFUSED},
+         11,
+         "'verdict':'inconclusive'",
+         "--seed 3\n"},
+        {{RAFT_SEARCH_HELD, RAFT_SEARCH_HELD, RAFT_SEARCH_FAILED},
+         1,
+         "'verdict':'failed'",
+         "raftctl: sim: why\n"},
+        {{RAFT_SEARCH_CUT, RAFT_SEARCH_CRASHED, RAFT_SEARCH_HELD},
          13,
          "'verdict':'crashed','checker':null,'broken':'why'",
          "1 of 3 runs failed with"},
@@ -112,14 +127,14 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
     static const char *const reasons[] = {"b", "", "a", "c"};
     (void)state;
     begin_search("");
-    append(search.unchecked[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", "never");
+    append(search.tally.unchecked[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", "never");
     (void)conclude(NULL);
     expect_output("Not checked: all rules and answers (no run of the search has ended).");
     for (size_t i = 0; i < 4; i++) {
-        struct sim_run run = {.seed = i};
+        struct raft_search_run run = {.seed = i};
         append(run.unread[RAFT_LIVE_VOTES], RAFT_LIVE_WHY_BYTES, "%s", reasons[i]);
         append(run.unread[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", reasons[i]);
-        sim_count(&search, &run);
+        raft_search_count(&search.tally, &run);
     }
     assert_int_equal(conclude(NULL), 0);
     expect_output("Not checked: 1 rule of Raft; 1 rule of Raft in some runs; lost writes; "
@@ -134,14 +149,14 @@ static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
 {
     static const char story[] =
         "nodes 1\nstart all\nheal\nuntil commit\nput 1 7\nrun for 9ms\nheal\nverify\nkill n1\n";
-    struct sim_run run;
+    struct raft_search_run run;
     (void)state;
     for (int round = 0; round < 3; round++) {
         begin_search(round == 1 ? "--json" : "");
-        sim_play(&search, story, NULL, &run);
-        assert_true(run.verdict == SIM_UNSAFE && run.line == 8 && run.counts.requests == 1);
+        raft_search_play(&search.subject, story, NULL, &run);
+        assert_true(run.verdict == RAFT_SEARCH_UNSAFE && run.line == 8 && run.counts.requests == 1);
         run.rule = round == 2; /* No replay breaks this rule. */
-        sim_count(&search, &run);
+        raft_search_count(&search.tally, &run);
         assert_int_equal(conclude(story), round == 2 ? 11 : 10);
         static const char *const parts[] = {
             "steps show it: my.story\n    nodes 1\n    start all\n    until commit\n    put 1 7\n",
@@ -161,22 +176,22 @@ static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
 static void workers_play_each_seed_once(void **state)
 {
     uint64_t hash = 0;
-    struct sim_run run;
+    struct raft_search_run run;
     (void)state;
     begin_search("");
     search.plan = (struct raft_hunt_plan){
         .nodes = 1, .election_timeout = 100000, .heartbeat = 50000, .is_builtin_raft = true};
-    search.time = 3000000;
+    search.plan.duration = 3000000;
     assert_int_equal(sched_getaffinity(0, sizeof search.cores, &search.cores), 0);
     for (uint64_t seed = 5; seed < 8; seed++) {
-        free(sim_play_seed(&search, seed, NULL, &run));
-        assert_true(run.seed == seed && run.counts.time >= search.time);
+        free(raft_search_play_seed(&search.subject, &search.plan, seed, NULL, &run));
+        assert_true(run.seed == seed && run.counts.time >= search.plan.duration);
         hash += run.counts.hash;
     }
-    sim_play_seeds(&search, 5, 3, 0);
-    assert_int_equal(search.verdicts[SIM_HELD], 3);
-    assert_int_equal(search.counts.runs, 3);
-    assert_int_equal(search.counts.hash, hash);
+    play_seeds((struct raft_search_job){.first = 5, .count = 3});
+    assert_int_equal(search.tally.verdicts[RAFT_SEARCH_HELD], 3);
+    assert_int_equal(search.tally.counts.runs, 3);
+    assert_int_equal(search.tally.counts.hash, hash);
 }
 
 static void failed_trials_are_counted_and_described(void **state)
@@ -388,24 +403,29 @@ static void liveness_has_held_only_if_it_was_checked_for_each_cluster(void **sta
 /* The seeds of such a range never end, so only the limits can end these searches. */
 static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state)
 {
-    static const enum sim_verdict results[] = {SIM_UNSAFE, SIM_REFUSED, SIM_FAILED, SIM_HELD};
+    static const enum raft_search_verdict results[] = {RAFT_SEARCH_UNSAFE, RAFT_SEARCH_REFUSED,
+                                                       RAFT_SEARCH_FAILED, RAFT_SEARCH_HELD};
     (void)state;
     for (size_t i = 0; i < sizeof results / sizeof results[0]; i++) {
         begin_search("");
         search.plan = (struct raft_hunt_plan){
             .nodes = 1, .election_timeout = 100000, .heartbeat = 50000, .is_builtin_raft = true};
         CPU_SET((size_t)sched_getcpu(), &search.cores);
-        if (results[i] != SIM_HELD) {
+        if (results[i] != RAFT_SEARCH_HELD) {
             count(1, results[i]);
         }
-        sim_play_seeds(&search, 5, UINT32_MAX, results[i] == SIM_HELD ? 1e-6 : 1e6);
+        play_seeds(
+            (struct raft_search_job){.first = 5,
+                                     .count = UINT32_MAX,
+                                     .seconds = results[i] == RAFT_SEARCH_HELD ? 1e-6 : 1e6});
         /* At the time limit, the runs that a worker has finished meanwhile count too. */
-        assert_in_range(search.counts.runs, 1, results[i] == SIM_HELD ? UINT32_MAX - 1 : 1);
-        assert_int_equal(search.worst.verdict, results[i]);
-        assert_int_equal(search.cut_off.count, results[i] == SIM_HELD ? 1 : 0);
+        assert_in_range(search.tally.counts.runs, 1,
+                        results[i] == RAFT_SEARCH_HELD ? UINT32_MAX - 1 : 1);
+        assert_int_equal(search.tally.worst.verdict, results[i]);
+        assert_int_equal(search.tally.cut_off.count, results[i] == RAFT_SEARCH_HELD ? 1 : 0);
         assert_true(waitpid(-1, NULL, WNOHANG) < 0); /* No worker is left. */
     }
-    assert_int_equal(search.cut_off.list[0], 5 + search.counts.runs);
+    assert_int_equal(search.tally.cut_off.list[0], 5 + search.tally.counts.runs);
 }
 
 static void a_seed_that_does_not_end_is_named_with_its_command(void **state)
@@ -418,9 +438,9 @@ static void a_seed_that_does_not_end_is_named_with_its_command(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         begin_search(rows[i][0]);
-        count(1, SIM_HELD);
-        count(2, SIM_CUT);
-        search.cut_off = (struct sim_unfinished){2, {3, 4}};
+        count(1, RAFT_SEARCH_HELD);
+        count(2, RAFT_SEARCH_CUT);
+        search.tally.cut_off = (struct raft_search_unfinished){2, {3, 4}};
         assert_int_equal(conclude(NULL), 0);
         expect_output(rows[i][1]);
     }
@@ -439,10 +459,10 @@ static void a_first_seed_that_does_not_end_gives_no_verdict(void **state)
     (void)state;
     begin_search("");
     search.plan.nodes = 0; /* The writer of stories asserts that there is a node. */
-    search.grace_seconds = 0.001;
     CPU_SET((size_t)sched_getcpu(), &search.cores);
     raft_assert_hook former = raft_assert_set_hook(hang);
-    sim_play_seeds(&search, 5, 2, 1e-6);
+    play_seeds(
+        (struct raft_search_job){.first = 5, .count = 2, .seconds = 1e-6, .grace_seconds = 0.001});
     (void)raft_assert_set_hook(former);
     assert_int_equal(conclude(NULL), 11);
     expect_output("no verdict: the first seed did not finish within --for plus 0.001 s");
@@ -463,7 +483,7 @@ static void a_worker_that_dies_is_a_crash_of_its_seed(void **state)
     CPU_SET((size_t)sched_getcpu(), &search.cores);
     raft_assert_hook former = raft_assert_set_hook(end_silently);
     output_begin();
-    sim_play_seeds(&search, 5, 2, 0);
+    play_seeds((struct raft_search_job){.first = 5, .count = 2});
     size_t unflushed = __fpending(stdout);
     output_end();
     assert_int_equal(unflushed, 0);
@@ -483,11 +503,11 @@ static int replay(char **argv)
 
 static void a_pass_sums_up_what_it_has_tried(void **state)
 {
-    const struct sim_run run = {.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = 3};
+    const struct raft_search_run run = {.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = 3};
     (void)state;
     begin_search("");
-    sim_count(&search, &run);
-    sim_count(&search, &run);
+    raft_search_count(&search.tally, &run);
+    raft_search_count(&search.tally, &run);
     assert_int_equal(conclude(NULL), 0);
     expect_output("\nTried: snapshots taken 6\nNot tried: snapshots installed (a follower must");
     call.json = true;
@@ -505,14 +525,15 @@ static void print_summary(void)
 
 static void a_pass_of_a_program_says_why_it_proves_little(void **state)
 {
-    const struct sim_run run = {
+    const struct raft_search_run run = {
         .counts = {.time = 180000000, .requests = 1, .elections = 1, .crashes = 1, .cuts = 1}};
     (void)state;
     begin_search("--seeds 1..1");
     search.plan.nodes = 1;
     search.is_search = true;
-    search.guest = (struct raft_guest *)&search; /* The summary only compares it with NULL. */
-    sim_count(&search, &run);
+    search.subject.guest =
+        (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+    raft_search_count(&search.tally, &run);
 
     print_summary();
     expect_output("No finding in 1 run with 1 node: 3.0 virtual minutes in ");
@@ -521,8 +542,8 @@ static void a_pass_of_a_program_says_why_it_proves_little(void **state)
     expect_output("\n  but little was tried");
     expect_output("\nNext: Search longer with more --seeds");
 
-    search.has_file = search.may_cut_power = search.is_interrupted = true;
-    search.counts.runs = search.verdicts[SIM_HELD] = 200;
+    search.survey.has_file = search.survey.may_cut_power = search.is_interrupted = true;
+    search.tally.counts.runs = search.tally.verdicts[RAFT_SEARCH_HELD] = 200;
     print_summary();
     expect_output("Interrupted. No finding in 200 runs ");
     expect_output("\nNext: Add --faults all,power");
@@ -539,9 +560,11 @@ static void a_pass_ends_with_three_sentences_and_json_has_all(void **state)
     (void)state;
     begin_search("");
     search.plan.faults = 0;
-    search.plan.has_files = search.is_search = search.has_file = search.may_cut_power = true;
-    search.guest = (struct raft_guest *)&search; /* The summary only compares it with NULL. */
-    count(1, SIM_HELD);
+    search.plan.has_files = search.is_search = search.survey.has_file =
+        search.survey.may_cut_power = true;
+    search.subject.guest =
+        (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+    count(1, RAFT_SEARCH_HELD);
 
     print_summary();
     const char *first = strstr(output, "\nNext: Add --faults all,power");
@@ -563,9 +586,9 @@ static void a_pass_names_the_situations_that_were_rarely_reached(void **state)
     begin_search("");
     search.is_search = true;
     for (unsigned i = 0; i < 10; i++) {
-        struct sim_run run = {.situations = {UINT32_MAX, ~(figure_8 | second_term)}};
+        struct raft_search_run run = {.situations = {UINT32_MAX, ~(figure_8 | second_term)}};
         run.situations.reached |= i == 0 ? figure_8 : 0;
-        sim_count(&search, &run);
+        raft_search_count(&search.tally, &run);
     }
 
     assert_int_equal(conclude(NULL), 0);
@@ -581,21 +604,22 @@ static void a_pass_names_the_situations_that_were_rarely_reached(void **state)
 static void crashes_are_the_same_finding_if_only_their_numbers_differ(void **state)
 {
     (void)state;
-    assert_int_equal(sim_sign("n1 exited at 0x7f3a: no term"),
-                     sim_sign("n3 exited at 0xb1: no term"));
-    assert_int_not_equal(sim_sign("n1 exited: no term"), sim_sign("n1 exited: no vote"));
+    assert_int_equal(raft_search_sign("n1 exited at 0x7f3a: no term"),
+                     raft_search_sign("n3 exited at 0xb1: no term"));
+    assert_int_not_equal(raft_search_sign("n1 exited: no term"),
+                         raft_search_sign("n1 exited: no vote"));
 }
 
 static void a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it(void **state)
 {
     static const char story[] =
         "nodes 1\nstart all\nheal\nuntil commit\nput 1 7\nrun for 9ms\nverify\n";
-    struct sim_run run;
+    struct raft_search_run run;
     (void)state;
     begin_search("");
     search.shrink_seconds = 1e-12;
-    sim_play(&search, story, NULL, &run);
-    sim_count(&search, &run);
+    raft_search_play(&search.subject, story, NULL, &run);
+    raft_search_count(&search.tally, &run);
     assert_int_equal(conclude(story), 10);
     expect_output("shrinking ended early");
     expect_output("5 steps show it");

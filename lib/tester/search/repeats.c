@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "simulate/sim_search.h"
+#include "base/text.h"
+#include "search/play.h"
 #include "story/story.h"
 
 enum { REPEATS_MAX = 20, TEXTS = 64, LINE_BYTES = 512 };
@@ -54,13 +55,13 @@ static void print_unless_repeated(void *context, const char *line)
         repeats.print(repeats.print_context, line);
     } else if (count == REPEATS_MAX) {
         char last[LINE_BYTES] = "";
-        append(last, sizeof last, "%s (%d times in this step; --trace shows the rest)", line,
-               REPEATS_MAX);
+        raft_text_append(last, sizeof last, "%s (%d times in this step; --trace shows the rest)",
+                         line, REPEATS_MAX);
         repeats.print(repeats.print_context, last);
     }
 }
 
-void sim_limit_repeats(struct raft_story *story)
+void raft_search_limit_repeats(struct raft_story *story)
 {
     repeats = (struct repeats){
         .story = story, .print = story->options.line, .print_context = story->options.line_context};

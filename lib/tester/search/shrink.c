@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: MIT */
+#include "search/shrink.h"
+
+#include <signal.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "base/text.h"
+
+/* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
+static void note_alarm(int number)
+{
+    if (raft_guest_is_interrupted == 0) {
+        raft_guest_is_interrupted = number;
+    }
+}
+
+/* A run of a program that takes longer is cut short. */
+static void play_within(struct raft_search_subject *subject, const char *story, double seconds,
+                        struct raft_search_run *run)
+{
+    const struct sigaction action = {.sa_handler = note_alarm, .sa_flags = SA_RESTART};
+
+    /* Adds 1 us, because a time of 0 would turn the timer off. */
+    long us = 1 + (long)(seconds * 1e6);
+    sigaction(SIGALRM, &action, NULL);
+    setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
+
+    raft_search_play(subject, story, NULL, run);
+    alarm(0);
+    if (raft_guest_is_interrupted == SIGALRM) {
+        raft_guest_is_interrupted = 0;
+    }
+}
+
+/* Plays a candidate of the shrinker. If it breaks the same rule, its run is kept. */
+static bool still_fails(void *context, const char *story)
+{
+    struct raft_search_shrinking *shrinking = context;
+    struct raft_search_run run;
+    char text[80];
+    double begin = raft_search_clock();
+
+    /* The result is played twice more: for the verdict, and for the page. */
+    double left = shrinking->end - begin - 2 * shrinking->play_seconds;
+    shrinking->is_partial = left <= 0;
+    if (shrinking->is_partial || raft_guest_is_interrupted) {
+        return false;
+    }
+
+    raft_text_format(text, sizeof text, "shrunk to %u lines, at most %.0f s left",
+                     shrinking->run->line, shrinking->end - begin);
+    raft_search_show_progress(&shrinking->listener, text);
+
+    play_within(shrinking->subject, story, left, &run);
+    run.seed = shrinking->run->seed;
+
+    bool is_same = raft_search_is_same(&run, shrinking->run, shrinking->is_exact);
+    if (is_same) {
+        *shrinking->run = run;
+        shrinking->play_seconds = raft_search_clock() - begin;
+    }
+    return is_same;
+}
+
+void raft_search_shrink(struct raft_search_shrinking *shrinking, const char *story)
+{
+    struct raft_search_subject *subject = shrinking->subject;
+    struct raft_hunt_shrink how = {
+        .fails = still_fails, .context = shrinking, .played = shrinking->run->line};
+    shrinking->play_seconds = shrinking->run->seconds;
+
+    /* Only a worker has seen whether the start script varies in this story. */
+    if (raft_virtual_has_script(subject->program)) {
+        struct raft_search_run unused;
+        raft_search_play(subject, story, NULL, &unused);
+    }
+
+    raft_virtual_allow_skipping(subject->program, true);
+    shrinking->story = raft_hunt_shrink(&how, story);
+    raft_virtual_allow_skipping(subject->program, false);
+
+    shrinking->steps = how.steps;
+    shrinking->is_partial |= raft_guest_is_interrupted || how.is_exhausted;
+    raft_search_show_progress(&shrinking->listener, "");
+}
+
+bool raft_search_confirm(struct raft_search_shrinking *shrinking, FILE *trace)
+{
+    struct raft_search_run *run = shrinking->run;
+    struct raft_search_run again;
+    shrinking->subject->is_examined = true;
+    raft_search_play(shrinking->subject, shrinking->story, trace, &again);
+
+    if (again.verdict == RAFT_SEARCH_REFUSED) {
+        again.seed = run->seed;
+        *run = again;
+        return false;
+    }
+
+    /* An interrupt has cut the replay, so it cannot show that the finding does not repeat. */
+    if (raft_guest_is_interrupted) {
+        return true;
+    }
+    return raft_search_is_same(&again, run, shrinking->is_exact) &&
+           again.counts.hash == run->counts.hash;
+}
