@@ -31,11 +31,24 @@ void raft_disk_name(const struct raft_disk *disk, const char *letter, const stru
 
 /* -- records ----------------------------------------------------------------------------------- */
 
-static long open_record(const struct raft_disk *disk, const struct statx *about, int flags)
+/* The records that a cut puts back, or those of one pending sync. */
+struct record_set {
+    const struct raft_disk *disk;
+    char prefix[24]; /* of their names */
+};
+
+static struct record_set find_pending_set(const struct raft_disk *disk, long id)
+{
+    struct record_set set = {.disk = disk};
+    add_text(add_number(add_text(set.prefix, RAFT_DISK_DURING), (uint64_t)id), "-");
+    return set;
+}
+
+static long open_record(const struct record_set *set, const struct statx *about, int flags)
 {
     char path[RAFT_DISK_PATH];
-    raft_disk_name(disk, RAFT_DISK_RECORD, about, path);
-    return CALL(openat, disk->undo_at, path, O_RDWR | O_NOFOLLOW | flags, 0600);
+    raft_disk_name(set->disk, set->prefix, about, path);
+    return CALL(openat, set->disk->undo_at, path, O_RDWR | O_NOFOLLOW | flags, 0600);
 }
 
 static bool delete_path(const struct raft_disk *disk, const char *path)
@@ -44,35 +57,40 @@ static bool delete_path(const struct raft_disk *disk, const char *path)
     return error == 0 || error == -ENOENT;
 }
 
-static bool delete_record(const struct raft_disk *disk, const struct statx *about)
+static bool delete_record(const struct record_set *set, const struct statx *about)
 {
     char path[RAFT_DISK_PATH];
-    raft_disk_name(disk, RAFT_DISK_RECORD, about, path);
-    return delete_path(disk, path);
+    raft_disk_name(set->disk, set->prefix, about, path);
+    return delete_path(set->disk, path);
 }
 
 /* An empty record counts as none. It saves the next write the cost of a new inode. */
-static bool empty_record(const struct raft_disk *disk, const struct statx *about)
+static bool empty_record(const struct record_set *set, const struct statx *about)
 {
-    long record = open_record(disk, about, O_TRUNC);
+    long record = open_record(set, about, O_TRUNC);
     if (record < 0) {
-        return delete_record(disk, about);
+        return delete_record(set, about);
     }
 
     CALL(close, record);
     return true;
 }
 
-bool raft_disk_note_gap(const struct raft_disk *disk, const struct statx *file,
-                        enum raft_disk_gap gap)
+static bool note_gap(const struct record_set *set, const struct statx *file, enum raft_disk_gap gap)
 {
     struct raft_disk_head head = empty_head;
     head.gap = gap;
 
-    long record = open_record(disk, file, O_CREAT | O_TRUNC);
+    long record = open_record(set, file, O_CREAT | O_TRUNC);
     bool is_noted = CALL(pwrite64, record, &head, sizeof head, 0) == sizeof head;
     CALL(close, record);
-    return is_noted || delete_record(disk, file);
+    return is_noted || delete_record(set, file);
+}
+
+bool raft_disk_note_gap(const struct raft_disk *disk, const struct statx *file,
+                        enum raft_disk_gap gap)
+{
+    return note_gap(&(struct record_set){disk, RAFT_DISK_RECORD}, file, gap);
 }
 
 /* Copies the pages [first, end) of the file into the record, unless it has them. */
@@ -98,10 +116,10 @@ static bool save_pages(const char *path, long record, long first, long end, long
 }
 
 /* Adds to the file's record what the call will change. False: the record is incomplete. */
-static bool save_former(const struct raft_disk *disk, const struct raft_disk_effect *write)
+static bool save_former(const struct record_set *set, const struct raft_disk_effect *write)
 {
     struct raft_disk_head head = empty_head;
-    long record = open_record(disk, &write->about, O_CREAT);
+    long record = open_record(set, &write->about, O_CREAT);
     bool is_saved = CALL(pread64, record, &head, sizeof head, 0) >= 0;
     head.least_bytes = MIN(head.least_bytes, (long)write->about.stx_size);
 
@@ -137,12 +155,12 @@ static bool drop_pages(long record, const struct raft_disk_head *head, long from
 }
 
 /* File systems store the whole size with any range. So all that was appended is kept too. */
-static bool sync_range(const struct raft_disk *disk, const struct raft_disk_effect *sync)
+static bool sync_range(const struct record_set *set, const struct raft_disk_effect *sync)
 {
     struct raft_disk_head head = empty_head;
     long size = (long)sync->about.stx_size;
 
-    long record = open_record(disk, &sync->about, 0);
+    long record = open_record(set, &sync->about, 0);
     long bytes = CALL(pread64, record, &head, sizeof head, 0);
     long least = MIN(head.least_bytes, size);
     bool is_done = bytes >= 0 && drop_pages(record, &head, sync->from, sync->end);
@@ -154,7 +172,53 @@ static bool sync_range(const struct raft_disk *disk, const struct raft_disk_effe
     }
 
     CALL(close, record);
-    return is_done || delete_record(disk, &sync->about);
+    return is_done || delete_record(set, &sync->about);
+}
+
+typedef bool name_visitor(const struct raft_disk *disk, const char *path, const char *rest);
+
+/* Visits the files of the undo folder that begin with the prefix; `rest` is what follows it. False:
+ * a visit has failed, or a file may have been left out. */
+static bool visit_names(const struct raft_disk *disk, const char *prefix, name_visitor *visit)
+{
+    _Alignas(struct dirent64) char entries[2048] = "";
+    char path[RAFT_DISK_PATH];
+    char *name = add_text(add_text(path, disk->undo), "/");
+    long folder = CALL(openat, disk->undo_at, path, O_RDONLY | O_DIRECTORY);
+    bool is_done = true;
+    long bytes;
+
+    while ((bytes = CALL(getdents64, folder, entries, sizeof entries / 2)) > 0) {
+        for (long at = 0; at < bytes;) {
+            const struct dirent64 *entry = (const void *)(entries + at);
+            add_text(name, entry->d_name);
+            const char *rest = after_prefix(name, prefix);
+            is_done &= rest == NULL || visit(disk, path, rest);
+            at += entry->d_reclen;
+        }
+    }
+
+    CALL(close, folder);
+    return is_done && (bytes == 0 || folder == -ENOENT);
+}
+
+static bool delete_name(const struct raft_disk *disk, const char *path, const char *rest)
+{
+    (void)rest;
+    return delete_path(disk, path);
+}
+
+bool raft_disk_delete(const struct raft_disk *disk, const char *prefix)
+{
+    return visit_names(disk, prefix, delete_name);
+}
+
+/* Another process may end a pending sync meanwhile. In this order, keep_record() either notices
+ * that its source is gone, or has finished before the second step. */
+bool raft_disk_sync(const struct raft_disk *disk)
+{
+    bool is_deleted = raft_disk_delete(disk, RAFT_DISK_DURING);
+    return raft_disk_delete(disk, RAFT_DISK_RECORD) && is_deleted;
 }
 
 /* -- synchronous writes ------------------------------------------------------------------------ */
@@ -191,17 +255,6 @@ void raft_disk_leave(const struct raft_disk *disk, long thread)
     }
 }
 
-static bool enter_synced_write(const struct raft_disk *disk, const struct raft_disk_effect *write)
-{
-    /* Another write may move the descriptor's position first, and then the range is not known. */
-    bool has_range = !has_writer(disk->writers, &write->about);
-    if (disk->writers != NULL && !add_writer(disk->writers, write)) {
-        return false;
-    }
-
-    return has_range ? sync_range(disk, write) : empty_record(disk, &write->about);
-}
-
 /* -- effects ----------------------------------------------------------------------------------- */
 
 static bool is_watched(const struct raft_disk_effect *effect)
@@ -209,106 +262,212 @@ static bool is_watched(const struct raft_disk_effect *effect)
     return effect->is_inside && (effect->about.stx_nlink > 0 || effect->is_new_unnamed);
 }
 
-static bool enter_write(const struct raft_disk *disk, const struct raft_disk_effect *write)
+static bool enter_write(const struct record_set *set, const struct raft_disk_effect *write)
 {
     if (!is_watched(write)) { /* The file may have another name inside the folder. */
-        return delete_record(disk, &write->about);
+        return delete_record(set, &write->about);
     }
 
     if (write->kind == RAFT_DISK_SHIFTS) {
-        return raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_SHIFTED);
+        return note_gap(set, &write->about, RAFT_DISK_GAP_SHIFTED);
     }
 
-    if (has_writer(disk->writers, &write->about)) {
-        return raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_THREADS);
+    if (has_writer(set->disk->writers, &write->about)) {
+        return note_gap(set, &write->about, RAFT_DISK_GAP_THREADS);
     }
 
     /* If the former content cannot be saved, the write is kept, and the cut names the file as not
      * checked. */
-    return save_former(disk, write) ||
-           raft_disk_note_gap(disk, &write->about, RAFT_DISK_GAP_FAILED);
+    return save_former(set, write) || note_gap(set, &write->about, RAFT_DISK_GAP_FAILED);
 }
 
-static bool enter_effect(const struct raft_disk *disk, const struct raft_disk_effect *effect,
-                         void *unused)
+static bool change_records(const struct record_set *set, const struct raft_disk_effect *effect)
 {
     char name[RAFT_DISK_PATH];
-    (void)unused;
     switch (effect->kind) {
     case RAFT_DISK_WRITES:
     case RAFT_DISK_SHIFTS:
-        return enter_write(disk, effect);
+        return enter_write(set, effect);
     case RAFT_DISK_WRITES_SYNCED:
-        return enter_synced_write(disk, effect);
-    case RAFT_DISK_SYNCS_RANGE:
-        return sync_range(disk, effect);
-    case RAFT_DISK_SYNCS_FILE:
-        return empty_record(disk, &effect->about);
-    case RAFT_DISK_SYNCS_INODE:
-        add_inode(name, RAFT_DISK_RECORD, &effect->about);
-        return raft_disk_delete(disk, name);
-    case RAFT_DISK_SYNCS_ALL:
-        return raft_disk_sync(disk);
-    case RAFT_DISK_IMPORTS:
-        return raft_disk_note_gap(disk, &effect->about, RAFT_DISK_GAP_OUTSIDE);
-    case RAFT_DISK_MAPS:
-        if (is_watched(effect)) {
-            raft_disk_name(disk, RAFT_DISK_MAPPED, &effect->about, name);
-            CALL(mknodat, disk->undo_at, name, S_IFREG | 0600);
+        /* Another write may move the descriptor's position first, and then the range is unknown. */
+        if (has_writer(set->disk->writers, &effect->about)) {
+            return empty_record(set, &effect->about);
         }
-        return true;
+        return sync_range(set, effect);
+    case RAFT_DISK_SYNCS_RANGE:
+        return sync_range(set, effect);
+    case RAFT_DISK_SYNCS_FILE:
+        return empty_record(set, &effect->about);
+    case RAFT_DISK_SYNCS_INODE:
+        add_inode(name, set->prefix, &effect->about);
+        return raft_disk_delete(set->disk, name);
+    case RAFT_DISK_SYNCS_ALL:
+        return raft_disk_delete(set->disk, set->prefix);
+    case RAFT_DISK_IMPORTS:
+        return note_gap(set, &effect->about, RAFT_DISK_GAP_OUTSIDE);
     case RAFT_DISK_REMOVES: /* Its inode may be used again. */
-        raft_disk_name(disk, RAFT_DISK_MAPPED, &effect->about, name);
-        return delete_path(disk, name) && delete_record(disk, &effect->about);
+        return delete_record(set, &effect->about);
+    case RAFT_DISK_MAPS:
+        break;
     }
     return true;
+}
+
+/* Keeps track of the mapped files and of the synchronous writes. */
+static bool change_marks(const struct raft_disk *disk, const struct raft_disk_effect *effect)
+{
+    char name[RAFT_DISK_PATH];
+    raft_disk_name(disk, RAFT_DISK_MAPPED, &effect->about, name);
+
+    if (effect->kind == RAFT_DISK_MAPS && is_watched(effect)) {
+        CALL(mknodat, disk->undo_at, name, S_IFREG | 0600);
+    }
+    if (effect->kind == RAFT_DISK_REMOVES) {
+        return delete_path(disk, name);
+    }
+    if (effect->kind == RAFT_DISK_WRITES_SYNCED && disk->writers != NULL) {
+        return add_writer(disk->writers, effect);
+    }
+    return true;
+}
+
+/* `older` points to the number of pending syncs that began before this call. */
+static bool enter_effect(const struct raft_disk *disk, const struct raft_disk_effect *effect,
+                         void *older)
+{
+    bool is_done = change_records(&(struct record_set){disk, RAFT_DISK_RECORD}, effect);
+    for (int i = 0; is_done && i < *(int *)older; i++) {
+        const struct record_set set = find_pending_set(disk, disk->pending->ids[i]);
+        is_done = change_records(&set, effect);
+    }
+    return is_done && change_marks(disk, effect);
+}
+
+static int count_pending(const struct raft_disk *disk)
+{
+    return disk->pending != NULL ? disk->pending->count : 0;
 }
 
 bool raft_disk_enter(const struct raft_disk *disk, const struct raft_disk_call *call)
 {
-    return raft_disk_visit_effects(disk, call, enter_effect, NULL);
+    int older = count_pending(disk);
+    return raft_disk_visit_effects(disk, call, enter_effect, &older);
 }
 
-static bool note_sync(const struct raft_disk *disk, const struct raft_disk_effect *effect,
-                      void *is_sync)
+static bool note_kind(const struct raft_disk *disk, const struct raft_disk_effect *effect,
+                      void *kinds)
 {
     (void)disk;
-    if (effect->is_inside && effect->kind >= RAFT_DISK_WRITES_SYNCED &&
-        effect->kind <= RAFT_DISK_SYNCS_ALL) {
-        *(bool *)is_sync = true;
+    if (effect->is_inside) {
+        *(unsigned *)kinds |= 1U << effect->kind;
     }
     return true;
 }
 
-bool raft_disk_is_sync(const struct raft_disk *disk, const struct raft_disk_call *call)
+/* Returns whether the call has an effect in the folder whose kind is in [first, SYNCS_ALL]. */
+static bool has_sync(const struct raft_disk *disk, const struct raft_disk_call *call,
+                     enum raft_disk_effect_kind first)
 {
-    bool is_sync = false;
-    return raft_disk_visit_effects(disk, call, note_sync, &is_sync) && is_sync;
+    unsigned kinds = 0;
+    unsigned syncs = (2U << RAFT_DISK_SYNCS_ALL) - (1U << first);
+    return raft_disk_visit_effects(disk, call, note_kind, &kinds) && (kinds & syncs) != 0;
 }
 
-bool raft_disk_delete(const struct raft_disk *disk, const char *prefix)
+bool raft_disk_is_sync(const struct raft_disk *disk, const struct raft_disk_call *call)
 {
-    _Alignas(struct dirent64) char entries[2048] = "";
-    char path[RAFT_DISK_PATH];
-    char *name = add_text(add_text(path, disk->undo), "/");
-    long folder = CALL(openat, disk->undo_at, path, O_RDONLY | O_DIRECTORY);
-    bool is_deleted = true;
-    long bytes;
+    return has_sync(disk, call, RAFT_DISK_WRITES_SYNCED);
+}
 
-    while ((bytes = CALL(getdents64, folder, entries, sizeof entries / 2)) > 0) {
-        for (long at = 0; at < bytes;) {
-            const struct dirent64 *entry = (const void *)(entries + at);
-            add_text(name, entry->d_name);
-            is_deleted &= after_prefix(name, prefix) == NULL || delete_path(disk, path);
-            at += entry->d_reclen;
+/* -- pending syncs ----------------------------------------------------------------------------- */
+
+void raft_disk_begin_wait(const struct raft_disk *disk, const struct raft_disk_call *call, long id)
+{
+    struct raft_disk_pending *pending = disk->pending;
+    if (pending->count == RAFT_DISK_PENDING || !has_sync(disk, call, RAFT_DISK_SYNCS_RANGE)) {
+        return;
+    }
+
+    /* A sync that was killed may have left records under this id. */
+    if (raft_disk_delete(disk, find_pending_set(disk, id).prefix)) {
+        pending->ids[pending->count++] = id;
+    }
+}
+
+/* Takes a sync off the list, and returns its place there; -1 = it is not pending. */
+static int remove_pending(const struct raft_disk *disk, long id)
+{
+    int place = count_pending(disk) - 1;
+    while (place >= 0 && disk->pending->ids[place] != id) {
+        place--;
+    }
+    if (place < 0) {
+        return place;
+    }
+
+    disk->pending->count--;
+    for (int i = place; i < disk->pending->count; i++) {
+        disk->pending->ids[i] = disk->pending->ids[i + 1];
+    }
+    return place;
+}
+
+/* Adds to a record what a newer one of the same file has. Its own pages are older, and stay. */
+static bool merge_records(long record, long newer)
+{
+    struct raft_disk_head head = empty_head;
+    struct raft_disk_head added = empty_head;
+    bool is_merged = CALL(pread64, record, &head, sizeof head, 0) >= 0 &&
+                     CALL(pread64, newer, &added, sizeof added, 0) >= 0;
+
+    for (long page = added.first_page; is_merged && page < added.end_page; page++) {
+        struct raft_disk_slot slot;
+        long at = raft_disk_slot_offset(page);
+        char has_page = false;
+        CALL(pread64, record, &has_page, 1, at + PAGE);
+        if (!has_page && CALL(pread64, newer, &slot, sizeof slot, at) == sizeof slot &&
+            slot.is_saved) {
+            is_merged = CALL(pwrite64, record, &slot, sizeof slot, at) == sizeof slot;
         }
     }
 
-    CALL(close, folder);
-    return is_deleted && (bytes == 0 || folder == -ENOENT);
+    head.least_bytes = MIN(head.least_bytes, added.least_bytes);
+    head.first_page = MIN(head.first_page, added.first_page);
+    head.end_page = MAX(head.end_page, added.end_page);
+    head.gap = MAX(head.gap, added.gap);
+    return is_merged && CALL(pwrite64, record, &head, sizeof head, 0) == sizeof head;
 }
 
-bool raft_disk_sync(const struct raft_disk *disk)
+/* Moves the record of a sync that has ended into the one that a cut puts back. */
+static bool keep_record(const struct raft_disk *disk, const char *path, const char *rest)
 {
-    return raft_disk_delete(disk, RAFT_DISK_RECORD);
+    char kept[RAFT_DISK_PATH];
+    add_text(add_text(add_text(kept, disk->undo), "/" RAFT_DISK_RECORD), rest);
+
+    long newer = CALL(openat, disk->undo_at, path, O_RDONLY | O_NOFOLLOW);
+    long record = CALL(openat, disk->undo_at, kept, O_RDWR | O_NOFOLLOW | O_CREAT, 0600);
+    bool is_merged = merge_records(record, newer);
+    CALL(close, record);
+    CALL(close, newer);
+
+    /* If the source is gone, raft_disk_sync() has been called, and its pages are out of date. */
+    bool is_current = CALL(unlinkat, disk->undo_at, path) == 0;
+    return (is_merged && is_current) || delete_path(disk, kept);
+}
+
+bool raft_disk_end_wait(const struct raft_disk *disk, const struct raft_disk_call *call, long id)
+{
+    int older = remove_pending(disk, id);
+    if (older < 0) {
+        return raft_disk_enter(disk, call);
+    }
+
+    return raft_disk_visit_effects(disk, call, enter_effect, &older) &&
+           visit_names(disk, find_pending_set(disk, id).prefix, keep_record);
+}
+
+void raft_disk_cancel_wait(const struct raft_disk *disk, long id)
+{
+    if (remove_pending(disk, id) >= 0) {
+        (void)raft_disk_delete(disk, find_pending_set(disk, id).prefix); /* None is used again. */
+    }
 }

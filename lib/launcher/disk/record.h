@@ -15,6 +15,7 @@ enum { RAFT_DISK_PATH = PATH_MAX + NAME_MAX + 2 };
 
 /* The first letter of a file in the undo folder: a record, or a mark that a file was mapped. */
 #define RAFT_DISK_RECORD "R"
+#define RAFT_DISK_DURING "D" /* a record of a pending sync, whose id follows */
 #define RAFT_DISK_MAPPED "M"
 #define RAFT_DISK_SIZE   "full" /* the whole name of the file of full.c */
 
