@@ -32,6 +32,11 @@ struct shim_request {
     bool is_made;    /* event.res has its result */
 };
 
+struct shim_call {
+    long number;
+    union shim_word a[6];
+};
+
 static struct shim_context contexts[CONTEXTS];
 static struct shim_request requests[REQUESTS]; /* the oldest first */
 static struct shim_request *requests_end = requests;
@@ -74,20 +79,45 @@ static bool has_parts(const struct iocb *iocb)
     return iocb->aio_lio_opcode == IOCB_CMD_PREADV || iocb->aio_lio_opcode == IOCB_CMD_PWRITEV;
 }
 
-/* Makes the synchronous call that has the effect of a request. */
+/* Returns the synchronous call that has the effect of a request. */
+static struct shim_call translate(const struct iocb *iocb, const struct iovec *parts)
+{
+    long transfer = is_read(iocb) ? SYS_preadv2 : SYS_pwritev2;
+    long count = has_parts(iocb) ? (long)iocb->aio_nbytes : 1;
+    return (struct shim_call){is_sync(iocb) ? SYS_fsync : transfer,
+                              {{iocb->aio_fildes},
+                               {(long)parts},
+                               {count},
+                               {iocb->aio_offset},
+                               {0},
+                               {iocb->aio_rw_flags}}};
+}
+
 static void make_request(struct shim_request *request, const struct iovec *parts)
 {
-    const struct iocb *iocb = &request->iocb;
-    const union shim_word a[] = {
-        {iocb->aio_fildes}, {(long)parts}, {has_parts(iocb) ? (long)iocb->aio_nbytes : 1},
-        {iocb->aio_offset}, {0},           {iocb->aio_rw_flags}};
     if (request->is_made) {
         return;
     }
 
-    long transfer = is_read(iocb) ? SYS_preadv2 : SYS_pwritev2;
-    request->event.res = make_disk_call(is_sync(iocb) ? SYS_fsync : transfer, a);
+    const struct shim_call call = translate(&request->iocb, parts);
+    request->event.res = make_disk_call(call.number, call.a, request->access);
     request->is_made = true;
+}
+
+/* Linux copies the data of a buffered write before io_submit() returns, so a later sync covers it
+ * even if its completion has not been reported. */
+void make_buffered_writes(void)
+{
+    for (struct shim_request *request = requests; request < requests_end; request++) {
+        if (request->is_made || is_sync(&request->iocb)) {
+            continue;
+        }
+
+        const struct shim_call call = translate(&request->iocb, request->parts);
+        if (!is_durable_call(call.number, call.a)) {
+            make_request(request, request->parts);
+        }
+    }
 }
 
 static void complete(struct shim_request *request)
@@ -137,16 +167,18 @@ static void add_request(const struct shim_context *context, const struct iocb *i
         (struct shim_request){context, *iocb, .event = {iocb->aio_data, (uintptr_t)iocb, 0, 0}};
 
     const union shim_word buffer = {(long)iocb->aio_buf};
+    const struct iovec *parts = has_parts(iocb) ? buffer.p : request->parts;
     if (!has_parts(iocb)) {
         request->parts[0] = (struct iovec){buffer.p, iocb->aio_nbytes};
     } else if (iocb->aio_nbytes <= KEPT_PARTS) {
         copy_out(request->parts, buffer.p, iocb->aio_nbytes * sizeof *request->parts);
     } else { /* The list is too long to keep, so only the completion can wait. */
-        make_request(request, buffer.p);
+        make_request(request, parts);
     }
 
     if (!is_read(iocb)) {
-        request->access = begin_access((int)iocb->aio_fildes);
+        const struct shim_call call = translate(iocb, parts);
+        request->access = begin_access(call.number, call.a);
     }
     if (request->access == 0) {
         complete(request);

@@ -5,7 +5,10 @@
  * (driver.c). Syncs are answered here without the kernel, except msync() and synchronous writes.
  *
  * On a slow disk, each sync and each synchronous write begins an "access" (virtual/virtual.h). Its
- * thread waits until the driver ends that access, and only then does the call take effect.
+ * thread waits until the driver ends that access, and only then does the call take effect. A sync
+ * covers what was written before its access began.
+ *
+ * The driver may also plan that one call fails.
  */
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -60,6 +63,7 @@ static const struct changing_call {
     [SYS_mkdirat] = {RAFT_FILE_MKDIR, PATH, 1, 0},
 };
 
+static struct raft_disk_pending pending; /* by access */
 static struct raft_disk disk;
 
 long raft_disk_system(long number, const long arguments[6])
@@ -76,9 +80,21 @@ long raft_disk_memory_page(void)
 void disk_begin(const char *folder)
 {
     disk.undo_at = AT_FDCWD; /* The program could close a descriptor. */
+    disk.pending = &pending;
     copy_text(disk.folder, sizeof disk.folder, folder);
     copy_text(disk.undo, sizeof disk.undo - sizeof RAFT_DISK_UNDO, folder);
     copy_text(disk.undo + strlen(disk.undo), sizeof RAFT_DISK_UNDO, RAFT_DISK_UNDO);
+}
+
+static struct raft_disk_call describe_call(long number, const union shim_word *a)
+{
+    return (struct raft_disk_call){0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
+}
+
+bool is_durable_call(long number, const union shim_word *a)
+{
+    const struct raft_disk_call call = describe_call(number, a);
+    return raft_disk_is_sync(&disk, &call);
 }
 
 /* Copies a path without the node's folder. False: it is elsewhere, such as /dev/null. */
@@ -175,19 +191,22 @@ static long allocate_sparsely(const union shim_word *a)
 
 static uint64_t accesses_ended; /* as last seen in the channel */
 
-static uint64_t begin_named_access(const struct raft_disk_change *change)
-{
-    channel->moment.waiting = *change;
-    return ++channel->accesses_begun;
-}
-
-uint64_t begin_access(int fd)
+uint64_t begin_access(long number, const union shim_word *a)
 {
     struct raft_disk_change change;
-    if (!channel->is_disk_slow || !find_change(SYS_write, &(union shim_word){fd}, &change)) {
+    if (!channel->is_disk_slow || !find_change(number, a, &change)) {
         return 0;
     }
-    return begin_named_access(&change);
+
+    if (change.call == RAFT_FILE_SYNC) {
+        make_buffered_writes();
+    }
+
+    const struct raft_disk_call call = describe_call(number, a);
+    uint64_t access = ++channel->accesses_begun;
+    raft_disk_begin_wait(&disk, &call, (long)access);
+    channel->moment.waiting = change;
+    return access;
 }
 
 bool has_access_ended(uint64_t access)
@@ -210,42 +229,73 @@ void end_accesses(void)
     wake_disk_waiters();
 }
 
-static struct raft_disk_call describe_call(long number, const union shim_word *a)
-{
-    return (struct raft_disk_call){0, number, {a[0].n, a[1].n, a[2].n, a[3].n, a[4].n, a[5].n}};
-}
-
 /* Returns whether a call that changes a file returns only when the disk has done its work. */
 static bool waits_for_disk(long number, const union shim_word *a, enum raft_file_call kind)
 {
-    const struct raft_disk_call call = describe_call(number, a);
     switch (number) {
     case SYS_msync: return (a[2].i & MS_SYNC) != 0;
     case SYS_sync_file_range: return (a[3].i & ~SYNC_FILE_RANGE_WRITE) != 0;
-    default: return kind == RAFT_FILE_SYNC || raft_disk_is_sync(&disk, &call);
+    default: return kind == RAFT_FILE_SYNC || is_durable_call(number, a);
     }
 }
 
-static void await_disk(const struct raft_disk_change *change)
+static void await_access(uint64_t access)
 {
-    uint64_t access = begin_named_access(change);
     while (!has_access_ended(access) && !owes_stacks) {
         block(ON_DISK, NEVER);
     }
 }
 
+/* -- disk errors ------------------------------------------------------------------------------- */
+
+/* A synchronous write counts as a write and as a sync. sync() has no result, and calls that
+ * guarantee nothing, such as sync_file_range(), need not be checked by a correct program. */
+static bool can_fail(long number, const union shim_word *a, enum raft_file_call kind)
+{
+    if (channel->failing_call == RAFT_FILE_WRITE) {
+        return kind == RAFT_FILE_WRITE;
+    }
+    return number != SYS_sync && is_durable_call(number, a);
+}
+
+/* Counts the call towards the planned error. Returns whether it is the one that fails. */
+static bool is_failing(long number, const union shim_word *a)
+{
+    struct raft_disk_change change;
+    if (!is_life || channel->failing_call == RAFT_FILE_NO_CALL) {
+        return false;
+    }
+    if (!find_change(number, a, &change) || !can_fail(number, a, change.call)) {
+        return false;
+    }
+
+    if (channel->failing_skip > 0) {
+        channel->failing_skip--;
+        return false;
+    }
+
+    channel->failing_call = RAFT_FILE_NO_CALL;
+    channel->failed = change;
+
+    /* The program may loop without end from here on, which must not use up the run's calls. */
+    channel->calls_at_error = channel->calls_left;
+    channel->calls_left = RAFT_CHANNEL_CALLS_AFTER_ERROR;
+    return true;
+}
+
 /* -- calls ------------------------------------------------------------------------------------- */
 
-long make_disk_call(long number, const union shim_word *a)
+long make_disk_call(long number, const union shim_word *a, uint64_t access)
 {
     const struct raft_disk_call call = describe_call(number, a);
-    long result = answer_sync(number, a);
+    long result = is_failing(number, a) ? -EIO : answer_sync(number, a);
 
     /* A sync that has failed makes nothing durable, so the model must not see it. */
     if (is_life && !channel->is_blind && (result == NOT_OURS || result == 0)) {
         channel->has_synced = channel->has_synced || raft_disk_is_sync(&disk, &call);
-        channel->is_blind = !raft_disk_enter(&disk, &call);
+        channel->is_blind = !raft_disk_end_wait(&disk, &call, (long)access);
     }
+    raft_disk_cancel_wait(&disk, (long)access);
 
     if (number == SYS_fallocate) {
         result = allocate_sparsely(a);
@@ -257,17 +307,19 @@ long disk_call(long number, const union shim_word *a)
 {
     struct raft_disk_change change;
     if (!is_life || !find_change(number, a, &change)) {
-        return make_disk_call(number, a);
+        return make_disk_call(number, a, 0);
     }
 
+    uint64_t access = 0;
     if (channel->is_disk_slow && waits_for_disk(number, a, change.call)) {
-        await_disk(&change);
+        access = begin_access(number, a);
+        await_access(access);
     }
 
     /* The driver may crash the program here, before the call has any effect. */
     before_file_change(&change);
 
-    long result = make_disk_call(number, a);
+    long result = make_disk_call(number, a, access);
     if (result >= 0) {
         channel->moment.last = change;
 

@@ -64,3 +64,12 @@ void raft_disk_moment_text(const struct raft_disk_moment *moment, char *text, si
         add_change(next, text, bytes);
     }
 }
+
+void raft_disk_error_text(const struct raft_disk_change *change, char *text, size_t bytes)
+{
+    text[0] = 0;
+    if (has_call(change)) {
+        add_change(change, text, bytes);
+    }
+    raft_text_join(text, bytes, " ", "fails with EIO");
+}

@@ -29,4 +29,7 @@ struct raft_disk_moment {
  * syncing log" or "". The moment may contain any bytes. */
 void raft_disk_moment_text(const struct raft_disk_moment *moment, char *text, size_t bytes);
 
+/* Writes "syncing log fails with EIO". The change may contain any bytes. */
+void raft_disk_error_text(const struct raft_disk_change *change, char *text, size_t bytes);
+
 #endif

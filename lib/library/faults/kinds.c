@@ -13,8 +13,8 @@
            "slow its disk down (delay=, hold) or cut its power (kill --power)"
 #define NO_FAILING_SIM                                                                             \
     .refused = RAFT_FAULT_IN_SIM,                                                                  \
-    .why = "the simulator cannot keep a disk failing: a node exits on a failed sync, so kill "     \
-           "comes closest"
+    .why = "the simulator cannot keep a disk failing: for a program, use fail --next sync; a "     \
+           "built-in node exits on a failed sync, so kill comes closest"
 #define DISK_ROW(kind, word, value, example, help, ...)                                            \
     [RAFT_FAULT_##kind] = {.names[0] = word, DISK, .takes_time = sizeof value > 1, __VA_ARGS__},
 #define PER_MESSAGE                                                                                \

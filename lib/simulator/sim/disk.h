@@ -23,6 +23,7 @@ struct raft_sim_disk {
     bool held;            /* no operation finishes */
     bool is_slow_once;    /* only the next access of a program has the latency */
     bool has_been_slow;   /* .. and that access has begun */
+    bool has_failed;      /* in a program's last life, which therefore need not work any more */
     bool full;
     uint32_t finishes; /* a program's next turn ends so many accesses, even if the disk is held */
     bool broken;       /* the next write fails */

@@ -53,7 +53,7 @@ struct raft_sim_guest {
     /* Called with maker.context when a world begins. The previous world has ended by then. */
     void (*begin)(void *context, struct raft_sim *sim);
     void (*progress)(void *context, struct raft_sim_progress *progress); /* with maker.context */
-    /* The next four may be NULL. Takes from the disk of a node that is down what it has not synced.
+    /* The next five may be NULL. Takes from the disk of a node that is down what it has not synced.
      */
     void (*cut_power)(void *context, raft_id id, bool is_torn);
     /* Replaces the node's planned crash for this call. NULL cancels those for all calls. */
@@ -62,6 +62,9 @@ struct raft_sim_guest {
     void (*note_crash)(void *context, raft_id id, char *moment, size_t bytes);
     /* Called after the crash of a node that was killed during an event. */
     void (*finish_crash)(void *context, raft_id id);
+    /* Plans that the node's next write or sync fails, after `skip` others. It replaces the former
+     * plan, which RAFT_FILE_NO_CALL only cancels. The error sets has_failed of the node's disk. */
+    void (*plan_error)(void *context, raft_id id, enum raft_file_call call, uint64_t skip);
     /* If probes show a server's role, the observers of its node get no messages. Those of the
      * returned node get them instead, and it supports nothing but observing. The function and its
      * result may be NULL. */

@@ -168,6 +168,9 @@ struct raft_node *raft_sim_node_for_request(struct raft_sim *sim, raft_id id);
 void raft_sim_lose_disk(struct raft_sim *sim, raft_id id);
 /* The disk of a node that is down loses entries after its snapshot, but not the term and vote. */
 void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first);
+/* Kills, within the present step, the programs that run on after a disk error. Call it in place of
+ * a finding that their failure would explain. False: there is none. */
+bool raft_sim_kill_failed(struct raft_sim *sim);
 /* Crashes the processes that died within the present step. */
 void raft_sim_remove_dead(struct raft_sim *sim);
 

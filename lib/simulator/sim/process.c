@@ -179,6 +179,25 @@ bool raft_sim_process_is_stopped(const struct raft_sim_process *process)
     return process->paused || (process->gate != NULL && raft_gate_is_closed(process->gate));
 }
 
+bool raft_sim_kill_failed(struct raft_sim *sim)
+{
+    bool has_any = false;
+    for (raft_id id = 1; id <= sim->options.nodes; id++) {
+        struct raft_sim_process *process = raft_sim_process(sim, id);
+        if (process->node == NULL || !process->disk.has_failed) {
+            continue;
+        }
+
+        has_any = true;
+        if (!process->dead) {
+            raft_sim_trace(sim, RAFT_SIM_WORLD, id, "is killed: the nodes flood each other");
+            process->killed = true;
+            raft_sim_process_die(process);
+        }
+    }
+    return has_any;
+}
+
 void raft_sim_remove_dead(struct raft_sim *sim)
 {
     sim->has_dead = false;

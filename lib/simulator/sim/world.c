@@ -467,8 +467,12 @@ static bool is_stuck(struct raft_sim *sim)
     if (++sim->stuck_steps > STUCK_STEPS_MAX) {
         raft_audit_fail(sim->audit, "%d steps without time advancing", STUCK_STEPS_MAX);
     }
-    if (sim->counts.packets - sim->storm_packets >
-        (uint64_t)STORM_PACKETS_MAX * sim->options.nodes) {
+
+    bool is_storm =
+        sim->counts.packets - sim->storm_packets > (uint64_t)STORM_PACKETS_MAX * sim->options.nodes;
+    if (is_storm && raft_sim_kill_failed(sim)) {
+        sim->storm_packets = sim->counts.packets;
+    } else if (is_storm) {
         raft_audit_fail(sim->audit,
                         "message storm: more than %d packets per node within a heartbeat interval",
                         STORM_PACKETS_MAX);

@@ -98,7 +98,7 @@ bool raft_story_member(struct raft_story *story);
 bool raft_story_each_node(struct raft_story *story); /* start, stop, pause, freeze, .. */
 bool raft_story_restart(struct raft_story *story);
 bool raft_story_kill(struct raft_story *story);
-void raft_story_cancel_crashes(struct raft_story *story); /* those of --before */
+void raft_story_cancel_crashes(struct raft_story *story); /* those of --before, and disk errors */
 bool raft_story_campaign(struct raft_story *story);
 bool raft_story_hint(struct raft_story *story);
 bool raft_story_transfer(struct raft_story *story);

@@ -105,8 +105,8 @@ static const struct story_command commands[] = {
      "voters= learners= joining= checked=1", raft_story_change},
     {"disk",
      "disk SET .. hold|delay=TIME [for=TIME] | disk SET .. sync|release|finish|full|space|5ms "
-     "[--once]",
-     3, 0, ".. for= once=1", raft_story_disk},
+     "[--once] | disk SET .. fail --next sync|write [--skip K]",
+     3, 0, ".. for= once=1 next= skip=", raft_story_disk},
     {"expect", "expect CONDITION", 2, 0, free_words, raft_story_expect},
     {"trace", "trace [+|-]TOPIC ..", 2, 0, free_words, run_trace},
     {"partition",

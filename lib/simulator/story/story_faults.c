@@ -12,6 +12,8 @@
 #include "faults/line.h"
 #include "story/story.h"
 
+#define ERROR_USAGE "disk SET .. fail --next sync|write [--skip K]"
+
 static raft_story_set all_nodes(const struct raft_story *story)
 {
     return (UINT64_C(1) << story->options.nodes) - 1;
@@ -283,6 +285,43 @@ static bool control_disks(struct raft_story *story, const char *action)
     return story->why[0] == '\0';
 }
 
+/* "disk n1 fail --next sync --skip 2" */
+static bool plan_errors(struct raft_story *story, const char *action)
+{
+    const struct raft_sim_guest *guest = story->guest;
+    const char *word = raft_story_value(story, "next");
+    unsigned first = raft_story_first_option(story);
+    raft_story_set set;
+    uint64_t skip = 0;
+
+    if (guest == NULL || guest->plan_error == NULL) {
+        return raft_story_fail(story, "--next works only with a program: a built-in node exits on "
+                                      "a disk error, so kill comes closest");
+    }
+
+    bool is_write = word != NULL && strcmp(word, "write") == 0;
+    bool is_sync = word != NULL && strcmp(word, "sync") == 0;
+    if (raft_fault_kind_named(action) != RAFT_FAULT_FAIL || first < 3 || !(is_write || is_sync)) {
+        return raft_story_fail(story, "usage: %s", ERROR_USAGE);
+    }
+
+    if (!raft_story_options(story, first, "next= skip=", ERROR_USAGE) ||
+        !raft_story_number_option(story, "skip", &skip)) {
+        return false;
+    }
+
+    story->words_count = first - 1; /* The words before the action are nodes. */
+    if (!raft_story_sets(story, 1, &set)) {
+        return false;
+    }
+
+    for (; set != 0; set &= set - 1) {
+        guest->plan_error(guest->maker.context, 1 + (raft_id)__builtin_ctzll(set),
+                          is_write ? RAFT_FILE_WRITE : RAFT_FILE_SYNC, skip);
+    }
+    return true;
+}
+
 static void hold_disks(struct raft_sim *sim, uint64_t slots, raft_time duration)
 {
     if (duration != 0) {
@@ -309,6 +348,10 @@ bool raft_story_disk(struct raft_story *story)
 
     /* The action is the last word before the options, as in "disk n1 n2 release". */
     const char *action = story->words[raft_story_first_option(story) - 1];
+    if (raft_story_value(story, "next") != NULL || raft_story_value(story, "skip") != NULL) {
+        return plan_errors(story, action);
+    }
+
     bool is_latency = raft_duration_read(action, 0, &latency);
     if (raft_story_has(story, "once=1") && (!is_latency || story->guest == NULL)) {
         return raft_story_fail(story, "--once needs a program and a latency: disk n1 50ms --once");
@@ -427,7 +470,7 @@ bool raft_story_heal(struct raft_story *story)
         (void)raft_faults_heal(faults, raft_story_has(story, "newest=1") ? newest : 0, 0);
     }
 
-    /* `heal` of everything also cancels the crashes that --before has planned. */
+    /* `heal` of everything also cancels the planned crashes and disk errors. */
     if (end == 1 && !raft_story_has(story, "newest=1")) {
         raft_story_cancel_crashes(story);
     }

@@ -89,6 +89,18 @@ static bool end_slow_disks(struct raft_story *story)
     return true;
 }
 
+/* A program may exit or stop working at any time after a disk error. */
+static bool restart_failed_nodes(struct raft_story *story)
+{
+    for (raft_id id = 1; id <= story->options.nodes; id++) {
+        if (raft_sim_process(story->sim, id)->disk.has_failed &&
+            !raft_story_do(story, "restart n%u", id)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Ends the faults. Thaws nodes and starts those that are down only if no majority runs. */
 static bool end_faults(struct raft_story *story)
 {
@@ -96,7 +108,8 @@ static bool end_faults(struct raft_story *story)
     uint32_t up = 0;
     bool has_frozen = false;
     bool good = end_slow_disks(story) && raft_story_do(story, "heal") &&
-                (!sim->has_breaks || raft_story_do(story, "break rm all"));
+                (!sim->has_breaks || raft_story_do(story, "break rm all")) &&
+                restart_failed_nodes(story);
 
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         if (raft_sim_process(sim, id)->node != NULL) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Crashes a guest's node between two changes of its files, cuts its power, and notes both.
+ * Crashes a guest's node between two changes of its files, cuts its power, or makes a write or a
+ * sync fail, and notes each of these for the report.
  */
 #include <string.h>
 
@@ -128,4 +129,39 @@ void raft_guest_finish_crash(void *context, raft_id id)
     if (crash->restarts) {
         raft_sim_start(guest->sim, id);
     }
+}
+
+void raft_guest_plan_error(void *context, raft_id id, enum raft_file_call call, uint64_t skip)
+{
+    raft_virtual_plan_error(((struct raft_guest *)context)->cluster, id - 1, call, skip);
+}
+
+void raft_guest_note_error(struct raft_guest_node *node)
+{
+    struct raft_guest *guest = node->guest;
+    raft_id id = node->adapter.id;
+    const struct raft_disk_change *failed = raft_virtual_error(guest->cluster, id - 1);
+    if (failed == NULL) {
+        return;
+    }
+
+    char text[2 * RAFT_DISK_CHANGE_NAME];
+    raft_disk_error_text(failed, text, sizeof text);
+    raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", text);
+    add_line(guest->report.failed_calls, id, text);
+
+    guest->report.disk_errors++;
+    node->process->disk.has_failed = true;
+}
+
+void raft_guest_kill_failed(struct raft_guest_node *node, const char *how)
+{
+    if (!raft_guest_can_run(node)) {
+        return;
+    }
+
+    raft_sim_trace(node->guest->sim, RAFT_SIM_WORLD, node->adapter.id,
+                   "stops working after its disk error: %.*s", (int)strcspn(how, "\n"), how);
+    node->process->killed = true;
+    raft_sim_process_die(node->process);
 }

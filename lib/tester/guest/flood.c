@@ -52,8 +52,23 @@ static bool note_news(struct raft_guest_flood *flood, raft_id to,
     return is_new;
 }
 
+/* A node may refuse or repeat everything after a disk error. The flood must then end with it. */
+static bool is_excused(struct raft_guest *guest)
+{
+    if (!raft_sim_kill_failed(guest->sim)) {
+        return false;
+    }
+
+    raft_guest_excuse_backlog(guest);
+    return true;
+}
+
 static void report_flood(struct raft_guest *guest)
 {
+    if (is_excused(guest)) {
+        return;
+    }
+
     struct raft_guest_flood *flood = &guest->flood;
     struct raft_sim *sim = guest->sim;
     raft_id most = 1;
@@ -119,7 +134,7 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
     /* A burst of requests may cause many refusals, but not for a second. If no reply was ever read
      * as an acceptance, the results may be unread and only look like refusals. */
     if (++refusals->count >= limit && sim->now - refusals->since >= US_PER_S &&
-        flood->has_acceptance) {
+        flood->has_acceptance && !is_excused(guest)) {
         flood->is_found = true;
         sim->suspect = reply->from;
         raft_sim_fail(sim, &raft_check_liveness,

@@ -67,7 +67,8 @@ static struct raft_guest *open_guest(const struct raft_virtual_program *program,
                                            .cut_power = raft_guest_cut_power,
                                            .plan_crash = raft_guest_plan_crash,
                                            .note_crash = raft_guest_note_crash,
-                                           .finish_crash = raft_guest_finish_crash};
+                                           .finish_crash = raft_guest_finish_crash,
+                                           .plan_error = raft_guest_plan_error};
     guest->cluster = cluster;
     guest->given = names;
     return guest;

@@ -83,12 +83,14 @@ struct raft_guest_report {
     char stacks[RAFT_GUEST_TEXT];     /* of a program that spins or hangs, one in each line */
     char notices[RAFT_GUEST_TEXT];    /* lines about output that was not understood */
     const struct raft_program_names *names; /* with the learnt ones */
-    char losses[RAFT_GUEST_TEXT];  /* a line for each of the last power cuts that took data */
-    char crashes[RAFT_GUEST_TEXT]; /* the same for crashes just before a change of a file */
+    char losses[RAFT_GUEST_TEXT];       /* a line for each of the last power cuts that took data */
+    char crashes[RAFT_GUEST_TEXT];      /* the same for crashes just before a change of a file */
+    char failed_calls[RAFT_GUEST_TEXT]; /* the same for disk errors */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* that a cut has named (disk/cut.h) */
     char skipped[RAFT_GUEST_TEXT]; /* a line for each step of the lab's tester that was left out */
     struct raft_guest_votes votes;
     uint32_t cuts;
+    uint32_t disk_errors;
     uint32_t transfers; /* transfer steps of a recipe that have succeeded */
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */

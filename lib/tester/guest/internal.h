@@ -211,11 +211,16 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
 /* Returns the likely causes of a lack of progress, one in each line; "" = none is known. */
 const char *raft_guest_standstill_causes(const struct raft_guest *guest);
 
-/* crashes.c. sim/guest.h describes the first four. */
+/* crashes.c. sim/guest.h describes the first five. */
 void raft_guest_cut_power(void *context, raft_id id, bool is_torn);
 void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file_crash *crash);
 void raft_guest_note_crash(void *context, raft_id id, char *text, size_t bytes);
 void raft_guest_finish_crash(void *context, raft_id id);
+void raft_guest_plan_error(void *context, raft_id id, enum raft_file_call call, uint64_t skip);
+/* Call it after each turn, before its output is read. Notes a disk error of that turn. */
+void raft_guest_note_error(struct raft_guest_node *node);
+/* Kills a node that has had a disk error, in place of a finding. `how` says what it has done. */
+void raft_guest_kill_failed(struct raft_guest_node *node, const char *how);
 /* Call it after each turn. Kills the node if it has stopped at the call of a planned crash. */
 void raft_guest_crash_if_due(struct raft_guest_node *node);
 

@@ -189,15 +189,21 @@ void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, ra
     raft_guest_end_accesses(node, &turn);
     bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
     raft_guest_note_accesses(node);
+    raft_guest_note_error(node);
 
     const struct raft_virtual_end *end =
         raft_virtual_end(node->guest->cluster, node->adapter.id - 1);
-    if (end->cause == RAFT_VIRTUAL_SPINS || end->cause == RAFT_VIRTUAL_LIMIT) {
+
+    /* After a disk error a program may end in any way, even in one that virtual time refuses. */
+    bool may_end = node->process->disk.has_failed && find_stop(end) != RAFT_GUEST_FAILED;
+    if (!may_end && (end->cause == RAFT_VIRTUAL_SPINS || end->cause == RAFT_VIRTUAL_LIMIT)) {
         (void)raft_guest_read_stacks(node); /* Any number of them helps. */
     }
 
     read_output(node, take);
-    if (!is_alive) {
+    if (!is_alive && may_end) {
+        raft_guest_kill_failed(node, end->text);
+    } else if (!is_alive) {
         raft_guest_report_end(node, end);
     } else if (raft_guest_is_interrupted) {
         raft_guest_stop(node->guest, RAFT_GUEST_OVERWORKED, "program", "interrupted");
@@ -273,6 +279,12 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
         .seed = raft_hash_u64(raft_hash_u64(seed, node->adapter.id), node->process->lives),
         .now = now * NS_PER_US,
         .switch_odds = seed % SWITCH_SHARE == 0 ? SWITCH_ODDS : 0};
+
+    /* The others may still be repeating what its last life has refused. */
+    if (node->process->disk.has_failed) {
+        raft_guest_excuse_backlog(node->guest);
+        node->process->disk.has_failed = false;
+    }
 
     node->begin = now + choose_delay(node, life.seed);
     node->heard = node->begin;

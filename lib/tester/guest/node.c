@@ -178,7 +178,10 @@ static void run(struct raft_node *base)
         run_turn(node, (struct raft_span){0});
     }
 
-    if (node->init_end != 0 && node->adapter.now >= node->init_end) {
+    bool is_overdue = node->init_end != 0 && node->adapter.now >= node->init_end;
+    if (is_overdue && node->process->disk.has_failed) {
+        raft_guest_kill_failed(node, "the program has not answered init");
+    } else if (is_overdue) {
         (void)snprintf(text, sizeof text,
                        "n%u has not answered init in 10 s: print init_ok with in_reply_to %d and a "
                        "newline, then flush stdout",

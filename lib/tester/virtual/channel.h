@@ -19,6 +19,9 @@ enum { RAFT_CHANNEL_INPUT = 1 << 24, RAFT_CHANNEL_OUTPUT = 1 << 20 };
  * turn gets a limited number of frames, and the output has a reserve for what these cause. */
 enum { RAFT_CHANNEL_FRAMES = 4096, RAFT_CHANNEL_RESERVE = 1 << 20 };
 
+/* A life may make so many system calls after a disk error. They do not count for the run. */
+enum { RAFT_CHANNEL_CALLS_AFTER_ERROR = 300000 };
+
 /* A reply adds one of these to `replies`. ENDED is for a life, or a template during its start. */
 enum { RAFT_CHANNEL_ENDED = 1, RAFT_CHANNEL_WAITS = 2 };
 
@@ -65,6 +68,8 @@ struct raft_channel {
     uint8_t is_disk_slow;
     uint8_t notes_paths;
     uint32_t stops_before;
+    uint8_t failing_call;  /* see raft_virtual_plan_error(); the shim clears it at the error */
+    uint64_t failing_skip; /* the shim counts it down */
     uint64_t accesses_ended;
     int64_t now; /* also in the reply */
     int64_t horizon;
@@ -79,12 +84,14 @@ struct raft_channel {
     int64_t due;         /* when the life needs its next turn */
     int64_t output_bytes;
     struct raft_disk_moment moment;
-    uint64_t accesses_begun;  /* in this life */
-    uint8_t has_unread_input; /* in stdin */
-    uint8_t has_async_io;     /* it has called io_submit() */
-    uint8_t has_synced;       /* in this life */
-    uint8_t is_blind;         /* the model of its disk may have missed a sync */
-    char detail[256];         /* completes the sentence of the cause */
+    struct raft_disk_change failed; /* in this turn; no call = none */
+    int64_t calls_at_error;         /* calls_left just before that */
+    uint64_t accesses_begun;        /* in this life */
+    uint8_t has_unread_input;       /* in stdin */
+    uint8_t has_async_io;           /* it has called io_submit() */
+    uint8_t has_synced;             /* in this life */
+    uint8_t is_blind;               /* the model of its disk may have missed a sync */
+    char detail[256];               /* completes the sentence of the cause */
     char denied[128]; /* the newest file or call that the program may have missed; "" = none */
 
     uint32_t paths_bytes;

@@ -46,6 +46,15 @@ struct raft_virtual_templates {
     struct raft_template slots[SHARED_SLOT + 1];
 };
 
+/* The disk errors of a node. */
+struct raft_virtual_errors {
+    uint8_t call; /* the planned one: enum raft_file_call */
+    uint64_t skip;
+    struct raft_disk_change failed; /* in its last turn; no call = none */
+    bool has_occurred;              /* in its last life */
+    int64_t calls_left;             /* of that life, after the error */
+};
+
 struct raft_virtual_node {
     struct raft_virtual_templates *templates;
     struct raft_template *template;   /* of its last life; NULL: none */
@@ -63,6 +72,7 @@ struct raft_virtual_node {
     uint64_t start_time;   /* its clock at the start of the life */
     uint64_t last_turn;    /* the time that it was last given */
     uint64_t due;          /* when it needs its next turn, on its clock */
+    struct raft_virtual_errors errors;
     struct raft_virtual_end end;
     struct raft_output_reader output;
     struct raft_virtual_dialled dialled;
@@ -135,6 +145,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
         raft_virtual_kill(cluster, i);
         raft_virtual_wipe(cluster, i);
         cluster->nodes[i].lives = 0;
+        cluster->nodes[i].errors = (struct raft_virtual_errors){.call = RAFT_FILE_NO_CALL};
     }
 
     cluster->calls_left = cluster->program->calls_max;
@@ -259,6 +270,11 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     node->dialled = (struct raft_virtual_dialled){.count = 0};
     node->end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_ALIVE};
 
+    if (node->errors.has_occurred) { /* See raft_virtual_plan_error(). */
+        node->is_blind |= !raft_disk_sync(&node->disk);
+        node->errors.has_occurred = false;
+    }
+
     node->is_up = choose_template(cluster, index, life);
     struct raft_channel *channel = node->template->channel;
     uint64_t first_connection = raft_channel_first_connection(index, node->lives);
@@ -316,13 +332,37 @@ static void report_paths(const struct raft_virtual_watcher *watcher, struct raft
     }
 }
 
+/* Takes over what the turn has used of the budgets of calls, and of the planned error. */
+static void count_calls(struct raft_virtual *cluster, struct raft_virtual_errors *errors,
+                        const struct raft_channel *channel)
+{
+    /* The program can overwrite the channel, so only a planned error counts. */
+    bool has_failed =
+        errors->call != RAFT_FILE_NO_CALL && channel->failed.call != RAFT_FILE_NO_CALL;
+    errors->failed = has_failed ? channel->failed : (struct raft_disk_change){0};
+    errors->skip = channel->failing_skip;
+
+    if (has_failed && !errors->has_occurred) {
+        cluster->calls_left = channel->calls_at_error;
+    }
+    if (has_failed) {
+        errors->call = RAFT_FILE_NO_CALL;
+        errors->has_occurred = true;
+    }
+
+    *(errors->has_occurred ? &errors->calls_left : &cluster->calls_left) = channel->calls_left;
+}
+
 /* Lets the life run, and waits until it replies. Returns false if it has ended. */
 static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *node)
 {
     struct raft_channel *channel = node->template->channel;
     uint32_t replies = channel->replies;
     channel->output_bytes = 0;
-    channel->calls_left = cluster->calls_left;
+    channel->calls_left = node->errors.has_occurred ? node->errors.calls_left : cluster->calls_left;
+    channel->failing_call = node->errors.call;
+    channel->failing_skip = node->errors.skip;
+    channel->failed.call = RAFT_FILE_NO_CALL;
 
     const struct raft_virtual_watcher *watcher = cluster->program->watcher;
     bool is_watched = watcher != NULL && watcher->note != NULL;
@@ -336,11 +376,13 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
         report_paths(watcher, channel);
     }
 
-    cluster->calls_left = channel->calls_left;
+    count_calls(cluster, &node->errors, channel);
     cluster->has_synced |= channel->has_synced != 0;
     node->is_blind |= channel->is_blind != 0;
     node->has_async_io |= channel->has_async_io != 0;
-    if (channel->denied[0] != 0 && !channel->must_end) {
+
+    /* What a program tries after a disk error does not explain the failure of another life. */
+    if (channel->denied[0] != 0 && !channel->must_end && !node->errors.has_occurred) {
         memcpy(cluster->denied, channel->denied, sizeof cluster->denied - 1);
     }
 
@@ -527,6 +569,20 @@ uint64_t raft_virtual_accesses(const struct raft_virtual *cluster, uint32_t inde
 
     /* The program can overwrite the channel, but each access needs a system call. */
     return MIN(node->template->channel->accesses_begun, (uint64_t)cluster->program->calls_max);
+}
+
+void raft_virtual_plan_error(struct raft_virtual *cluster, uint32_t index, enum raft_file_call call,
+                             uint64_t skip)
+{
+    cluster->nodes[index].errors.call = (uint8_t)call;
+    cluster->nodes[index].errors.skip = skip;
+}
+
+const struct raft_disk_change *raft_virtual_error(const struct raft_virtual *cluster,
+                                                  uint32_t index)
+{
+    const struct raft_disk_change *failed = &cluster->nodes[index].errors.failed;
+    return failed->call != RAFT_FILE_NO_CALL ? failed : NULL;
 }
 
 bool raft_virtual_has_unread_input(const struct raft_virtual *cluster, uint32_t index)
