@@ -130,6 +130,9 @@ static void advise_on_faults(const struct sim_search *search, struct raft_json *
         add_sentence(list,
                      "Add --faults all,torn to test the recovery from a partly written file.");
     }
+    if (search->plan.has_files && !search->plan.fails_disks) {
+        add_sentence(list, "Add --faults all,io to test the handling of a failed write or sync.");
+    }
 }
 
 struct raft_json *sim_list_advice(const struct sim_search *search)

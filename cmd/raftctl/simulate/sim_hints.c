@@ -72,6 +72,12 @@ static void hint_at_saves(const struct sim_clues *clues, const struct story_faul
      * shows that data is missing or damaged. */
     bool blames_save = clues->has_lost_state || clues->has_ended_in_restart;
 
+    if (clues->has_disk_error && (blames_save || clues->has_wrong_answer)) {
+        print_hint("after a failed write or sync, a node must not send anything that relies on "
+                   "that data: check the result of each call, and exit on an error");
+        return;
+    }
+
     if (blames_save && faults->tears) {
         print_hint("a torn write leaves old bytes or zeros in some sectors: on startup, discard "
                    "the last save if it is damaged");

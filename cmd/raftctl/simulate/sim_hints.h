@@ -27,6 +27,7 @@ struct sim_clues {
     bool has_file;             /* the program has written a file, in this run or in the first */
     bool has_crashed_in_save;  /* a crash came just before a change of a file */
     bool has_lost_data;        /* a power cut has taken unsynced data */
+    bool has_disk_error;       /* a write or a sync has failed */
     bool has_logged_read;      /* an entry has the read of a client */
 };
 

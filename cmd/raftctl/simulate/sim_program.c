@@ -172,6 +172,29 @@ static int check_options(const struct call *call)
     return wrong != NULL ? complain(call, EXIT_USAGE, "%s", wrong) : EXIT_DONE;
 }
 
+/* The built-in nodes fail their writes only in the trials of `sim --seeds`. */
+static int read_disk_errors(struct sim_search *search, const struct raft_fault_list *list)
+{
+    const struct call *call = search->call;
+    search->plan.fails_disks = (list->named.kinds & RAFT_FAULT_BIT(FAIL)) != 0;
+    if (!search->plan.fails_disks) {
+        return EXIT_DONE;
+    }
+
+    if (search->plan.is_builtin_raft) {
+        return complain(call, EXIT_USAGE, "--faults: %s", SIM_IO_NEEDS_PROGRAM);
+    }
+    if (options_given(&call->options, "lab")) {
+        return complain(call, EXIT_USAGE,
+                        "--faults: io cannot affect a lab solution, because raftctl stores its "
+                        "Persister; omit io");
+    }
+
+    /* Only a power cut shows that a failed sync was ignored. */
+    search->survey.may_cut_power |= (list->excluded.kinds & RAFT_FAULT_BIT(POWER)) == 0;
+    return EXIT_DONE;
+}
+
 static int read_plan(struct sim_search *search)
 {
     const struct call *call = search->call;
@@ -204,6 +227,11 @@ static int read_plan(struct sim_search *search)
     search->survey.may_cut_power = (list.chosen.kinds & RAFT_FAULT_BIT(POWER)) != 0 &&
                                    has_program(call) && !options_given(&call->options, "lab");
 
+    int code = read_disk_errors(search, &list);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
     plan->election_timeout = plan->is_builtin_raft ? TIMEOUT_US : RAFT_GUEST_ELECTION_TIMEOUT;
     plan->heartbeat = plan->is_builtin_raft ? HEARTBEAT_US : RAFT_GUEST_HEARTBEAT;
     search->plan.duration = options_number(&call->options, "time", 0) * US_PER_MS;
@@ -214,15 +242,16 @@ static int read_plan(struct sim_search *search)
             ((double)options_number(&call->options, "shrink", 0) + 1e-3) / MS_PER_S;
     }
 
-    search->named_faults = list.named.simulated;
-    const struct raft_fault_set possible = {SEARCH_KINDS, RAFT_HUNT_FAULTS};
+    search->named_faults = list.named.simulated & ~(UINT64_C(1) << RAFT_SIM_FAULT_IO);
+    const struct raft_fault_set possible = {SEARCH_KINDS | RAFT_FAULT_BIT(FAIL), RAFT_HUNT_FAULTS};
     if (raft_fault_list_excess(&list, possible) != NULL) {
         raft_sim_faults_text(RAFT_HUNT_FAULTS, wrong, sizeof wrong);
         if (!list.has_all) {
             return complain(call, EXIT_USAGE,
-                            "--faults: a search supports only these faults: %s,power,torn", wrong);
+                            "--faults: a search supports only these faults: %s,power,torn,io",
+                            wrong);
         }
-        call_warn(call, "--faults: a search supports only these faults: %s,power,torn", wrong);
+        call_warn(call, "--faults: a search supports only these faults: %s,power,torn,io", wrong);
     }
     plan->faults = list.chosen.simulated & RAFT_HUNT_FAULTS;
 
@@ -582,6 +611,11 @@ static int run_seeds(struct sim_search *search)
 
     if (search->subject.guest != NULL && !survey_program(search)) {
         return sim_conclude(search, search->survey.story);
+    }
+    if (search->plan.fails_disks && !search->plan.has_files) {
+        return complain(search->call, EXIT_USAGE,
+                        "--faults: io requires files, but the nodes stored nothing in their data "
+                        "directories in a run without faults; omit io");
     }
     search->watcher.note = NULL; /* The nodes have all that they need. */
 

@@ -186,6 +186,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
         .has_file = search->survey.has_file || raft_guest_has_file(search->subject.guest),
         .has_crashed_in_save = find_crashes(search)[0] != '\0',
         .has_lost_data = find_losses(search)[0] != '\0',
+        .has_disk_error = report->disk_errors > 0,
         .has_logged_read = report->has_logged_read,
     };
 
@@ -220,6 +221,8 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     append(head, sizeof head, finding->found_after > 0 ? "%s after a search of %.1f s: " : "%s: ",
            verdicts[search->tally.worst.verdict].word, finding->found_after);
     sim_print_lines(stdout, head, search->tally.worst.text, 1);
+
+    sim_print_lines(stdout, "  disk:    ", report->failed_calls, UINT32_MAX);
 
     /* A crash inside a save explains only lost state, or a finding without a rule of its own. */
     if (search->tally.worst.rule == 0 || has_lost_state(&search->tally.worst)) {
@@ -297,6 +300,7 @@ static struct raft_json *describe_finding(const struct sim_search *search,
     add_text(json, "stderr", report->errors);
     add_text(json, "crashed_at", find_crashes(search));
     add_text(json, "lost", find_losses(search));
+    add_text(json, "failed_calls", report->failed_calls);
 
     sim_report_add_seed(json, "seed", search->tally.worst.seed);
     raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);
@@ -353,6 +357,7 @@ static void print_object_of(const struct sim_search *search, struct raft_json *f
     raft_json_add_count(json, "elections", counts->elections);
     raft_json_add_count(json, "crashes", counts->crashes);
     raft_json_add_count(json, "power_cuts", counts->cuts);
+    raft_json_add_count(json, "disk_errors", counts->disk_errors);
     sim_report_add_hash(json, counts->hash);
 
     add_unfinished(raft_json_add_array(json, "cut_off"), search, &search->tally.cut_off);

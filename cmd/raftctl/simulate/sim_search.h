@@ -15,6 +15,9 @@
 #include "search/survey.h"
 #include "search/workers.h"
 
+#define SIM_IO_NEEDS_PROGRAM                                                                       \
+    "in a search, io requires a program; for built-in nodes, use sim --seeds 1..100 --faults io"
+
 enum { SIM_FOR_DEFAULT_MS = 60 * 1000, SIM_NODES_DEFAULT = 3, SIM_STORY_PATH_BYTES = 100 };
 enum { SIM_FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves little. */
 

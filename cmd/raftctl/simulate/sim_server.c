@@ -166,6 +166,10 @@ static void plan_own_raft(struct sim_search *search)
               raft_fault_refusal(RAFT_FAULT_TORN, RAFT_FAULT_IN_SIM_NODES));
     }
 
+    if (plan->fails_disks) {
+        fatal(search->call, EXIT_USAGE, "--faults: %s", SIM_IO_NEEDS_PROGRAM);
+    }
+
     plan->is_builtin_raft = true;
     plan->has_cas = true;
     plan->election_timeout = search->spec->election_timeout;

@@ -208,6 +208,16 @@ static void add_snapshots(const struct unchecked_list *list, const struct sim_se
     }
 }
 
+static void add_disk_errors(const struct unchecked_list *list, const struct sim_search *search)
+{
+    if (!search->plan.has_files || search->tally.counts.disk_errors > 0) {
+        return;
+    }
+    add_item(list, "disk errors",
+             search->plan.fails_disks ? "no write or sync has failed"
+                                      : "--faults all,io tries them");
+}
+
 struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_reasons)
 {
     const struct unchecked_list list = {raft_json_array(), has_reasons};
@@ -258,6 +268,8 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     if (search->plan.has_files && !search->plan.tears_writes) {
         add_item(&list, "torn writes", "--faults all,torn tries them");
     }
+
+    add_disk_errors(&list, search);
 
     if (search->is_search) {
         add_snapshots(&list, search);
@@ -439,6 +451,9 @@ static void print_totals(const struct sim_search *search)
     print_count(counts->crashes, "crash", "crashes");
     if (counts->cuts > 0) {
         printf(", %" PRIu64 " with a power cut", counts->cuts);
+    }
+    if (counts->disk_errors > 0) {
+        print_count(counts->disk_errors, "disk error", "disk errors");
     }
 
     char doubts[200] = "";

@@ -51,6 +51,7 @@ struct raft_hunt_plan {
     bool tears_writes;          /* .. but most of them keep some sectors of it */
     bool has_files;             /* of a program: some stories crash it inside a save */
     bool has_syncs;             /* .. and it syncs them, so a slow disk delays it */
+    bool fails_disks;           /* some of its writes and syncs fail */
     bool has_cas;               /* the nodes know cas */
     bool has_sockets;           /* the program is a socket server */
     bool has_setup;             /* .. which must be set up before the first fault */

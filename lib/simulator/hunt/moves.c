@@ -141,6 +141,21 @@ static void plan_crash(struct raft_hunt_walk *walk)
     raft_hunt_plan_crash(writer, "restart", pick_node(writer).text, call);
 }
 
+/* The node may exit at the error. If it goes on, a restart shows what it has not saved. */
+static void fail_disk(struct raft_hunt_walk *walk)
+{
+    struct story_writer *writer = walk->writer;
+    const struct story_word node = pick_node(writer);
+    raft_hunt_plan_error(writer, node.text);
+    walk->damage |= RAFT_HUNT_DOWN;
+
+    if (raft_hunt_chance(writer, 50)) {
+        raft_hunt_request(walk);
+        raft_hunt_wait(walk);
+        raft_hunt_restart(writer, node.text);
+    }
+}
+
 static void pause_node(struct raft_hunt_walk *walk)
 {
     raft_hunt_step(walk->writer, "pause %s", pick_node(walk->writer).text);
@@ -363,6 +378,7 @@ enum ability {
     CRASHES_IN_SAVES,
     PAUSES,
     SLOW_DISKS,
+    DISK_ERRORS,
     CLOCKS,
     ELECTIONS,
     TRANSFERS,
@@ -384,6 +400,7 @@ static const struct {
              {plan_crash, CRASHES_IN_SAVES, 15},
              {pause_node, PAUSES, 15},
              {raft_hunt_slow_disks, SLOW_DISKS, 25},
+             {fail_disk, DISK_ERRORS, 80},
              {jump_clock, CLOCKS, 20},
              {elect_focus, ELECTIONS, 35},
              {replace_leader, CUTS, 40},
@@ -413,6 +430,8 @@ static bool is_able(const struct raft_hunt_walk *walk, enum ability ability)
         return has_peers && raft_hunt_allows(writer, RAFT_SIM_FAULT_PAUSE);
     case SLOW_DISKS:
         return raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW);
+    case DISK_ERRORS:
+        return walk->may_crash && plan->fails_disks;
     case CLOCKS:
         return has_peers && raft_hunt_allows(writer, RAFT_SIM_FAULT_CLOCK);
     case ELECTIONS:

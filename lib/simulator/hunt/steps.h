@@ -84,6 +84,10 @@ struct raft_hunt_plan raft_hunt_choose_kind_of_crashes(struct story_writer *writ
 void raft_hunt_crashes_in_saves(struct story_writer *writer);
 void raft_hunt_crashed_nodes_needed(struct story_writer *writer); /* `elect` must be allowed */
 
+/* disk_errors.c */
+void raft_hunt_plan_error(struct story_writer *writer, const char *who);
+void raft_hunt_disk_errors(struct story_writer *writer); /* the whole story after the head */
+
 /* late.c */
 void raft_hunt_late_messages(struct story_writer *writer);
 void raft_hunt_lagging_nodes(struct story_writer *writer);

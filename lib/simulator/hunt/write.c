@@ -265,6 +265,8 @@ char *raft_hunt_write_scenes(const struct raft_hunt_plan *plan, struct raft_hunt
 
     if (is_walk(plan)) {
         raft_hunt_walk(&writer);
+    } else if (plan->fails_disks && raft_hunt_chance(&writer, 60)) {
+        raft_hunt_disk_errors(&writer);
     } else {
         write_planned_story(&writer);
     }

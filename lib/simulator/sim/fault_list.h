@@ -16,7 +16,8 @@ struct raft_fault_set {
 
 struct raft_fault_list {
     struct raft_fault_set chosen;
-    struct raft_fault_set named; /* chosen by their names, and not only by "all" */
+    struct raft_fault_set named;    /* chosen by their names, and not only by "all" */
+    struct raft_fault_set excluded; /* with a minus */
     bool has_all;
 };
 

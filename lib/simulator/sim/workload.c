@@ -153,6 +153,7 @@ bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *
         }
 
         change_set(&list->chosen, faults, removes);
+        change_set(&list->excluded, faults, !removes);
         if (strcmp(word, "all") == 0 && !removes) {
             list->has_all = true;
         } else {

@@ -126,6 +126,7 @@ static void read_guest(const struct raft_guest *guest, struct raft_search_run *r
     const struct raft_guest_report *report = raft_guest_report(guest);
     run->doubt = report->doubt;
     run->counts.cuts = report->cuts;
+    run->counts.disk_errors = report->disk_errors;
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
         run->counts.situations[i] = report->situations[i];
     }

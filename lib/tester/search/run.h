@@ -34,6 +34,7 @@ struct raft_search_counts {
     uint64_t elections;
     uint64_t crashes;
     uint64_t cuts; /* of the power */
+    uint64_t disk_errors;
     uint64_t situations[RAFT_SITUATION_COUNT];
     uint64_t requests;
     uint64_t kept;      /* keys that were written once, and read at the end */

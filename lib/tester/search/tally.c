@@ -138,6 +138,7 @@ void raft_search_count(struct raft_search_tally *tally, const struct raft_search
     sum->elections += run->counts.elections;
     sum->crashes += run->counts.crashes;
     sum->cuts += run->counts.cuts;
+    sum->disk_errors += run->counts.disk_errors;
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
         sum->situations[i] += run->counts.situations[i];
     }
