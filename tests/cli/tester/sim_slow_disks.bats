@@ -44,6 +44,22 @@ confirming_commands() {
   done
 }
 
+# commit CODE LOG [late] plays the story on a server with group commit.
+commit() {
+  local servers=$CHECKOUT/tests/programs/servers
+  run "-$1" raftctl sim --story s.story -f "$servers/committer.yaml" -- \
+    /usr/bin/python3 -B "$servers/committer.py" '{port}' "${@:2}"
+}
+
+@test "sim: a slow sync covers only what was written before it began" {
+  story 'disk n1 50ms' 'ask n1 write key=new' 'run for 20ms' 'ask n1 write key=new' 'run for 40ms' 'kill n1 --power' 'verify'
+  for log in append preallocated; do
+    commit 0 "$log"
+    commit 10 "$log" late
+    assert_line --regexp '^UNSAFE.* to key 11 '
+  done
+}
+
 @test "sim: a story that passes names a wait that has timed out, and a T below the recipe's" {
   story 'disk n1 delay=2s' 'ask n1 write key=new' 'until answer' 'kill n1 --power' 'verify'
   play 0 fdatasync

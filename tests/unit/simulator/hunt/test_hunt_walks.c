@@ -122,6 +122,24 @@ static void test_each_verify_after_a_hold_releases_the_messages(void **state)
     }
 }
 
+static void test_only_a_plan_with_disk_errors_has_them(void **state)
+{
+    unsigned counts[2] = {0, 0};
+    (void)state;
+    for (uint64_t seed = 1; seed <= 2 * SEEDS; seed++) {
+        struct raft_hunt_plan plan = make_plan(seed);
+        plan.has_files = plan.has_syncs = plan.cuts_power = true;
+        plan.fails_disks = seed % 2 == 1;
+
+        char *story = raft_hunt_write(&plan);
+        counts[seed % 2] += strstr(story, " fail --next ") != NULL ? 1 : 0;
+        free(story);
+    }
+
+    assert_int_equal(counts[0], 0);
+    assert_in_range(counts[1], SEEDS / 3, SEEDS - 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -130,6 +148,7 @@ int main(void)
         cmocka_unit_test(test_a_walk_waits_for_no_message_that_is_not_decoded),
         cmocka_unit_test(test_all_crashes_of_a_walk_cut_the_power_or_none_does),
         cmocka_unit_test(test_each_verify_after_a_hold_releases_the_messages),
+        cmocka_unit_test(test_only_a_plan_with_disk_errors_has_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -195,6 +195,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3\nstart all\nrun until leader\nkill follower\nrun until new-leader", "5: timed out"},
     {"nodes 3\npartition cut", "2: partition: cut needs links"},
     {"nodes 3\npartition n1 --for 0s", "2: for=0s: the fault would end immediately"},
+    {"nodes 3\ndisk n1 fail --next sync", "2: --next works only with a program"},
     {"nodes 3\ndisk n1 fail", "2: disk: the simulator cannot keep a disk failing"},
     {"nodes 3\nverify some", "2: expected \"verify\" or \"verify all\", not some"},
     {"nodes 3\nkill n1 keep=x", "2: invalid number"},

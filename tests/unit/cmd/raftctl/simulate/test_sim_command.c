@@ -119,7 +119,7 @@ static void each_verdict_has_its_exit_code(void **state)
                   "runs':3,'held':1,'"
                   "virtual_seconds':4.5,");
     expect_output("'requests':15,'writes_kept':0,'runs_caught_up':0,'packets':6,'elections':9,'"
-                  "crashes':12,'power_cuts':0,'hash':'0000000000000012'");
+                  "crashes':12,'power_cuts':0,'disk_errors':0,'hash':'0000000000000012'");
 }
 
 static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
@@ -574,7 +574,7 @@ static void a_pass_ends_with_three_sentences_and_json_has_all(void **state)
     assert_string_equal(strchr(strstr(output, "Next: Search longer"), '\n'), "\n");
 
     struct raft_json *all = sim_list_advice(&search);
-    assert_int_equal(raft_json_count(all), 5);
+    assert_int_equal(raft_json_count(all), 6);
     raft_json_free(&all);
 }
 

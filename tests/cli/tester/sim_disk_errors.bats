@@ -1,0 +1,102 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# Writes and syncs of a program that fail in virtual time.
+# bats file_tags=tester
+load ../cli.bash
+
+setup() {
+  require_processor
+  cluster_home
+  cd "$CLUSTER_HOME" || return
+  NODE=(/usr/bin/python3 "$CHECKOUT/tests/programs/own/journal.py")
+}
+teardown() { cluster_down; }
+
+story() { printf '%s\n' "nodes $1 T=500ms" 'start all' 'verify' "${@:2}" > s.story; }
+
+# play CODE LOG REACTION
+play() { run "-$1" raftctl sim --story s.story -- "${NODE[@]}" "${@:2}"; }
+
+# save CODE METHOD [early] plays the story on a server that does not sync what it reads at its start.
+save() {
+  local tcp="tcp: '{port}', until: '\\n'"
+  cat > r.yaml << END
+run: /usr/bin/python3 -B $CHECKOUT/tests/programs/servers/saver.py {port} ${*:2}
+probe: {$tcp, send: "status\n", role: '(leader)'}
+put: {$tcp, send: "put {key} {value}\n", ok: '^ok'}
+get: {$tcp, send: "get {key}\n", value: '^value (.*)', missing: '^missing'}
+END
+  run "-$1" raftctl sim --story s.story -f r.yaml
+}
+
+@test "sim: the data of a failed sync is lost in a power cut, unless a later sync saves it" {
+  local write=('ask n1 write key=new' 'until answer')
+  story 1 'disk n1 fail --next sync --skip 1' "${write[@]}" "${write[@]}" 'kill n1 --power' verify
+  play 10 preallocated ignore_log
+  assert_line --regexp '^UNSAFE.* to key 11 '
+  assert_line --regexp '^  disk: +n1: syncing n1.jsonl fails with EIO$'
+
+  story 1 'disk n1 fail --next sync' "${write[@]}" "${write[@]}" 'kill n1 --power' verify
+  play 0 preallocated ignore_log
+  assert_line --partial 'fails with EIO'
+}
+
+@test "sim: a failed write writes nothing, also if it is synchronous or asynchronous" {
+  story 1 'disk n1 fail --next write' 'ask n1 write key=new' 'run for 10ms' 'kill n1' verify
+  for method in fdatasync O_DSYNC eventfd; do
+    save 10 "$method" early
+    assert_line --regexp '^  disk: +n1: writing to log fails with EIO$'
+  done
+}
+
+@test "sim: a node may end or stop working after a disk error, also in its start, and verify restarts it" {
+  story 3 'disk followers fail --next sync' 'ask leader write key=new' 'run for 5s' 'verify all' \
+    'disk n2 fail --next sync' 'restart n2' 'run for 11s' 'verify all' 'expect up all'
+  for reaction in exit exit_later terminate hang spin refuse; do
+    play 0 append "$reaction"
+    assert_equal "$(grep -c 'fails with EIO' <<< "$output")" 3
+  done
+  assert_line --partial 'is killed: the nodes flood each other'
+}
+
+@test "sim: a node that restarts after its disk error is not required to sync what it reads" {
+  story 1 'disk n1 fail --next sync' 'ask n1 write key=new' 'run for 10ms' 'restart n1' 'kill n1 --power' verify
+  save 0 fdatasync
+  assert_line --partial 'the power cut took nothing'
+}
+
+@test "sim: heal cancels a planned disk error, and a wrong step is refused" {
+  story 1 'disk n1 fail --next write' heal 'ask n1 write' 'until answer' 'expect up n1'
+  play 0 append exit
+  for step in 'fail --next open' 'fail --skip 1' 'hold --next sync' 'fail --next sync --for 1s' 'fail'; do
+    story 1 "disk n1 $step"
+    play 1 append exit
+    assert_output --partial 'fail --next sync'
+  done
+}
+
+@test "a search with io finds a node that ignores a failed sync of its vote, or of its log" {
+  for reaction in ignore_vote ignore_log; do
+    run -10 raftctl sim --json --nodes 3 --seed 1 --for 600 --shrink 0 --faults all,io -- "${NODE[@]}" append "$reaction"
+    assert_output --regexp '"failed_calls": ?"n.: syncing n..jsonl fails with EIO'
+  done
+}
+
+@test "a pass counts its disk errors, or says that it had none" {
+  run -0 raftctl sim -v --nodes 3 --seeds 1..2 -- "${NODE[@]}" append exit
+  assert_line --regexp '^Not checked: disk errors .*all,io'
+  run -0 raftctl sim -v --nodes 3 --seeds 1..4 --faults io -- "${NODE[@]}" append exit
+  assert_line --regexp '^No finding.* [0-9]+ disk errors'
+  refute_line --regexp '^Not checked: (disk errors|the faults .*\bio\b)'
+}
+
+@test "a search refuses io for nodes that have no files" {
+  run -2 raftctl sim --for 1 --faults all,io
+  assert_output --partial 'io requires a program'
+  run -2 raftctl sim --lab . --faults io
+  assert_output --partial Persister
+  sed 's/self.file = open(.*/self.file = open("\/dev\/null", "r+b"); return/; s/os.fsync(self.file.fileno())$/pass/' \
+    "$CHECKOUT/clusters/own/raft.py" > forgetful.py
+  run -2 raftctl sim --seed 1 --faults io -- /usr/bin/python3 forgetful.py
+  assert_output --partial 'io requires files'
+}
