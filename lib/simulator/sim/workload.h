@@ -31,7 +31,7 @@
     X(CLOCK, "clock", "clocks jump, and run at 0.5 to 2 times the normal rate")                    \
     X(SLOW, "slow", "a disk is slow")                                                              \
     X(FULL, "full", "a disk is full")                                                              \
-    X(IO, "io", "a disk write fails, and the process exits")                                       \
+    X(IO, "io", "a write or sync fails; for a PROGRAM, all does not include it")                   \
     X(ROT, "rot", "a bit flips on a disk, and its node stays down")                                \
     X(WIPE, "wipe", "a disk is lost; its node restarts empty or stays down")                       \
     X(TRANSFER, "transfer", "leadership is handed over")                                           \
