@@ -152,5 +152,5 @@ play() {
   edit 's/^    def __init__(.*/&\n        assert len(init["node_ids"]) == 3/'
   run -0 raftctl sim --seed 1 "${node[@]}"
   assert_line --regexp 'searching with 3 nodes only, .*AssertionError'
-  assert_line --regexp '^Not checked: five nodes; four nodes; .{,100}$'
+  assert_line --regexp '^Not checked: five nodes; four nodes; .{,45}disk errors; .{,55}$'
 }
