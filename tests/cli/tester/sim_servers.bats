@@ -64,6 +64,14 @@ fails_until_fixed() {
 }
 
 # bats test_tags=needs:etcd
+@test "sim: a transfer step gets the name that the successor's probe has read" {
+  choose_subject etcd
+  story 'elect n1' 'verify all' 'run for 500ms' 'transfer n1 n3' 'run for 100ms' 'expect leader=n3'
+  play 0
+  assert_line --partial 'n1 completes the transfer step'
+}
+
+# bats test_tags=needs:etcd
 @test "sim: a serializable read of etcd is stale" {
   story 'verify all' 'isolate n3' 'elect n1 voters=n2' 'ask n1 write' 'run for 50ms' 'ask n3 read' 'run for 50ms'
   fails_until_fixed etcd:serializable 10 '^UNSAFE: no order of the requests'

@@ -28,9 +28,10 @@ enum { RAFT_GUEST_STATES = 256 }; /* applied indexes whose digests are remembere
 /* What a probe of the recipe is used for. */
 enum raft_guest_probe_use {
     RAFT_GUEST_UNUSED,
-    RAFT_GUEST_FOR_ALL,     /* all of its rules */
-    RAFT_GUEST_FOR_DIGEST,  /* only `applied` and `digest`: messages show the rest */
-    RAFT_GUEST_FOR_CATCH_UP /* only `applied`, which nothing needs before `verify all` */
+    RAFT_GUEST_FOR_ALL,      /* all of its rules */
+    RAFT_GUEST_FOR_DIGEST,   /* only `applied` and `digest`: messages show the rest */
+    RAFT_GUEST_FOR_CATCH_UP, /* only `applied`, which nothing needs before `verify all` */
+    RAFT_GUEST_FOR_SELF      /* only `self`; see names_successor */
 };
 
 /* A cluster of one size. The arguments of a node name its peers, so they depend on the size. */
@@ -49,6 +50,9 @@ struct raft_guest_server {
     struct raft_proto *proto;                              /* NULL = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
+    /* The transfer step may need this probe's `self`, so it runs at least until it has read that.
+     */
+    bool names_successor[RAFT_RECIPE_STEPS_MAX];
     struct raft_traffic_protocol protocol;         /* as seen in any world of this process */
     struct raft_guest_ports ports[RAFT_NODES_MAX]; /* the same; see raft_guest_server_ports() */
     struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */

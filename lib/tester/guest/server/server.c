@@ -279,8 +279,10 @@ static enum raft_guest_probe_use choose_use(const struct raft_guest_server *serv
     if (step->rules[RAFT_RECIPE_DIGEST][0] != '\0') {
         return RAFT_GUEST_FOR_DIGEST;
     }
-    return step->rules[RAFT_RECIPE_APPLIED][0] != '\0' ? RAFT_GUEST_FOR_CATCH_UP
-                                                       : RAFT_GUEST_UNUSED;
+    if (step->rules[RAFT_RECIPE_APPLIED][0] != '\0') {
+        return RAFT_GUEST_FOR_CATCH_UP;
+    }
+    return server->names_successor[index] ? RAFT_GUEST_FOR_SELF : RAFT_GUEST_UNUSED;
 }
 
 /* Leaves out the rules that are not used, so that they cannot mix with what the messages show. */
@@ -290,7 +292,8 @@ static bool compile_probe(struct raft_guest_server *server, uint32_t index, char
     struct raft_recipe_step step = server->recipe.probes[index];
     for (enum raft_recipe_rule rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
         bool is_of_raft = rule != RAFT_RECIPE_APPLIED && rule != RAFT_RECIPE_DIGEST;
-        if (is_of_raft && server->uses[index] != RAFT_GUEST_FOR_ALL) {
+        bool is_needed_self = rule == RAFT_RECIPE_SELF && server->names_successor[index];
+        if (is_of_raft && !is_needed_self && server->uses[index] != RAFT_GUEST_FOR_ALL) {
             step.rules[rule][0] = '\0';
         }
     }
@@ -301,6 +304,8 @@ static bool compile_rules(struct raft_guest_server *server, char *why, size_t wh
 {
     const struct raft_recipe *recipe = &server->recipe;
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
+        server->names_successor[i] = recipe->probes[i].rules[RAFT_RECIPE_SELF][0] != '\0' &&
+                                     raft_recipe_names_successor(recipe);
         server->uses[i] = choose_use(server, i);
         if (server->uses[i] != RAFT_GUEST_UNUSED && !compile_probe(server, i, why, why_bytes)) {
             return false;

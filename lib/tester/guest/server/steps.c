@@ -92,13 +92,19 @@ static bool reads_log(const struct raft_guest_server *server, uint32_t index)
            server->recipe.probes[index].source == RAFT_RECIPE_FILE;
 }
 
-static bool is_polled(const struct raft_guest_servers *servers, uint32_t index)
+static bool is_polled(const struct raft_guest_node *node, uint32_t index)
 {
+    const struct raft_guest_servers *servers = node->guest->servers;
     enum raft_guest_probe_use use = servers->server->uses[index];
     if (use == RAFT_GUEST_UNUSED || reads_log(servers->server, index)) {
         return false;
     }
-    return use != RAFT_GUEST_FOR_CATCH_UP || servers->needs_applied;
+
+    const char *self = raft_guest_host_of(node)->reading.selves[node->adapter.id - 1];
+    if (servers->server->names_successor[index] && self[0] == '\0') {
+        return true;
+    }
+    return use == RAFT_GUEST_FOR_CATCH_UP ? servers->needs_applied : use != RAFT_GUEST_FOR_SELF;
 }
 
 void raft_guest_start_idle_probes(const struct raft_guest *guest)
@@ -111,7 +117,8 @@ void raft_guest_start_idle_probes(const struct raft_guest *guest)
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         for (uint32_t k = 0; k < RAFT_RECIPE_STEPS_MAX; k++) {
-            if (guest->server->uses[k] == RAFT_GUEST_FOR_CATCH_UP && is_polled(servers, k)) {
+            if (guest->server->uses[k] == RAFT_GUEST_FOR_CATCH_UP &&
+                is_polled(&guest->list[i], k)) {
                 raft_time now = raft_sim_process_time(guest->list[i].process);
                 servers->hosts[i].poller.runs[k].due_ms = now / US_PER_MS + RAFT_PROBE_QUICK_MS;
                 guest->list[i].process->is_due_valid = false;
@@ -164,7 +171,7 @@ void raft_guest_steps_start(struct raft_guest_node *node)
     for (uint32_t i = 0; i < RAFT_RECIPE_STEPS_MAX; i++) {
         host->reading.sources[i] = (struct raft_probe_source){.rules = server->probes[i]};
         host->poller.runs[i].due_ms =
-            is_polled(servers, i) ? now_ms + RAFT_PROBE_QUICK_MS : UINT64_MAX;
+            is_polled(node, i) ? now_ms + RAFT_PROBE_QUICK_MS : UINT64_MAX;
     }
 }
 
@@ -202,21 +209,6 @@ static void take_reading(struct raft_guest_node *node, bool is_prompt)
     }
 }
 
-void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line)
-{
-    if (node->guest->server->spec.is_embedded) {
-        raft_guest_take_report(node, line);
-    }
-
-    struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
-    for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
-        if (reads_log(node->guest->server, i) && raft_probe_take_line(poller, i, line) &&
-            node->guest->server->uses[i] == RAFT_GUEST_FOR_ALL) {
-            take_reading(node, true);
-        }
-    }
-}
-
 /* Tells all nodes how this one names itself. */
 static void share_self(const struct raft_guest_node *node, const struct raft_probe_source *source)
 {
@@ -230,6 +222,25 @@ static void share_self(const struct raft_guest_node *node, const struct raft_pro
     }
 }
 
+void raft_guest_probes_take_line(struct raft_guest_node *node, struct raft_span line)
+{
+    if (node->guest->server->spec.is_embedded) {
+        raft_guest_take_report(node, line);
+    }
+
+    struct raft_probe_poller *poller = &raft_guest_host_of(node)->poller;
+    for (uint32_t i = 0; i < raft_guest_recipe_of(node)->probes_count; i++) {
+        if (!reads_log(node->guest->server, i) || !raft_probe_take_line(poller, i, line)) {
+            continue;
+        }
+
+        share_self(node, &poller->reading->sources[i]);
+        if (node->guest->server->uses[i] == RAFT_GUEST_FOR_ALL) {
+            take_reading(node, true);
+        }
+    }
+}
+
 static void take_answer(void *context, struct raft_probe_answer *answer)
 {
     struct raft_probe_run *run = context;
@@ -240,8 +251,12 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     }
 
     raft_probe_take_answer(run, answer, node->adapter.now / US_PER_MS, RAFT_PROBE_CALM_MS);
+    share_self(node, &run->poller->reading->sources[index]);
+    if (!is_polled(node, (uint32_t)index)) {
+        run->due_ms = UINT64_MAX;
+    }
+
     if (node->guest->server->uses[index] == RAFT_GUEST_FOR_ALL) {
-        share_self(node, &run->poller->reading->sources[index]);
         take_reading(node, false);
     }
     raft_guest_compare_state(node);
@@ -374,9 +389,7 @@ static void finish_transfer(void *context, enum raft_reply_status status, raft_i
 {
     struct raft_guest_node *node = context;
     (void)index;
-    if (trace_outcome(node, "transfer", status, result)) {
-        node->guest->report.transfers++;
-    }
+    (void)trace_outcome(node, "transfer", status, result); /* Only the trace shows it. */
 }
 
 /* The step is only sent. The server decides when it takes the snapshot, and what it keeps. */
@@ -423,6 +436,7 @@ enum raft_refusal raft_guest_transfer(struct raft_node *base, raft_id to, raft_i
 
     uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
     const struct raft_recipe_order order = {.step = RAFT_RECIPE_ORDER_TRANSFER, .to = *chosen};
+    node->guest->report.transfers++;
     (void)raft_probe_submit(&raft_guest_host_of(node)->caller,
                             raft_recipe_order_encode(order, bytes), finish_transfer, node);
     return RAFT_REFUSAL_NONE;
