@@ -289,6 +289,7 @@ static void options_that_do_not_fit_are_refused(void **state)
         {"--story a --nodes 1 -- x", "a story has its own nodes"},
         {"--story a --time 1 -- x", "a story has its own nodes"},
         {"--story a --faults none -- x", "a story has its own nodes"},
+        {"--seed 1 --shrink 5", "--shrink needs a search or a story"},
         {"--story a --shrink 1 --report b -- x", "--shrink saves a story"},
         {"--seed 1 --for 1 --svg a", "require a single --seed or --story"},
         {"--for 1 --without luck", "unknown checker luck"},
