@@ -179,6 +179,7 @@ static void add_request(const struct shim_context *context, const struct iocb *i
     if (!is_read(iocb)) {
         const struct shim_call call = translate(iocb, parts);
         request->access = begin_access(call.number, call.a);
+        channel->has_written |= !is_sync(iocb);
     }
     if (request->access == 0) {
         complete(request);

@@ -322,6 +322,7 @@ long disk_call(long number, const union shim_word *a)
     long result = make_disk_call(number, a, access);
     if (result >= 0) {
         channel->moment.last = change;
+        channel->has_written |= change.call == RAFT_FILE_WRITE || number == SYS_msync;
 
         /* A sync that guarantees nothing counts too: the program relies on it. */
         channel->has_synced = channel->has_synced || change.call == RAFT_FILE_SYNC;

@@ -369,8 +369,9 @@ const char *raft_player_comment(const struct raft_player *player)
 bool raft_player_do(struct raft_player *player, const char *command, char *message,
                     size_t message_bytes)
 {
-    /* These commands run events or begin another world. The player does both itself. */
-    static const char refused[] = "run for end seed nodes replay stepwise until elect verify";
+    /* These commands run events, act between them or begin another world, as the player does. */
+    static const char refused[] =
+        "run for end seed nodes replay stepwise until elect verify readers";
     struct raft_story *story = &player->story;
     uint64_t position = player->position;
     raft_time now = raft_player_time(player);
@@ -424,7 +425,7 @@ static void branch_here(struct raft_player *player)
  * those that only run events or look at the world: the player runs the events itself. */
 static void record_command(void *context, const char *line)
 {
-    static const char skipped[] = "run expect count trace stepwise until elect verify";
+    static const char skipped[] = "run expect count trace stepwise until elect verify readers";
     struct raft_player *player = context;
     struct raft_player_script *script = &player->scripts[0];
     const struct raft_sim *sim = player->story.sim;

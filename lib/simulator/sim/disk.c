@@ -293,6 +293,7 @@ static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raf
     enum raft_error error = has_room(disk, write) ? raft_log_write(disk->log, write, 1) : RAFT_FULL;
 
     if (error == RAFT_OK) {
+        raft_sim_process(disk->sim, disk->id)->file_writes = ++disk->sim->file_writes;
         raft_sim_report(raft_sim_process(disk->sim, disk->id),
                         &(struct raft_check_event){.kind = RAFT_ON_DURABLE, .write = write});
         if (write->install != NULL) {

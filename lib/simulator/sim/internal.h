@@ -38,15 +38,24 @@ struct raft_sim_looker {
     uint64_t hits;
 };
 
+/* Whether a node was last seen as a leader, and whether another one has led a higher term. */
+enum raft_sim_standing { RAFT_SIM_NO_LEADER, RAFT_SIM_OLD_LEADER, RAFT_SIM_NEWEST_LEADER };
+
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
     const struct raft_sim_guest *guest; /* NULL = the nodes are our Raft */
     struct raft_sim_guest_options guest_options;
-    const char *rule;      /* the rule that a guest has broken, as a sentence; may be NULL */
-    raft_id suspect;       /* the node that a finding of a story is about; 0 = none */
-    bool has_wrong_cas;    /* the answer that fits no order is that of a cas */
-    bool has_lost_write;   /* a read has missed the only write of its key */
-    bool has_read_refused; /* a read has returned the value of a refused write */
+    const char *rule;       /* the rule that a guest has broken, as a sentence; may be NULL */
+    raft_id suspect;        /* the node that a finding of a story is about; 0 = none */
+    bool has_wrong_cas;     /* the answer that fits no order is that of a cas */
+    uint64_t file_writes;   /* of all nodes; see the same field of a process */
+    bool has_unstored_read; /* a read got its result before a majority had written anything */
+    enum raft_sim_standing
+        last_reader;          /* of the node that has answered a read last, when it got it */
+    bool has_unanswered_read; /* the run has failed because no read got a result */
+    bool has_missed_leader;   /* the run has failed only because no lasting leader was seen */
+    bool has_lost_write;      /* a read has missed the only write of its key */
+    bool has_read_refused;    /* a read has returned the value of a refused write */
     struct raft_limits limits;
     raft_time now;
     raft_time elapsed;                /* since the world began: what the trace shows */

@@ -28,6 +28,7 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
+    process->has_confirmed = false;
 
     /* A probe may show neither the former role nor the term. */
     const struct raft_sim_guest *guest = process->sim->guest;

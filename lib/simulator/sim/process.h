@@ -50,17 +50,19 @@ struct raft_sim_process {
     uint32_t given_peers_count;
     struct raft_known_peer *given_peers;
     uint64_t lives;          /* starts so far */
+    uint64_t file_writes;    /* the world's count of these, after its newest one */
     uint64_t timeout_seed;   /* for the election timeouts of this life */
     uint64_t entropy;        /* the random part of its next election timeout */
     raft_time entropy_until; /* entropy is computed again from this time on */
     struct raft_sim_clock clock;
-    bool is_due_valid; /* due is valid: neither the node nor its clock has changed since */
-    raft_time due;     /* when its timer fires, in the world's time; UINT64_MAX = never */
-    bool lacks_power;  /* until its next start: others get no hint that it is down */
-    bool is_frozen;    /* by raft_sim_freeze, alone */
-    bool suspended;    /* paused, and its clock stands still */
-    bool paused;       /* by raft_sim_pause(): packets wait in the inbox */
-    bool has_old_time; /* just resumed: at resumed_at it uses the time from before its pause */
+    bool is_due_valid;  /* due is valid: neither the node nor its clock has changed since */
+    raft_time due;      /* when its timer fires, in the world's time; UINT64_MAX = never */
+    bool lacks_power;   /* until its next start: others get no hint that it is down */
+    bool has_confirmed; /* it has confirmed a write since its last change of role */
+    bool is_frozen;     /* by raft_sim_freeze, alone */
+    bool suspended;     /* paused, and its clock stands still */
+    bool paused;        /* by raft_sim_pause(): packets wait in the inbox */
+    bool has_old_time;  /* just resumed: at resumed_at it uses the time from before its pause */
     raft_time resumed_at;
     raft_time appended;                              /* when it last sent an append */
     struct raft_sim_datagram *inbox[RAFT_SIM_INBOX]; /* arrived while it was paused; owned */

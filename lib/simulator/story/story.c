@@ -138,11 +138,13 @@ void raft_story_note_leader(struct raft_story *story)
 bool raft_story_step(struct raft_story *story, raft_time until)
 {
     if (story->steps_left == 0) {
+        story->is_too_long = true;
         return raft_story_fail(story, "too many events: the story is too long");
     }
     story->steps_left--;
 
     struct raft_sim *sim = raft_story_world(story);
+    raft_story_serve_readers(story);
     raft_story_note_leader(story);
     bool ran =
         story->play != NULL ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
@@ -211,6 +213,7 @@ static void reset_options(struct raft_story *story)
     story->described = false;
     story->leader = 0;
     story->sender = 1;
+    story->readers.nodes = 0;
     story->since = (struct raft_sim_counts){0};
 }
 
@@ -241,6 +244,24 @@ void raft_story_copy(const struct raft_story *story, const char *line, size_t by
     if (story->out != NULL) {
         raft_text_print_bytes(story->out, (struct raft_span){line, bytes});
         (void)fputc('\n', story->out);
+    }
+}
+
+void raft_story_end_command(struct raft_story *story)
+{
+    if (story->guest == NULL || story->sim == NULL) {
+        return;
+    }
+
+    /* The command may have opened a link, over which a connection then goes on at once, or may have
+     * ended a slow disk. */
+    for (uint32_t i = 0; i < story->options.nodes; i++) {
+        story->sim->processes[i].is_due_valid = false;
+    }
+
+    /* A program runs during some commands, so it may have reached a planned crash. */
+    while (story->sim->has_dead) {
+        raft_sim_remove_dead(story->sim);
     }
 }
 
@@ -277,19 +298,7 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
         return false;
     }
 
-    /* The command may have opened a link, over which a connection then goes on at once, or may have
-     * ended a slow disk. */
-    if (story->guest != NULL && story->sim != NULL) {
-        for (uint32_t i = 0; i < story->options.nodes; i++) {
-            story->sim->processes[i].is_due_valid = false;
-        }
-    }
-
-    /* A program runs during some commands, so it may have reached a planned crash. */
-    while (story->guest != NULL && story->sim != NULL && story->sim->has_dead) {
-        raft_sim_remove_dead(story->sim);
-    }
-
+    raft_story_end_command(story);
     if (story->sim != NULL && raft_sim_failure(story->sim) != NULL) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }

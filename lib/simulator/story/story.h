@@ -21,6 +21,22 @@
 
 enum { RAFT_STORY_WORDS_MAX = RAFT_WORDS_MAX, RAFT_STORY_LINE_MAX = 512 };
 
+/* A set of nodes, bit id - 1. */
+typedef uint64_t raft_story_set;
+
+/* The state of the command `readers`. */
+struct raft_story_readers {
+    raft_story_set nodes; /* that get reads */
+    unsigned key;
+    struct raft_story_reader {
+        uint64_t writes;     /* the node's file_writes, as last seen */
+        raft_time pause_end; /* its writes before this time are ignored */
+        unsigned line;       /* the next two belong to the step in this line */
+        uint32_t reads;
+        bool has_skipped; /* a write has got no read, because they were used up */
+    } list[RAFT_NODES_MAX];
+};
+
 struct raft_story {
     struct raft_sim *sim;                 /* NULL until a command needs it */
     struct raft_sim_play *play;           /* of `seed` and `replay`: owns sim; else NULL */
@@ -57,18 +73,17 @@ struct raft_story {
     struct raft_leadership hit;   /* the leader that a fault has hit last, for `new-leader` */
     raft_id sender;               /* the node whose action the last `until` has found */
     struct raft_story_asks *asks; /* of `ask`; owned; NULL = none yet */
-    bool is_unmet;                /* the error: a condition does not hold */
-    char why[900];                /* the error, empty = none */
-    char warning[400];            /* the newest one, empty = none */
-    char unchecked[64];           /* warns that wipe or poke has ended the checks; empty = no */
+    struct raft_story_readers readers;
+    bool is_too_long;   /* the error: it has too many events or requests */
+    bool is_unmet;      /* the error: a condition does not hold */
+    char why[900];      /* the error, empty = none */
+    char warning[400];  /* the newest one, empty = none */
+    char unchecked[64]; /* warns that wipe or poke has ended the checks; empty = no */
 
     bool is_paced;                                   /* only `run` runs events */
     void *player;                                    /* player/player.h */
     void (*command)(void *player, const char *line); /* before each command and comment */
 };
-
-/* A set of nodes, bit id - 1. */
-typedef uint64_t raft_story_set;
 
 /* Notes an error, if it is the first one, and returns false. */
 bool raft_story_fail(struct raft_story *story, const char *format, ...)
@@ -151,12 +166,21 @@ struct raft_story_asked {
     } errors[2];        /* a program's error replies: [0] to writes, [1] to reads */
 };
 bool raft_story_ask(struct raft_story *story);
+/* Plays `ask nID read` in the middle of another command, and keeps story->words. */
+void raft_story_interject_read(struct raft_story *story, raft_id id, unsigned key);
 /* A program counts as leader only while it sends appends: it may step down unseen. id may be 0. */
 bool raft_story_leads(struct raft_sim *sim, raft_id id);
 /* Borrowed until the world ends. */
 struct raft_story_asked *raft_story_asked(struct raft_story *story);
 /* Call it after the world is destroyed: nodes answer until then. */
 void raft_story_asks_finish(struct raft_story *story);
+
+/* story_readers.c */
+bool raft_story_readers(struct raft_story *story);
+/* Sends a read to each of their nodes that has written a file since the last call. */
+void raft_story_serve_readers(struct raft_story *story);
+/* Gives a node as many reads as it has at the start of a step. */
+void raft_story_renew_reader(struct raft_story *story, raft_id id);
 
 /* story_pause.c */
 bool raft_story_step_command(struct raft_story *story);
@@ -189,6 +213,8 @@ void raft_story_finish(struct raft_story *story);
 void raft_story_copy(const struct raft_story *story, const char *line, size_t bytes);
 /* Plays one line without copying it. */
 bool raft_story_play_line(struct raft_story *story, const char *line, size_t bytes);
+/* Updates the world of a program after a command has acted on it. */
+void raft_story_end_command(struct raft_story *story);
 bool raft_story_split(struct raft_story *story, const char *line, size_t bytes);
 
 /* story_loop.c: plays the lines from a `for` to its `end`, and moves *text behind it. */

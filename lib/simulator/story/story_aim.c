@@ -16,7 +16,8 @@ static const char *const event_names[] = {
     [RAFT_STORY_CAMPAIGN] = "campaign", [RAFT_STORY_VOTE] = "vote",
     [RAFT_STORY_LEAD] = "lead",         [RAFT_STORY_APPEND] = "append",
     [RAFT_STORY_CONFIRM] = "confirm",   [RAFT_STORY_COMMIT] = "commit",
-    [RAFT_STORY_SNAPSHOT] = "snapshot", [RAFT_STORY_RESIGN] = "resign"};
+    [RAFT_STORY_SNAPSHOT] = "snapshot", [RAFT_STORY_RESIGN] = "resign",
+    [RAFT_STORY_WRITE] = "write"};
 enum { NAMED_EVENTS = sizeof event_names / sizeof event_names[0] };
 
 raft_time raft_story_round_trip(const struct raft_story *story)
@@ -60,21 +61,33 @@ bool raft_story_until(struct raft_story *story)
         event++;
     }
     if (event == NAMED_EVENTS && !is_answer) {
-        return raft_story_fail(story,
-                               "until expects campaign, vote, lead, append, confirm, commit, "
-                               "snapshot, resign or answer, not %s; to wait for a condition, use "
-                               "\"run until\"",
-                               story->words[1]);
+        return raft_story_fail(
+            story,
+            "until expects campaign, vote, lead, append, confirm, commit, "
+            "snapshot, resign, write or answer, not %s; to wait for a condition, use "
+            "\"run until\"",
+            story->words[1]);
     }
 
     if (!raft_story_duration_option(story, "within", &within)) {
         return false;
     }
+
+    const char *node = raft_story_value(story, "node");
+    if (is_answer && node != NULL) {
+        return raft_story_fail(story,
+                               "until answer waits for the latest write at any node; omit node=");
+    }
     if (is_answer) {
         return wait_for_answer(story, within);
     }
 
-    raft_id sender = raft_story_wait_for(story, (enum raft_story_event)event, 0, within);
+    raft_id who = 0;
+    if (node != NULL && !raft_story_node(story, node, &who)) {
+        return false;
+    }
+
+    raft_id sender = raft_story_wait_for(story, (enum raft_story_event)event, who, within);
     if (sender == 0) {
         note_miss(story, event_names[event]);
         return story->why[0] == '\0';

@@ -36,8 +36,10 @@ struct asked_request {
     uint32_t number; /* from 1; one more than in the history */
     unsigned key;
     bool is_read;
-    uint32_t expected; /* of a cas; 0 = it is none */
-    size_t acked;      /* how many writes of new keys were confirmed before it was sent */
+    uint32_t expected;    /* of a cas; 0 = it is none */
+    size_t acked;         /* how many writes of new keys were confirmed before it was sent */
+    uint64_t file_writes; /* of the world, when it was sent */
+    enum raft_sim_standing standing; /* of the node, at that time */
     raft_time sent;
     raft_time answered;
     uint64_t call, answer;   /* the moments of sending and of the answer; 0 = none */
@@ -112,6 +114,7 @@ bool raft_story_ask(struct raft_story *story)
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         for (uint64_t i = 0; (set >> (id - 1) & 1) != 0 && i < count; i++) {
             if (raft_story_asked(story)->count == RAFT_STORY_REQUESTS) {
+                story->is_too_long = true;
                 return raft_story_fail(story, "ask can send at most %d requests to a cluster",
                                        RAFT_STORY_REQUESTS);
             }
@@ -123,6 +126,22 @@ bool raft_story_ask(struct raft_story *story)
         }
     }
     return true;
+}
+
+void raft_story_interject_read(struct raft_story *story, raft_id id, unsigned key)
+{
+    /* A player repeats the read as a command. */
+    if (story->command != NULL) {
+        char line[RAFT_STORY_LINE_MAX];
+        raft_text_format(line, sizeof line, "ask n%u read key=%u", id, key);
+        story->command(story->player, line);
+    }
+
+    raft_sim_trace(story->sim, RAFT_SIM_ANSWERS, id,
+                   "has written a file, and gets a read of key %u", key);
+    (void)raft_story_asked(story); /* It creates the history. */
+    send_request(story, id, RAFT_KV_GET, key);
+    raft_story_end_command(story);
 }
 
 struct raft_story_asked *raft_story_asked(struct raft_story *story)
@@ -170,6 +189,22 @@ static void submit(struct raft_node *node, struct asked_request *request)
     (request->is_read ? raft_node_query : raft_node_submit)(node, encoded, on_answer, request);
 }
 
+static enum raft_sim_standing find_standing(struct raft_sim *sim, raft_id id)
+{
+    const struct raft_audit_node *node = raft_sim_process(sim, id)->facts;
+    if (node->role != RAFT_ROLE_LEADER) {
+        return RAFT_SIM_NO_LEADER;
+    }
+
+    for (raft_id other = 1; other <= raft_sim_nodes(sim); other++) {
+        const struct raft_audit_node *rival = raft_sim_process(sim, other)->facts;
+        if (rival->role == RAFT_ROLE_LEADER && rival->term > node->term) {
+            return RAFT_SIM_OLD_LEADER;
+        }
+    }
+    return RAFT_SIM_NEWEST_LEADER;
+}
+
 /* A node that is down or paused gets nothing, so the request has no effect. */
 static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op op, unsigned key)
 {
@@ -184,6 +219,8 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
                                       .is_read = op == RAFT_KV_GET,
                                       .expected = op == RAFT_KV_CAS ? asks->asked.written[key] : 0,
                                       .acked = asks->asked.acked.count,
+                                      .file_writes = sim->file_writes,
+                                      .standing = find_standing(sim, id),
                                       .sent = sim->elapsed};
 
     request->call = ++asks->moment;
@@ -263,6 +300,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
         return;
     }
 
+    request->process->has_confirmed |= !request->is_read;
     if (!request->is_read && request->number > asked->confirmed_write) {
         asked->confirmed_write = request->number;
     }
@@ -406,6 +444,17 @@ static void note_reply(const struct asked_request *request, const struct answer 
     }
 }
 
+/* Returns whether a majority has written files since the request, as it must for an entry. */
+static bool may_be_stored(const struct asked_request *request)
+{
+    struct raft_sim *sim = request->process->sim;
+    uint32_t writers = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        writers += raft_sim_process(sim, id)->file_writes > request->file_writes;
+    }
+    return 2 * writers > raft_sim_nodes(sim);
+}
+
 static void on_answer(void *context, enum raft_reply_status status, raft_index index,
                       struct raft_span bytes)
 {
@@ -423,6 +472,12 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
     record_answer(request, &answer, operation);
     if (bytes.bytes > 0) {
         note_reply(request, &answer);
+    }
+
+    /* The causes of the first failure are named later. */
+    if (answer.outcome == OUTCOME_DONE && request->is_read && raft_sim_failure(sim) == NULL) {
+        sim->has_unstored_read |= !may_be_stored(request);
+        sim->last_reader = request->standing;
     }
 
     char what[64] = "";

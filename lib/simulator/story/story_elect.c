@@ -165,6 +165,7 @@ static void campaign(struct election *election, raft_time wait, bool may_tick)
     raft_time timeout = election->story->options.election_timeout;
     raft_term term = find_candidate(election)->facts->term;
     election->watchers.list[election->candidate - 1].seen = 0;
+    raft_story_renew_reader(election->story, election->candidate);
 
     for (unsigned i = 0; i < ROUND_JUMPS; i++) {
         jump(election, candidate_as_set(election), i == 0 ? 2 * timeout : timeout / 4, wait);
@@ -388,6 +389,17 @@ static bool leads_already(const struct election *election)
     return raft_sim_leader(sim) == election->candidate;
 }
 
+/* A probe shows a win late, so only a reader can meet such a leader before its first commit. */
+static bool has_missed_reader(const struct election *election)
+{
+    const struct raft_story *story = election->story;
+    const struct raft_story_reader *reader = &story->readers.list[election->candidate - 1];
+    if (story->guest == NULL || !story->guest->is_probed) {
+        return false;
+    }
+    return reader->line == story->line && reader->has_skipped;
+}
+
 /* "elect n1 voters=n3": the first append of the new leader is still on its way afterwards. */
 bool raft_story_elect(struct raft_story *story)
 {
@@ -415,7 +427,7 @@ bool raft_story_elect(struct raft_story *story)
         change_links(&election, 0, 0);
     }
 
-    if (!election.is_won) {
+    if (!election.is_won || has_missed_reader(&election)) {
         story->misses++;
     }
     if (!election.is_won && story->moves_voters && raft_sim_failure(sim) == NULL) {

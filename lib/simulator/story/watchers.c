@@ -83,7 +83,8 @@ void raft_story_watch(struct raft_story *story, struct raft_story_watchers *watc
                                                             .committed = on_committed,
                                                             .message = on_message},
                                                .process = process,
-                                               .life = process->lives};
+                                               .life = process->lives,
+                                               .writes = process->file_writes};
         raft_node_observe(process->node, &watcher->observer);
 
         struct raft_node *messages = find_messages(story, id);

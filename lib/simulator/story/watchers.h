@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * Observes what the nodes of a story do, for the commands `until` and `elect`. This works for every
- * kind of node, also for a user's program, but only as far as its messages or probes show it.
+ * kind of node. Of a user's program it sees the writes to files, and what messages or probes show.
  */
 #ifndef RAFT_STORY_WATCHERS_H
 #define RAFT_STORY_WATCHERS_H
@@ -17,6 +17,7 @@ enum raft_story_event {
     RAFT_STORY_COMMIT,
     RAFT_STORY_SNAPSHOT,
     RAFT_STORY_RESIGN,
+    RAFT_STORY_WRITE,    /* it writes a file */
     RAFT_STORY_PRE_VOTE, /* it asks for pre-votes */
     RAFT_STORY_EVENTS
 };
@@ -28,6 +29,7 @@ struct raft_story_watcher {
         listener; /* for the messages of a server whose probes show its role */
     const struct raft_sim_process *process;
     uint64_t life;      /* of the process that is observed; 0 = none */
+    uint64_t writes;    /* its file_writes when the watch began */
     raft_index offered; /* the first entry of the last append with entries that it got; 0 = none */
     raft_term answered; /* the term of its last reply to a request for a real vote; 0 = none */
     uint32_t seen;      /* mask of enum raft_story_event */
@@ -46,7 +48,11 @@ void raft_story_unwatch(struct raft_story *story, struct raft_story_watchers *wa
 static inline bool raft_story_has_seen(const struct raft_story_watchers *watchers, raft_id id,
                                        enum raft_story_event event)
 {
-    return (watchers->list[id - 1].seen >> event & 1) != 0;
+    const struct raft_story_watcher *watcher = &watchers->list[id - 1];
+    if (event == RAFT_STORY_WRITE) {
+        return watcher->process != NULL && watcher->process->file_writes != watcher->writes;
+    }
+    return (watcher->seen >> event & 1) != 0;
 }
 
 /* Runs events until a node (who; 0 = any) has the event. Returns that node; 0 = timeout. */

@@ -190,6 +190,9 @@ void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, ra
     bool is_alive = raft_virtual_run(node->guest->cluster, node->adapter.id - 1, &turn);
     raft_guest_note_accesses(node);
     raft_guest_note_error(node);
+    if (raft_virtual_take_written(node->guest->cluster, node->adapter.id - 1)) {
+        node->process->file_writes = ++node->guest->sim->file_writes;
+    }
 
     const struct raft_virtual_end *end =
         raft_virtual_end(node->guest->cluster, node->adapter.id - 1);

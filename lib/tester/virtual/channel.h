@@ -90,6 +90,7 @@ struct raft_channel {
     uint8_t has_unread_input;       /* in stdin */
     uint8_t has_async_io;           /* it has called io_submit() */
     uint8_t has_synced;             /* in this life */
+    uint8_t has_written;            /* to a file; the driver clears it */
     uint8_t is_blind;               /* the model of its disk may have missed a sync */
     char detail[256];               /* completes the sentence of the cause */
     char denied[128]; /* the newest file or call that the program may have missed; "" = none */

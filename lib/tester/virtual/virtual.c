@@ -299,7 +299,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     channel->cause = RAFT_VIRTUAL_ALIVE;
     channel->replies = 0;
     channel->moment = (struct raft_disk_moment){0};
-    channel->has_synced = channel->is_blind = false;
+    channel->has_synced = channel->has_written = channel->is_blind = false;
     channel->has_async_io = channel->has_unread_input = false;
     channel->accesses_begun = channel->accesses_ended = 0;
 
@@ -589,6 +589,18 @@ bool raft_virtual_has_unread_input(const struct raft_virtual *cluster, uint32_t 
 {
     const struct raft_virtual_node *node = &cluster->nodes[index];
     return node->is_up && node->template->channel->has_unread_input != 0;
+}
+
+bool raft_virtual_take_written(struct raft_virtual *cluster, uint32_t index)
+{
+    const struct raft_virtual_node *node = &cluster->nodes[index];
+    if (!node->is_up) {
+        return false;
+    }
+
+    bool has_written = node->template->channel->has_written != 0;
+    node->template->channel->has_written = false;
+    return has_written;
 }
 
 struct raft_disk_moment raft_virtual_moment(const struct raft_virtual *cluster, uint32_t index)
