@@ -28,7 +28,7 @@ struct sim_clues {
     bool has_crashed_in_save;  /* a crash came just before a change of a file */
     bool has_lost_data;        /* a power cut has taken unsynced data */
     bool has_disk_error;       /* a write or a sync has failed */
-    bool has_logged_read;      /* an entry has the read of a client */
+    bool has_logged_read;      /* its entries or its files show that reads go through the log */
 };
 
 /* story: the shrunk one. */

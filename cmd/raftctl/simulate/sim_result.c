@@ -187,7 +187,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
         .has_crashed_in_save = find_crashes(search)[0] != '\0',
         .has_lost_data = find_losses(search)[0] != '\0',
         .has_disk_error = report->disk_errors > 0,
-        .has_logged_read = report->has_logged_read,
+        .has_logged_read = report->has_logged_read || !run->has_unstored_read,
     };
 
     if (search->survey.has_failed && run->verdict == RAFT_SEARCH_NOT_LIVE) {

@@ -305,7 +305,7 @@ static uint32_t find_history_clues(const struct raft_adapter *adapter, raft_term
                                    const bool is_shown[RING])
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
-    uint32_t clues = 0;
+    uint32_t clues = term > 1 ? RAFT_CLUE_LATER_TERM : 0;
 
     if (adapter->has_restarted) {
         clues |= RAFT_CLUE_RESTART;

@@ -29,6 +29,21 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
     return clues;
 }
 
+/* Returns who may have answered a stale read after an election. A follower may have asked any
+ * leader, and a probe may not have shown a role yet. */
+static uint32_t find_readers(const struct raft_guest *guest)
+{
+    enum raft_sim_standing standing =
+        guest->nodes.is_probed ? RAFT_SIM_NO_LEADER : guest->sim->last_reader;
+    if (standing == RAFT_SIM_OLD_LEADER) {
+        return RAFT_ANSWER_BY_OLD_LEADER;
+    }
+    if (standing == RAFT_SIM_NEWEST_LEADER) {
+        return RAFT_ANSWER_BY_NEW_LEADER | RAFT_ANSWER_BY_LEADER;
+    }
+    return RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_NEW_LEADER;
+}
+
 static void explain_answers(const struct raft_guest *guest, char *text, size_t bytes)
 {
     const struct raft_sim *sim = guest->sim;
@@ -48,11 +63,13 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
         clues |= RAFT_ANSWER_REFUSED_WRITE;
     }
 
-    bool may_read_locally = !guest->report.has_logged_read && !guest->nodes.has_stale_reads;
+    /* Few entries can be decoded, but a read that goes through the log also shows in the files. */
+    bool may_read_locally =
+        !guest->report.has_logged_read && sim->has_unstored_read && !guest->nodes.has_stale_reads;
     if (sim->has_wrong_cas) {
         clues |= RAFT_ANSWER_WRONG_CAS;
     } else if (may_read_locally && has_election) {
-        clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_NEW_LEADER;
+        clues |= find_readers(guest);
     } else if (may_read_locally) {
         clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
     }
@@ -87,7 +104,7 @@ void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
         if (guest->servers != NULL) {
             raft_text_append(text, bytes, "%s", raft_guest_servers_find_cause(guest));
         }
-        raft_text_append(text, bytes, "%s", raft_guest_standstill_causes(guest));
+        raft_guest_standstill_causes(guest, text, bytes);
         break;
     }
 }

@@ -91,7 +91,7 @@ struct raft_guest_report {
     struct raft_guest_votes votes;
     uint32_t cuts;
     uint32_t disk_errors;
-    uint32_t transfers; /* transfer steps of a recipe that have succeeded */
+    uint32_t transfers; /* transfer steps of a recipe that were sent */
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */
     bool has_written_link;     /* REFUSED: a node has tried to write through a link */

@@ -208,8 +208,8 @@ void raft_guest_excuse_backlog(struct raft_guest *guest);
 void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message);
 
 /* standstill.c */
-/* Returns the likely causes of a lack of progress, one in each line; "" = none is known. */
-const char *raft_guest_standstill_causes(const struct raft_guest *guest);
+/* Appends the likely causes of a lack of progress, one in each line. */
+void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, size_t bytes);
 
 /* crashes.c. sim/guest.h describes the first five. */
 void raft_guest_cut_power(void *context, raft_id id, bool is_torn);

@@ -15,9 +15,7 @@
 enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to hang. */
 
 enum standstill_kind {
-    STANDSTILL_UNCLEAR,
-    STANDSTILL_NEW_LEADER, /* the same, but the leader is not the first one */
-    STANDSTILL_TRANSFER,   /* the same, for a server that may have been asked for a transfer */
+    STANDSTILL_UNANSWERED, /* the leader has a majority, but a request has got no result */
     STANDSTILL_FLOOD,
     STANDSTILL_CIRCLE,    /* a flood in which the leader begins its search again and again */
     STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
@@ -49,22 +47,14 @@ enum standstill_kind {
 #define UNFINISHED_BOOTSTRAP                                                                       \
     "a crash has interrupted a node's first start, and it takes the files of that start for a "    \
     "finished bootstrap, so it knows no members"
-#define NO_OWN_ENTRY                                                                               \
-    "a new leader commits no entry of its own term, so a read that waits for its commit index is " \
-    "never answered"
 #define REPLACED_ENTRY                                                                             \
     "has committed an entry that was later replaced: a leader commits an entry of an older term, " \
     "or takes a follower's last index for its match index"
 
 /* One in each line, the likeliest first. */
 static const char *const causes[STANDSTILL_KINDS] = {
-    [STANDSTILL_UNCLEAR] = "",
-    [STANDSTILL_NEW_LEADER] = NO_OWN_ENTRY,
-    [STANDSTILL_TRANSFER] = NO_OWN_ENTRY "\na leadership transfer that has timed out never ends, "
-                                         "so the node refuses requests whenever it leads",
+    [STANDSTILL_UNANSWERED] = "",
     [STANDSTILL_CIRCLE] =
-        "after it installs a snapshot, the follower still compares the previous entry with its "
-        "stale log, so the leader sends the snapshot again\n"
         "the leader raises nextIndex again, although the follower has refused the entries",
     [STANDSTILL_SHUT_DOWN] = "a node has shut down its Raft, because it " REPLACED_ENTRY "\n"
                              "a node has shut down its Raft after an error of its storage",
@@ -237,18 +227,6 @@ static enum standstill_kind explain_missing_leader(const struct raft_guest *gues
     return STANDSTILL_NO_LEADER;
 }
 
-/* For a leader that has a majority, but does not answer. */
-static enum standstill_kind explain_unanswered(const struct raft_guest *guest)
-{
-    if (guest->sim->counts.elections <= 1) {
-        return STANDSTILL_UNCLEAR;
-    }
-
-    bool has_transfer =
-        guest->server != NULL && raft_guest_server_abilities(guest->server)->has_transfer;
-    return has_transfer ? STANDSTILL_TRANSFER : STANDSTILL_NEW_LEADER;
-}
-
 static struct standstill diagnose(const struct raft_guest *guest)
 {
     bool has_new_leader = guest->sim->counts.elections > 1;
@@ -281,7 +259,7 @@ static struct standstill diagnose(const struct raft_guest *guest)
         return (struct standstill){.kind = behind, .stuck = leader};
     }
     if (suspect == 0) {
-        return (struct standstill){.kind = explain_unanswered(guest), .stuck = leader};
+        return (struct standstill){.kind = STANDSTILL_UNANSWERED, .stuck = leader};
     }
 
     if (has_entries_to_apply(guest, leader)) {
@@ -290,9 +268,48 @@ static struct standstill diagnose(const struct raft_guest *guest)
     return (struct standstill){.kind = behind};
 }
 
-const char *raft_guest_standstill_causes(const struct raft_guest *guest)
+static void explain_unanswered(const struct raft_guest *guest, raft_id leader, char *text,
+                               size_t bytes)
 {
-    return causes[diagnose(guest).kind];
+    bool may_lack_own_entry =
+        guest->sim->counts.elections > 1 && !guest->list[leader - 1].process->has_confirmed;
+    if (guest->sim->has_unanswered_read && may_lack_own_entry) {
+        raft_text_append(text, bytes,
+                         "a new leader commits no entry of its own term, so a read that waits for "
+                         "its commit index is never answered\n");
+    }
+
+    if (guest->report.transfers > 0) {
+        raft_text_append(text, bytes,
+                         "a leadership transfer that has timed out never ends, so the node refuses "
+                         "requests whenever it leads\n");
+    }
+}
+
+/* etcd sends its snapshots over connections that are not decoded. */
+static bool may_have_snapshot(const struct raft_guest *guest, raft_id id)
+{
+    if (guest->server != NULL &&
+        raft_guest_server_abilities(guest->server)->source == RAFT_GUEST_ETCD) {
+        return true;
+    }
+    return guest->list[id - 1].adapter.has_snapshot ||
+           guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0;
+}
+
+void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, size_t bytes)
+{
+    const struct standstill standstill = diagnose(guest);
+    if (standstill.kind == STANDSTILL_UNANSWERED) {
+        explain_unanswered(guest, standstill.stuck, text, bytes);
+    }
+
+    if (standstill.kind == STANDSTILL_CIRCLE && may_have_snapshot(guest, guest->sim->suspect)) {
+        raft_text_append(text, bytes,
+                         "after it installs a snapshot, the follower still compares the previous "
+                         "entry with its stale log, so the leader sends the snapshot again\n");
+    }
+    raft_text_append(text, bytes, "%s", causes[standstill.kind]);
 }
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)

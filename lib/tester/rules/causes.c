@@ -84,7 +84,7 @@ static const struct rule_cause usual[] = {
     {RULE(MAJORITY), RAFT_CLUE_LED_BEFORE,
      "a former leader reads the term for its message after it has stepped down, or it adopts a "
      "higher term but remains the leader"},
-    {RULE(MAJORITY), 0, "the votes of an earlier election are not cleared"},
+    {RULE(MAJORITY), RAFT_CLUE_LATER_TERM, "the votes of an earlier election are not cleared"},
     {RULE(ONE_LEADER), RAFT_CLUE_RESTART,
      "a node does not store its term and vote, and uses a term again after a restart"},
     {RULE(ONE_LEADER), 0, "a node votes twice"},

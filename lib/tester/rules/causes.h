@@ -27,8 +27,9 @@ enum raft_rules_clue {
     RAFT_CLUE_NO_CAMPAIGN = 1 << 8,  /* did not request votes */
     RAFT_CLUE_SHORTER_LOG = 1 << 9,  /* campaigned with a log that ends before a committed entry */
     RAFT_CLUE_HAD_ENTRIES = 1 << 10, /* lacked entries that it once had */
-    RAFT_CLUE_OLD_VOTE = 1 << 11, /* had votes from an earlier campaign, whose term it never led */
-    RAFT_CLUE_OLDER_LOG = 1 << 12 /* campaigned with a last term before that of a committed entry */
+    RAFT_CLUE_OLD_VOTE = 1 << 11,  /* had votes from an earlier campaign, whose term it never led */
+    RAFT_CLUE_OLDER_LOG = 1 << 12, /* had a last term before that of a committed entry */
+    RAFT_CLUE_LATER_TERM = 1 << 13 /* may have had an earlier election */
 };
 
 /* Appends the causes that fit a mask of clues. Returns true if the clues prove a single cause. */

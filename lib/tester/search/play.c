@@ -113,6 +113,7 @@ static void read_world(struct raft_story *story, struct raft_search_run *run)
     run->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
     run->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
 
+    run->has_unstored_read = sim->has_unstored_read;
     run->has_absent = asked->has_absent;
     run->has_number = asked->has_number;
     run->has_text = asked->has_text;
@@ -335,13 +336,17 @@ static char *play_seed(struct raft_search_subject *subject, const struct raft_hu
 
     int closed = fclose(all);
     ASSERT(closed == 0);
+    bool is_too_long = story->is_too_long;
     end_story(subject, story, run);
     run->situations = situations;
     run->seconds = raft_search_clock() - begin;
 
-    if (run->verdict == RAFT_SEARCH_FAILED && run->checker[0] == '\0') {
-        run->verdict =
-            RAFT_SEARCH_CUT; /* A generated story is valid, so it has hit a size limit. */
+    if (run->verdict == RAFT_SEARCH_FAILED && is_too_long) {
+        run->verdict = RAFT_SEARCH_CUT;
+    } else if (run->verdict == RAFT_SEARCH_FAILED && run->checker[0] == '\0') {
+        raft_text_append(run->text, sizeof run->text,
+                         " (line %u of a story that the search wrote; this is a bug in raftctl)",
+                         run->line);
     }
     return text;
 }

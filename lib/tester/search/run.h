@@ -64,10 +64,11 @@ struct raft_search_run {
     bool has_text;
     bool has_cas;
     bool has_leader_answered;
-    bool has_hit_limit;    /* as in struct raft_guest_report */
-    bool has_written_link; /* the same */
-    bool blames_denial;    /* the text names a file or a call that virtual time has denied */
-    char unchecked[64];    /* as in struct raft_story; "" = the checks ran to the end */
+    bool has_unstored_read; /* as in struct raft_sim */
+    bool has_hit_limit;     /* as in struct raft_guest_report */
+    bool has_written_link;  /* the same */
+    bool blames_denial;     /* the text names a file or a call that virtual time has denied */
+    char unchecked[64];     /* as in struct raft_story; "" = the checks ran to the end */
     char unchecked_files[RAFT_GUEST_FILES_TEXT]; /* as in struct raft_guest_report */
     char skipped[RAFT_SEARCH_SKIPPED_BYTES];     /* the same */
     char checker[32];

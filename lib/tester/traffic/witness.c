@@ -298,7 +298,7 @@ static uint32_t clues_of_missing_election(const struct raft_traffic_witness *wit
 
 static uint32_t clues_of_missing_votes(const struct raft_traffic_witness *witness)
 {
-    uint32_t clues = 0;
+    uint32_t clues = witness->campaign.term > 1 ? RAFT_CLUE_LATER_TERM : 0;
     if (witness->campaign.has_refusal) {
         clues |= RAFT_CLUE_REFUSAL;
     }

@@ -44,10 +44,8 @@ const char *raft_guest_servers_find_cause(const struct raft_guest *guest)
         return "a follower does not apply committed entries, or its applied index is not updated\n";
     }
 
-    /* If a leader is known and does not respond, the verdict does not rest on a probe. */
-    bool needs_roles =
-        guest->nodes.lacks_requests || guest->nodes.lacks_reads || raft_sim_leader(guest->sim) == 0;
-    if (guest->servers->source == RAFT_GUEST_PROBES && needs_roles) {
+    /* Requests go to every node in turn, so a lack of answers does not rest on a probe. */
+    if (guest->servers->source == RAFT_GUEST_PROBES && guest->sim->has_missed_leader) {
         return "the recipe's probe misses or misreads a change of the role\n";
     }
     return "";
