@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # libraries [find|elect|seeds [SUBJECT..]]
-#     services on hashicorp/raft and libraft in virtual time (tests/programs/servers/libraries).
-#     find: a search of FOR (120) seconds finds each known bug in four fifths of TRIES (5) tries,
+#     etcd, and services on hashicorp/raft and libraft, in virtual time (tests/programs/servers/libraries).
+#     find: a search of FOR (120; etcd 240) seconds finds each known bug in four fifths of TRIES (5) tries,
 #     and its story fails again. elect: `elect` succeeds in 19 of 20 tries, also on etcd.
 #     seeds: lists the findings of SEEDS (500) seeds, which must be checked in the library's source
 
@@ -25,6 +25,7 @@ declare -A verdicts=(
   [hashicorp:697]='^NOT LIVE.*flood'
   [hashicorp:stale]='^UNSAFE.*read'
   [hashicorp:snapshot]='^UNSAFE'
+  [etcd]='^UNSAFE.*no order of the requests'
   [libraft]='^UNSAFE|causes:.*later replaced'
 )
 
@@ -48,15 +49,18 @@ replays() {
 }
 
 find_bug() {
-  local tries=${TRIES:-5} found=0 try options=()
+  local tries=${TRIES:-5} found=0 seconds=120 try options=()
   [[ -n ${verdicts[$1]-} ]] || fail "libraries: $1 has no known bug"
 
   # libraft cannot recover from a crash while it creates its files, and such runs take long.
   [[ $1 != libraft ]] || options=(--faults 'all,-crash')
 
+  # Its runs are the slowest.
+  [[ $1 != etcd ]] || seconds=240
+
   for ((try = 1; try <= tries; try++)); do
     # With slow disks, the search finds other bugs of these libraries too.
-    "$raftctl" sim -q --keep-going --shrink 20 --seed "${try}000000" --for "${FOR:-120}" "${options[@]}" \
+    "$raftctl" sim -q --keep-going --shrink 20 --seed "${try}000000" --for "${FOR:-$seconds}" "${options[@]}" \
       "${subject[@]}" >output 2>&1 || true
     grep -E '^(UNSAFE|NOT LIVE|CRASHED|No finding)' output | sed "s/^/$1: /"
     if grep -qE "${verdicts[$1]}" output && replays "${verdicts[$1]}"; then
@@ -96,7 +100,7 @@ list_findings() {
 run_part() {
   local check names=(hashicorp libraft etcd) name
   case $1 in
-    find) check=find_bug names=(hashicorp:695 hashicorp:697 hashicorp:stale libraft) ;;
+    find) check=find_bug names=(hashicorp:695 hashicorp:697 hashicorp:stale libraft etcd) ;;
     elect) check=count_elections ;;
     seeds) check=list_findings ;;
     *) fail "libraries: expected find, elect or seeds, not $1" ;;

@@ -33,7 +33,13 @@ beside_busy_loops() (
 
 check_correct() {
   local seeds=200 repeats=20
-  [[ $1 != etcd ]] || seeds=100
+
+  # Debian's etcd can return a stale read, which `bin/soak libraries` must find.
+  if [[ $1 == etcd ]]; then
+    seeds=100
+    sed '/^reads:/d' "$root/clusters/recipes/etcd.yaml" >etcd.yaml
+    subject=(-f etcd.yaml)
+  fi
   seeds=${SEEDS:-$seeds}
   ((seeds >= repeats)) || repeats=$seeds
 

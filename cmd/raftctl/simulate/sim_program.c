@@ -40,11 +40,12 @@ bool sim_is_search(const struct call *call)
     struct raft_fault_list list;
     /* The search or the trial reports a wrong list. */
     (void)raft_fault_list_read(options_text(&call->options, "faults", ""), &list, NULL, 0);
+    bool shrinks_story =
+        options_given(&call->options, "shrink") && options_given(&call->options, "story");
     return has_program(call) || options_given(&call->options, "for") ||
            (list.named.kinds & SEARCH_KINDS) != 0 || options_given(&call->options, "fields") ||
            options_given(&call->options, "folder") || options_given(&call->options, "keep-going") ||
-           options_given(&call->options, "snapshot-every") ||
-           options_given(&call->options, "shrink");
+           options_given(&call->options, "snapshot-every") || shrinks_story;
 }
 
 /* -- options ----------------------------------------------------------------------------------- */
@@ -215,6 +216,7 @@ static int read_plan(struct sim_search *search)
     plan->draws_snapshots = !options_given(&call->options, "snapshot-every");
     plan->draws_faults = !options_given(&call->options, "faults");
     plan->is_builtin_raft = !has_program(call);
+    plan->shows_writes = plan->is_builtin_raft; /* The survey asks a program. */
 
     plan->tears_writes = (list.named.kinds & RAFT_FAULT_BIT(TORN)) != 0;
     if (plan->tears_writes && plan->is_builtin_raft) {

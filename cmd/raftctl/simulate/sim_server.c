@@ -172,6 +172,7 @@ static void plan_own_raft(struct sim_search *search)
 
     plan->is_builtin_raft = true;
     plan->has_cas = true;
+    plan->shows_writes = true;
     plan->election_timeout = search->spec->election_timeout;
     plan->heartbeat = search->spec->heartbeat_interval;
     search->survey.may_cut_power = false;

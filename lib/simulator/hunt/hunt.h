@@ -25,6 +25,7 @@ enum raft_hunt_kind {
     RAFT_HUNT_SEESAW,  /* two nodes lead in turn, as in figure 8 of the Raft paper */
     RAFT_HUNT_LATE,    /* messages arrive terms late; a node leads twice */
     RAFT_HUNT_WALK,    /* a short story without a plan (walk.h) */
+    RAFT_HUNT_TERMS,   /* changes of leader, each drawn from one template (terms.c) */
     RAFT_HUNT_KIND_COUNT
 };
 
@@ -60,6 +61,8 @@ struct raft_hunt_plan {
     bool lacks_requests;        /* no client can write or read, so the story has no `ask` */
     bool lacks_reads;           /* clients can only write */
     bool hides_messages;        /* `until` sees no confirmation or no commit of these nodes */
+    bool shows_writes;          /* the nodes write a file for each entry, which a story can see */
+    bool is_probed;             /* their roles come from probes, which show a change late */
     bool has_slow_service;      /* service=slow of the story */
     uint32_t flood_per_peer;    /* flood= of the story, for each node but one; 0 = none */
     bool is_sequel;             /* it goes on in the cluster of another story, and adds no key */

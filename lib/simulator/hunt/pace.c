@@ -42,6 +42,12 @@ void raft_hunt_request(struct raft_hunt_walk *walk)
 
 void raft_hunt_wait_hops(struct raft_hunt_walk *walk)
 {
+    if (walk->write_percent != 0 && raft_hunt_chance(walk->writer, walk->write_percent)) {
+        raft_hunt_step(walk->writer, "until write within=%" PRIu64 "ms",
+                       walk->writer->beat_ms + 4 * walk->hop_ms);
+        return;
+    }
+
     raft_time hops = raft_hunt_below(walk->writer, 4);
     raft_hunt_run(walk->writer, hops * walk->hop_ms + (walk->hop_ms + 1) / 2);
 }

@@ -39,21 +39,6 @@ void raft_hunt_await(struct story_writer *writer, const char *event)
     raft_hunt_require(writer);
 }
 
-void raft_hunt_await_answer(struct story_writer *writer)
-{
-    raft_hunt_step(writer, "until answer");
-    raft_hunt_require(writer);
-}
-
-void raft_hunt_await_write(struct story_writer *writer, const char *event)
-{
-    if (writer->plan->hides_messages) {
-        raft_hunt_await_answer(writer);
-    } else {
-        raft_hunt_await(writer, event);
-    }
-}
-
 void raft_hunt_write_entries(struct story_writer *writer, raft_id leader, uint32_t count)
 {
     raft_hunt_step(writer, "ask n%u write key=%s count=%u", leader,

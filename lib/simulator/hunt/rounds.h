@@ -8,8 +8,6 @@
 
 #include "hunt/steps.h"
 
-enum { HANDOVER_KEY = 4 }; /* It has few requests, so the history check does not give up. */
-
 struct raft_hunt_round {
     enum raft_hunt_situation situation;
     void (*write)(struct story_writer *writer);
@@ -25,11 +23,6 @@ void raft_hunt_require(struct story_writer *writer);
 void raft_hunt_run_beats(struct story_writer *writer, uint32_t beats);
 /* Writes `until EVENT`, for up to two heartbeats, and requires it. */
 void raft_hunt_await(struct story_writer *writer, const char *event);
-/* Waits until the newest write is confirmed to its client, and requires that. */
-void raft_hunt_await_answer(struct story_writer *writer);
-/* Waits until the newest write has got this far: "confirm" or "commit". If the nodes hide their
- * messages, it waits for the answer, which comes a little later. */
-void raft_hunt_await_write(struct story_writer *writer, const char *event);
 void raft_hunt_write_entries(struct story_writer *writer, raft_id leader, uint32_t count);
 /* Writes an election in which all nodes but one vote, and requires it. */
 void raft_hunt_elect_without(struct story_writer *writer, raft_id candidate, raft_id absent);

@@ -9,7 +9,6 @@ static const uint32_t with_snapshots =
     BIT(UNEQUAL_SNAPSHOTS) | BIT(SNAPSHOT_OVERTAKES) | BIT(RESTORED_SNAPSHOT);
 static const uint32_t for_servers =
     BIT(SILENT_FOLLOWER) | BIT(WRITE_AT_RESIGNATION) | BIT(UNCOMPARED_TAIL) | BIT(LONG_TAIL);
-static const uint32_t with_transfers = BIT(TRANSFER) | BIT(FAILED_TRANSFERS);
 
 void raft_hunt_note_miss(struct raft_hunt_scenes *scenes, uint32_t line)
 {
@@ -45,7 +44,8 @@ bool raft_hunt_concerns(const struct raft_hunt_plan *plan, enum raft_hunt_situat
         uint32_t situations;
         bool applies;
     } limits[] = {{for_servers, plan->has_sockets},
-                  {with_transfers, plan->has_transfer},
+                  {BIT(TRANSFER), plan->has_transfer || plan->is_builtin_raft},
+                  {BIT(FAILED_TRANSFERS), plan->has_transfer},
                   {BIT(RESTORED_SNAPSHOT), plan->has_snapshot},
                   {BIT(UNEQUAL_SNAPSHOTS), !plan->has_sockets},
                   {BIT(SNAPSHOT_OVERTAKES), plan->draws_service},

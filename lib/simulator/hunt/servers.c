@@ -8,6 +8,7 @@
 
 #include "hunt/rounds.h"
 
+enum { HANDOVER_KEY = 4 }; /* It has few requests, so the history check does not give up. */
 enum { LONG_TAIL = 60, SUCCESSOR_WRITES = 25 }; /* The latter fill two short snapshot intervals. */
 enum { REPAIR_MS = 4000 };                      /* An endless repair needs time to show. */
 
@@ -116,23 +117,6 @@ static void write_restored_snapshot(struct story_writer *writer)
     raft_hunt_require(writer);
 }
 
-/* The leadership goes to a follower that lacks entries, while all nodes get requests. */
-static void write_transfer(struct story_writer *writer)
-{
-    raft_id leader = writer->order[0];
-    raft_id target = writer->order[1];
-
-    raft_hunt_step(writer, "partition isolate n%u", target);
-    raft_hunt_write_entries(writer, leader, 1 + raft_hunt_below(writer, 8));
-    raft_hunt_step(writer, "run for 10ms\nheal\ntransfer n%u n%u", leader, target);
-    raft_hunt_step(writer, "ask all write key=%d", HANDOVER_KEY);
-
-    raft_hunt_step(writer, "until lead within=%" PRIu64 "ms", writer->timeout_ms);
-    raft_hunt_require(writer);
-    raft_hunt_step(writer, "ask all write key=%d\nask all read key=%d", HANDOVER_KEY, HANDOVER_KEY);
-    raft_hunt_run_beats(writer, 1);
-}
-
 /* Several transfers time out, because the leader has never reached their target. The leader is
  * deposed, and must work when it leads again. */
 static void write_failed_transfers(struct story_writer *writer)
@@ -167,7 +151,6 @@ void raft_hunt_server_rounds(struct story_writer *writer)
         {RAFT_HUNT_WRITE_AT_RESIGNATION, write_request_at_resignation, RAFT_SIM_FAULT_REORDER},
         {RAFT_HUNT_RESTORED_SNAPSHOT, write_restored_snapshot, RAFT_SIM_FAULT_CRASH},
         {RAFT_HUNT_UNCOMPARED_TAIL, write_uncompared_tail, RAFT_SIM_FAULT_REORDER},
-        {RAFT_HUNT_TRANSFER, write_transfer, RAFT_SIM_FAULT_TRANSFER},
         {RAFT_HUNT_WRITE_AT_RESIGNATION, write_request_at_resignation, RAFT_SIM_FAULT_REORDER},
         {RAFT_HUNT_LONG_TAIL, write_long_tail, RAFT_SIM_FAULT_PARTITION},
         {RAFT_HUNT_FAILED_TRANSFERS, write_failed_transfers, RAFT_SIM_FAULT_TRANSFER}};

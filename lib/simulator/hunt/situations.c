@@ -15,16 +15,6 @@ static void verify_without_minority(struct story_writer *writer, uint32_t first)
                    raft_hunt_names(writer, first, first + minority).text);
 }
 
-/* A bare majority must elect a leader and commit. One of its logs ends with an older term, and is
- * often the longest. */
-static void write_bare_majority(struct story_writer *writer)
-{
-    raft_hunt_leave_stale_tail(writer);
-    raft_hunt_write_entries(writer, writer->order[1], 1 + raft_hunt_below(writer, 3));
-    raft_hunt_run_beats(writer, 2);
-    verify_without_minority(writer, 1);
-}
-
 /* A bare majority commits an entry, and its followers are killed. Of the running nodes, only the
  * restarted leader then has the entry. This needs an odd number of nodes. */
 static void write_restarted_leader(struct story_writer *writer)
@@ -38,36 +28,16 @@ static void write_restarted_leader(struct story_writer *writer)
     verify_without_minority(writer, 1);
 }
 
-/* The leader answers a write, but cannot tell its commit index. The next leader is asked for that
- * key at once. After a newer write, the old leader is asked too. */
-static void write_read_at_handover(struct story_writer *writer)
+/* Waits until a follower has confirmed the newest write. If the nodes hide their messages, it waits
+ * for the answer, which comes a little later. */
+static void await_copy(struct story_writer *writer)
 {
-    raft_id old = writer->order[0];
-    raft_id next = writer->order[1];
-
-    /* The commit index may leave before the answer does. On a slow link, the cut still loses it. */
-    if (writer->plan->hides_messages && raft_hunt_allows(writer, RAFT_SIM_FAULT_REORDER)) {
-        raft_hunt_step(writer, "link n%u>* delay=%" PRIu64 "ms", old, writer->beat_ms / 4 + 2);
+    if (writer->plan->hides_messages) {
+        raft_hunt_step(writer, "until answer");
+        raft_hunt_require(writer);
+    } else {
+        raft_hunt_await(writer, "confirm");
     }
-
-    raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
-    raft_hunt_await_write(writer, "confirm");
-    raft_hunt_step(writer, "run for 1ms\ncut n%u>*", old);
-    raft_hunt_run_beats(writer, raft_hunt_below(writer, 2));
-
-    raft_hunt_elect_without(writer, next, old);
-    raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
-    raft_hunt_run_beats(writer, 1);
-
-    raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
-    raft_hunt_await_write(writer, "commit");
-    raft_hunt_step(writer, "ask all read key=%d", HANDOVER_KEY);
-    raft_hunt_run(writer, 10);
-
-    /* A slow leader answers the write only now, so the reads above were concurrent with it. */
-    raft_hunt_await_answer(writer);
-    raft_hunt_step(writer, "ask n%u read key=%d", old, HANDOVER_KEY);
-    raft_hunt_run(writer, 10);
 }
 
 /* A follower gets an append after longer ones of the same term, and then no further one. Its
@@ -85,7 +55,7 @@ static void write_overtaken_append(struct story_writer *writer)
     raft_hunt_step(writer, "link n%u>n%u delay=%" PRIu64 "ms", leader, follower,
                    BEATS * writer->beat_ms + 20);
     raft_hunt_write_entries(writer, leader, 1);
-    raft_hunt_await_write(writer, "confirm");
+    await_copy(writer);
 
     raft_hunt_step(writer, "heal");
     raft_hunt_write_entries(writer, leader,
@@ -197,50 +167,6 @@ static void write_second_term(struct story_writer *writer)
     raft_hunt_run_beats(writer, 2);
 }
 
-/* Replies to heartbeats wait while another leader confirms a write. They reach the old leader just
- * after it was asked for that key. */
-static void write_old_replies(struct story_writer *writer)
-{
-    raft_id old = writer->order[0];
-    raft_id next = writer->order[1];
-
-    raft_hunt_step(writer, "ask n%u write key=%d", old, HANDOVER_KEY);
-    raft_hunt_run_beats(writer, 1);
-
-    raft_hunt_step(writer, "hold *>n%u", old);
-    raft_hunt_run_beats(writer, 1);
-    raft_hunt_elect_without(writer, next, old);
-    raft_hunt_step(writer, "ask n%u write key=%d", next, HANDOVER_KEY);
-    raft_hunt_await_answer(writer);
-
-    raft_hunt_step(writer, "ask n%u read key=%d\nrun for 1ms", old, HANDOVER_KEY);
-    raft_hunt_step(writer, "partition one-way n%u:all\nrelease *>*", old);
-    raft_hunt_run(writer, 10);
-}
-
-/* Several cas expect one value: at the leader, and then at all nodes while the leader changes.
- * After a newer write, the old leader must not refuse one by its own store. */
-static void write_rival_cas(struct story_writer *writer)
-{
-    raft_id old = writer->order[0];
-
-    raft_hunt_step(writer, "ask n%u write key=%d", old, CAS_KEY);
-    raft_hunt_run_beats(writer, 1);
-    raft_hunt_step(writer, "ask n%u cas key=%d count=2", old, CAS_KEY);
-    raft_hunt_run_beats(writer, 1);
-
-    raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
-    raft_hunt_await_write(writer, "confirm");
-    raft_hunt_elect_without(writer, writer->order[1], old);
-    raft_hunt_step(writer, "ask all cas key=%d", CAS_KEY);
-    raft_hunt_run_beats(writer, 1);
-
-    raft_hunt_step(writer, "ask n%u write key=%d", writer->order[1], CAS_KEY);
-    raft_hunt_run_beats(writer, 1);
-    raft_hunt_step(writer, "ask n%u cas key=%d", old, CAS_KEY);
-    raft_hunt_run(writer, 10);
-}
-
 /* Neither half of an even cluster may commit, or elect a leader. */
 static void write_equal_halves(struct story_writer *writer)
 {
@@ -293,8 +219,6 @@ static void order_by_intervals(struct story_writer *writer)
 #define ROUND(name, write, fault)                                                                  \
     [RAFT_HUNT_##name] = {RAFT_HUNT_##name, write, RAFT_SIM_FAULT_##fault}
 static const struct raft_hunt_round rounds[] = {
-    ROUND(BARE_MAJORITY, write_bare_majority, CRASH),
-    ROUND(READ_AT_HANDOVER, write_read_at_handover, PARTITION),
     ROUND(OVERTAKEN_APPEND, write_overtaken_append, REORDER),
     ROUND(UNEQUAL_RIVALS, write_unequal_rivals, REORDER),
     ROUND(COMMIT_BEFORE_ENTRIES, write_commit_before_entries, LOSS),
@@ -302,16 +226,13 @@ static const struct raft_hunt_round rounds[] = {
     ROUND(SNAPSHOT_OVERTAKES, write_snapshot_overtakes, REORDER),
     ROUND(UNEQUAL_SNAPSHOTS, write_unequal_snapshots, PARTITION),
     ROUND(EQUAL_HALVES, write_equal_halves, PARTITION),
-    ROUND(RESTARTED_LEADER, write_restarted_leader, CRASH),
-    ROUND(OLD_REPLIES, write_old_replies, REORDER),
-    ROUND(RIVAL_CAS, write_rival_cas, PARTITION)};
+    ROUND(RESTARTED_LEADER, write_restarted_leader, CRASH)};
 #undef ROUND
 
 void raft_hunt_situations(struct story_writer *writer)
 {
     static const enum raft_hunt_situation turns[] = {
-        RAFT_HUNT_BARE_MAJORITY, RAFT_HUNT_READ_AT_HANDOVER, RAFT_HUNT_OVERTAKEN_APPEND,
-        RAFT_HUNT_UNEQUAL_RIVALS, RAFT_HUNT_COMMIT_BEFORE_ENTRIES};
+        RAFT_HUNT_OVERTAKEN_APPEND, RAFT_HUNT_UNEQUAL_RIVALS, RAFT_HUNT_COMMIT_BEFORE_ENTRIES};
 
     /* The seeds take them in turn, so that a short search has each of them. */
     uint64_t seed = writer->plan->seed;
@@ -341,12 +262,6 @@ void raft_hunt_situations(struct story_writer *writer)
         raft_hunt_write_round(writer, &rounds[RAFT_HUNT_EQUAL_HALVES]);
     } else if (seed % 6 >= 3) {
         raft_hunt_write_round(writer, &rounds[RAFT_HUNT_RESTARTED_LEADER]);
-    }
-
-    if (seed % 6 == 1) {
-        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_OLD_REPLIES]);
-    } else if (seed % 6 == 2 && writer->plan->has_cas) {
-        raft_hunt_write_round(writer, &rounds[RAFT_HUNT_RIVAL_CAS]);
     }
 
     if (writer->plan->has_sockets) {

@@ -13,7 +13,7 @@ enum { STEP_BYTES = 1024 };
 
 static bool can_play(const struct raft_hunt_plan *plan, const char *line)
 {
-    if (!raft_text_starts_with(line, "ask ")) {
+    if (!raft_text_starts_with(line, "ask ") && !raft_text_starts_with(line, "readers ")) {
         return true;
     }
     if (plan->lacks_reads) {

@@ -75,6 +75,9 @@ void raft_hunt_situations(struct story_writer *writer);
 /* walk.c. It writes the whole story after the head, with its checks. */
 void raft_hunt_walk(struct story_writer *writer);
 
+/* terms.c. The same, and `elect` must be allowed. */
+void raft_hunt_terms(struct story_writer *writer);
+
 /* saves.c */
 /* Plans a crash before one of the next calls of this kind. command: "kill" or "restart" */
 void raft_hunt_plan_crash(struct story_writer *writer, const char *command, const char *who,

@@ -10,7 +10,7 @@
 
 enum { ROUNDS = 3, MOVES_MIN = 3, MOVES_MAX = 9 };
 
-static void choose_faults(struct raft_hunt_walk *walk)
+void raft_hunt_choose_faults(struct raft_hunt_walk *walk)
 {
     struct story_writer *writer = walk->writer;
     const struct raft_hunt_plan *plan = writer->plan;
@@ -77,6 +77,28 @@ static void choose_pace(struct raft_hunt_walk *walk)
     walk->timeout_percent = RAFT_HUNT_PICK(walk->writer, timeout_percents);
 }
 
+/* Nodes that write no file draw nothing here, so none of their walks waits for one. */
+static void choose_file_events(struct raft_hunt_walk *walk)
+{
+    if (walk->writer->plan->shows_writes) {
+        walk->has_readers = raft_hunt_chance(walk->writer, 40);
+        walk->write_percent = raft_hunt_chance(walk->writer, 40) ? 50 : 0;
+    }
+}
+
+/* A server that reads one batch at a time keeps a later read waiting behind an earlier one, which
+ * can hide a bug. So the readers often spare the leader or the focus. */
+static void start_readers(struct raft_hunt_walk *walk)
+{
+    struct story_writer *writer = walk->writer;
+    uint32_t place = raft_hunt_below(writer, 4);
+    if (place < 2 && writer->plan->nodes > 1) {
+        raft_hunt_step(writer, "readers !n%u key=%u", writer->order[place], walk->key);
+    } else {
+        raft_hunt_step(writer, "readers all key=%u", walk->key);
+    }
+}
+
 /* The focus has suffered most, and only a leader shows its state to the clients. */
 static void let_focus_lead(struct story_writer *writer)
 {
@@ -105,6 +127,9 @@ static void begin_round(struct raft_hunt_walk *walk, unsigned round)
 
     if (raft_hunt_chance(writer, walk->slow_percent)) {
         raft_hunt_slow_disks(walk);
+    }
+    if (walk->has_readers) {
+        start_readers(walk);
     }
 }
 
@@ -157,11 +182,12 @@ void raft_hunt_walk(struct story_writer *writer)
     writer->plan = &plan;
 
     raft_hunt_shuffle(writer);
-    choose_faults(&walk);
+    raft_hunt_choose_faults(&walk);
     choose_disks(&walk);
     raft_hunt_choose_moves(&walk);
     choose_links(&walk);
     choose_pace(&walk);
+    choose_file_events(&walk);
 
     for (unsigned round = 0; round < ROUNDS; round++) {
         begin_round(&walk, round);

@@ -12,6 +12,9 @@
  * Short waits are counted in network hops. Many walks make all links slow, so that each step of the
  * protocol lasts long enough for a fault or a client to hit it, even if no message is decoded.
  *
+ * A write to a file needs no decoding either. Some walks wait for one, and some send a read to each
+ * node that has just written.
+ *
  * In writer->order, the first node is the one that the walk has elected last, and the second one is
  * the focus. The cluster may have chosen another leader since then.
  */
@@ -32,6 +35,8 @@ struct raft_hunt_walk {
     uint32_t timeout_percent;              /* of the waits that let timers expire */
     uint32_t slow_percent;                 /* of the rounds that begin with a slow disk */
     uint32_t stall_percent;                /* of the moves before which one access becomes slow */
+    uint32_t write_percent; /* of the short waits that end when a node writes a file */
+    bool has_readers;
     bool may_crash;
     bool may_delay; /* it may hold messages back, or delay them for long */
 
@@ -52,6 +57,9 @@ enum raft_hunt_damage {
     RAFT_HUNT_SLOW_DISKS = 1 << 5
 };
 
+/* walk.c: sets may_crash and may_delay. */
+void raft_hunt_choose_faults(struct raft_hunt_walk *walk);
+
 /* moves.c */
 
 /* Sets walk->weights. */
@@ -70,7 +78,7 @@ void raft_hunt_promote_focus(struct story_writer *writer);
 /* Sends several writes at once to the leader. */
 void raft_hunt_burst(struct story_writer *writer);
 void raft_hunt_request(struct raft_hunt_walk *walk);
-/* Waits until a message is halfway through one of its next few hops. */
+/* Waits until a message is halfway through one of its next few hops, or a node writes a file. */
 void raft_hunt_wait_hops(struct raft_hunt_walk *walk);
 /* Waits for some hops, a sync, an event, some heartbeats or an election timeout. */
 void raft_hunt_wait(struct raft_hunt_walk *walk);

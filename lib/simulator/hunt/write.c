@@ -23,9 +23,10 @@ enum {
     BURST = 130            /* more entries than most nodes put into one message */
 };
 
-/* Of each so many seeds, the last ones are walks. The others are consecutive, so they still take
- * all turns of the planned situations. The number is prime, so that each core gets both sorts. */
-enum { WALK_CYCLE = 17, SERVER_WALKS = 9, OTHER_WALKS = 5 };
+/* Of each so many seeds, the last ones are walks, and those before them follow the template of
+ * terms.c. The others are consecutive, so they still take all turns of the planned situations. The
+ * number is prime, so that each core gets all sorts. */
+enum { CYCLE = 17, SERVER_WALKS = 9, OTHER_WALKS = 5, TEMPLATES = 3 };
 
 static void write_random_faults(struct story_writer *writer);
 static void write_aimed_faults(struct story_writer *writer);
@@ -73,14 +74,23 @@ static void write_head(struct story_writer *writer)
 
 /* The planned situations aim at the mistakes of a first implementation. A socket server may be
  * built on a library that is past those, so it gets more walks. */
-static bool is_walk(const struct raft_hunt_plan *plan)
+static enum raft_hunt_kind find_sort(const struct raft_hunt_plan *plan)
 {
     if (plan->kind != RAFT_HUNT_MIXED) {
-        return plan->kind == RAFT_HUNT_WALK;
+        return plan->kind;
     }
 
     uint64_t walks = plan->has_sockets ? SERVER_WALKS : OTHER_WALKS;
-    return (plan->seed + WALK_CYCLE - 1) % WALK_CYCLE >= WALK_CYCLE - walks;
+    uint64_t place = (plan->seed + CYCLE - 1) % CYCLE;
+    if (place >= CYCLE - walks) {
+        return RAFT_HUNT_WALK;
+    }
+    return place >= CYCLE - walks - TEMPLATES ? RAFT_HUNT_TERMS : RAFT_HUNT_MIXED;
+}
+
+static bool is_walk(const struct raft_hunt_plan *plan)
+{
+    return find_sort(plan) == RAFT_HUNT_WALK;
 }
 
 /* Leaves out some faults. One fault can hide what another has caused: a restart repairs a wrong
@@ -267,6 +277,8 @@ char *raft_hunt_write_scenes(const struct raft_hunt_plan *plan, struct raft_hunt
         raft_hunt_walk(&writer);
     } else if (plan->fails_disks && raft_hunt_chance(&writer, 60)) {
         raft_hunt_disk_errors(&writer);
+    } else if (find_sort(plan) == RAFT_HUNT_TERMS && writer.can_elect) {
+        raft_hunt_terms(&writer);
     } else {
         write_planned_story(&writer);
     }

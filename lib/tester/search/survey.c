@@ -30,7 +30,7 @@ __attribute__((format(printf, 2, 3))) static void warn(const struct surveyor *su
     char text[RAFT_GUEST_TEXT];
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
+    raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
 
     if (listener->warn != NULL) {
@@ -468,6 +468,19 @@ static bool shows_messages(const struct surveyor *surveyor)
     return run.misses == 0;
 }
 
+/* Returns whether a story can wait for the nodes to store a write. */
+static bool shows_writes(const struct surveyor *surveyor)
+{
+    struct raft_search_run run;
+    char story[160];
+    raft_text_format(
+        story, sizeof story,
+        "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write\nuntil write\n",
+        surveyor->plan->nodes);
+    raft_search_play(surveyor->subject, story, NULL, &run);
+    return run.misses == 0;
+}
+
 /* Shows whether a start script does anything different on a restart, so that the search cannot skip
  * it. If the server fails here, the search reports that. */
 static void try_restart(const struct surveyor *surveyor)
@@ -492,6 +505,8 @@ static void try_abilities(const struct surveyor *surveyor)
     }
     if (!surveyor->plan->lacks_requests) {
         surveyor->plan->hides_messages = surveyor->plan->nodes == 1 || !shows_messages(surveyor);
+        surveyor->plan->shows_writes = surveyor->survey->has_file && shows_writes(surveyor);
+        surveyor->plan->is_probed = raft_guest_nodes(surveyor->subject->guest)->is_probed;
     }
     if (surveyor->plan->draws_five) {
         try_other_sizes(surveyor);

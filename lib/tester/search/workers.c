@@ -276,7 +276,9 @@ void raft_search_play_seeds(struct raft_search_subject *subject, const struct ra
     }
 
     uint32_t started = workers.running;
-    (void)signal(SIGINT, raft_search_note_interrupt);
+    const struct sigaction action = {.sa_handler = raft_search_note_interrupt,
+                                     .sa_flags = SA_RESTART};
+    (void)sigaction(SIGINT, &action, NULL);
     while (workers.running > 0 && !is_over(&workers, job->seconds)) {
         uint32_t next = find_next_worker(&workers, started);
         if (poll(&workers.pipes[next], 1, POLL_MS) > 0) {

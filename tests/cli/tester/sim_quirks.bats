@@ -86,7 +86,7 @@ END
 @test "sim: a deposed leader is read after a slow successor has answered" {
   recipe slow local
   run -10 raftctl sim --nodes 3 --seed 6 --faults partition,clock -f kv.yaml
-  assert_line --regexp '^UNSAFE.* key 4'
+  assert_line --regexp '^UNSAFE.*no order of the requests'
   assert_line --partial 'until answer'
 }
 
@@ -141,7 +141,7 @@ END
 
 @test "sim: --keep-going reports each distinct finding once, with its story" {
   recipe fragile slow local
-  run -10 --separate-stderr raftctl sim --nodes 3 --seeds 19..20 --keep-going --json -f kv.yaml
+  run -10 --separate-stderr raftctl sim --nodes 3 --seeds 5..6 --keep-going --json -f kv.yaml
   local result=$output
   assert_equal "$(json '["verdict"]' <<< "$result")" unsafe
   assert_equal "$(json '["findings"].__len__()' <<< "$result")" 2
@@ -174,4 +174,60 @@ END
   story 3 'elect n1' 'run for 200ms' 'partition n1,n2' 'ask n1 write' 'run for 1s' 'kill n2' verify
   play 12
   assert_line --regexp 'causes: .*does not restart its election timer'
+}
+
+@test "sim: a reader meets a new leader that a probe shows too late" {
+  recipe secret eager
+  add_step probe status 'role: .role, term: .term'
+  local before=('elect n1' 'ask n1 write' 'until answer' 'isolate n1') after=('elect n2 voters=n3' 'ask n2 read' verify)
+  story 3 "${before[@]}" "${after[@]}"
+  play 0
+
+  story 3 "${before[@]}" 'readers all' "${after[@]}"
+  play 10
+  assert_line --partial 'n2 has written a file, and gets a read of key 1'
+  assert_line --regexp 'causes: +a read does not go through the log'
+}
+
+@test "sim: a server that logs its reads is not told that it does not" {
+  recipe hasty
+  story 3 'elect n1' verify 'isolate n1' 'ask n1 write' 'until answer' 'elect n2 voters=n3' verify
+  play 10
+  assert_line --regexp 'causes: +a write is acknowledged before it is committed'
+  refute_output --regexp 'does not go through the log|lease'
+}
+
+@test "sim: a stale read is blamed on the kind of leader that has answered it" {
+  recipe local
+  story 3 'elect n1' verify 'run for 200ms' 'elect n2 voters=n3' 'ask n2 write' 'until answer' 'ask n1 read' 'run for 5ms'
+  play 10
+  assert_line --regexp 'causes: .*, so an old leader answers it'
+}
+
+@test "sim: a probe is blamed for a standstill only if no client could have shown a leader" {
+  recipe secret sleepy
+  add_step probe status 'role: .role, term: .term'
+  story 3 'elect n1' 'run for 200ms' 'partition n1,n2' 'ask n1 write' 'run for 1s' 'kill n2' verify
+  play 12
+  refute_line --regexp 'causes: .*probe'
+
+  sed -i '/^\(put\|get\|reads\):/d; s/role: .role/role: "(follower)"/' kv.yaml
+  story 3 verify
+  play 12
+  assert_line --regexp 'causes: .*probe'
+}
+
+@test "sim: a transfer is blamed for a standstill only if one was requested" {
+  recipe idle
+  add_step transfer 'transfer {to.host}:{to.port}' "ok: '^ok'"
+  story 3 'elect n1' 'ask n1 write' 'run for 200ms' 'elect n2' verify
+  play 12
+  refute_line --regexp 'causes: .*transfer'
+
+  recipe blocked
+  add_step transfer 'transfer {to.host}:{to.port}' "ok: '^ok'"
+  story 3 'elect n2' verify 'elect n1' verify 'isolate n2' 'ask n1 write' 'transfer n1 n2' 'kill n2' verify
+  play 12
+  assert_line --regexp 'causes: .*transfer'
+  refute_line --regexp 'causes: .*no entry of its own term'
 }

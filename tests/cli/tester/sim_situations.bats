@@ -21,12 +21,32 @@ finds() {
   assert_line --regexp "$3"
 }
 
+# template_finds NAME CODE REGEXP: one of the seeds that follow the template for a change of leader.
+template_finds() {
+  local node first
+  mapfile -t node < <(python3 -B "$CHECKOUT/tests/programs/own/catalogue.py" "$1" .)
+  for ((first = 10; first < 500; first += 17)); do
+    run raftctl sim -q --nodes 3 --shrink 0 --seeds "$first..$((first + 2))" "${node[@]}"
+    ((status == 0)) || break
+  done
+  assert_equal "$status" "$2"
+  assert_line --regexp "$3"
+}
+
 @test "sim: a bare majority with unequal logs must make progress" {
-  finds bare_majority 12 '^NOT LIVE: .* with a minority down'
+  template_finds bare_majority 12 '^NOT LIVE.* with a minority down'
 }
 
 @test "sim: a new leader is asked for the newest key at once" {
-  finds read_at_handover 10 '^UNSAFE: no order of the requests .* key 4'
+  template_finds read_at_handover 10 '^UNSAFE.*no order of the requests'
+}
+
+@test "sim: a deposed leader gets old replies just after a read" {
+  template_finds old_replies 10 '^UNSAFE.*no order of the requests'
+}
+
+@test "sim: a deposed leader gets a cas after a newer write" {
+  template_finds cas_refused_locally 10 '^UNSAFE.*no order of the requests.* cas '
 }
 
 @test "sim: a longer append overtakes a shorter one" {

@@ -82,7 +82,8 @@ CATALOGUE = {
         '            return self.reply(message, self.apply(body))\n        #')),
 }
 
-# One mistake for each round of lib/simulator/hunt/situations.c. situations/NAME.story shows it.
+# One mistake for each planned situation. For those of lib/simulator/hunt/situations.c,
+# situations/NAME.story shows it.
 SITUATIONS = {
     "bare_majority": (PY, "a voter demands a log that is both as new and as long as its own", (
         "candidate_log >= own_log",

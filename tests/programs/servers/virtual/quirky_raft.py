@@ -14,6 +14,8 @@ that keeps its log. "transfer HOST:PORT" asks for a transfer of the leadership. 
 These are bugs:
 
     local       a leader whose log is committed answers reads from its own store
+    eager       a new leader answers reads from its own store until it has committed an entry
+    hasty       a write is acknowledged before it is replicated
     stuck       a restarted follower refuses all appends until the log has grown by 40 entries
     truncates   after a few commits, a follower deletes all entries after the previous one
     idle        a new leader appends no entry, but refuses reads until it has committed one
@@ -151,10 +153,14 @@ class Node(socket_raft.Node):
             respond(client, "refused")
         elif words[0] == "get" and "local" in QUIRKS:
             respond(client, self.look_up(words[1]) if self.applied == len(self.log) - 1 else "refused")
+        elif words[0] == "get" and "eager" in QUIRKS and self.log[self.commit]["term"] != self.term:
+            respond(client, self.look_up(words[1]))
         else:
             self.waiting[len(self.log), self.term] = client
             self.log.append({"term": self.term, "words": words})
             self.save()
+            if words[0] == "put" and "hasty" in QUIRKS:
+                respond(self.waiting.pop((len(self.log) - 1, self.term)), "value " + words[2])
 
     def apply(self):
         while self.applied < min(self.commit, len(self.log) - 1):

@@ -25,6 +25,7 @@ static struct raft_hunt_plan make_plan(uint64_t seed, uint32_t nodes)
                                    .faults = RAFT_HUNT_FAULTS,
                                    .election_timeout = 100 * 1000,
                                    .heartbeat = 20 * 1000,
+                                   .shows_writes = seed % 3 != 0,
                                    .is_builtin_raft = seed % 4 != 0};
 }
 
@@ -71,6 +72,7 @@ static void test_a_player_repeats_a_story_step_by_step(void **state)
         char message[200];
         struct raft_hunt_plan plan = make_plan(seed, 3);
         plan.kind = (enum raft_hunt_kind)(seed % RAFT_HUNT_KIND_COUNT);
+        plan.shows_writes = true;
         (void)snprintf(plan.without, sizeof plan.without, "thrift");
         char *story = raft_hunt_write(&plan);
         assert_non_null(strstr(story, " without=thrift\nstart all\n"));
@@ -96,7 +98,7 @@ static void test_a_story_without_requests_keeps_all_other_steps(void **state)
         char *rest = story;
         for (char *lines = full; lines != NULL;) {
             const char *line = strsep(&lines, "\n");
-            if (strncmp(line, "ask ", 4) != 0) {
+            if (strncmp(line, "ask ", 4) != 0 && strncmp(line, "readers ", 8) != 0) {
                 assert_non_null(rest);
                 assert_string_equal(strsep(&rest, "\n"), line);
             }
@@ -279,9 +281,10 @@ static void test_a_situation_is_missed_if_its_until_times_out(void **state)
     static const struct {
         const char *step;
         enum raft_hunt_situation situation;
-    } rows[] = {{"until confirm", RAFT_HUNT_READ_AT_HANDOVER},
-                {"until commit", RAFT_HUNT_READ_AT_HANDOVER},
-                {"until confirm", RAFT_HUNT_RIVAL_CAS},
+    } rows[] = {{"until confirm", RAFT_HUNT_OVERTAKEN_APPEND},
+                {"until answer", RAFT_HUNT_OLD_REPLIES},
+                {"until answer", RAFT_HUNT_RIVAL_CAS},
+                {"until lead", RAFT_HUNT_TRANSFER},
                 {"until campaign", RAFT_HUNT_EQUAL_HALVES}};
     struct raft_hunt_plan search = make_plan(1, 3);
     (void)state;
@@ -289,7 +292,7 @@ static void test_a_situation_is_missed_if_its_until_times_out(void **state)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_hunt_outcome outcome = {0};
-        for (uint64_t seed = 1; seed <= 8; seed++) {
+        for (uint64_t seed = 1; seed <= 12; seed++) {
             const struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
             play_scenes(&plan, rows[i].step, &outcome);
         }
@@ -307,10 +310,55 @@ static void test_situations_of_writes_need_no_decoded_confirmation(void **state)
     (void)state;
     plan.hides_messages = plan.has_cas = true;
 
-    for (plan.seed = 1; plan.seed <= 8; plan.seed++) {
+    for (plan.seed = 1; plan.seed <= 12; plan.seed++) {
         play_scenes(&plan, "until co", &outcome); /* confirm and commit */
     }
     assert_int_equal(outcome.reached & expected, expected);
+}
+
+/* Returns the situations that the first seeds would reach if no step missed its goal. */
+static uint32_t list_situations(const struct raft_hunt_plan *search)
+{
+    struct raft_hunt_outcome outcome = {0};
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        struct raft_hunt_scenes scenes;
+        const struct raft_hunt_plan plan = raft_hunt_draw(search, seed);
+        free(raft_hunt_write_scenes(&plan, &scenes));
+        raft_hunt_judge_scenes(&scenes, UINT32_MAX, true, &outcome);
+    }
+    return outcome.reached;
+}
+
+static void test_with_probes_only_readers_meet_a_new_leader(void **state)
+{
+    struct raft_hunt_plan search = make_plan(0, 3);
+    (void)state;
+    for (unsigned kind = 0; kind < 4; kind++) {
+        search.is_probed = (kind & 1) != 0;
+        search.shows_writes = (kind & 2) != 0;
+        assert_int_equal(list_situations(&search) >> RAFT_HUNT_READ_AT_HANDOVER & 1,
+                         !search.is_probed || search.shows_writes);
+    }
+}
+
+static void test_only_nodes_that_write_files_get_steps_that_wait_for_one(void **state)
+{
+    static const enum raft_hunt_kind kinds[] = {RAFT_HUNT_WALK, RAFT_HUNT_TERMS};
+    static const char *const steps[] = {"\nuntil write ", "\nreaders all ", "\nreaders !n"};
+    (void)state;
+    for (size_t i = 0; i < 6; i++) {
+        unsigned found[2] = {0, 0};
+        for (uint64_t seed = 0; seed < 80; seed++) {
+            struct raft_hunt_plan plan = make_plan(seed, 3);
+            plan.kind = kinds[i % 2];
+            plan.shows_writes = seed / 40 != 0;
+            char *story = raft_hunt_write(&plan);
+            found[plan.shows_writes] += strstr(story, steps[i / 2]) != NULL;
+            free(story);
+        }
+        assert_int_equal(found[false], 0);
+        assert_true(found[true] > 0);
+    }
 }
 
 static void test_a_server_gets_only_the_steps_of_its_recipe(void **state)
@@ -399,7 +447,7 @@ static void test_a_seed_gives_the_same_story_as_ever(void **state)
         hash = raft_hash_words(hash, story, strlen(story));
         free(story);
     }
-    assert_int_equal(hash, UINT64_C(0xd0ae1116e9a02345));
+    assert_int_equal(hash, UINT64_C(0xa8e1224547bf63ff));
 }
 
 /* The same for what the seeds of a search draw. The bits of `options` choose the kind of search. */
@@ -425,7 +473,7 @@ static void test_a_search_draws_the_same_stories_as_ever(void **state)
         free(story);
     }
 
-    assert_int_equal(hash, UINT64_C(0x926fb18d01238cd0));
+    assert_int_equal(hash, UINT64_C(0xd1ca8ec0199eafac));
 }
 
 /* Fails if the waits add up to 12 ms, and the breakpoint and the link are there. */
@@ -499,6 +547,8 @@ int main(void)
         cmocka_unit_test(test_a_situation_is_missed_if_its_until_times_out),
         cmocka_unit_test(test_situations_of_writes_need_no_decoded_confirmation),
         cmocka_unit_test(test_a_file_is_stripped_to_its_commands_with_the_failing_seed),
+        cmocka_unit_test(test_with_probes_only_readers_meet_a_new_leader),
+        cmocka_unit_test(test_only_nodes_that_write_files_get_steps_that_wait_for_one),
         cmocka_unit_test(test_a_server_gets_only_the_steps_of_its_recipe),
         cmocka_unit_test(test_shrinking_keeps_only_the_steps_and_options_that_matter),
         cmocka_unit_test(test_shrinking_first_tries_the_last_round_alone),
