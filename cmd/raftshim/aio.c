@@ -176,6 +176,9 @@ static void add_request(const struct shim_context *context, const struct iocb *i
         make_request(request, parts);
     }
 
+    if (is_sync(iocb)) {
+        make_buffered_writes();
+    }
     if (!is_read(iocb)) {
         const struct shim_call call = translate(iocb, parts);
         request->access = begin_access(call.number, call.a);

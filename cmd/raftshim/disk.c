@@ -198,10 +198,6 @@ uint64_t begin_access(long number, const union shim_word *a)
         return 0;
     }
 
-    if (change.call == RAFT_FILE_SYNC) {
-        make_buffered_writes();
-    }
-
     const struct raft_disk_call call = describe_call(number, a);
     uint64_t access = ++channel->accesses_begun;
     raft_disk_begin_wait(&disk, &call, (long)access);
@@ -308,6 +304,10 @@ long disk_call(long number, const union shim_word *a)
     struct raft_disk_change change;
     if (!is_life || !find_change(number, a, &change)) {
         return make_disk_call(number, a, 0);
+    }
+
+    if (change.call == RAFT_FILE_SYNC) {
+        make_buffered_writes();
     }
 
     uint64_t access = 0;

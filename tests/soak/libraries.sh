@@ -4,7 +4,8 @@
 #     etcd, and services on hashicorp/raft and libraft, in virtual time (tests/programs/servers/libraries).
 #     find: a search of FOR (120; etcd 240) seconds finds each known bug in four fifths of TRIES (5) tries,
 #     and its story fails again. elect: `elect` succeeds in 19 of 20 tries, also on etcd.
-#     seeds: lists the findings of SEEDS (500) seeds, which must be checked in the library's source
+#     seeds: lists the findings of SEEDS (500) seeds with FAULTS (all), which must be checked in the
+#     library's source
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -90,7 +91,8 @@ count_elections() {
 # A finding may be a real bug of the library, so only a search that cannot run fails this test.
 list_findings() {
   local code=0
-  "$raftctl" sim -q --keep-going --seeds "1..${SEEDS:-500}" "${subject[@]}" >output 2>&1 || code=$?
+  "$raftctl" sim -q --keep-going --seeds "1..${SEEDS:-500}" ${FAULTS:+--faults "$FAULTS"} "${subject[@]}" \
+    >output 2>&1 || code=$?
   grep -E '^(UNSAFE|NOT LIVE|CRASHED|No finding)' output | sed "s/^/$1: /"
   keep "$1-seeds"
   [[ $code == 0 || $code == 1[023] ]] || failed+=("seeds $1")

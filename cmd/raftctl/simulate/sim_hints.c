@@ -72,7 +72,7 @@ static void hint_at_saves(const struct sim_clues *clues, const struct story_faul
      * shows that data is missing or damaged. */
     bool blames_save = clues->has_lost_state || clues->has_ended_in_restart;
 
-    if (clues->has_disk_error && (blames_save || clues->has_wrong_answer)) {
+    if (clues->has_disk_error && (clues->has_lost_state || clues->has_wrong_answer)) {
         print_hint("after a failed write or sync, a node must not send anything that relies on "
                    "that data: check the result of each call, and exit on an error");
         return;
@@ -84,7 +84,8 @@ static void hint_at_saves(const struct sim_clues *clues, const struct story_faul
         return;
     }
 
-    if (blames_save && faults->crashes_before && clues->has_crashed_in_save) {
+    bool has_crash_in_save = faults->crashes_before && clues->has_crashed_in_save;
+    if (blames_save && (has_crash_in_save || clues->has_disk_error)) {
         print_hint("a node can crash between any two system calls while it saves its state: append "
                    "to the file, or write a new file, fsync it, and then rename it");
     }

@@ -87,7 +87,7 @@ struct raft_virtual {
     int64_t opened;     /* the real date of raft_virtual_open(), in s */
     int64_t calls_left; /* system calls that all nodes together may still make in this run */
     char denied[sizeof((struct raft_channel *)NULL)->denied];
-    bool has_slow_disk; /* at any time of this run */
+    bool has_disk_fault; /* a slow disk or an error, at any time of this run */
     bool has_synced;
     struct raft_virtual_ports ports;
     struct raft_virtual_node nodes[RAFT_VIRTUAL_NODES];
@@ -151,7 +151,7 @@ void raft_virtual_reset(struct raft_virtual *cluster)
     cluster->calls_left = cluster->program->calls_max;
     cluster->denied[0] = 0;
     cluster->has_synced = false;
-    cluster->has_slow_disk = false;
+    cluster->has_disk_fault = false;
     cluster->ports.count = 0;
 }
 
@@ -348,6 +348,7 @@ static void count_calls(struct raft_virtual *cluster, struct raft_virtual_errors
     if (has_failed) {
         errors->call = RAFT_FILE_NO_CALL;
         errors->has_occurred = true;
+        cluster->has_disk_fault = true;
     }
 
     *(errors->has_occurred ? &errors->calls_left : &cluster->calls_left) = channel->calls_left;
@@ -482,7 +483,7 @@ bool raft_virtual_run(struct raft_virtual *cluster, uint32_t index,
     channel->stops_before = turn->stops_before;
     channel->is_disk_slow = turn->is_disk_slow;
     channel->accesses_ended = MAX(channel->accesses_ended, turn->accesses_ended);
-    cluster->has_slow_disk |= turn->is_disk_slow;
+    cluster->has_disk_fault |= turn->is_disk_slow;
     channel->now = to_shim_time(node, turn->now);
     channel->horizon = to_shim_time(node, turn->horizon > turn->now ? turn->horizon : turn->now);
 
@@ -660,7 +661,7 @@ void raft_virtual_cut(struct raft_virtual *cluster, uint32_t index, struct raft_
     ASSERT(!node->is_up);
     *loss = (struct raft_disk_loss){.files = 0};
 
-    if (node->is_blind || (node->has_async_io && !cluster->has_slow_disk)) {
+    if (node->is_blind || (node->has_async_io && !cluster->has_disk_fault)) {
         raft_disk_note_blind(&node->disk);
     }
     node->has_async_io = false;
