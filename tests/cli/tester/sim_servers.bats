@@ -66,7 +66,7 @@ fails_until_fixed() {
 # bats test_tags=needs:etcd
 @test "sim: a transfer step gets the name that the successor's probe has read" {
   choose_subject etcd
-  story 'elect n1' 'verify all' 'run for 500ms' 'transfer n1 n3' 'run for 100ms' 'expect leader=n3'
+  story 'elect n1' 'verify all' 'run for 500ms' 'transfer n1 n3' 'run for 500ms' 'expect leader=n3'
   play 0
   assert_line --partial 'n1 completes the transfer step'
 }

@@ -36,7 +36,7 @@ static const struct wrong wrongs[] = {
     {"nodes 3 stagger=2", "1: stagger= needs snapshot=K, with K up to 2147483647"},
     {"nodes 3 batch=0", "1: invalid size: batch=0"},
     {"nodes 3\nuntil leader",
-     "2: until expects campaign, vote, lead, append, confirm, commit, snapshot, resign or answer"},
+     "2: until expects campaign, vote, lead, append, confirm, commit, snapshot, resign, write or"},
     {"nodes 3 elect=all", "1: invalid value for elect=: expected prevote, voters or candidate"},
     {"nodes 3\nuntil vote within=3", "2: invalid duration"},
     {"nodes 3\nelect n1 voters=n4", "2: no such node: n4"},

@@ -209,7 +209,7 @@ static void hints_fit_the_checker_and_the_steps(void **state)
     open_guest(":", ":");
     parse("");
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct raft_search_run run = {.verdict = RAFT_SEARCH_UNSAFE};
+        struct raft_search_run run = {.verdict = RAFT_SEARCH_UNSAFE, .has_unstored_read = true};
         search = (struct sim_search){.call = &call, .subject.guest = guest, .name = "my"};
         append(run.checker, sizeof run.checker, "%s", rows[i][0]);
         run.subject =
