@@ -72,9 +72,11 @@ static void hint_at_saves(const struct sim_clues *clues, const struct story_faul
      * shows that data is missing or damaged. */
     bool blames_save = clues->has_lost_state || clues->has_ended_in_restart;
 
-    if (clues->has_disk_error && (clues->has_lost_state || clues->has_wrong_answer)) {
-        print_hint("after a failed write or sync, a node must not send anything that relies on "
-                   "that data: check the result of each call, and exit on an error");
+    /* A node that cannot restart although it has lost nothing was interrupted in its save. */
+    bool lacks_data = clues->has_lost_state || (blames_save && clues->has_lost_data);
+    if (clues->has_disk_error && (lacks_data || clues->has_wrong_answer)) {
+        print_hint("after a failed write or sync, a node must not rely on that data: check the "
+                   "result of each call, and exit on an error");
         return;
     }
 

@@ -10,12 +10,16 @@
 
 enum { ROUNDS = 4 };
 
-/* The early calls are the likeliest. A database makes many writes for one save. */
+/* The early calls are the likeliest. But a vote often follows a save of its term, a save may sync
+ * a directory too, and a database makes many writes for one save. */
 static uint32_t draw_skip(struct story_writer *writer, enum raft_file_call call)
 {
-    static const uint32_t bounds[] = {1, 2, 4, 16};
-    uint32_t bound = bounds[raft_hunt_below(writer, call == RAFT_FILE_WRITE ? 4 : 3)];
-    return raft_hunt_below(writer, bound);
+    static const uint32_t sync_skips[] = {0, 0, 0, 0, 1, 1, 2, 2, 2, 3, 4, 5};
+    static const uint32_t write_bounds[] = {1, 2, 4, 16};
+    if (call == RAFT_FILE_SYNC) {
+        return RAFT_HUNT_PICK(writer, sync_skips);
+    }
+    return raft_hunt_below(writer, RAFT_HUNT_PICK(writer, write_bounds));
 }
 
 static void write_error(struct story_writer *writer, const char *who, enum raft_file_call call,
@@ -30,7 +34,7 @@ static void write_error(struct story_writer *writer, const char *who, enum raft_
 
 static enum raft_file_call draw_call(struct story_writer *writer)
 {
-    bool is_sync = raft_hunt_chance(writer, 65) && writer->plan->has_syncs;
+    bool is_sync = raft_hunt_chance(writer, 75) && writer->plan->has_syncs;
     return is_sync ? RAFT_FILE_SYNC : RAFT_FILE_WRITE;
 }
 
