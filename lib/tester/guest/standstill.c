@@ -56,8 +56,7 @@ static const char *const causes[STANDSTILL_KINDS] = {
     [STANDSTILL_UNANSWERED] = "",
     [STANDSTILL_CIRCLE] =
         "the leader raises nextIndex again, although the follower has refused the entries",
-    [STANDSTILL_SHUT_DOWN] = "a node has shut down its Raft, because it " REPLACED_ENTRY "\n"
-                             "a node has shut down its Raft after an error of its storage",
+    [STANDSTILL_SHUT_DOWN] = "a node has shut down its Raft, because it " REPLACED_ENTRY,
     [STANDSTILL_FLOOD] =
         "after a refusal the leader sends again immediately, but nextIndex has not moved\n"
         "the follower's hint is wrong, such as an array offset after a snapshot\n"
@@ -310,6 +309,11 @@ void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, si
                          "entry with its stale log, so the leader sends the snapshot again\n");
     }
     raft_text_append(text, bytes, "%s", causes[standstill.kind]);
+
+    if (standstill.kind == STANDSTILL_SHUT_DOWN && guest->report.disk_errors > 0) {
+        raft_text_append(text, bytes,
+                         "\na node has shut down its Raft after an error of its storage");
+    }
 }
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
