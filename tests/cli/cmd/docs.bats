@@ -20,9 +20,9 @@ teardown() {
 PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 
 @test "page: README.md" {
-  local LONG='^UNSAFE|causes:|kv\.story'
+  local LONG='^UNSAFE|causes:|etcd\.story'
   read_program ../README EXAMPLES 2 > first.bats
-  run_page ../README "$PATIENT"'; s/--times 3/--times 1/; /^example=/,$d'
+  run_page ../README "$PATIENT"'; s/--times 3/--times 1/; /^cd .*mktemp/,$d'
 }
 
 @test "page: raftctl-guide(7)" {
