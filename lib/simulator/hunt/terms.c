@@ -37,6 +37,7 @@ struct term {
     struct raft_hunt_walk *walk;
     struct story_writer *writer;
     struct story_word readers; /* the nodes that get reads before the last ones */
+    bool has_value; /* its key was written first; otherwise a cas may be sent as a write */
     bool has_cas;
     enum loss loss;
     bool has_stale_tail; /* the old leader has got entries that it could not send */
@@ -314,6 +315,8 @@ static void write_checks(const struct term *term)
     raft_hunt_step(writer, "ask all read key=%u", key);
     if (term->has_cas) {
         raft_hunt_step(writer, "ask n%u cas key=%u", find_node(term, OLD), key);
+    }
+    if (term->has_cas && term->has_value) {
         note_situation(term, RAFT_HUNT_RIVAL_CAS);
     }
     raft_hunt_step(writer, "run for 500us");
@@ -377,8 +380,9 @@ static void write_term(struct raft_hunt_walk *walk)
     raft_hunt_require(writer);
     raft_hunt_heal(writer);
 
-    /* A stale read shows only if the key has had a value. */
-    if (raft_hunt_chance(writer, 50)) {
+    /* Without this write, the faults may meet a leader that has not committed an entry yet. */
+    term.has_value = raft_hunt_chance(writer, 50);
+    if (term.has_value) {
         raft_hunt_step(writer, "ask n%u write key=%u", find_node(&term, OLD), walk->key);
         raft_hunt_run_beats(writer, 1);
     }
@@ -408,8 +412,8 @@ static void write_term(struct raft_hunt_walk *walk)
 
 void raft_hunt_terms(struct story_writer *writer)
 {
-    static const unsigned keys[] = {1, 2, 4, 5,
-                                    6, 7, 8, 9}; /* A short history is quick to check. */
+    /* Each term has its own key, because a short history is quick to check. */
+    static const unsigned keys[] = {1, 2, 4, 5, 6, 7, 8, 9};
     const struct raft_hunt_plan *given = writer->plan;
     const struct raft_hunt_plan plan = raft_hunt_choose_kind_of_crashes(writer);
     struct raft_hunt_walk walk = {.writer = writer, .hop_ms = 1};
