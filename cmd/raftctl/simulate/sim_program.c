@@ -422,6 +422,20 @@ static void note_misses(const struct sim_search *search, const struct raft_searc
     }
 }
 
+/* A planned error waits for a call that the program may never make. */
+static void note_unused_error(const struct sim_search *search, const struct raft_search_run *run)
+{
+    if (search->subject.guest == NULL || run->verdict != RAFT_SEARCH_HELD) {
+        return;
+    }
+
+    const struct raft_guest_report *report = raft_guest_report(search->subject.guest);
+    if (report->has_planned_error && report->disk_errors == 0) {
+        say(search->call, "no write or sync has failed after disk fail --next, so the story may "
+                          "not have tested what it should");
+    }
+}
+
 /* Shrinks and saves a story that has just failed, as a search does with its finding. */
 static int shrink_story(struct sim_search *search, const char *story, const char *name)
 {
@@ -456,6 +470,7 @@ static void judge_story(struct sim_search *search, const char *story, FILE *out)
     (void)fflush(stdout); /* The messages follow the trace that they are about. */
     raft_search_tell_notices(&search->subject, &search->listener);
     note_misses(search, &run);
+    note_unused_error(search, &run);
     raft_search_count(&search->tally, &run);
 
     if (run.verdict == RAFT_SEARCH_HELD) {

@@ -133,7 +133,9 @@ void raft_guest_finish_crash(void *context, raft_id id)
 
 void raft_guest_plan_error(void *context, raft_id id, enum raft_file_call call, uint64_t skip)
 {
-    raft_virtual_plan_error(((struct raft_guest *)context)->cluster, id - 1, call, skip);
+    struct raft_guest *guest = context;
+    guest->report.has_planned_error |= call != RAFT_FILE_NO_CALL;
+    raft_virtual_plan_error(guest->cluster, id - 1, call, skip);
 }
 
 void raft_guest_note_error(struct raft_guest_node *node)

@@ -93,6 +93,7 @@ struct raft_guest_report {
     uint32_t disk_errors;
     uint32_t transfers; /* transfer steps of a recipe that were sent */
     uint32_t situations[RAFT_SITUATION_COUNT];
+    bool has_planned_error;    /* a story has asked for a disk error */
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */
     bool has_written_link;     /* REFUSED: a node has tried to write through a link */
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */

@@ -39,6 +39,7 @@ END
   story 1 'disk n1 fail --next sync' "${write[@]}" "${write[@]}" 'kill n1 --power' verify
   play 0 preallocated ignore_log
   assert_line --partial 'fails with EIO'
+  refute_line --partial 'no write or sync has failed'
 }
 
 @test "sim: a failed write writes nothing, also if it is synchronous or asynchronous" {
@@ -68,6 +69,7 @@ END
 @test "sim: heal cancels a planned disk error, and a wrong step is refused" {
   story 1 'disk n1 fail --next write' heal 'ask n1 write' 'until answer' 'expect up n1'
   play 0 append exit
+  assert_line --partial 'no write or sync has failed'
   for step in 'fail --next open' 'fail --skip 1' 'hold --next sync' 'fail --next sync --for 1s' 'fail'; do
     story 1 "disk n1 $step"
     play 1 append exit
