@@ -38,8 +38,13 @@ struct raft_sim_looker {
     uint64_t hits;
 };
 
-/* Whether a node was last seen as a leader, and whether another one has led a higher term. */
-enum raft_sim_standing { RAFT_SIM_NO_LEADER, RAFT_SIM_OLD_LEADER, RAFT_SIM_NEWEST_LEADER };
+/* Whether a node was last seen as a leader, and as which kind. */
+enum raft_sim_standing {
+    RAFT_SIM_NO_LEADER,
+    RAFT_SIM_OLD_LEADER,    /* another node leads a higher term */
+    RAFT_SIM_NEW_LEADER,    /* it has not been seen to commit yet */
+    RAFT_SIM_SETTLED_LEADER /* it has committed an entry */
+};
 
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
@@ -52,6 +57,7 @@ struct raft_sim {
     bool has_unstored_read; /* a read got its result before a majority had written anything */
     enum raft_sim_standing
         last_reader;          /* of the node that has answered a read last, when it got it */
+    bool last_read_lacks_key; /* that node has found no such key */
     bool has_unanswered_read; /* the run has failed because no read got a result */
     bool has_missed_leader;   /* the run has failed only because no lasting leader was seen */
     bool has_lost_write;      /* a read has missed the only write of its key */

@@ -28,7 +28,8 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 {
     struct raft_sim_process *process = context;
     raft_sim_hash_add(process->sim, (uint64_t)to);
-    process->has_confirmed = false;
+    process->role_changed = process->sim->now;
+    process->has_committed = false;
 
     /* A probe may show neither the former role nor the term. */
     const struct raft_sim_guest *guest = process->sim->guest;
@@ -99,6 +100,12 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     } else if (commit > before) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id,
                        "commit %llu -> %llu, applied %llu", (ull)before, (ull)commit, (ull)applied);
+    }
+
+    /* A leader's first messages, and any late probe, may show what its predecessor committed. */
+    bool is_probed = process->sim->guest != NULL && process->sim->guest->is_probed;
+    if (commit > before && leads && !is_probed && process->sim->now > process->role_changed) {
+        process->has_committed = true;
     }
 
     if (process->sim->options.lease_reads && leads) {

@@ -58,12 +58,13 @@ struct raft_sim_process {
     bool is_due_valid;  /* due is valid: neither the node nor its clock has changed since */
     raft_time due;      /* when its timer fires, in the world's time; UINT64_MAX = never */
     bool lacks_power;   /* until its next start: others get no hint that it is down */
-    bool has_confirmed; /* it has confirmed a write since its last change of role */
+    bool has_committed; /* its answers or messages have shown a commit since role_changed */
     bool is_frozen;     /* by raft_sim_freeze, alone */
     bool suspended;     /* paused, and its clock stands still */
     bool paused;        /* by raft_sim_pause(): packets wait in the inbox */
     bool has_old_time;  /* just resumed: at resumed_at it uses the time from before its pause */
     raft_time resumed_at;
+    raft_time role_changed;
     raft_time appended;                              /* when it last sent an append */
     struct raft_sim_datagram *inbox[RAFT_SIM_INBOX]; /* arrived while it was paused; owned */
     uint32_t inbox_count;

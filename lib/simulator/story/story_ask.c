@@ -202,7 +202,7 @@ static enum raft_sim_standing find_standing(struct raft_sim *sim, raft_id id)
             return RAFT_SIM_OLD_LEADER;
         }
     }
-    return RAFT_SIM_NEWEST_LEADER;
+    return raft_sim_process(sim, id)->has_committed ? RAFT_SIM_SETTLED_LEADER : RAFT_SIM_NEW_LEADER;
 }
 
 /* A node that is down or paused gets nothing, so the request has no effect. */
@@ -300,7 +300,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
         return;
     }
 
-    request->process->has_confirmed |= !request->is_read;
+    request->process->has_committed |= !request->is_read;
     if (!request->is_read && request->number > asked->confirmed_write) {
         asked->confirmed_write = request->number;
     }
@@ -455,6 +455,21 @@ static bool may_be_stored(const struct asked_request *request)
     return 2 * writers > raft_sim_nodes(sim);
 }
 
+/* Keeps the clues of a read, in case its result is wrong. */
+static void note_read(const struct asked_request *read, const struct answer *answer)
+{
+    struct raft_sim *sim = read->process->sim;
+    sim->has_unstored_read |= !may_be_stored(read);
+    sim->last_read_lacks_key = answer->result.status == RAFT_KV_NOT_FOUND;
+    sim->last_reader = read->standing;
+
+    /* An old leader that has stepped down meanwhile may have passed the read on. */
+    if (read->standing == RAFT_SIM_OLD_LEADER &&
+        find_standing(sim, read->process->id) != RAFT_SIM_OLD_LEADER) {
+        sim->last_reader = RAFT_SIM_NO_LEADER;
+    }
+}
+
 static void on_answer(void *context, enum raft_reply_status status, raft_index index,
                       struct raft_span bytes)
 {
@@ -476,8 +491,7 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
 
     /* The causes of the first failure are named later. */
     if (answer.outcome == OUTCOME_DONE && request->is_read && raft_sim_failure(sim) == NULL) {
-        sim->has_unstored_read |= !may_be_stored(request);
-        sim->last_reader = request->standing;
+        note_read(request, &answer);
     }
 
     char what[64] = "";

@@ -38,8 +38,11 @@ static uint32_t find_readers(const struct raft_guest *guest)
     if (standing == RAFT_SIM_OLD_LEADER) {
         return RAFT_ANSWER_BY_OLD_LEADER;
     }
-    if (standing == RAFT_SIM_NEWEST_LEADER) {
+    if (standing == RAFT_SIM_NEW_LEADER) {
         return RAFT_ANSWER_BY_NEW_LEADER | RAFT_ANSWER_BY_LEADER;
+    }
+    if (standing == RAFT_SIM_SETTLED_LEADER) {
+        return RAFT_ANSWER_BY_LEADER;
     }
     return RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_NEW_LEADER;
 }
@@ -72,6 +75,17 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
         clues |= find_readers(guest);
     } else if (may_read_locally) {
         clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
+    }
+
+    /* An old leader answers from its own state, whatever its successors have in their logs. */
+    if ((clues & (RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_FOLLOWER)) ==
+        RAFT_ANSWER_BY_OLD_LEADER) {
+        clues &= ~(uint32_t)RAFT_ANSWER_ELECTION;
+    }
+
+    /* A write that is applied twice brings back an old value, but removes no key. */
+    if (sim->last_read_lacks_key && !sim->has_wrong_cas) {
+        clues &= ~(uint32_t)RAFT_ANSWER_FORWARDED;
     }
 
     /* A single node has no follower and no rival, however often it is elected. */

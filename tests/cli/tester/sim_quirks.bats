@@ -202,6 +202,7 @@ END
   story 3 'elect n1' verify 'run for 200ms' 'elect n2 voters=n3' 'ask n2 write' 'until answer' 'ask n1 read' 'run for 5ms'
   play 10
   assert_line --regexp 'causes: .*, so an old leader answers it'
+  refute_line --regexp 'causes: .*(outdated log|later becomes the leader)'
 }
 
 @test "sim: a probe is blamed for a standstill only if no client could have shown a leader" {
