@@ -63,7 +63,7 @@ play() {
 
 @test "sim: a search sends a cas to a deposed leader" {
   plant cas_refused_locally
-  run -10 raftctl sim --nodes 3 --seed 8 "${node[@]}"
+  run -10 raftctl sim --nodes 3 --seed 12 "${node[@]}"
   assert_line --regexp '^  causes: +a node evaluates a cas against its own store'
 }
 
@@ -111,7 +111,7 @@ play() {
   play 10 3 'ask n1 write' 'run for 10ms' 'ask n1 cas' 'run for 10ms'
   assert_line --regexp '^UNSAFE: .* the cas of key 1 from 1 to 2 .* answered another value'
   sed -i '/"cas": self.on_client_request/d' applied_again_for_answer.py
-  run -0 raftctl sim -v --nodes 3 --seed 8 "${node[@]}"
+  run -0 raftctl sim -v --nodes 3 --seed 12 "${node[@]}"
   assert_line 'Not checked: cas (the program does not answer it with cas_ok or error 22).'
   assert_line 'Not checked: torn writes (--faults all,torn tries them).'
 }
@@ -119,13 +119,13 @@ play() {
 @test "sim: a program that ends at a matching cas is searched with cas" {
   plant applied_again_for_answer
   sed -i 's/command\["to"\]/command["too"]/' applied_again_for_answer.py
-  run -13 raftctl sim --nodes 3 --seed 8 "${node[@]}"
+  run -13 raftctl sim --nodes 3 --seed 12 "${node[@]}"
   assert_line --regexp "^CRASHED .*KeyError: 'too'"
 }
 
 @test "sim: a program that ends at every cas is told so" {
   sed 's/command\["from"\]/command["form"]/' "$root/clusters/own/raft.py" > my.py
-  run -0 raftctl sim --nodes 3 --seed 8 -- "$python" my.py
+  run -0 raftctl sim --nodes 3 --seed 12 -- "$python" my.py
   assert_line --regexp "searching without cas requests, because .*KeyError: 'form'"
   assert_line --regexp '^Not checked: .*cas \(a node crashes at it\)'
 }
