@@ -422,8 +422,8 @@ static void note_misses(const struct sim_search *search, const struct raft_searc
     }
 }
 
-/* A planned error waits for a call that the program may never make. */
-static void note_unused_error(const struct sim_search *search, const struct raft_search_run *run)
+/* A planned error or crash waits for a call that the program may never make. */
+static void note_unused_faults(const struct sim_search *search, const struct raft_search_run *run)
 {
     if (search->subject.guest == NULL || run->verdict != RAFT_SEARCH_HELD) {
         return;
@@ -433,6 +433,10 @@ static void note_unused_error(const struct sim_search *search, const struct raft
     if (report->has_planned_error && report->disk_errors == 0) {
         say(search->call, "no write or sync has failed after disk fail --next, so the story may "
                           "not have tested what it should");
+    }
+    if (report->has_planned_crash && !report->has_reached_crash) {
+        say(search->call, "no node has reached the call of --before, so the story may not have "
+                          "tested what it should");
     }
 }
 
@@ -470,7 +474,7 @@ static void judge_story(struct sim_search *search, const char *story, FILE *out)
     (void)fflush(stdout); /* The messages follow the trace that they are about. */
     raft_search_tell_notices(&search->subject, &search->listener);
     note_misses(search, &run);
-    note_unused_error(search, &run);
+    note_unused_faults(search, &run);
     raft_search_count(&search->tally, &run);
 
     if (run.verdict == RAFT_SEARCH_HELD) {

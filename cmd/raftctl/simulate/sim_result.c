@@ -242,14 +242,16 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     sim_print_lines(stdout, "  stderr:  ", report->errors, ERROR_LINES);
 
     bool has_hint = may_miss_files(search) && hint_at_project(search, report->errors, stdout);
-    if (finding->story == NULL) {
-        return;
-    }
 
-    if (search->subject.guest != NULL) {
+    /* A replay is not shrunk, so its other faults may have nothing to do with the finding. */
+    if (search->subject.guest != NULL && (finding->story != NULL || report->has_outlived_error)) {
         struct sim_clues clues = gather_clues(search);
         clues.lacks_input_file &= !has_hint;
-        sim_print_hints(&clues, finding->story);
+        sim_print_hints(&clues, finding->story != NULL ? finding->story : "");
+    }
+
+    if (finding->story == NULL) {
+        return;
     }
 
     printf("%u step%s show%s it%s%s\n", finding->steps, raft_plural(finding->steps),

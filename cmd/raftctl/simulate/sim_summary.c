@@ -229,6 +229,11 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         return list.texts;
     }
 
+    /* The power cuts of the faults power, torn and io are crashes too. */
+    if (search->tally.counts.cuts > 0) {
+        left_out &= ~(UINT64_C(1) << RAFT_SIM_FAULT_CRASH);
+    }
+
     if (left_out != 0) {
         raft_sim_faults_text(left_out, text + strlen(text), sizeof text - strlen(text));
         add_item(&list, text, NULL);

@@ -138,13 +138,25 @@ static void report(struct raft_sim *sim, struct catch_up *state)
     if (!has_straggler) {
         raft_sim_fail(sim, &raft_check_catch_up, "after %.0f s without faults, %s", seconds,
                       state->progress.disagreement);
-    } else if (is_seen && id != 0) {
-        sim->suspect = id;
+        return;
+    }
+
+    if (!is_seen || id == 0) {
+        return;
+    }
+
+    /* The messages give only a bound of what a node has acknowledged, so that is not printed. */
+    sim->suspect = id;
+    if (state->is_applied) {
         raft_sim_fail(sim, &raft_check_catch_up,
-                      "n%u does not catch up: after %.0f s without faults it has %s up to entry "
-                      "%" PRIu64 ", and others up to entry %" PRIu64,
-                      id, seconds, state->is_applied ? "applied" : "acknowledged",
-                      state->reached[id - 1], state->target);
+                      "n%u does not catch up: after %.0f s without faults it has applied up to "
+                      "entry %" PRIu64 ", and others up to entry %" PRIu64,
+                      id, seconds, state->reached[id - 1], state->target);
+    } else {
+        raft_sim_fail(sim, &raft_check_catch_up,
+                      "n%u does not catch up: after %.0f s without faults it has not acknowledged "
+                      "entry %" PRIu64 ", although a majority has it",
+                      id, seconds, state->target);
     }
 }
 
@@ -212,7 +224,14 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
         await_digests(story);
     }
 
-    if (is_seen && raft_sim_failure(story->sim) == NULL) {
+    if (raft_sim_failure(story->sim) != NULL) {
+        return;
+    }
+
+    if (is_seen) {
         raft_story_asked(story)->catch_ups++;
+    } else if (story->guest != NULL && story->options.nodes > 1 && story->why[0] == '\0') {
+        raft_story_warn(story, "cannot check that the nodes catch up: neither messages nor probes "
+                               "show that each of them has the last entry");
     }
 }

@@ -69,12 +69,14 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
 
 void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file_crash *crash)
 {
-    struct raft_guest_crashes *crashes = &((struct raft_guest *)context)->list[id - 1].crashes;
+    struct raft_guest *guest = context;
+    struct raft_guest_crashes *crashes = &guest->list[id - 1].crashes;
     if (crash == NULL) {
         crashes->calls = 0;
         return;
     }
 
+    guest->report.has_planned_crash = true;
     crashes->calls |= 1U << crash->before;
     crashes->planned[crash->before] = *crash;
 }
@@ -92,6 +94,7 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
         return;
     }
 
+    node->guest->report.has_reached_crash = true;
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
@@ -164,6 +167,7 @@ void raft_guest_kill_failed(struct raft_guest_node *node, const char *how)
 
     raft_sim_trace(node->guest->sim, RAFT_SIM_WORLD, node->adapter.id,
                    "stops working after its disk error: %.*s", (int)strcspn(how, "\n"), how);
+    node->crashes.has_stopped_at_error = true;
     node->process->killed = true;
     raft_sim_process_die(node->process);
 }

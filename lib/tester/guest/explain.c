@@ -26,6 +26,9 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
     if (node->crashes.has_lost_unsynced) {
         clues |= RAFT_ANSWER_POWER_CUT;
     }
+    if (node->crashes.may_have_ignored_error) {
+        clues |= RAFT_ANSWER_DISK_ERROR;
+    }
     return clues;
 }
 
@@ -103,13 +106,23 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
     raft_rules_answer_causes(clues, text, bytes);
 }
 
+static void explain_rule(const struct raft_guest *guest, char *text, size_t bytes)
+{
+    raft_id forgetful = guest->report.bad_restart;
+    if (forgetful != 0 && guest->list[forgetful - 1].crashes.may_have_ignored_error) {
+        raft_text_append(text, bytes, RAFT_RULES_IGNORED_ERROR "\n");
+    }
+
+    if (guest->report.verdict.causes != NULL) {
+        raft_text_append(text, bytes, "%s", guest->report.verdict.causes);
+    }
+}
+
 void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
 {
     switch (guest->sim->audit->broken->subject) {
     case RAFT_CHECK_SAFETY:
-        if (guest->report.verdict.causes != NULL) {
-            raft_text_append(text, bytes, "%s", guest->report.verdict.causes);
-        }
+        explain_rule(guest, text, bytes);
         break;
     case RAFT_CHECK_ANSWERS:
         explain_answers(guest, text, bytes);

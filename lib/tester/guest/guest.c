@@ -482,6 +482,9 @@ static void compare_leader_log(void *context, enum raft_role from, enum raft_rol
     struct raft_node_status status;
     struct raft_entry entry;
     (void)from;
+    if (to != RAFT_ROLE_FOLLOWER) {
+        node->told.has_led = to == RAFT_ROLE_LEADER;
+    }
     if (to != RAFT_ROLE_LEADER) {
         return;
     }

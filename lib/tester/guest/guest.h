@@ -94,6 +94,10 @@ struct raft_guest_report {
     uint32_t transfers; /* transfer steps of a recipe that were sent */
     uint32_t situations[RAFT_SITUATION_COUNT];
     bool has_planned_error;    /* a story has asked for a disk error */
+    bool has_planned_crash;    /* .. or for a crash before a call */
+    bool has_reached_crash;    /* a node has reached such a call */
+    bool has_outlived_error;   /* a node has kept running after a disk error, and then restarted */
+    bool has_dialled;          /* a server has opened a TCP connection */
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */
     bool has_written_link;     /* REFUSED: a node has tried to write through a link */
     bool has_ended_in_restart; /* ENDED: after a restart, before its first message */

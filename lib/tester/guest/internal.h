@@ -21,6 +21,8 @@ struct raft_guest_crashes {
     uint64_t due_life;              /* .. in this life; 0 = none */
     bool has_cut_first_start;       /* one came before its first message, or before any election */
     bool has_lost_unsynced;         /* a power cut has taken a write that was not durable */
+    bool has_stopped_at_error;      /* this life has stopped working after its disk error */
+    bool may_have_ignored_error;    /* an earlier life has kept running after one */
 };
 
 /* The accesses of one life to a slow disk (slow_disk.c). */
@@ -62,6 +64,7 @@ struct raft_guest_node {
     struct raft_guest_told { /* what this life has reported */
         raft_index applied;  /* the highest index */
         bool has_sent;       /* a message of Raft */
+        bool has_led;        /* and has not campaigned since */
         bool has_state;      /* a lab's GetState() has returned the next two */
         bool leads;
         int64_t term;

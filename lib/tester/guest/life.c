@@ -287,7 +287,10 @@ struct raft_virtual_life raft_guest_begin_life(struct raft_guest_node *node, raf
     if (node->process->disk.has_failed) {
         raft_guest_excuse_backlog(node->guest);
         node->process->disk.has_failed = false;
+        node->crashes.may_have_ignored_error |= !node->crashes.has_stopped_at_error;
+        node->guest->report.has_outlived_error |= node->crashes.may_have_ignored_error;
     }
+    node->crashes.has_stopped_at_error = false;
 
     node->begin = now + choose_delay(node, life.seed);
     node->heard = node->begin;

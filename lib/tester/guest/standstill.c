@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "guest/internal.h"
 #include "raft/known.h"
+#include "rules/causes.h"
 
 enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to hang. */
 
@@ -32,18 +33,16 @@ enum standstill_kind {
 
 #define NOT_REPLICATED                                                                             \
     "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
-    "snapshot when it lacks the entries, or does not continue after it\nthe leader does not "      \
-    "retry after a message is lost"
+    "snapshot when it lacks the entries, or does not continue after it"
+#define NO_TIMER "the thread or timer for elections and heartbeats has exited, or was never started"
 #define BLOCKED                                                                                    \
     "the node waits for one peer without a time limit, in connect, send or receive: a send "       \
     "blocks when the peer stops reading\n"                                                         \
-    "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"           \
-    "a connection that has ended is not opened again"
+    "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n" NO_TIMER
 #define NO_LEADER                                                                                  \
     "the election timeout is not randomised again, or a refused vote request resets it\n"          \
     "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "      \
-    "term is wrong\n"                                                                              \
-    "a deposed leader does not restart its election timer, so it never campaigns"
+    "term is wrong"
 #define UNFINISHED_BOOTSTRAP                                                                       \
     "a crash has interrupted a node's first start, and it takes the files of that start for a "    \
     "finished bootstrap, so it knows no members"
@@ -61,9 +60,8 @@ static const char *const causes[STANDSTILL_KINDS] = {
         "after a refusal the leader sends again immediately, but nextIndex has not moved\n"
         "the follower's hint is wrong, such as an array offset after a snapshot\n"
         "the leader sends a snapshot or entries again, although they were accepted",
-    [STANDSTILL_HANG] =
-        "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n"
-        "the thread or timer for elections and heartbeats has exited, or was never started",
+    [STANDSTILL_HANG] = "a deadlock: a thread waits for a channel, a call or a lock while it holds "
+                        "a lock\n" NO_TIMER,
     [STANDSTILL_BLOCKED] = BLOCKED,
     [STANDSTILL_HALF_MADE] = UNFINISHED_BOOTSTRAP "\n" BLOCKED,
     [STANDSTILL_NO_LEADER] = NO_LEADER,
@@ -296,9 +294,65 @@ static bool may_have_snapshot(const struct raft_guest *guest, raft_id id)
            guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0;
 }
 
+/* May a running node have led, and not campaigned since? A probe can miss both. */
+static bool may_have_idle_former_leader(const struct raft_guest *guest)
+{
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        const struct raft_guest_node *node = &guest->list[i];
+        if (node->process->node != NULL && (node->told.has_led || guest->nodes.is_probed)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the follower that does not get its entries; 0 = that is not the standstill. */
+static raft_id find_unserved(const struct raft_guest *guest, enum standstill_kind kind)
+{
+    if (kind != STANDSTILL_NOT_REPLICATED && kind != STANDSTILL_NOT_REPAIRED) {
+        return 0;
+    }
+
+    raft_id suspect = guest->sim->suspect;
+    return suspect != 0 ? suspect : find_behind(guest, raft_sim_leader(guest->sim));
+}
+
+/* Appends the less likely causes of this kind, unless the run has ruled them out. */
+static void add_remaining_causes(const struct raft_guest *guest, enum standstill_kind kind,
+                                 char *text, size_t bytes)
+{
+    /* Each refusal answers an append, so the leader does retry. */
+    raft_id unserved = find_unserved(guest, kind);
+    if (unserved != 0 && !is_refusing(guest, unserved)) {
+        raft_text_append(text, bytes, "\nthe leader does not retry after a message is lost");
+    }
+
+    bool lacks_leader = kind == STANDSTILL_NO_LEADER || kind == STANDSTILL_NO_VOTERS;
+    if (lacks_leader && may_have_idle_former_leader(guest)) {
+        raft_text_append(
+            text, bytes,
+            "\na deposed leader does not restart its election timer, so it never campaigns");
+    }
+
+    bool is_blocked = kind == STANDSTILL_BLOCKED || kind == STANDSTILL_HALF_MADE;
+    if (is_blocked && guest->report.has_dialled) {
+        raft_text_append(text, bytes, "\na connection that has ended is not opened again");
+    }
+
+    if (kind == STANDSTILL_SHUT_DOWN && guest->report.disk_errors > 0) {
+        raft_text_append(text, bytes,
+                         "\na node has shut down its Raft after an error of its storage");
+    }
+}
+
 void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, size_t bytes)
 {
     const struct standstill standstill = diagnose(guest);
+    raft_id unserved = find_unserved(guest, standstill.kind);
+    if (unserved != 0 && guest->list[unserved - 1].crashes.may_have_ignored_error) {
+        raft_text_append(text, bytes, RAFT_RULES_IGNORED_ERROR "\n");
+    }
+
     if (standstill.kind == STANDSTILL_UNANSWERED) {
         explain_unanswered(guest, standstill.stuck, text, bytes);
     }
@@ -309,11 +363,7 @@ void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, si
                          "entry with its stale log, so the leader sends the snapshot again\n");
     }
     raft_text_append(text, bytes, "%s", causes[standstill.kind]);
-
-    if (standstill.kind == STANDSTILL_SHUT_DOWN && guest->report.disk_errors > 0) {
-        raft_text_append(text, bytes,
-                         "\na node has shut down its Raft after an error of its storage");
-    }
+    add_remaining_causes(guest, standstill.kind, text, bytes);
 }
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)

@@ -14,6 +14,9 @@
 
 enum { RAFT_RULES_CAUSES_MAX = 3 }; /* in one verdict */
 
+#define RAFT_RULES_IGNORED_ERROR                                                                   \
+    "a node ignores a failed write or sync, and responds as if the data were stored"
+
 enum raft_rules_clue {
     RAFT_CLUE_RESTART = 1 << 0,
     RAFT_CLUE_SNAPSHOT = 1 << 1,
@@ -62,8 +65,10 @@ enum raft_answer_clue {
     RAFT_ANSWER_SHARED = 1 << 17,   /* other clients can reach it */
     RAFT_ANSWER_EMBEDDED = 1 << 18, /* it is a program on our library */
     /* What only a story shows, after an election: */
-    RAFT_ANSWER_LOST_ENTRY = 1 << 19,  /* a key that was written once is missing */
-    RAFT_ANSWER_LATE_REPLIES = 1 << 20 /* a deposed leader may have got replies of its own term */
+    RAFT_ANSWER_LOST_ENTRY = 1 << 19,   /* a key that was written once is missing */
+    RAFT_ANSWER_LATE_REPLIES = 1 << 20, /* a deposed leader may have got replies of its own term */
+    /* .. or after a restart: */
+    RAFT_ANSWER_DISK_ERROR = 1 << 21 /* the node had kept running after a failed write or sync */
 };
 
 /* Appends the causes that fit a mask of these clues, one on each line. */

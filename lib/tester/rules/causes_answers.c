@@ -20,6 +20,7 @@ static const struct answer_cause {
      "a request is refused but applied later: if that can happen, respond with error 0"},
     {CLUE(WRONG_CAS), 0,
      "a node evaluates a cas against its own store before the commit, or compares incorrectly"},
+    {CLUE(DISK_ERROR), CLUE(REFUSED_WRITE), RAFT_RULES_IGNORED_ERROR},
     {CLUE(POWER_CUT), CLUE(REFUSED_WRITE),
      "a write is acknowledged before it is synced, so a power cut loses it"},
     {READERS, CLUE(REFUSED_WRITE), NULL},

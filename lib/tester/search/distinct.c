@@ -3,7 +3,8 @@
  * Tells the findings of a search apart, so that each is reported once.
  *
  * Two runs show the same finding if they break the same rule. A crash and a standstill have no rule
- * of their own, so their "signature" tells them apart: the program's last error, or the causes.
+ * of their own, so their "signature" tells them apart: the program's last error, or the first
+ * cause.
  */
 #include <ctype.h>
 #include <string.h>

@@ -174,6 +174,9 @@ static uint64_t sign_finding(const struct raft_search_subject *subject,
     if (run->verdict == RAFT_SEARCH_NOT_LIVE) {
         raft_guest_causes(subject->guest, causes, sizeof causes);
     }
+
+    /* Which of the later causes are ruled out differs between the runs of one bug. */
+    causes[strcspn(causes, "\n")] = '\0';
     return raft_search_sign(run->verdict == RAFT_SEARCH_CRASHED ? run->text : causes);
 }
 

@@ -46,6 +46,7 @@ play() {
   story 'verify all' 'restart follower' 'run for 1s' 'verify all'
   for rules in 'applied: .applied' "$ROLES, applied: .applied"; do
     play 0 "$rules"
+    refute_output --partial 'cannot check that the nodes catch up'
     play 12 "$rules" stuck
     assert_output --regexp 'does not catch up.*applied up to entry 0'
     assert_output --partial 'does not apply committed entries'
@@ -53,6 +54,7 @@ play() {
 
   # An index that no response shows is unknown, not 0.
   play 0 "$ROLES, applied: '\"leader\".*\"applied\": (\\d+)'" stuck
+  assert_output --partial 'cannot check that the nodes catch up'
 }
 
 @test "sim: a node that has shut down its Raft is called neither a follower nor a leader" {

@@ -35,6 +35,8 @@ END
   play 10 preallocated ignore_log
   assert_line --regexp '^UNSAFE.* to key 11 '
   assert_line --regexp '^  disk: +n1: syncing n1.jsonl fails with EIO$'
+  assert_line --partial 'causes:  a node ignores a failed write or sync'
+  assert_line --partial 'hint:    after a failed write or sync'
 
   story 1 'disk n1 fail --next sync' "${write[@]}" "${write[@]}" 'kill n1 --power' verify
   play 0 preallocated ignore_log
@@ -77,6 +79,15 @@ END
   done
 }
 
+@test "sim: a story says if no node has reached the call of --before" {
+  story 1 'kill n1 --before mkdir' 'ask n1 write' 'until answer'
+  play 0 append exit
+  assert_line --partial 'no node has reached the call of --before'
+  story 1 'kill n1 --before sync' 'ask n1 write' 'until answer'
+  play 0 append exit
+  refute_line --partial 'no node has reached'
+}
+
 @test "a search with io finds a node that ignores a failed sync of its vote, or of its log" {
   for reaction in ignore_vote ignore_log; do
     run -10 raftctl sim --json --nodes 3 --seed 1 --for 600 --shrink 0 --faults all,io -- "${NODE[@]}" append "$reaction"
@@ -89,7 +100,7 @@ END
   assert_line --regexp '^Not checked: disk errors .*all,io'
   run -0 raftctl sim -v --nodes 3 --seeds 1..4 --faults io -- "${NODE[@]}" append exit
   assert_line --regexp '^No finding.* [0-9]+ disk errors'
-  refute_line --regexp '^Not checked: (disk errors|the faults .*\bio\b)'
+  refute_line --regexp '^Not checked: (disk errors|the faults .*\b(io|crash)\b)'
 }
 
 @test "a search refuses io for nodes that have no files" {

@@ -54,11 +54,28 @@ play() {
   local steps=('elect n1' 'isolate n3' 'ask n1 write count=20' 'run for 100ms' 'verify all')
   edit 's/elif "go_on_at" in body:/elif False:/'
   play 12 3 "${steps[@]}"
-  assert_line --regexp '^NOT LIVE: n3 does not catch up: .* acknowledged up to entry'
+  assert_line --regexp '^NOT LIVE: n3 does not catch up: .* has not acknowledged entry 2[0-9], '
+  refute_line --regexp 'causes: .*does not retry'
   assert_line --regexp '^  message: \{"src": "n3", "dest": "n1".*"success": false'
   refute_output --partial 'stack:'
   edit 's/first + BATCH_ENTRIES/first + (self.last_applied < len(self.log) - 1) * (1 if peer == "n3" else 99)/'
   play 0 3 "${steps[@]}"
+}
+
+@test "sim: a deposed leader is not blamed for failed elections if it is down" {
+  edit 's/self.set_term(body\["term"\], None)/self.set_term(body["term"], self.voted_for)/'
+  play 12 3 'elect n1' 'kill n1' verify
+  assert_line --partial 'causes:  votes are refused wrongly'
+  refute_line --regexp 'causes: .*deposed leader'
+}
+
+@test "sim: a silent UDP server is not blamed for its connections" {
+  sed 's/^            self.campaign()/            self.become("follower") if self.term else self.campaign()/' \
+    "$root/clusters/own/socket_raft.py" > my.py
+  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  play 12 3 'elect n1' 'restart all' verify
+  assert_line --partial 'causes:  the thread or timer for elections'
+  refute_line --regexp 'causes: .*a connection'
 }
 
 @test "sim: a stuck follower that the leader needs for a majority has causes" {

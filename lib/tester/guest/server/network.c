@@ -232,6 +232,7 @@ void raft_guest_take_frame(struct raft_guest_node *node, const struct raft_frame
     if (is_udp) {
         send_datagram(node, frame, data);
     } else if (frame->kind == RAFT_FRAME_OPEN) {
+        node->guest->report.has_dialled = true;
         raft_carrier_open(carrier, node->adapter.id, find_receiver(node, frame), frame);
     } else {
         raft_carrier_send(carrier, node->adapter.id, frame, data.data);
