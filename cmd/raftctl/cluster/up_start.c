@@ -408,25 +408,35 @@ static void finish_handshakes(struct call *call)
     }
 }
 
-/* A leader from a start state commits nothing until it has an entry of the current term. */
-static bool expects_first_commit(const struct raft_view *view)
+/* Returns the index that the leader must commit before it is ready, or 0 if there is none. A leader
+ * from a start state commits nothing until it has an entry of the current term. */
+static raft_index find_first_commit(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    return leader != NULL && leader->node.commit == 0 &&
-           leader->node.last_term == leader->node.term;
+    return leader != NULL && leader->node.last_term == leader->node.term ? leader->node.last : 0;
 }
 
-/* A leader shows its role before its first entry is on disk, so the next command could find only
- * empty logs. A fault may prevent the commit, so giving up is no failure. */
+/* A leader shows its role before its first entry is on disk. Until that entry commits, the next
+ * command could find empty logs, the commit index of the last snapshot, or copied folders that have
+ * no vote yet. A fault may prevent the commit, so giving up is no failure. */
 static void wait_for_first_commit(struct call *call)
 {
     enum { PATIENCE_MS = 5000, RECHECK_NS = 20000000 };
     uint64_t end = raft_clock_ms() + MIN(call_timeout(call, PATIENCE_MS), (uint32_t)PATIENCE_MS);
+    raft_index awaited = UINT64_MAX;
 
     for (;;) {
         uint32_t bell = raft_shm_bell(call->shm);
         call_refresh(call);
-        if (!expects_first_commit(call->view) || call->view->frozen || raft_clock_ms() >= end) {
+
+        /* Clients may already be extending the log, and their entries are not awaited. */
+        awaited = MIN(awaited, find_first_commit(call->view));
+        const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
+        if (leader == NULL || leader->node.commit >= awaited) {
+            return;
+        }
+
+        if (call->view->frozen || raft_clock_ms() >= end) {
             return;
         }
 

@@ -128,6 +128,12 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
         event.data.elected_ago_us = ago <= UINT32_MAX ? (uint32_t)ago : 0;
     }
 
+    /* Leaders wait for entries, and the other roles for a vote or a leader. The event publishes the
+     * record before the turn ends, and it must not pair the new role with the former one's wait. */
+    if (from == RAFT_ROLE_LEADER || to == RAFT_ROLE_LEADER) {
+        publisher->record.waiting = 0;
+    }
+
     publisher->elected = 0;
     publisher->record.role = to;
     if (to == RAFT_ROLE_LEADER && raft_kinds[kind].is_foreign) {

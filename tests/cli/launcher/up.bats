@@ -19,6 +19,14 @@ teardown() { cluster_down; }
   run -0 raftctl up -d -f "$RAFTCTL_HOME/far.yaml"
   assert_line --regexp '^default: .*, commit [1-9]'
   run -0 raftctl backup "$RAFTCTL_HOME/backup"
+
+  # After a restart, the commit index is already above 0 before the new leader has committed.
+  must_put colour green
+  last=$(raftctl status --json | json '["commit"]')
+  raftctl down
+  run -0 raftctl up -d
+  [[ $output =~ ,\ commit\ ([0-9]+), ]]
+  assert [ "${BASH_REMATCH[1]}" -gt "$last" ]
 }
 
 @test "up 1 and up 2 work" {
@@ -114,7 +122,7 @@ teardown() { cluster_down; }
     done
     run -2 raftctl -c "$app" up -d --app kv
     assert_output --partial "app $app, not kv"
-    raftctl -c "$app" wait 'commit>=1' # up does not wait for the first entry.
+    raftctl -c "$app" wait 'commit>=1' # up waits only 5 s for the first entry.
     run -0 raftctl -c "$app" snapshot n1
     raftctl -c "$app" down
     run -0 raftctl -c "$app" up -d # its own image is taken back

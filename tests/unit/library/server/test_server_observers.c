@@ -5,6 +5,7 @@
  */
 #include "raft/known.h"
 #include "server/internal.h"
+#include "shm/cause.h"
 #include "shm/marks.h"
 #include "unit/server_fixture.h"
 
@@ -130,6 +131,24 @@ static void a_digest_belongs_to_its_applied_index(void **state)
     assert_int_equal(record.commit, 5);
     assert_int_equal(record.applied, 4);
     assert_int_equal(record.digest, 44);
+}
+
+/* The event of the new role writes the record before the turn has computed the next wait. */
+static void a_new_leader_is_not_shown_without_a_vote(void **state)
+{
+    struct raft_server_publisher *publisher = &world.server->publisher;
+    struct raft_shm_node record;
+    (void)state;
+    publisher->record.waiting = RAFT_SHM_WAITS_AS_COPY;
+
+    publisher->observer.role(publisher, RAFT_ROLE_FOLLOWER, RAFT_ROLE_CANDIDATE, 7);
+    assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+    assert_true(raft_shm_lacks_vote(&record));
+
+    publisher->observer.role(publisher, RAFT_ROLE_CANDIDATE, RAFT_ROLE_LEADER, 7);
+    assert_true(raft_shm_node_read(world.shm, SLOT, &record));
+    assert_int_equal(record.role, RAFT_ROLE_LEADER);
+    assert_false(raft_shm_lacks_vote(&record));
 }
 
 /* n4 has entry 10 and would do. Each row describes n5. */
@@ -376,6 +395,7 @@ int main(void)
         TEST(a_start_must_find_what_was_promised),
         TEST(a_leader_promises_what_is_committed_and_on_its_disk),
         TEST(a_digest_belongs_to_its_applied_index),
+        TEST(a_new_leader_is_not_shown_without_a_vote),
         TEST(a_new_leader_is_not_published_with_a_role_that_is_lost),
         TEST(the_best_voter_takes_over),
         TEST(marks_follow_the_log_and_votes_survive_a_restart),
