@@ -10,16 +10,15 @@
 
 enum { ROUNDS = 4 };
 
-/* The early calls are the likeliest. But a vote often follows a save of its term, a save may sync
- * a directory too, and a database makes many writes for one save. */
+/* An error aims at later syncs than a crash does: a vote often follows a save of its term, and a
+ * save may sync a directory too. */
 static uint32_t draw_skip(struct story_writer *writer, enum raft_file_call call)
 {
     static const uint32_t sync_skips[] = {0, 0, 0, 0, 1, 1, 2, 2, 2, 3, 4, 5};
-    static const uint32_t write_bounds[] = {1, 2, 4, 16};
     if (call == RAFT_FILE_SYNC) {
         return RAFT_HUNT_PICK(writer, sync_skips);
     }
-    return raft_hunt_below(writer, RAFT_HUNT_PICK(writer, write_bounds));
+    return raft_hunt_draw_skip(writer, call);
 }
 
 static void write_error(struct story_writer *writer, const char *who, enum raft_file_call call,
@@ -149,7 +148,7 @@ static void write_lost_copies(struct story_writer *writer)
     raft_hunt_restart(writer, "all");
 }
 
-/* A node has time to go on after its error, which may also hit its start or a snapshot. */
+/* A node has time to keep running after its error, which may also hit its start or a snapshot. */
 static void write_survival(struct story_writer *writer)
 {
     const struct story_word who = raft_hunt_any_node(writer);

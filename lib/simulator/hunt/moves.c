@@ -141,7 +141,7 @@ static void plan_crash(struct raft_hunt_walk *walk)
     raft_hunt_plan_crash(writer, "restart", pick_node(writer).text, call);
 }
 
-/* The node may exit at the error. If it goes on, a restart shows what it has not saved. */
+/* The node may exit at the error. If it survives, a restart shows what it has not saved. */
 static void fail_disk(struct raft_hunt_walk *walk)
 {
     struct story_writer *writer = walk->writer;

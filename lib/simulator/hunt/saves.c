@@ -1,20 +1,28 @@
 /* SPDX-License-Identifier: MIT
  *
- * Writes stories in which a user's program crashes between two calls that change its files.
+ * Writes stories in which a user's program crashes while it saves something.
  */
+#include <inttypes.h>
+#include <sys/param.h>
+
 #include "base/text.h"
 #include "hunt/steps.h"
 
 enum { ROUNDS = 4, NEEDED_ROUNDS = 3, INTERVAL_MAX = 20 };
 
 /* The early calls are the likeliest. A database makes many writes for one save. */
+uint32_t raft_hunt_draw_skip(struct story_writer *writer, enum raft_file_call call)
+{
+    static const uint32_t bounds[] = {1, 2, 4, 16};
+    uint32_t bound = bounds[raft_hunt_below(writer, call == RAFT_FILE_WRITE ? 4 : 3)];
+    return raft_hunt_below(writer, bound);
+}
+
 void raft_hunt_plan_crash(struct story_writer *writer, const char *command, const char *who,
                           enum raft_file_call call)
 {
-    static const uint32_t bounds[] = {1, 2, 4, 16};
     char words[64] = "";
-    uint32_t bound = bounds[raft_hunt_below(writer, call == RAFT_FILE_WRITE ? 4 : 3)];
-    uint32_t skip = raft_hunt_below(writer, bound);
+    uint32_t skip = raft_hunt_draw_skip(writer, call);
 
     raft_text_append(words, sizeof words, "%s --before %s", who, raft_file_call_word(call));
     if (skip > 0) {
@@ -152,4 +160,31 @@ void raft_hunt_crashed_nodes_needed(struct story_writer *writer)
     }
 
     writer->plan = given;
+}
+
+/* Writes arrive while the disks sync earlier ones, and the power fails as soon as the last one is
+ * confirmed. A group commit must not count such a write as covered by the sync that it has met. */
+void raft_hunt_writes_during_sync(struct story_writer *writer)
+{
+    const struct raft_hunt_plan *plan = writer->plan;
+    if (!plan->cuts_power || !raft_hunt_allows(writer, RAFT_SIM_FAULT_SLOW)) {
+        return;
+    }
+
+    /* Only a key that is written once shows which of several concurrent writes is lost. */
+    if (plan->lacks_requests || plan->is_sequel) {
+        return;
+    }
+
+    /* A sync takes at most half a heartbeat, so that it causes no election. */
+    raft_time gap_ms = MAX(writer->beat_ms / 5, 1);
+    raft_hunt_step(writer, "disk all delay=%" PRIu64 "ms", 5 * gap_ms / 2);
+
+    raft_hunt_step(writer, "ask leader? write key=new");
+    for (uint32_t left = 1 + raft_hunt_below(writer, 3); left > 0; left--) {
+        raft_hunt_run(writer, gap_ms);
+        raft_hunt_step(writer, "ask leader? write key=new");
+    }
+
+    raft_hunt_step(writer, "until answer\nkill all --power\nheal\nstart all\nverify all");
 }

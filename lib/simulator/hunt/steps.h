@@ -79,6 +79,8 @@ void raft_hunt_walk(struct story_writer *writer);
 void raft_hunt_terms(struct story_writer *writer);
 
 /* saves.c */
+/* Returns how many calls of this kind a planned fault lets pass. */
+uint32_t raft_hunt_draw_skip(struct story_writer *writer, enum raft_file_call call);
 /* Plans a crash before one of the next calls of this kind. command: "kill" or "restart" */
 void raft_hunt_plan_crash(struct story_writer *writer, const char *command, const char *who,
                           enum raft_file_call call);
@@ -86,6 +88,8 @@ void raft_hunt_plan_crash(struct story_writer *writer, const char *command, cons
 struct raft_hunt_plan raft_hunt_choose_kind_of_crashes(struct story_writer *writer);
 void raft_hunt_crashes_in_saves(struct story_writer *writer);
 void raft_hunt_crashed_nodes_needed(struct story_writer *writer); /* `elect` must be allowed */
+/* Writes nothing unless the plan has slow disks and power cuts. The cluster must be healthy. */
+void raft_hunt_writes_during_sync(struct story_writer *writer);
 
 /* disk_errors.c */
 void raft_hunt_plan_error(struct story_writer *writer, const char *who);

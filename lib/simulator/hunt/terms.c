@@ -214,7 +214,7 @@ static void write_loss(struct term *term)
     }
 }
 
-/* The old leader may go on for a while, and get entries that will have to be replaced. */
+/* The old leader may lead for a while longer, and get entries that will have to be replaced. */
 static void write_last_moments(struct term *term)
 {
     struct story_writer *writer = term->writer;

@@ -241,6 +241,7 @@ static void write_planned_story(struct story_writer *writer)
     if (writer->can_elect) {
         raft_hunt_situations(writer);
     }
+    raft_hunt_writes_during_sync(writer);
 }
 
 char *raft_hunt_write(const struct raft_hunt_plan *plan)

@@ -60,6 +60,13 @@ commit() {
   done
 }
 
+@test "a short search finds a group commit that counts the writes made during its sync" {
+  local servers=$CHECKOUT/tests/programs/servers
+  run -10 raftctl sim --seeds 1..8 --shrink 0 -f "$servers/committer.yaml" -- \
+    /usr/bin/python3 -B "$servers/committer.py" '{port}' append late
+  assert_line --regexp '^UNSAFE.*acknowledged write is missing'
+}
+
 @test "sim: a story that passes names a wait that has timed out, and a T below the recipe's" {
   story 'disk n1 delay=2s' 'ask n1 write key=new' 'until answer' 'kill n1 --power' 'verify'
   play 0 fdatasync
