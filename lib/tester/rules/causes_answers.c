@@ -16,8 +16,9 @@ static const struct answer_cause {
     const char *text; /* NULL = add_stale_read() writes it */
 } answer_causes[] = {
     {CLUE(BANK), 0, "another client has made a debit"},
-    {CLUE(REFUSED_WRITE), CLUE(RECIPE),
-     "a request is refused but applied later: if that can happen, respond with error 0"},
+    {CLUE(REFUSED_WRITE), 0,
+     "a request is refused but applied later: if that can happen, the response must leave the "
+     "outcome open, as error 0 of a stdio node does"},
     {CLUE(WRONG_CAS), 0,
      "a node evaluates a cas against its own store before the commit, or compares incorrectly"},
     {CLUE(DISK_ERROR), CLUE(REFUSED_WRITE), RAFT_RULES_IGNORED_ERROR},
