@@ -408,8 +408,8 @@ static void finish_handshakes(struct call *call)
     }
 }
 
-/* Returns the index that the leader must commit before it is ready, or 0 if there is none. A leader
- * from a start state commits nothing until it has an entry of the current term. */
+/* Returns the index that the leader must commit before it is ready, or 0 for no such index. A
+ * leader from a start state commits nothing until it has an entry of the current term. */
 static raft_index find_first_commit(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);

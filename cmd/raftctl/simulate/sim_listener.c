@@ -35,7 +35,7 @@ static void list_run(void *context, const struct raft_search_run *run, bool is_n
 
     show_progress(context, "");
     sim_print_run(run);
-    (void)fflush(stdout); /* A file or a pipe gets it at once, also if the search is killed. */
+    (void)fflush(stdout); /* Otherwise a search that is killed loses its buffered output. */
 }
 
 void sim_listen(struct sim_search *search)

@@ -422,21 +422,32 @@ static void note_misses(const struct sim_search *search, const struct raft_searc
     }
 }
 
-/* A planned error or crash waits for a call that the program may never make. */
-static void note_unused_faults(const struct sim_search *search, const struct raft_search_run *run)
+static void note_unused(const struct sim_search *search, const char *option, uint32_t planned,
+                        uint32_t reached)
 {
-    if (search->subject.guest == NULL || run->verdict != RAFT_SEARCH_HELD) {
+    if (reached < planned) {
+        say(search->call,
+            "%s took effect %u of %u time%s, so the story may not have tested what it should",
+            option, reached, planned, raft_plural(planned));
+    }
+}
+
+/* Some steps wait for a call that the program may never make. */
+static void note_unused_steps(const struct sim_search *search, const struct raft_search_run *run)
+{
+    if (run->verdict != RAFT_SEARCH_HELD) {
         return;
     }
 
-    const struct raft_guest_report *report = raft_guest_report(search->subject.guest);
-    if (report->has_planned_error && report->disk_errors == 0) {
-        say(search->call, "no write or sync has failed after disk fail --next, so the story may "
-                          "not have tested what it should");
+    if (run->has_idle_readers) {
+        say(search->call, "readers sent no read, because none of its nodes wrote a file, so the "
+                          "story may not have tested what it should");
     }
-    if (report->has_planned_crash && !report->has_reached_crash) {
-        say(search->call, "no node has reached the call of --before, so the story may not have "
-                          "tested what it should");
+
+    if (search->subject.guest != NULL) {
+        const struct raft_guest_report *report = raft_guest_report(search->subject.guest);
+        note_unused(search, "disk fail --next", report->planned_errors, report->disk_errors);
+        note_unused(search, "--before", report->planned_crashes, report->reached_crashes);
     }
 }
 
@@ -474,7 +485,7 @@ static void judge_story(struct sim_search *search, const char *story, FILE *out)
     (void)fflush(stdout); /* The messages follow the trace that they are about. */
     raft_search_tell_notices(&search->subject, &search->listener);
     note_misses(search, &run);
-    note_unused_faults(search, &run);
+    note_unused_steps(search, &run);
     raft_search_count(&search->tally, &run);
 
     if (run.verdict == RAFT_SEARCH_HELD) {

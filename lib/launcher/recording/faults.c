@@ -206,16 +206,23 @@ static void record_device_fault(struct raft_recording *recording,
     }
 }
 
-static void record_power_cut(struct raft_recording *recording, const struct raft_shm_event *event)
+/* Records the event's sentence about what a power cut took, or which call has failed. */
+static void record_disk_loss(struct raft_recording *recording, const struct raft_shm_event *event)
 {
     struct raft_fact fact = {
         .kind = RAFT_FACT_NETWORK, .node = event->node, .device = RAFT_FACT_DISK_LOSS};
-    if (event->power_cut.files > 0) {
-        char text[RAFT_SHM_SENTENCE];
-        raft_shm_event_text(event, text, sizeof text);
-        raft_text_format(fact.text, sizeof fact.text, "%s", text);
-        raft_steps_record(recording, &fact, NULL);
+    char text[RAFT_SHM_SENTENCE];
+    raft_shm_event_text(event, text, sizeof text);
+    raft_text_format(fact.text, sizeof fact.text, "%s", text);
+    raft_steps_record(recording, &fact, NULL);
+}
+
+static bool is_disk_loss(const struct raft_shm_event *event)
+{
+    if (event->type == RAFT_SHM_EVENT_STORAGE) {
+        return event->storage.state == RAFT_SHM_CALL_FAILED;
     }
+    return event->data.change == RAFT_SHM_CHANGE_POWER_CUT && event->power_cut.files > 0;
 }
 
 void raft_recording_fault_event(struct raft_recording *recording,
@@ -234,8 +241,8 @@ void raft_recording_fault_event(struct raft_recording *recording,
         break;
     }
 
-    if (change == RAFT_SHM_CHANGE_POWER_CUT) {
-        record_power_cut(recording, event);
+    if (is_disk_loss(event)) {
+        record_disk_loss(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_FAULT || change == RAFT_SHM_CHANGE_EXTENDED) {
         record_fault(recording, event);
     } else if (event->type == RAFT_SHM_EVENT_PROCESS) {

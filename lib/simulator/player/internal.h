@@ -100,5 +100,7 @@ void raft_player_table_begin(struct raft_player *player);
 void raft_player_table_step(struct raft_player *player, const char *command);
 /* Writes a line that a program has printed as an event. */
 void raft_player_table_print(void *player, raft_id id, const char *text);
+/* The same for a write or a sync of a program that has failed. */
+void raft_player_table_failed_call(void *player, raft_id id, const char *text);
 
 #endif

@@ -85,7 +85,8 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
     if (guest != NULL) {
         player->guest = *guest;
         player->guest.printed = raft_player_table_print;
-        player->guest.printed_context = player;
+        player->guest.call_failed = raft_player_table_failed_call;
+        player->guest.viewer = player;
     }
 
     begin(player);

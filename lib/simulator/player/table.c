@@ -484,6 +484,14 @@ void raft_player_table_print(void *player, raft_id id, const char *text)
     add_event(player, event);
 }
 
+void raft_player_table_failed_call(void *player, raft_id id, const char *text)
+{
+    struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_STORAGE, .node = id, .storage.state = RAFT_SHM_CALL_FAILED};
+    raft_shm_event_set_text(&event, text);
+    add_event(player, event);
+}
+
 static void write_cluster(struct raft_player *player)
 {
     const struct raft_sim *sim = player->story.sim;

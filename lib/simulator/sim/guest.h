@@ -73,7 +73,9 @@ struct raft_sim_guest {
     struct raft_sim_voters (*voters)(void *context);
     /* Gets each line that a node prints for people, as printable text. May be NULL. */
     void (*printed)(void *context, raft_id id, const char *text);
-    void *printed_context;
+    /* Gets a sentence about each write or sync that a story has made fail. May be NULL. */
+    void (*call_failed)(void *context, raft_id id, const char *text);
+    void *viewer; /* the context of these two */
     /* The nodes are socket servers. Their timers depend on the faults of the links, and they may
      * wait long before they connect again. */
     bool has_sockets;

@@ -11,6 +11,7 @@
 
 #include "faults/topology.h"
 #include "gate/gate.h"
+#include "sim/clues.h"
 #include "sim/guest.h"
 #include "sim/pause.h"
 #include "sim/process.h"
@@ -38,30 +39,13 @@ struct raft_sim_looker {
     uint64_t hits;
 };
 
-/* Whether a node was last seen as a leader, and as which kind. */
-enum raft_sim_standing {
-    RAFT_SIM_NO_LEADER,
-    RAFT_SIM_OLD_LEADER,    /* another node leads a higher term */
-    RAFT_SIM_NEW_LEADER,    /* it has not been seen to commit yet */
-    RAFT_SIM_SETTLED_LEADER /* it has committed an entry */
-};
-
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
     const struct raft_sim_guest *guest; /* NULL = the nodes are our Raft */
     struct raft_sim_guest_options guest_options;
-    const char *rule;       /* the rule that a guest has broken, as a sentence; may be NULL */
-    raft_id suspect;        /* the node that a finding of a story is about; 0 = none */
-    bool has_wrong_cas;     /* the answer that fits no order is that of a cas */
-    uint64_t file_writes;   /* of all nodes; see the same field of a process */
-    bool has_unstored_read; /* a read got its result before a majority had written anything */
-    enum raft_sim_standing
-        last_reader;          /* of the node that has answered a read last, when it got it */
-    bool last_read_lacks_key; /* that node has found no such key */
-    bool has_unanswered_read; /* the run has failed because no read got a result */
-    bool has_missed_leader;   /* the run has failed only because no lasting leader was seen */
-    bool has_lost_write;      /* a read has missed the only write of its key */
-    bool has_read_refused;    /* a read has returned the value of a refused write */
+    const char *rule; /* the rule that a guest has broken, as a sentence; may be NULL */
+    struct raft_sim_clues clues;
+    uint64_t file_writes; /* of all nodes; see the same field of a process */
     struct raft_limits limits;
     raft_time now;
     raft_time elapsed;                /* since the world began: what the trace shows */
@@ -184,7 +168,7 @@ void raft_sim_lose_disk(struct raft_sim *sim, raft_id id);
 /* The disk of a node that is down loses entries after its snapshot, but not the term and vote. */
 void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first);
 /* Kills, within the present step, the programs that run on after a disk error. Call it in place of
- * a finding that their failure would explain. False: there is none. */
+ * a finding that their failure would explain. Returns whether any such program runs. */
 bool raft_sim_kill_failed(struct raft_sim *sim);
 /* Crashes the processes that died within the present step. */
 void raft_sim_remove_dead(struct raft_sim *sim);

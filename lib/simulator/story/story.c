@@ -253,7 +253,7 @@ void raft_story_end_command(struct raft_story *story)
         return;
     }
 
-    /* The command may have opened a link, over which a connection then goes on at once, or may have
+    /* The command may have opened a link, over which a connection then resumes, or may have
      * ended a slow disk. */
     for (uint32_t i = 0; i < story->options.nodes; i++) {
         story->sim->processes[i].is_due_valid = false;

@@ -36,7 +36,7 @@ struct asked_request {
     uint32_t number; /* from 1; one more than in the history */
     unsigned key;
     bool is_read;
-    uint32_t expected;    /* of a cas; 0 = it is none */
+    uint32_t expected;    /* the old value of a cas; 0 = another request */
     size_t acked;         /* how many writes of new keys were confirmed before it was sent */
     uint64_t file_writes; /* of the world, when it was sent */
     enum raft_sim_standing standing; /* of the node, at that time */
@@ -356,7 +356,7 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
         asked->reread++;
         raft_acked_note(&asked->acked, write, 0, value);
         if (write->state == RAFT_ACKED_LOST) {
-            read->process->sim->has_lost_write = true;
+            read->process->sim->clues.has_lost_write = true;
             raft_sim_fail(read->process->sim, &raft_check_linear,
                           "an acknowledged write is missing: n%u confirmed the only write to key "
                           "%u (value %" PRIu64 ") at %" PRIu64
@@ -459,14 +459,14 @@ static bool may_be_stored(const struct asked_request *request)
 static void note_read(const struct asked_request *read, const struct answer *answer)
 {
     struct raft_sim *sim = read->process->sim;
-    sim->has_unstored_read |= !may_be_stored(read);
-    sim->last_read_lacks_key = answer->result.status == RAFT_KV_NOT_FOUND;
-    sim->last_reader = read->standing;
+    sim->clues.has_unstored_read |= !may_be_stored(read);
+    sim->clues.last_read_lacks_key = answer->result.status == RAFT_KV_NOT_FOUND;
+    sim->clues.last_reader = read->standing;
 
     /* An old leader that has stepped down meanwhile may have passed the read on. */
     if (read->standing == RAFT_SIM_OLD_LEADER &&
         find_standing(sim, read->process->id) != RAFT_SIM_OLD_LEADER) {
-        sim->last_reader = RAFT_SIM_NO_LEADER;
+        sim->clues.last_reader = RAFT_SIM_NO_LEADER;
     }
 }
 
@@ -591,13 +591,13 @@ static void check_key(const struct asked_request *read)
 
     struct raft_sim *sim = read->process->sim;
     char text[sizeof sim->audit->failure] = "";
-    sim->has_wrong_cas = read->expected != 0;
+    sim->clues.has_wrong_cas = read->expected != 0;
     describe_conflict(read->asks, &report, text, sizeof text);
 
     /* The history has no such write, so the conflict does not show where the value came from. */
     const struct asked_request *write = find_refused_write(read);
     if (write != NULL) {
-        sim->has_read_refused = true;
+        sim->clues.has_read_refused = true;
         raft_text_append(text, sizeof text,
                          "; but n%u had refused the write of %u at %" PRIu64 " ms",
                          write->process->id, write->number, write->answered / 1000);

@@ -146,7 +146,7 @@ static void report(struct raft_sim *sim, struct catch_up *state)
     }
 
     /* The messages give only a bound of what a node has acknowledged, so that is not printed. */
-    sim->suspect = id;
+    sim->clues.suspect = id;
     if (state->is_applied) {
         raft_sim_fail(sim, &raft_check_catch_up,
                       "n%u does not catch up: after %.0f s without faults it has applied up to "

@@ -41,6 +41,7 @@ bool raft_story_readers(struct raft_story *story)
         return true;
     }
 
+    raft_story_asked(story)->has_readers |= set != 0;
     story->readers = (struct raft_story_readers){.nodes = set, .key = (unsigned)key};
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         story->readers.list[id - 1].writes = raft_sim_process(sim, id)->file_writes;
@@ -66,6 +67,8 @@ static void serve_reader(struct raft_story *story, raft_id id)
     if (!has_written || story->sim->now < reader->pause_end) {
         return;
     }
+
+    raft_story_asked(story)->has_woken_reader = true;
     if (reader->line != story->line) {
         raft_story_renew_reader(story, id);
     }

@@ -245,7 +245,7 @@ static void fail_demand(struct raft_story *story, bool is_read, unsigned key, ra
         confirmed = "confirmed";
     }
 
-    story->sim->has_unanswered_read = is_read;
+    story->sim->clues.has_unanswered_read = is_read;
     raft_sim_fail(story->sim, &raft_check_liveness, "no %s%s was %s in %.1f s %s, %s",
                   is_read ? "read" : "write", names_key ? of_key : "",
                   is_read ? answered : confirmed, (double)waited / 1e6, describe_faults(story->sim),
@@ -432,7 +432,7 @@ static void demand_leader(struct raft_story *story, raft_time time)
     /* If a command or a check has failed meanwhile, its message stays. */
     if (story->why[0] == '\0') {
         char seen[200] = "";
-        sim->has_missed_leader = true;
+        sim->clues.has_missed_leader = true;
         describe_leader(sim, seen, sizeof seen);
         raft_sim_fail(sim, &raft_check_liveness,
                       "no leader lasted for an election timeout in %.1f s %s, %s",

@@ -76,7 +76,7 @@ void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file
         return;
     }
 
-    guest->report.has_planned_crash = true;
+    guest->report.planned_crashes++;
     crashes->calls |= 1U << crash->before;
     crashes->planned[crash->before] = *crash;
 }
@@ -94,7 +94,7 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
         return;
     }
 
-    node->guest->report.has_reached_crash = true;
+    node->guest->report.reached_crashes++;
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
@@ -137,7 +137,10 @@ void raft_guest_finish_crash(void *context, raft_id id)
 void raft_guest_plan_error(void *context, raft_id id, enum raft_file_call call, uint64_t skip)
 {
     struct raft_guest *guest = context;
-    guest->report.has_planned_error |= call != RAFT_FILE_NO_CALL;
+    if (call != RAFT_FILE_NO_CALL) {
+        guest->report.planned_errors++;
+    }
+
     raft_virtual_plan_error(guest->cluster, id - 1, call, skip);
 }
 
@@ -154,6 +157,11 @@ void raft_guest_note_error(struct raft_guest_node *node)
     raft_disk_error_text(failed, text, sizeof text);
     raft_sim_trace(guest->sim, RAFT_SIM_WORLD, id, "%s", text);
     add_line(guest->report.failed_calls, id, text);
+
+    const struct raft_sim_guest *hooks = guest->sim->guest;
+    if (hooks->call_failed != NULL) {
+        hooks->call_failed(hooks->viewer, id, text);
+    }
 
     guest->report.disk_errors++;
     node->process->disk.has_failed = true;

@@ -37,7 +37,7 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
 static uint32_t find_readers(const struct raft_guest *guest)
 {
     enum raft_sim_standing standing =
-        guest->nodes.is_probed ? RAFT_SIM_NO_LEADER : guest->sim->last_reader;
+        guest->nodes.is_probed ? RAFT_SIM_NO_LEADER : guest->sim->clues.last_reader;
     if (standing == RAFT_SIM_OLD_LEADER) {
         return RAFT_ANSWER_BY_OLD_LEADER;
     }
@@ -65,14 +65,14 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
     if (guest->server != NULL && raft_guest_server_abilities(guest->server)->is_embedded) {
         clues |= RAFT_ANSWER_EMBEDDED;
     }
-    if (sim->has_read_refused) {
+    if (sim->clues.has_read_refused) {
         clues |= RAFT_ANSWER_REFUSED_WRITE;
     }
 
     /* Few entries can be decoded, but a read that goes through the log also shows in the files. */
-    bool may_read_locally =
-        !guest->report.has_logged_read && sim->has_unstored_read && !guest->nodes.has_stale_reads;
-    if (sim->has_wrong_cas) {
+    bool may_read_locally = !guest->report.has_logged_read && sim->clues.has_unstored_read &&
+                            !guest->nodes.has_stale_reads;
+    if (sim->clues.has_wrong_cas) {
         clues |= RAFT_ANSWER_WRONG_CAS;
     } else if (may_read_locally && has_election) {
         clues |= find_readers(guest);
@@ -87,7 +87,7 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
     }
 
     /* A write that is applied twice brings back an old value, but removes no key. */
-    if (sim->last_read_lacks_key && !sim->has_wrong_cas) {
+    if (sim->clues.last_read_lacks_key && !sim->clues.has_wrong_cas) {
         clues &= ~(uint32_t)RAFT_ANSWER_FORWARDED;
     }
 
@@ -97,7 +97,7 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
                              RAFT_ANSWER_ELECTION | RAFT_ANSWER_FORWARDED);
     }
 
-    if (sim->has_lost_write && (clues & RAFT_ANSWER_ELECTION) != 0) {
+    if (sim->clues.has_lost_write && (clues & RAFT_ANSWER_ELECTION) != 0) {
         clues |= RAFT_ANSWER_LOST_ENTRY;
     } else if ((clues & RAFT_ANSWER_BY_OLD_LEADER) != 0 && guest->server != NULL) {
         clues |= RAFT_ANSWER_LATE_REPLIES;

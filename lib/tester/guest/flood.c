@@ -79,7 +79,7 @@ static void report_flood(struct raft_guest *guest)
     }
 
     flood->is_found = true;
-    sim->suspect = most;
+    sim->clues.suspect = most;
     raft_sim_fail(sim, &raft_check_liveness,
                   "the nodes flood each other: %u messages in %.0f ms without a new commit or "
                   "term; n%u got %u appends or snapshots",
@@ -136,7 +136,7 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
     if (++refusals->count >= limit && sim->now - refusals->since >= US_PER_S &&
         flood->has_acceptance && !is_excused(guest)) {
         flood->is_found = true;
-        sim->suspect = reply->from;
+        sim->clues.suspect = reply->from;
         raft_sim_fail(sim, &raft_check_liveness,
                       "the nodes flood each other: n%u has refused %u appends in a row in %.1f s, "
                       "and n%u %s",

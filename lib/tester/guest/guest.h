@@ -93,9 +93,9 @@ struct raft_guest_report {
     uint32_t disk_errors;
     uint32_t transfers; /* transfer steps of a recipe that were sent */
     uint32_t situations[RAFT_SITUATION_COUNT];
-    bool has_planned_error;    /* a story has asked for a disk error */
-    bool has_planned_crash;    /* .. or for a crash before a call */
-    bool has_reached_crash;    /* a node has reached such a call */
+    uint32_t planned_errors;   /* by a story, counted once for each node */
+    uint32_t planned_crashes;  /* the same for crashes before a call */
+    uint32_t reached_crashes;  /* those whose call a node has reached */
     bool has_outlived_error;   /* a node has kept running after a disk error, and then restarted */
     bool has_dialled;          /* a server has opened a TCP connection */
     bool has_hit_limit;        /* REFUSED: a node has too many files, threads or the like */

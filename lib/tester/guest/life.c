@@ -40,7 +40,7 @@ void raft_guest_print(struct raft_adapter *adapter, struct raft_span line)
     raft_text_escape(line, text, sizeof text);
     raft_sim_trace(sim, RAFT_SIM_WHY, adapter->id, "prints: %s", text);
     if (sim->guest->printed != NULL) {
-        sim->guest->printed(sim->guest->printed_context, adapter->id, text);
+        sim->guest->printed(sim->guest->viewer, adapter->id, text);
     }
 }
 

@@ -3,8 +3,8 @@
  * Explains a cluster without progress. diagnose() decides which kind of standstill it is. The kind
  * chooses the likely causes, and the node whose stacks are shown.
  *
- * sim->suspect is the node that the failed check has named: one that does not catch up, or the
- * target of a flood. A check that only got no answer names none.
+ * sim->clues.suspect is the node that the failed check has named: one that does not catch up, or
+ * the target of a flood. A check that only got no answer names none.
  */
 #include <inttypes.h>
 
@@ -185,7 +185,7 @@ static bool has_entries_to_apply(const struct raft_guest *guest, raft_id leader)
     }
 
     const struct raft_guest_node *node = &guest->list[leader - 1];
-    return raft_facts_stored(node->adapter.facts, guest->sim->suspect) >= node->told.applied;
+    return raft_facts_stored(node->adapter.facts, guest->sim->clues.suspect) >= node->told.applied;
 }
 
 /* Does the probe of a running node show its term, but none of the roles of Raft? */
@@ -231,7 +231,7 @@ static struct standstill diagnose(const struct raft_guest *guest)
         has_new_leader ? STANDSTILL_NOT_REPAIRED : STANDSTILL_NOT_REPLICATED;
 
     if (guest->flood.is_found) {
-        bool has_circled = guest->flood.refusals[guest->sim->suspect - 1].has_circled;
+        bool has_circled = guest->flood.refusals[guest->sim->clues.suspect - 1].has_circled;
         return (struct standstill){.kind = has_circled ? STANDSTILL_CIRCLE : STANDSTILL_FLOOD};
     }
     if (has_node_without_role(guest)) {
@@ -251,7 +251,7 @@ static struct standstill diagnose(const struct raft_guest *guest)
     }
 
     /* The leader has not answered. One of its threads may hang while another one still sends. */
-    raft_id suspect = guest->sim->suspect;
+    raft_id suspect = guest->sim->clues.suspect;
     if (suspect == 0 && needs_follower(guest, leader)) {
         return (struct standstill){.kind = behind, .stuck = leader};
     }
@@ -270,7 +270,7 @@ static void explain_unanswered(const struct raft_guest *guest, raft_id leader, c
 {
     bool may_lack_own_entry =
         guest->sim->counts.elections > 1 && !guest->list[leader - 1].process->has_committed;
-    if (guest->sim->has_unanswered_read && may_lack_own_entry) {
+    if (guest->sim->clues.has_unanswered_read && may_lack_own_entry) {
         raft_text_append(text, bytes,
                          "a new leader commits no entry of its own term, so a read that waits for "
                          "its commit index is never answered\n");
@@ -313,7 +313,7 @@ static raft_id find_unserved(const struct raft_guest *guest, enum standstill_kin
         return 0;
     }
 
-    raft_id suspect = guest->sim->suspect;
+    raft_id suspect = guest->sim->clues.suspect;
     return suspect != 0 ? suspect : find_behind(guest, raft_sim_leader(guest->sim));
 }
 
@@ -357,7 +357,8 @@ void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, si
         explain_unanswered(guest, standstill.stuck, text, bytes);
     }
 
-    if (standstill.kind == STANDSTILL_CIRCLE && may_have_snapshot(guest, guest->sim->suspect)) {
+    if (standstill.kind == STANDSTILL_CIRCLE &&
+        may_have_snapshot(guest, guest->sim->clues.suspect)) {
         raft_text_append(text, bytes,
                          "after it installs a snapshot, the follower still compares the previous "
                          "entry with its stale log, so the leader sends the snapshot again\n");
@@ -378,7 +379,7 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
         return messages;
     }
 
-    raft_id behind = guest->sim->suspect;
+    raft_id behind = guest->sim->clues.suspect;
     if (behind == 0) {
         behind = find_behind(guest, leader);
     }

@@ -113,12 +113,13 @@ static void read_world(struct raft_story *story, struct raft_search_run *run)
     run->counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] = sim->counts.snapshots;
     run->counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] = sim->counts.installs;
 
-    run->has_unstored_read = sim->has_unstored_read;
+    run->has_unstored_read = sim->clues.has_unstored_read;
     run->has_absent = asked->has_absent;
     run->has_number = asked->has_number;
     run->has_text = asked->has_text;
     run->has_cas = asked->has_cas;
     run->has_leader_answered = asked->has_leader_answered;
+    run->has_idle_readers = asked->has_readers && !asked->has_woken_reader;
 }
 
 /* Copies what the guest has counted, and what it could not check. */

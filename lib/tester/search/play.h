@@ -19,7 +19,7 @@ struct raft_search_details {
 
 struct raft_search_subject {
     struct raft_virtual_program *program; /* NULL = our Raft */
-    struct raft_guest_server *server;     /* NULL = the program is none; else it owns `program` */
+    struct raft_guest_server *server;     /* NULL unless `program` is a server, and then owns it */
     struct raft_guest *guest;             /* of this process; NULL = our Raft */
     struct raft_topology topology;
     struct raft_program_names names;

@@ -401,7 +401,7 @@ static void try_other_sizes(const struct surveyor *surveyor)
 {
     struct raft_hunt_plan *plan = surveyor->plan;
 
-    /* A server with a list of its own would run with more nodes too, but they would be no members.
+    /* A server with a fixed list of peers would start more nodes too, but not as members.
      */
     if (surveyor->survey->has_own_members) {
         plan->draws_four = plan->draws_five = false;

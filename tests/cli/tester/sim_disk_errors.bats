@@ -41,7 +41,7 @@ END
   story 1 'disk n1 fail --next sync' "${write[@]}" "${write[@]}" 'kill n1 --power' verify
   play 0 preallocated ignore_log
   assert_line --partial 'fails with EIO'
-  refute_line --partial 'no write or sync has failed'
+  refute_line --partial 'may not have tested'
 }
 
 @test "sim: a failed write writes nothing, also if it is synchronous or asynchronous" {
@@ -71,7 +71,7 @@ END
 @test "sim: heal cancels a planned disk error, and a wrong step is refused" {
   story 1 'disk n1 fail --next write' heal 'ask n1 write' 'until answer' 'expect up n1'
   play 0 append exit
-  assert_line --partial 'no write or sync has failed'
+  assert_line --partial 'disk fail --next took effect 0 of 1 time'
   for step in 'fail --next open' 'fail --skip 1' 'hold --next sync' 'fail --next sync --for 1s' 'fail'; do
     story 1 "disk n1 $step"
     play 1 append exit
@@ -79,13 +79,21 @@ END
   done
 }
 
-@test "sim: a story says if no node has reached the call of --before" {
-  story 1 'kill n1 --before mkdir' 'ask n1 write' 'until answer'
+@test "sim: a story names each step that has waited for a call which never came" {
+  story 1 'kill n1 --before mkdir' 'kill n1 --before sync' 'ask n1 write' 'until answer' 'readers all' 'run for 1s'
   play 0 append exit
-  assert_line --partial 'no node has reached the call of --before'
-  story 1 'kill n1 --before sync' 'ask n1 write' 'until answer'
+  assert_line --partial -- '--before took effect 1 of 2 times'
+  assert_line --partial 'readers sent no read'
+
+  story 1 'readers all' 'ask n1 write' 'until answer' 'kill n1 --before sync' 'ask n1 write' 'run for 1s'
   play 0 append exit
-  refute_line --partial 'no node has reached'
+  refute_line --partial 'may not have tested'
+}
+
+@test "sim: the page of a story shows the call that has failed" {
+  story 1 'disk n1 fail --next sync' 'ask n1 write' 'run for 1s'
+  raftctl sim --story s.story --report page.html -- "${NODE[@]}" append exit
+  grep -q 'syncing n1.jsonl fails with EIO' page.html
 }
 
 @test "a search with io finds a node that ignores a failed sync of its vote, or of its log" {

@@ -40,12 +40,12 @@ const char *raft_guest_servers_find_cause(const struct raft_guest *guest)
         }
     }
 
-    if (raft_guest_lags_in_applying(guest, guest->sim->suspect)) {
+    if (raft_guest_lags_in_applying(guest, guest->sim->clues.suspect)) {
         return "a follower does not apply committed entries, or its applied index is not updated\n";
     }
 
     /* Requests go to every node in turn, so a lack of answers does not rest on a probe. */
-    if (guest->servers->source == RAFT_GUEST_PROBES && guest->sim->has_missed_leader) {
+    if (guest->servers->source == RAFT_GUEST_PROBES && guest->sim->clues.has_missed_leader) {
         return "the recipe's probe misses or misreads a change of the role\n";
     }
     return "";

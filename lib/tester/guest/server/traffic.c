@@ -195,7 +195,7 @@ static void take_error(struct raft_traffic_tap *tap, const char *error)
 
     /* A page shows it among the node's output, but not again with each heartbeat. */
     if (strcmp(text, last->text) != 0 && sim->guest->printed != NULL) {
-        sim->guest->printed(sim->guest->printed_context, node->adapter.id, text);
+        sim->guest->printed(sim->guest->viewer, node->adapter.id, text);
     }
 
     memcpy(last->text, text, sizeof text);
