@@ -440,8 +440,7 @@ static void note_unused_steps(const struct sim_search *search, const struct raft
     }
 
     if (run->has_idle_readers) {
-        say(search->call, "readers sent no read, because none of its nodes wrote a file, so the "
-                          "story may not have tested what it should");
+        say(search->call, "readers sent no read, so the story may not have tested what it should");
     }
 
     if (search->subject.guest != NULL) {

@@ -60,7 +60,7 @@ struct raft_sim_process {
     bool lacks_power;   /* until its next start: others get no hint that it is down */
     bool has_committed; /* its answers or messages have shown a commit since role_changed */
     bool is_frozen;     /* by raft_sim_freeze, alone */
-    bool suspended;     /* paused, and its clock stands still */
+    bool suspended;     /* paused, with a stopped clock */
     bool paused;        /* by raft_sim_pause(): packets wait in the inbox */
     bool has_old_time;  /* just resumed: at resumed_at it uses the time from before its pause */
     raft_time resumed_at;

@@ -153,8 +153,8 @@ struct raft_story_asked {
     bool has_text;                          /* a read has found another kind of value */
     bool has_cas;                           /* a cas has got a result */
     bool has_leader_answered;
-    bool has_readers;      /* the command `readers` has named nodes */
-    bool has_woken_reader; /* .. and one of them has written a file */
+    bool has_readers;     /* the command `readers` has named nodes */
+    bool has_reader_read; /* .. and has sent a read to one of them */
     /* If reads may be stale: */
     bool has_missed_write;   /* a read of a key=new has lacked its confirmed write */
     bool is_settled;         /* the nodes have had time to apply all writes */

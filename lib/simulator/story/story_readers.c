@@ -67,8 +67,6 @@ static void serve_reader(struct raft_story *story, raft_id id)
     if (!has_written || story->sim->now < reader->pause_end) {
         return;
     }
-
-    raft_story_asked(story)->has_woken_reader = true;
     if (reader->line != story->line) {
         raft_story_renew_reader(story, id);
     }
@@ -78,6 +76,7 @@ static void serve_reader(struct raft_story *story, raft_id id)
         return;
     }
 
+    raft_story_asked(story)->has_reader_read = true;
     reader->reads++;
     reader->pause_end = story->sim->now + PAUSE_US;
     raft_story_interject_read(story, id, story->readers.key);

@@ -272,7 +272,7 @@ static void explain_unanswered(const struct raft_guest *guest, raft_id leader, c
         guest->sim->counts.elections > 1 && !guest->list[leader - 1].process->has_committed;
     if (guest->sim->clues.has_unanswered_read && may_lack_own_entry) {
         raft_text_append(text, bytes,
-                         "a new leader commits no entry of its own term, so a read that waits for "
+                         "a new leader commits no entry in its term, so a read that waits for "
                          "its commit index is never answered\n");
     }
 

@@ -66,7 +66,7 @@ enum raft_answer_clue {
     RAFT_ANSWER_EMBEDDED = 1 << 18, /* it is a program on our library */
     /* What only a story shows, after an election: */
     RAFT_ANSWER_LOST_ENTRY = 1 << 19,   /* a key that was written once is missing */
-    RAFT_ANSWER_LATE_REPLIES = 1 << 20, /* a deposed leader may have got replies of its own term */
+    RAFT_ANSWER_LATE_REPLIES = 1 << 20, /* a deposed leader may have got replies from its term */
     /* .. or after a restart: */
     RAFT_ANSWER_DISK_ERROR = 1 << 21 /* the node had kept running after a failed write or sync */
 };

@@ -119,7 +119,7 @@ static void read_world(struct raft_story *story, struct raft_search_run *run)
     run->has_text = asked->has_text;
     run->has_cas = asked->has_cas;
     run->has_leader_answered = asked->has_leader_answered;
-    run->has_idle_readers = asked->has_readers && !asked->has_woken_reader;
+    run->has_idle_readers = asked->has_readers && !asked->has_reader_read;
 }
 
 /* Copies what the guest has counted, and what it could not check. */

@@ -64,7 +64,7 @@ struct raft_search_run {
     bool has_text;
     bool has_cas;
     bool has_leader_answered;
-    bool has_idle_readers;  /* `readers` has named nodes, but none of them has written a file */
+    bool has_idle_readers;  /* `readers` has named nodes, but has sent no read */
     bool has_unstored_read; /* as in struct raft_sim_clues */
     bool has_hit_limit;     /* as in struct raft_guest_report */
     bool has_written_link;  /* the same */

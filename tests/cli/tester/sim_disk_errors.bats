@@ -44,7 +44,7 @@ END
   refute_line --partial 'may not have tested'
 }
 
-@test "sim: a failed write writes nothing, also if it is synchronous or asynchronous" {
+@test "sim: a failed write writes nothing, whether it is synchronous or asynchronous" {
   story 1 'disk n1 fail --next write' 'ask n1 write key=new' 'run for 10ms' 'kill n1' verify
   for method in fdatasync O_DSYNC eventfd; do
     save 10 "$method" early

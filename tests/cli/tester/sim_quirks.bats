@@ -166,7 +166,7 @@ END
   recipe idle
   story 3 'elect n1' 'ask n1 write' 'run for 200ms' 'elect n2' verify
   play 12
-  assert_line --regexp 'causes: .*no entry of its own term'
+  assert_line --regexp 'causes: .*no entry in its term'
 }
 
 @test "sim: the causes include a deposed leader that does not restart its timer" {
