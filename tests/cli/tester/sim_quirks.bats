@@ -230,5 +230,5 @@ END
   story 3 'elect n2' verify 'elect n1' verify 'isolate n2' 'ask n1 write' 'transfer n1 n2' 'kill n2' verify
   play 12
   assert_line --regexp 'causes: .*transfer'
-  refute_line --regexp 'causes: .*no entry of its own term'
+  refute_line --regexp 'causes: .*no entry in its term'
 }
