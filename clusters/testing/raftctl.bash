@@ -191,11 +191,11 @@ _raftctl_fail_teardown() {
 
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
-  local status=0 option left pid verdict is_kept=
-  for option; do
-    [[ $option != -* || $option == --strict || $option == --fail-on-crash ]] ||
-      { echo "cluster_down: unknown option $option; to expect a problem, see: raftctl help allow" >&2 && status=1; }
-  done
+  local status=0 left pid verdict is_kept=
+  if [[ ${1:-} == -* ]]; then
+    echo "cluster_down: unknown option $1; remove it. To expect a problem, see: raftctl help allow" >&2
+    status=1
+  fi
   if [[ -n ${BATS_TEST_NAME:-} && -z ${BATS_RUN_TMPDIR:-} && -e /dev/fd/3 ]]; then
     echo "# cluster_down: bats 1.2.1 or later is required to show warnings and keep the logs of failed tests" >&3
   fi

@@ -5,7 +5,6 @@
  *
  *     review            records the violated invariants and the crashes (common/test_review.h)
  *     review verdict    prints what was recorded, and exits with the verdict (test_verdict.h)
- *     review crashes    prints only the recorded crashes
  *     review keep DIR   saves the logs and a report in an existing directory (test_keep.h)
  */
 #include <string.h>
@@ -20,7 +19,7 @@ static int run_review(struct call *call);
 const struct command command_review = {
     .name = "review",
     .summary = "examine the clusters of a test",
-    .usage = "[verdict|crashes|keep DIR]",
+    .usage = "[verdict|keep DIR]",
     .flags = COMMAND_HIDDEN | COMMAND_NO_CLUSTER,
     .args_max = 2,
     .run = run_review,
@@ -79,11 +78,6 @@ static int run_review(struct call *call)
     if (call->argc == 1 && strcmp(call->argv[0], "verdict") == 0) {
         test_verdict_print(stdout);
         return test_verdict_code();
-    }
-
-    if (call->argc == 1 && strcmp(call->argv[0], "crashes") == 0) {
-        test_verdict_print_file(stdout, TEST_CRASHES, "");
-        return EXIT_DONE;
     }
 
     if (call->argc == 2 && strcmp(call->argv[0], "keep") == 0) {

@@ -74,7 +74,8 @@ int test_verdict_code(void)
     return EXIT_DONE;
 }
 
-void test_verdict_print_file(FILE *out, enum test_file file, const char *label)
+/* Prints each line of a file once, after a label. */
+static void print_file(FILE *out, enum test_file file, const char *label)
 {
     FILE *lines = test_open(file);
     if (lines == NULL) {
@@ -100,9 +101,9 @@ void test_verdict_print_file(FILE *out, enum test_file file, const char *label)
 void test_verdict_print(FILE *out)
 {
     for (const struct problem_kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
-        test_verdict_print_file(out, kind->file, is_allowed(kind->word) ? "allowed: " : "");
+        print_file(out, kind->file, is_allowed(kind->word) ? "allowed: " : "");
     }
-    test_verdict_print_file(out, TEST_NOTES, "");
+    print_file(out, TEST_NOTES, "");
 
     for (const struct problem_kind *kind = kinds; kind < kinds + KINDS_COUNT; kind++) {
         if (fails_test(kind)) {

@@ -19,9 +19,6 @@ bool test_verdict_allow(const char *word);
 /* Returns the exit code for the gravest problem that is not allowed. */
 int test_verdict_code(void);
 
-/* Prints each line of a file once, after a label. */
-void test_verdict_print_file(FILE *out, enum test_file file, const char *label);
-
 /* Prints all problems and notes, and then why the test fails. */
 void test_verdict_print(FILE *out);
 

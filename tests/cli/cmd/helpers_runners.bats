@@ -75,7 +75,6 @@ import os, signal, pytest
 
 @pytest.mark.parametrize("problem", ["crash", "warning"])
 def test_crash(cluster, problem):
-    cluster.strict = cluster.fail_on_crash = True
     cluster("allow", problem)
     cluster.up(1)
     os.kill(int(cluster("status", "n1", "-o", "pid")), signal.SIGSEGV)

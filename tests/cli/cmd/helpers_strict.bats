@@ -8,15 +8,15 @@ load ../helpers.bash
 # results: the results in the output of `run bats --tap`, on one line.
 results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
 
-@test "a warning fails a test that has not allowed it, whatever the options of cluster_down" {
+@test "a warning fails a test that has not allowed it, and so does an option of cluster_down" {
   write_tests my.bats << 'END'
 setup() { cluster_up 1 && raftctl wait healthy && raftctl freeze; }
 teardown() { cluster_down $option; }
 ATtest "allows" { raftctl assert healthy; run raftctl assert healthy; raftctl allow warning; }
 ATtest "fails" { raftctl -q assert healthy; }
-ATtest "other" { option=--fail-on-crash; raftctl allow crash violation; raftctl assert healthy; }
-ATtest "ignores" { option=--strict; RAFTCTL_TEST_WARNINGS= raftctl assert healthy; }
-ATtest "unknown" { option=--lenient; }
+ATtest "other" { raftctl allow crash violation; raftctl assert healthy; }
+ATtest "ignores" { RAFTCTL_TEST_WARNINGS= raftctl assert healthy; }
+ATtest "unknown" { option=--strict; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
   assert_equal "$(results)" "ok 1 allows,not ok 2 fails,not ok 3 other,ok 4 ignores,not ok 5 unknown"

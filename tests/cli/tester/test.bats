@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# raftctl test: a private cluster, a runner as a named client, and the checks of strict mode.
+# raftctl test: a private cluster, a runner as a named client, and the checks at its end.
 # bats file_tags=tester,needs:etcd
 load ../cli.bash
 
