@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
- * One node in one program: solo DIRECTORY PORT deposits 42 in a bank whose data is kept in
- * DIRECTORY.
+ * One node in one program: solo DIRECTORY PORT deposits 42 in a bank that is kept in DIRECTORY.
  * Prints: balance 42
  */
 #include <pthread.h>
 #include <stdio.h>
-#include <stdlib.h>
+#include <sys/random.h>
 
 #include <raftctl.h>
 
@@ -17,17 +16,19 @@ static void *run(void *server)
 
 int main(int argc, char **argv)
 {
-    char endpoint[32], why[256];
+    char endpoint[32], why[256] = "no key or thread";
     struct raft_server *server;
     pthread_t thread;
     snprintf(endpoint, sizeof endpoint, "127.0.0.1:%s", argc == 3 ? argv[2] : "");
+    uint8_t key[RAFT_KEY_BYTES]; /* No other process needs it, so each run makes a new one. */
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "solo";
     config.working_dir = argv[1];
-    config.key_file = "none";
+    config.key = key;
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.app = raft_app_bank_create();
-    if (raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
+    if (getentropy(key, sizeof key) != 0 ||
+        raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
         raft_server_start(server, why, sizeof why) != RAFT_OK ||
         pthread_create(&thread, NULL, run, server) != 0) {
         return fprintf(stderr, "solo: %s\n", why), 1;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 
 #include <lmdb.h>
@@ -280,7 +281,7 @@ static void *run(void *server)
 
 int main(int argc, char **argv)
 {
-    char endpoint[32], why[256], state[4096];
+    char endpoint[32], why[256] = "no key or thread", state[4096];
     struct raft_server *server;
     pthread_t thread;
     if (argc < 3) {
@@ -288,14 +289,16 @@ int main(int argc, char **argv)
     }
     snprintf(endpoint, sizeof endpoint, "127.0.0.1:%s", argv[2]);
     snprintf(state, sizeof state, "%s.state", argv[1]); /* beside the node's directory */
+    uint8_t key[RAFT_KEY_BYTES]; /* No other process needs it, so each run makes a new one. */
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "words";
     config.working_dir = argv[1];
-    config.key_file = "none";
+    config.key = key;
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.snapshot_every = 50; /* far too often, so that a test sees some */
     config.app = open_words(state);
-    if (raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
+    if (getentropy(key, sizeof key) != 0 ||
+        raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
         raft_server_start(server, why, sizeof why) != RAFT_OK ||
         pthread_create(&thread, NULL, run, server) != 0) {
         return fprintf(stderr, "disk: %s\n", why), 1;

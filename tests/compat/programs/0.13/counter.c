@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include <raftctl.h>
 
@@ -105,17 +106,19 @@ int main(int argc, char **argv)
 
     char endpoint[32];
     snprintf(endpoint, sizeof endpoint, "127.0.0.1:%s", argv[2]);
+    uint8_t key[RAFT_KEY_BYTES]; /* No other process needs it, so each run makes a new one. */
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "counter";
     config.working_dir = argv[1];
-    config.key_file = "none";
+    config.key = key;
     config.self = (struct raft_server_place){.id = 1, .endpoint = endpoint};
     config.app = &counter->app; /* The server destroys it. */
 
     struct raft_server *server;
     pthread_t thread;
-    char why[256] = "no thread";
-    if (raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
+    char why[256] = "no key or thread";
+    if (getentropy(key, sizeof key) != 0 ||
+        raft_server_open(&config, &server, why, sizeof why) != RAFT_OK ||
         raft_server_start(server, why, sizeof why) != RAFT_OK ||
         pthread_create(&thread, NULL, run, server) != 0) {
         fprintf(stderr, "counter: %s\n", why);

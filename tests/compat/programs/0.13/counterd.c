@@ -5,7 +5,9 @@
  *     counterd ID DIRECTORY PORT MEMBERS [joins]
  *
  * It serves lines over TCP on this port, on any node: inc, get, status, members, add ID ADDRESS,
- * remove ID, quit.
+ * remove ID, quit. All nodes need the same file `key` in their working directory:
+ *
+ *     (set -C; umask 077; head -c 32 /dev/urandom > key)
  */
 #include <arpa/inet.h>
 #include <pthread.h>
@@ -122,7 +124,7 @@ int main(int argc, char **argv)
                                     .id = (uint32_t)strtoul(argv[1], NULL, 10),
                                     .directory = argv[2],
                                     .members = argv[4],
-                                    .key_file = "none",
+                                    .key_file = "key",
                                     .joins = argc > 5,
                                     .apply = apply,
                                     .query = query,

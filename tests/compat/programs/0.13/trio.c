@@ -5,10 +5,12 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/random.h>
 
 #include <raftctl.h>
 
 static struct raft_server *servers[3];
+static uint8_t key[RAFT_KEY_BYTES]; /* No other process needs it, so each run makes a new one. */
 
 static void *run(void *server)
 {
@@ -28,7 +30,7 @@ static int start(unsigned i, const char *directory, int port)
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "trio";
     config.working_dir = path;
-    config.key_file = "none";
+    config.key = key;
     config.self = (struct raft_server_place){i + 1, NULL, endpoints[i]};
     config.others = others, config.others_count = 2;
     config.app = raft_app_bank_create();
@@ -75,6 +77,9 @@ int main(int argc, char **argv)
 {
     pthread_t threads[3];
     struct raft_bank_result result = {RAFT_BANK_BAD, 0};
+    if (getentropy(key, sizeof key) != 0) {
+        return 1;
+    }
     for (unsigned i = 0; i < 3; i++) {
         if (argc != 3 || start(i, argv[1], (int)strtol(argv[2], NULL, 10)) != 0 ||
             pthread_create(&threads[i], NULL, run, servers[i]) != 0) {
