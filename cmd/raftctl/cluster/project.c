@@ -281,11 +281,10 @@ bool project_is_nested(const char *inner, const char *outer)
     return is_within(inner_real, outer_real);
 }
 
-bool project_find_file_of_test(char file[PATH_MAX])
+static bool find_file_of_directory(const char *tests, char file[PATH_MAX])
 {
-    const char *tests = getenv(PROJECT_TESTS_VARIABLE);
     char real[PATH_MAX];
-    if (tests == NULL || realpath(tests, real) == NULL) {
+    if (realpath(tests, real) == NULL) {
         return false;
     }
 
@@ -301,6 +300,14 @@ bool project_find_file_of_test(char file[PATH_MAX])
         raft_text_format(file, PATH_MAX, "%s", of_target);
     }
     return true;
+}
+
+bool project_find_file_of_test(const char *tests, char file[PATH_MAX])
+{
+    if (tests[0] == '\0') {
+        return false;
+    }
+    return find_file_of_directory(tests, file) || find_file_of_directory(".", file);
 }
 
 /* An invalid file may name any cluster. A file without a name describes the current one. */

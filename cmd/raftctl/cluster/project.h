@@ -30,8 +30,9 @@ bool project_was_created_from(const struct raft_paths *paths, const char *file);
 /* The directory of a test. The test libraries and `raftctl test` set it for their `up` only. */
 #define PROJECT_TESTS_VARIABLE "RAFTCTL_TEST_DIRECTORY"
 
-/* Finds the nearest cluster file in or above that directory, unless it belongs to a stranger. */
-bool project_find_file_of_test(char file[PATH_MAX]);
+/* Finds the nearest cluster file in or above a test's directory, else above the working directory,
+ * unless it belongs to a stranger. For the directory "" there is none. See subject.h. */
+bool project_find_file_of_test(const char *tests, char file[PATH_MAX]);
 
 /* Is `inner` another cluster file than `outer`, in or below the directory of `outer`? */
 bool project_is_nested(const char *inner, const char *outer);

@@ -1,38 +1,52 @@
 /* SPDX-License-Identifier: MIT */
-/* The cluster becomes the option --file, so that the command that replays a finding names it too:
- * a story takes precedence over -c. */
+/* The subject becomes the option --file, so that the command that replays a finding names it too.
+ */
 #include "simulate/sim_cluster.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/quote.h"
 #include "cluster/cluster_file.h"
+#include "cluster/subject.h"
 #include "common/ignored_options.h"
+#include "simulate/sim_stories.h"
 #include "spec/recipe.h"
 
-/* Returns whether the command line says what to test, and then notes that -c is ignored. */
-static bool has_own_subject(const struct call *call)
+/* A story's own directory is not searched: the story may come from a stranger's bug report, and so
+ * may a cluster file beside it. */
+static const struct subject_query query = {.directory = "."};
+
+/* Returns whether the command line plays something that exists only for the built-in Raft, and then
+ * notes that -c is ignored. */
+static bool is_for_own_raft(const struct call *call)
 {
-    static const char *const names[] = {"file", "like", "lab", "story", "replay", "from"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (options_given(&call->options, names[i])) {
-            char where[32];
-            raft_text_format(where, sizeof where, "with --%s", names[i]);
-            ignored_options_note_cluster(call, where);
-            return true;
-        }
+    if (options_given(&call->options, "replay") || options_given(&call->options, "from")) {
+        ignored_options_note_cluster(call, "with --replay or --from");
+        return true;
     }
 
-    if (call->argc > 0) {
-        ignored_options_note_cluster(call, "with a PROGRAM or a story");
+    if (call->options.plain > 0) {
+        ignored_options_note_cluster(call, "with a story");
     }
-    return call->argc > 0;
+    return call->options.plain > 0;
 }
 
-/* `source` names the cluster or its file for the user. */
-static void take_spec(struct call *call, const struct raft_spec *spec, const char *path,
-                      const char *source)
+static void take_subject(struct call *call, const struct subject *subject)
 {
+    const char *path = subject->path;
+    const struct raft_spec *spec = subject->spec;
+    if (spec == NULL) {
+        spec = &cluster_file_read(call, path, true)->spec; /* It reports the error. */
+    }
+
+    char source[PATH_MAX];
+    if (subject->origin == SUBJECT_CLUSTER) {
+        raft_text_format(source, sizeof source, "cluster %s", call->paths.name);
+    } else {
+        raft_text_format(source, sizeof source, "%s", path);
+    }
+
     const char *why = NULL;
     switch (raft_spec_kind(spec)) {
     case RAFT_KIND_BUILT_IN:
@@ -68,42 +82,6 @@ static void take_spec(struct call *call, const struct raft_spec *spec, const cha
     options_set(&call->options, "file", path);
 }
 
-static void take_stored(struct call *call)
-{
-    static struct raft_spec spec; /* too large for a stack */
-    static char path[PATH_MAX];   /* the option keeps a pointer to it */
-    char source[RAFT_CLUSTER_NAME_MAX + 16];
-
-    must(call_spec(call, &spec));
-    raft_paths_spec(&call->paths, path, sizeof path);
-    raft_text_format(source, sizeof source, "cluster %s", call->paths.name);
-    take_spec(call, &spec, path, source);
-}
-
-/* Returns false if the working directory has no cluster file, or if `asked` overrides its name. */
-static bool take_local_file(struct call *call, const char *asked)
-{
-    const char *path = cluster_file_path(call);
-    char name[RAFT_CLUSTER_NAME_MAX + 1];
-    must(cluster_file_name(call, name, sizeof name));
-    if (path == NULL || (asked != NULL && strcmp(asked, name) != 0)) {
-        return false;
-    }
-
-    /* The file may only name a cluster that got its program from the command line of `up`. */
-    const struct raft_spec *spec = &cluster_file_read(call, path, true)->spec;
-    if (raft_spec_kind(spec) == RAFT_KIND_BUILT_IN && name[0] != '\0') {
-        must(call_choose(call, name));
-        if (call_exists(call)) {
-            take_stored(call);
-            return true;
-        }
-    }
-
-    take_spec(call, spec, path, path);
-    return true;
-}
-
 /* Every other command would act on the cluster of RAFTCTL_CLUSTER. */
 static void refuse_environment(const struct call *call)
 {
@@ -126,24 +104,68 @@ static void refuse_environment(const struct call *call)
     }
 }
 
+/* A story that names no program describes the built-in Raft, also inside a project. */
+static void note_unused_program(struct call *call, const char *story)
+{
+    static struct subject subject; /* too large for a stack */
+    if (options_typed(&call->options, "cluster")) {
+        ignored_options_note_cluster(call, "with --story");
+        return;
+    }
+
+    if (story[0] == '\0' || sim_is_bundled(story)) {
+        return;
+    }
+
+    subject_find(call, &query, &subject);
+    if (subject_has_program(&subject)) {
+        say(call,
+            "the story names no program, so it runs on raftctl's own Raft; to test your program, "
+            "add -f %s",
+            raft_quote_word(subject.path).text);
+    }
+}
+
+static bool is_story_for_program(const struct call *call, const char *story)
+{
+    char *text = NULL;
+    if (story[0] == '\0' || subject_is_on_command_line(call)) {
+        return false;
+    }
+
+    must(sim_read_story(call, story, &text));
+    bool is_for_program = sim_is_for_program(text);
+    free(text);
+    return is_for_program;
+}
+
 void sim_choose_cluster(struct call *call)
 {
-    if (has_own_subject(call)) {
+    static struct subject subject; /* the option keeps a pointer to its path */
+    const char *story = options_text(&call->options, "story", NULL);
+    if (is_for_own_raft(call)) {
         return;
     }
 
-    if (!options_typed(&call->options, "cluster")) {
-        if (!take_local_file(call, NULL)) { /* Without one, the built-in Raft is tested. */
-            refuse_environment(call);
-        }
+    if (story != NULL && !is_story_for_program(call, story)) {
+        note_unused_program(call, story);
         return;
     }
 
-    const char *name = options_text(&call->options, "cluster", "");
-    must(call_choose(call, name));
-    if (call_exists(call)) {
-        take_stored(call);
-    } else if (!take_local_file(call, name)) {
-        must(call_open(call, false)); /* It reports that the cluster does not exist. */
+    subject_find(call, &query, &subject);
+    if (subject.origin == SUBJECT_COMMAND_LINE) {
+        ignored_options_note_cluster(call, "with a PROGRAM, a story, --file, --like or --lab");
+        return;
+    }
+
+    if (!subject_has_program(&subject) && story != NULL) {
+        must(sim_refuse_story(call, story));
+    }
+    if (!subject_has_program(&subject) && !options_typed(&call->options, "cluster")) {
+        refuse_environment(call);
+    }
+
+    if (subject.origin != SUBJECT_NONE) {
+        take_subject(call, &subject);
     }
 }

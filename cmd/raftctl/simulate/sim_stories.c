@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/input.h"
 #include "base/process.h"
 #include "record/record_sim.h"
@@ -73,6 +74,13 @@ bool sim_is_story(const char *word)
     return has_suffix(path);
 }
 
+bool sim_is_bundled(const char *name)
+{
+    char path[PATH_MAX];
+    find_story(name, path, sizeof path);
+    return strcmp(path, name) != 0;
+}
+
 int sim_read_text(const struct call *call, const char *path, size_t bytes_max, char **text)
 {
     char message[1024];
@@ -88,6 +96,17 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
 
 int sim_read_story(const struct call *call, const char *name, char **text)
 {
+    /* A story is read for its subject before it is played, but a pipe can be read only once. */
+    static struct {
+        char name[PATH_MAX];
+        char *text;
+    } last;
+
+    if (last.text != NULL && !call->is_rehearsal && strcmp(last.name, name) == 0) {
+        *text = raft_strdup(last.text);
+        return EXIT_DONE;
+    }
+
     char path[PATH_MAX];
     find_story(name, path, sizeof path);
     if (strcmp(path, "-") != 0 && access(path, F_OK) != 0) {
@@ -96,7 +115,67 @@ int sim_read_story(const struct call *call, const char *name, char **text)
                         name, strerror(errno));
     }
 
-    return sim_read_text(call, path, STORY_BYTES_MAX, text);
+    int code = sim_read_text(call, path, STORY_BYTES_MAX, text);
+    if (code == EXIT_DONE) {
+        free(last.text);
+        last.text = raft_strdup(*text);
+        raft_text_format(last.name, sizeof last.name, "%s", name);
+    }
+    return code;
+}
+
+/* Returns whether one of the words of a line begins with one of the prefixes, which NULL ends. */
+static bool has_word(const char *line, const char *const *prefixes)
+{
+    for (const char *word = line; strchr("#\n", *word) == NULL; word += strspn(word, " \t")) {
+        for (const char *const *prefix = prefixes; *prefix != NULL; prefix++) {
+            if (raft_text_starts_with(word, *prefix)) {
+                return true;
+            }
+        }
+        word += strcspn(word, " \t\n");
+    }
+    return false;
+}
+
+/* A search marks its story twice: with the command that replays it (sim_finding.c), and with an
+ * option that only a program has. The option remains if the user rewrites the comments. */
+bool sim_is_for_program(const char *text)
+{
+    static const char *const subjects[] = {"-- ", "-f ", "--file", "--like", "--lab", NULL};
+    static const char *const options[] = {"tries=", NULL};
+
+    for (const char *line = text; *line != '\0'; line += strspn(line, "\n")) {
+        line += strspn(line, " \t");
+        if (raft_text_starts_with(line, "# raftctl sim --story ") && has_word(line + 1, subjects)) {
+            return true;
+        }
+        if (raft_text_starts_with(line, "nodes") && has_word(line, options)) {
+            return true;
+        }
+        line += strcspn(line, "\n");
+    }
+    return false;
+}
+
+int sim_refuse_story(const struct call *call, const char *name)
+{
+    return complain(call, EXIT_USAGE,
+                    "%s was saved for a program, and would test nothing on raftctl's own Raft; run "
+                    "it with --story in that program's project, or add -- PROGRAM or -f FILE",
+                    strcmp(name, "-") == 0 ? "the story" : name);
+}
+
+int sim_read_own_story(const struct call *call, const char *name, char **text)
+{
+    int code = sim_read_story(call, name, text);
+    if (code != EXIT_DONE || !sim_is_for_program(*text)) {
+        return code;
+    }
+
+    free(*text);
+    *text = NULL;
+    return sim_refuse_story(call, name);
 }
 
 void sim_warn_always(const struct call *call, const char *text)
@@ -197,7 +276,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     char message[1024] = "";
     char *text = NULL;
     struct record_sim sim;
-    int code = sim_read_story(call, name, &text);
+    int code = sim_read_own_story(call, name, &text);
     if (code != EXIT_DONE) {
         return code;
     }

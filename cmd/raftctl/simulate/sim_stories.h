@@ -10,6 +10,19 @@
 /* Reads the file with this name, else the story of raftctl; the text is the caller's. */
 int sim_read_story(const struct call *call, const char *name, char **text);
 
+/* Returns whether a story is meant for a user's program. Its command is never taken from the story,
+ * because people attach stories to bug reports. */
+bool sim_is_for_program(const char *text);
+
+/* Complains that such a story has no program to run on, and returns the exit code. */
+int sim_refuse_story(const struct call *call, const char *name);
+
+/* Reads a story for raftctl's own Raft, and refuses one that is meant for a program. */
+int sim_read_own_story(const struct call *call, const char *name, char **text);
+
+/* Does the name stand for a story that comes with raftctl? */
+bool sim_is_bundled(const char *name);
+
 /* Is the word a file NAME.story, or the name of a story of raftctl? */
 bool sim_is_story(const char *word);
 

@@ -59,3 +59,51 @@ assert_mine() {
   run -2 raftctl sim --seed 1
   assert_output --partial 'embedded nodes'
 }
+
+# The program always fails, so every pass would come from the built-in Raft.
+make_project() {
+  mkdir -p shop/test
+  echo 'raise SystemExit(3)' > shop/broken.py
+  echo 'program: python3 broken.py' > shop/raftctl.yaml
+  printf '%s\n' 'nodes 3' 'start all' 'run for 1s' > plain.story
+}
+
+@test "a story that was saved for a program is refused without one, and its command is never run" {
+  make_project
+  for subject in '-- touch ran' '-f shop/raftctl.yaml' "--fields 'term=epoch' --like etcd" '--lab .'; do
+    { printf '# n1 voted twice\r\n# raftctl sim --story s.story %s\r\n' "$subject"; cat plain.story; } > s.story
+    run -2 raftctl sim --story s.story
+    assert_output --partial 'saved for a program'
+  done
+  assert [ ! -e ran ]
+
+  sed 's/nodes 3/& tries=2/' plain.story > shop/bare.story
+  run -2 raftctl sim --story shop/bare.story
+  run -2 raftctl sim --story - < shop/bare.story
+  run -2 raftctl sim --story shop/bare.story --shrink 1s
+  run -2 raftctl sim -- shop/bare.story
+  run -2 raftctl sim plain.story shop/bare.story --report page.html
+  run -2 raftctl sim --story "$CHECKOUT/tests/compat/data/0.12/second_vote.story"
+
+  echo 'nodes: 3' > raftctl.yaml
+  run -2 raftctl sim --story s.story
+}
+
+@test "a search, a saved story and a test find the project's program from a subdirectory" {
+  make_project
+  sed 's/nodes 3/& tries=2/' plain.story > saved.story
+  cd shop/test
+
+  run ! raftctl sim --seeds 1..1
+  assert_output --partial 'code 3'
+  run ! raftctl sim --story - < ../../saved.story
+  assert_output --partial 'code 3'
+  RAFTCTL_TEST_DIRECTORY=. run ! raftctl up -d 1 -c other
+  assert_output --partial 'code 3'
+
+  run -0 raftctl sim --story ../../plain.story
+  assert_output --partial 'names no program'
+  run -0 raftctl sim --story split_vote
+  refute_output --partial 'names no program'
+  raftctl allow crash
+}
