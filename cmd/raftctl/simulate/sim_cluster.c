@@ -128,15 +128,10 @@ static void note_unused_program(struct call *call, const char *story)
 
 static bool is_story_for_program(const struct call *call, const char *story)
 {
-    char *text = NULL;
     if (story[0] == '\0' || subject_is_on_command_line(call)) {
         return false;
     }
-
-    must(sim_read_story(call, story, &text));
-    bool is_for_program = sim_is_for_program(text);
-    free(text);
-    return is_for_program;
+    return sim_is_for_program(sim_peek_story(call, story));
 }
 
 void sim_choose_cluster(struct call *call)

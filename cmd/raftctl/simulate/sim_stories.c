@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/assert.h"
 #include "base/input.h"
 #include "base/process.h"
 #include "record/record_sim.h"
@@ -22,6 +21,12 @@
 enum { STORY_BYTES_MAX = 4 * 1024 * 1024, LINE_BYTES = 400, NAME_COLUMNS = 36, TEXT_COLUMNS = 90 };
 
 static const char suffix[] = ".story";
+
+/* A story is read for its subject before it is played, but a pipe can be read only once. */
+static struct {
+    char name[PATH_MAX];
+    char *text; /* NULL = none */
+} peeked;
 
 static bool has_suffix(const char *name)
 {
@@ -96,14 +101,9 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
 
 int sim_read_story(const struct call *call, const char *name, char **text)
 {
-    /* A story is read for its subject before it is played, but a pipe can be read only once. */
-    static struct {
-        char name[PATH_MAX];
-        char *text;
-    } last;
-
-    if (last.text != NULL && !call->is_rehearsal && strcmp(last.name, name) == 0) {
-        *text = raft_strdup(last.text);
+    if (peeked.text != NULL && strcmp(peeked.name, name) == 0) {
+        *text = peeked.text;
+        peeked.text = NULL;
         return EXIT_DONE;
     }
 
@@ -115,13 +115,19 @@ int sim_read_story(const struct call *call, const char *name, char **text)
                         name, strerror(errno));
     }
 
-    int code = sim_read_text(call, path, STORY_BYTES_MAX, text);
-    if (code == EXIT_DONE) {
-        free(last.text);
-        last.text = raft_strdup(*text);
-        raft_text_format(last.name, sizeof last.name, "%s", name);
-    }
-    return code;
+    return sim_read_text(call, path, STORY_BYTES_MAX, text);
+}
+
+const char *sim_peek_story(const struct call *call, const char *name)
+{
+    char *text = NULL;
+    free(peeked.text);
+    peeked.text = NULL;
+
+    must(sim_read_story(call, name, &text));
+    raft_text_format(peeked.name, sizeof peeked.name, "%s", name);
+    peeked.text = text;
+    return text;
 }
 
 /* Returns whether one of the words of a line begins with one of the prefixes, which NULL ends. */

@@ -10,6 +10,9 @@
 /* Reads the file with this name, else the story of raftctl; the text is the caller's. */
 int sim_read_story(const struct call *call, const char *name, char **text);
 
+/* Reads a story, and keeps its text for the next sim_read_story(). An error is fatal. */
+const char *sim_peek_story(const struct call *call, const char *name);
+
 /* Returns whether a story is meant for a user's program. Its command is never taken from the story,
  * because people attach stories to bug reports. */
 bool sim_is_for_program(const char *text);

@@ -153,6 +153,9 @@ static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
     (void)state;
     for (int round = 0; round < 3; round++) {
         begin_search(round == 1 ? "--json" : "");
+        if (round == 0) { /* This story is replayed below, on our own Raft. */
+            search.words[0] = '\0';
+        }
         raft_search_play(&search.subject, story, NULL, &run);
         assert_true(run.verdict == RAFT_SEARCH_UNSAFE && run.line == 8 && run.counts.requests == 1);
         run.rule = round == 2; /* No replay breaks this rule. */
