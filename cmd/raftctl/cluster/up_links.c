@@ -2,7 +2,6 @@
 #include "cluster/up_links.h"
 
 #include "cluster/cluster_file.h"
-#include "shm/keepers.h"
 #include "spec/spec_faults.h"
 
 static bool describes_links(const struct up *up)
@@ -50,24 +49,5 @@ void up_links_require(const struct up *up, const struct raft_spec *wanted)
               "cluster %s is running with a different network or different faults than %s; stop it "
               "with raftctl -c %s down, which keeps the data, and try again",
               call->paths.name, up->path, call->paths.name);
-    }
-}
-
-/* The network is applied by the sender, and only a library that is a keeper reads it. */
-void up_links_warn(const struct call *call)
-{
-    const struct raft_view *view = call->view;
-    for (uint32_t i = 0; view->topology.count > 0 && i < view->nodes_count; i++) {
-        const struct raft_view_node *node = &view->nodes[i];
-        if (raft_shm_kind(call->shm) != RAFT_KIND_EMBEDDED ||
-            node->process != RAFT_SHM_PROCESS_UP ||
-            raft_shm_keeper_find(call->shm, node->slot) != 0) {
-            continue;
-        }
-
-        call_warn(call,
-                  "the network does not apply to the messages of n%u, because its program uses an "
-                  "older libraftctl; link the program again",
-                  node->id);
     }
 }

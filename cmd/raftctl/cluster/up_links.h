@@ -14,7 +14,4 @@ bool up_links_apply(const struct up *up, struct raft_spec *spec);
 /* Ends the command unless the cluster can have the changed lists now. */
 void up_links_require(const struct up *up, const struct raft_spec *wanted);
 
-/* Warns of each running node that does not apply the network. */
-void up_links_warn(const struct call *call);
-
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * A "keeper" is a process of a node that keeps delayed messages until they are due, so that they
- * outlive their sender. A process must announce that ability, because one with an older library
- * would drop such messages.
+ * outlive their sender. A process announces itself when it can receive. Until then, and while a
+ * node is down, its messages wait at their senders.
  */
 #ifndef RAFT_SHM_KEEPERS_H
 #define RAFT_SHM_KEEPERS_H

@@ -309,7 +309,7 @@ static void the_sender_repeats_a_delayed_datagram_only_for_a_new_receiver(void *
     expect_at(1, 'b');
 }
 
-/* An older relay would drop it. The announcement of an earlier process does not count. */
+/* The receiver is still starting. The announcement of an earlier process does not count. */
 static void a_delayed_datagram_stays_here_unless_its_receiver_is_a_keeper(void **state)
 {
     (void)state;
