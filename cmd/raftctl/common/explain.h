@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * Prints on stderr why there is no leader, why writes wait, or which node has trouble. The
- * sentences come from timeline/reasons.h. They follow the error of a command, or `status`.
+ * sentences come from narrator/reasons.h. They follow the error of a command, or `status`.
  */
 #ifndef RAFTCTL_EXPLAIN_H
 #define RAFTCTL_EXPLAIN_H
 
 #include "common/command.h"
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 
 /* Finds the reason from the view and the events of the open cluster; false: nothing is wrong. */
 bool explain_find(const struct call *call, struct raft_reason *reason);

@@ -25,12 +25,12 @@
 #include <poll.h>
 
 #include "common/command.h"
+#include "common/followed_table.h"
 #include "http/http_reader.h"
 #include "recording/table.h"
 #include "spec/summary.h"
 #include "supervisor/spawn.h"
 #include "timeline/timeline.h"
-#include "top/table.h"
 
 enum {
     WEB_CONNECTIONS_MAX = 250,
@@ -43,7 +43,7 @@ enum {
 /* -- web_stream.c -------------------------------------------------------------------------------*/
 
 struct web_stream {
-    struct top_table file;                   /* the status table; each `up` makes a new one */
+    struct followed_table file;              /* the status table; each `up` makes a new one */
     char current[RAFT_CLUSTER_NAME_MAX + 1]; /* the current cluster at the last read */
     uint64_t run;                            /* id of this recording */
     struct raft_summary summary;

@@ -35,7 +35,7 @@ void web_stream_close(struct web_stream *stream)
     raft_view_checks_finish(&stream->checks);
     raft_archive_close(&stream->events);
     raft_timeline_free(&stream->timeline);
-    top_table_close(&stream->file);
+    followed_table_close(&stream->file);
     free(stream->data);
     free(stream->offsets);
 }
@@ -139,9 +139,9 @@ static void begin_recording(struct web_stream *stream, const struct call *call)
 
 bool web_stream_read(struct web_stream *stream, struct call *call)
 {
-    struct top_table *file = &stream->file;
+    struct followed_table *file = &stream->file;
     follow_exercise(stream, call);
-    bool is_same_table = top_table_is_current(file); /* Else this is its last read. */
+    bool is_same_table = followed_table_is_current(file); /* Else this is its last read. */
 
     if (file->shm != NULL) {
         raft_view_read(file->shm, call->view);
@@ -151,8 +151,8 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     }
 
     if (!is_same_table) {
-        top_table_check(file);    /* Maps the new status table, if there is one. */
-        stream->table.shm = NULL; /* until a new cluster runs */
+        followed_table_check(file); /* Maps the new status table, if there is one. */
+        stream->table.shm = NULL;   /* until a new cluster runs */
     }
 
     /* The lines begin again for a new status table, and when there are too many. */

@@ -38,6 +38,7 @@ static const struct option_row trace_options[] = {
      .metavar = "T",
      .help = "stop after this time; 0 means no limit"},
     FLAG_OPTION('e', "election", "show the recorded messages of the last election"),
+    COUNT_OPTION(0, "term", "N", 1, RAFT_TERM_MAX, "with --election, show the election of term N"),
     TEXT_OPTION(0, "svg", "FILE", "files",
                 "draw a sequence diagram of --count messages (default: 60)"),
     {.kind = OPTION_END},
@@ -272,19 +273,41 @@ static void show_flow(void *context, const struct raft_message_flow *flow)
     trace->messages_left--;
 }
 
-static void read_roles(const struct call *call, struct raft_timeline *timeline)
+/* Returns the change of leader in which a term was contested; term 0 = the last one. */
+static struct raft_timeline_election read_roles(const struct call *call, raft_term term,
+                                                struct raft_timeline *timeline)
 {
     const struct raft_archive_source source = run_present(call);
     struct raft_archive *archive = raft_archive_open(&source);
     struct raft_archive_item item;
+    struct raft_timeline_election found = {.begin = 0};
     raft_reading_begin(&timeline->reading, call->view);
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
+        if (found.begin == 0 && timeline->won.term >= term) {
+            found = timeline->won;
+        }
     }
     raft_archive_close(&archive);
+
+    return term == 0 || found.begin == 0 ? raft_timeline_election(timeline) : found;
 }
 
-/* Shows the messages of the last election, which the nodes have recorded. */
+/* Was a node a candidate or the leader in this term? Earlier terms belong to an earlier run. */
+static bool was_contested(const struct raft_timeline *timeline, raft_term term)
+{
+    for (uint32_t i = 0; i < timeline->nodes_count; i++) {
+        const struct raft_timeline_node *node = &timeline->nodes[i];
+        for (uint32_t s = 0; s < node->count; s++) {
+            if (node->spans[s].term == term && node->spans[s].state >= RAFT_TIMELINE_CANDIDATE) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Shows the messages of a past election, which the nodes have recorded. */
 static void read_election(struct trace *trace, struct raft_timeline *timeline)
 {
     const char *unread = explain_unread_messages(trace->call);
@@ -292,8 +315,13 @@ static void read_election(struct trace *trace, struct raft_timeline *timeline)
         fatal(trace->call, EXIT_FALSE, "cannot show messages: %s", unread);
     }
 
-    read_roles(trace->call, timeline);
-    const struct raft_timeline_election election = raft_timeline_election(timeline);
+    raft_term term = options_number(&trace->call->options, "term", 0);
+    const struct raft_timeline_election election = read_roles(trace->call, term, timeline);
+    if (term != 0 && !was_contested(timeline, term)) {
+        fatal(trace->call, EXIT_FALSE,
+              "no election of term %" PRIu64 " was recorded (raftctl timeline shows the terms)",
+              term);
+    }
 
     const struct raft_flows_source source = {trace->call->shm, trace->call->view, show_flow, trace};
     if (!raft_election_flows_read(&election, &source)) {
@@ -305,7 +333,7 @@ static void read_election(struct trace *trace, struct raft_timeline *timeline)
         fatal(trace->call, EXIT_FALSE, "%s (raftctl %s starts an election)",
               election.begin == 0
                   ? "no election was recorded"
-                  : "no matching messages from the last election are still in the record",
+                  : "no matching messages from the election are still in the record",
               raft_view_can(trace->call->view, RAFT_CAN_MANAGE) ? "campaign n1" : "restart all");
     }
 }
@@ -446,6 +474,10 @@ static void check_trace(struct call *call)
               "--for cannot be used with --election, which shows a past election");
     }
 
+    if (options_given(&call->options, "term") && !options_given(&call->options, "election")) {
+        fatal(call, EXIT_USAGE, "--term requires --election");
+    }
+
     if (call->is_rehearsal) {
         (void)read_types(call);
     }
@@ -485,7 +517,7 @@ static int run_trace(struct call *call)
         read_election(&trace, &timeline);
     } else {
         follow(&trace, &flows, shm);
-        read_roles(call, &timeline);
+        (void)read_roles(call, 0, &timeline); /* Only a diagram needs them. */
     }
 
     if (trace.diagram != NULL) {

@@ -8,8 +8,8 @@
 
 #include "base/units.h"
 #include "common/command.h"
+#include "narrator/reasons.h"
 #include "record/elections_json.h"
-#include "timeline/reasons.h"
 #include "view/checks.h"
 
 enum { TEXT_BYTES = 320 };
@@ -74,7 +74,7 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
     raft_json_add_string(json, "former", former);
     raft_json_add_integer(json, "tries", candidacy->tries);
     raft_json_add_bool(json, "elected", candidacy->is_elected);
-    raft_json_add_string(json, "ending", raft_reasons_end(&candidacy->ending));
+    raft_json_add_string(json, "ending", raft_ending_text(&candidacy->ending));
 
     if (candidacy->tries > 0) {
         raft_json_add(json, "pre_votes", list_votes(elections, candidacy, voters, true));

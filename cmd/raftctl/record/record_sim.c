@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "narrator/reasons.h"
 #include "record/report.h"
 #include "sim/internal.h"
-#include "timeline/reasons.h"
 
 uint64_t record_sim_time(const struct raft_player *player)
 {

@@ -17,11 +17,11 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "common/print.h"
+#include "narrator/history.h"
 #include "record/elections_json.h"
 #include "record/incident_table.h"
 #include "report_page.h"
 #include "shm/event_text.h"
-#include "top/eventlog.h"
 
 enum { INTERVAL_NS = NS_PER_MS /* between samples, until thin_out() */ };
 
@@ -154,7 +154,7 @@ void report_list_event(struct report *report, const struct raft_shm_event *event
     if (event->type != RAFT_SHM_EVENT_SUBSTATE) {
         /* Routine events have their own ring, so that they do not push out the others. */
         struct report_events *ring =
-            top_event_is_routine(event) ? &report->routine : &report->notable;
+            raft_narrator_is_routine(event) ? &report->routine : &report->notable;
         struct report_event *kept = &ring->list[ring->count++ % REPORT_EVENTS];
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(event, text, sizeof text);

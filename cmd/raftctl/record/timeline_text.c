@@ -13,8 +13,8 @@
 #include "base/array.h"
 #include "base/duration.h"
 #include "common/print.h"
+#include "narrator/history.h"
 #include "shm/event_fields.h"
-#include "top/words.h"
 
 /* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.
  */
@@ -99,7 +99,7 @@ static void write_piece(const struct raft_timeline_span *span, uint32_t columns,
                     span->state != RAFT_TIMELINE_DOWN && span->state != RAFT_TIMELINE_UNKNOWN;
     bool is_plain = crowded || (letter == 'F' && has_term);
 
-    memset(text, top_roles[span->state].ascii, columns);
+    memset(text, raft_narrator_states[span->state].line, columns);
     text[columns] = 0;
     if (has_term && (is_plain ? bytes < columns : bytes <= columns)) {
         memcpy(text, label, bytes);
@@ -202,8 +202,8 @@ static void print_legend(uint32_t states)
     char text[2 * STRIP_COLUMNS] = "";
     for (int state = RAFT_TIMELINE_LEADER; state > RAFT_TIMELINE_UNKNOWN; state--) {
         if ((states >> state & 1) != 0) {
-            append(text, sizeof text, "%c%c %s  ", looks[state].letter, top_roles[state].ascii,
-                   top_roles[state].name);
+            append(text, sizeof text, "%c%c %s  ", looks[state].letter,
+                   raft_narrator_states[state].line, raft_narrator_states[state].name);
         }
         if (strlen(text) + ITEM_COLUMNS > NAME_COLUMNS + STRIP_COLUMNS) {
             printf("%.*s\n", (int)strlen(text) - 2, text);

@@ -12,12 +12,12 @@
 #include "common/status_table.h"
 #include "faults/kinds.h"
 #include "faults/split.h"
+#include "narrator/reasons.h"
 #include "raft/vote_refusal.h"
 #include "rules/causes.h"
 #include "shm/event_text.h"
 #include "shm/notes.h"
 #include "shm/timers.h"
-#include "timeline/reasons.h"
 #include "view/fields.h"
 
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape)

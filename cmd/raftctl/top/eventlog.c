@@ -12,50 +12,12 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "base/text.h"
+#include "narrator/history.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 #include "shm/refusals.h"
 #include "top/frame.h"
 #include "view/view.h"
-
-bool top_event_is_routine(const struct raft_shm_event *event)
-{
-    if (event->data.change == RAFT_SHM_CHANGE_READY) {
-        return true;
-    }
-
-    if (event->type == RAFT_SHM_EVENT_ROLE) {
-        return event->role.to != RAFT_ROLE_LEADER;
-    }
-
-    if (event->type == RAFT_SHM_EVENT_PROCESS) { /* UP or DOWN follows. */
-        return event->process.state == RAFT_SHM_PROCESS_STARTING ||
-               event->process.state == RAFT_SHM_PROCESS_STOPPING;
-    }
-
-    if (event->type != RAFT_SHM_EVENT_TRACE) {
-        return event->type == RAFT_SHM_EVENT_SUBSTATE || event->type == RAFT_SHM_EVENT_LEADER;
-    }
-
-    static const uint64_t notable[] = {
-        RAFT_TRACE_TIMEOUT,          RAFT_TRACE_WON,
-        RAFT_TRACE_STEPPED_DOWN,     RAFT_TRACE_TRUNCATED,
-        RAFT_TRACE_TRANSFER_STARTED, RAFT_TRACE_TRANSFER_ABORTED,
-        RAFT_TRACE_SPACE_GONE,       RAFT_TRACE_SPACE_BACK,
-        RAFT_TRACE_SNAPSHOT_TAKEN,   RAFT_TRACE_SNAPSHOT_INSTALLED,
-        RAFT_TRACE_REPAIRING,        RAFT_TRACE_REPAIRED,
-        RAFT_TRACE_DISK_HANGS,       RAFT_TRACE_EARLY_ELECTION,
-        RAFT_TRACE_SNAPSHOT_OFFERED,
-    };
-
-    for (size_t i = 0; i < sizeof notable / sizeof notable[0]; i++) {
-        if (event->trace.code == notable[i]) {
-            return false;
-        }
-    }
-
-    return true;
-}
 
 /* Adds an id to a set or removes it; 0 marks a free slot. Returns whether it was in the set. */
 static bool update_set(raft_id *set, raft_id id, bool add)
@@ -332,7 +294,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
     }
 
     /* is_repetition() comes first, because it must see every event to keep its sets up to date. */
-    bool is_routine = is_repetition(log, event) || top_event_is_routine(event);
+    bool is_routine = is_repetition(log, event) || raft_narrator_is_routine(event);
     if (is_collapsed(event)) {
         add_collapsed(log, &line, text, event);
     } else if (event->type == RAFT_SHM_EVENT_SUBSTATE &&

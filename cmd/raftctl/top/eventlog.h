@@ -85,7 +85,4 @@ void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event
 /* Returns the time from which on the list is complete; 0 = no event was dropped. */
 uint64_t top_eventlog_since(const struct top_eventlog *log);
 
-/* Is this one of the many events that a report hides by default? */
-bool top_event_is_routine(const struct raft_shm_event *event);
-
 #endif

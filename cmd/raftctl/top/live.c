@@ -12,11 +12,12 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "common/followed_table.h"
+#include "shm/history.h"
 #include "spec/spec.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
 #include "top/replay/loader.h"
-#include "top/table.h"
 #include "top/tap.h"
 #include "top/timers.h"
 #include "view/checks.h"
@@ -26,7 +27,8 @@ enum { GAP_MS = 250 }; /* between two reads of a busy cluster */
 
 struct top_live {
     struct raft_paths paths;
-    struct top_table table;
+    struct followed_table table;
+    uint32_t bell; /* the table's counter of changes when it was read */
     /* Three queues of commands, which run at the same time. */
     struct top_actions *actions; /* all other commands */
     struct top_actions *clients; /* the key w, and put, get, .. in a frozen cluster */
@@ -83,7 +85,7 @@ static void follow_use(struct top_live *live, struct top_model *model)
         return;
     }
 
-    top_table_close(&live->table);
+    followed_table_close(&live->table);
     live->paths = paths;
     begin_run(live, model);
 
@@ -93,6 +95,52 @@ static void follow_use(struct top_live *live, struct top_model *model)
     live->loader = (struct top_loader){.has_looked = false};
     model->waiting[0] = '\0';
     top_model_switch(model, name);
+}
+
+/* Adds the commit index at the end of each half second since the last read. Without these, the
+ * graph would rise and fall with the times of the reads. */
+static void read_history(const struct raft_shm *shm, struct top_model *model)
+{
+    struct top_rates *rates = &model->rates;
+    struct raft_shm_commit_sample past[RAFT_SHM_HISTORY];
+    uint32_t count = raft_shm_history_read(shm, past);
+
+    for (uint32_t i = 0; i < count; i++) {
+        uint64_t ms = top_model_rates_ms(model, past[i].column * RAFT_SHM_HISTORY_MS * 1000000);
+        /* A new or a stale leader may have written too low an index. */
+        if (ms / TOP_RATES_MS >= rates->column && past[i].commit >= rates->commit &&
+            past[i].commit <= model->view.commit) {
+            top_rates_add(rates, ms, rates->commit); /* A gap before it has no commits. */
+            top_rates_add(rates, ms, past[i].commit);
+        }
+    }
+}
+
+/* Reads the nodes' records and the new events into the model. False: there is no table. */
+static bool read_table(struct top_live *live, struct top_model *model)
+{
+    struct followed_table *table = &live->table;
+    if (table->shm) {
+        /* Read the bell before the table, so that a change in between causes another read. */
+        live->bell = raft_shm_bell(table->shm);
+        if (table->archive == NULL) {
+            table->archive = raft_archive_open(&(struct raft_archive_source){
+                .data = table->paths->data, .shm = table->shm, .skips_routine = true});
+        }
+
+        top_source_read(table->shm, table->archive, model);
+        read_history(table->shm, model);
+    }
+
+    return table->shm != NULL;
+}
+
+/* Also true while an event has its number but is not written yet. */
+static bool has_table_changed(const struct top_live *live)
+{
+    const struct followed_table *table = &live->table;
+    return table->shm && (raft_shm_bell(table->shm) != live->bell || table->archive == NULL ||
+                          raft_archive_cursor(table->archive).next <= raft_shm_seq(table->shm));
 }
 
 static void read_checks(struct top_live *live, struct top_model *model)
@@ -134,7 +182,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 {
     struct top_live *live = context;
     follow_use(live, model);
-    top_table_check(&live->table);
+    followed_table_check(&live->table);
 
     /* A table that was not read yet belongs to a new run of the cluster. */
     if (live->table.shm != NULL && live->table.archive == NULL) {
@@ -152,10 +200,10 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
 
     live->read_ms = raft_clock_ms();
     live->is_draining = false;
-    if (!top_table_read(&live->table, model)) {
+    if (!read_table(live, model)) {
         char spec[PATH_MAX];
         raft_paths_spec(live->table.paths, spec, sizeof spec);
-        top_model_vanish(model, top_table_time(&live->table));
+        top_model_vanish(model, followed_table_time(&live->table));
         model->is_deleted = access(spec, F_OK) != 0;
         return;
     }
@@ -178,7 +226,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
         top_loader_read(&live->loader, live->table.shm, model);
     }
 
-    top_model_update(model, top_table_time(&live->table));
+    top_model_update(model, followed_table_time(&live->table));
 }
 
 static bool has_changed(void *context)
@@ -195,7 +243,7 @@ static bool has_changed(void *context)
     /* Each step is shown at once, and slow motion as smoothly as possible. */
     uint64_t gap_ms = live->is_frozen || live->is_slow ? 0 : GAP_MS;
     return raft_clock_ms() >= live->read_ms + gap_ms &&
-           (live->is_draining || top_table_has_changed(&live->table));
+           (live->is_draining || has_table_changed(live));
 }
 
 /* Is it the command of a client? A frozen cluster answers those only after a step or a thaw. */
@@ -337,7 +385,7 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
     opened->actions = top_actions_create(paths->name);
     opened->clients = top_actions_create(paths->name);
     opened->fetcher = top_fetcher_create(&opened->paths);
-    return top_table_open(&opened->table, &opened->paths, message, message_bytes);
+    return followed_table_open(&opened->table, &opened->paths, message, message_bytes);
 }
 
 const struct raft_paths *top_live_paths(const struct top_live *live)
@@ -347,7 +395,7 @@ const struct raft_paths *top_live_paths(const struct top_live *live)
 
 uint64_t top_live_time(const struct top_live *live)
 {
-    return top_table_time(&live->table);
+    return followed_table_time(&live->table);
 }
 
 void top_live_close(struct top_live **live)
@@ -363,7 +411,7 @@ void top_live_close(struct top_live **live)
     top_actions_destroy(&closed->load);
     top_fetcher_destroy(&closed->fetcher);
     top_tap_close(&closed->tap);
-    top_table_close(&closed->table);
+    followed_table_close(&closed->table);
     raft_view_checks_finish(&closed->checks);
     free(closed);
 }

@@ -58,17 +58,22 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
     return from < to ? raft_timeline_summarize(node, from, to).state : RAFT_TIMELINE_UNKNOWN;
 }
 
+static uint32_t choose_rune(const struct top_frame *frame, enum raft_timeline_state state)
+{
+    return frame->utf8 ? top_roles[state].rune : (uint32_t)raft_narrator_states[state].line;
+}
+
 /* Draws columns of one state. Returns true if they show its name. */
 static bool draw_stretch(enum raft_timeline_state state, int columns, struct top_pen *pen)
 {
     const struct top_role *role = &top_roles[state];
-    int after = columns - 1 - (int)strlen(role->name);
+    int after = columns - 1 - (int)strlen(raft_narrator_states[state].name);
     bool has_name = after > 0 && state != RAFT_TIMELINE_UNKNOWN; /* with its line on both sides */
     uint8_t style = state == RAFT_TIMELINE_FOLLOWER ? TOP_DIM : role->style;
-    uint32_t rune = pen->frame->utf8 ? role->rune : (uint32_t)role->ascii;
+    uint32_t rune = choose_rune(pen->frame, state);
 
     top_pen_rune(pen, style, rune);
-    top_pen_text(pen, style, has_name ? role->name : "");
+    top_pen_text(pen, style, has_name ? raft_narrator_states[state].name : "");
     top_pen_repeat(pen, style, rune, has_name ? after : columns - 1);
     return has_name;
 }
@@ -112,9 +117,8 @@ static void name_non_voter(const struct top_model *model, const struct raft_view
     }
 
     const char *name = top_words_role(node);
-    const struct top_role *role = &top_roles[RAFT_TIMELINE_FOLLOWER];
     pen.x = pen.end - columns;
-    top_pen_repeat(&pen, TOP_DIM, pen.frame->utf8 ? role->rune : (uint32_t)role->ascii, columns);
+    top_pen_repeat(&pen, TOP_DIM, choose_rune(pen.frame, RAFT_TIMELINE_FOLLOWER), columns);
 
     if (columns > (int)strlen(name) + 1) {
         pen.x = pen.end - (int)strlen(name) - 1;
@@ -134,7 +138,7 @@ static void draw_removed_leader(const struct top_model *model, raft_id id, uint6
         if (top_pane_role_at(model, id, (uint32_t)(pen.end - 1 - x), length) ==
             RAFT_TIMELINE_LEADER) {
             pen.x = x;
-            top_pen_rune(&pen, role->style, pen.frame->utf8 ? role->rune : (uint32_t)role->ascii);
+            top_pen_rune(&pen, role->style, choose_rune(pen.frame, RAFT_TIMELINE_LEADER));
             first = MIN(first, x);
             last = x;
         }
@@ -153,7 +157,7 @@ uint32_t top_pane_roles_legend(uint32_t states, struct top_pen *pen)
 {
     uint32_t left_out = 0;
     for (int state = RAFT_TIMELINE_LEADER; state > RAFT_TIMELINE_UNKNOWN; state--) {
-        const char *name = top_roles[state].name;
+        const char *name = raft_narrator_states[state].name;
         if (pen->x + (int)strlen(name) + LEGEND_EXTRA > pen->end) {
             left_out |= states & 1U << state;
         } else if ((states >> state & 1) != 0) {

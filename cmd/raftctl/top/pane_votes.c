@@ -2,13 +2,13 @@
  *
  * Draws the dashboard's pane that explains the election of one term. Its essentials are the result,
  * the grid of votes (vote_grid.h) and the facts behind the refusals. Spare rows say why each
- * candidate ran and how that ended. The reasons are those of the report (timeline/reasons.h).
+ * candidate ran and how that ended. The reasons are those of the report (narrator/reasons.h).
  */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "base/text.h"
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 #include "top/panes.h"
 #include "top/replay/pane.h"
 #include "top/vote_grid.h"
@@ -140,7 +140,7 @@ static void write_candidacy(const struct raft_candidacy *candidacy, struct top_f
         snprintf(text, sizeof text, "n%u campaigned because %s.", candidacy->id, why);
     }
 
-    const char *ending = raft_reasons_end(&candidacy->ending);
+    const char *ending = raft_ending_text(&candidacy->ending);
     if (ending[0] != '\0') {
         raft_text_join(text, sizeof text, " ", "End of n%u's %s: %s.", candidacy->id,
                        candidacy->is_elected ? "leadership" : "candidacy", ending);

@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 
 enum { CELL_BYTES = 48, VOTERS_MAX = 2 * RAFT_NODES_MAX };
 

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 #include "top/frame.h"
 #include "top/log_scale.h"
 #include "view/fields.h"

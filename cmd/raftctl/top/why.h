@@ -2,7 +2,7 @@
  *
  * Says what goes on in the cluster and why, and which key helps.
  *
- * The sentences are those of `status` (timeline/reasons.h) and of the web page (recording/scene.h,
+ * The sentences are those of `status` (narrator/reasons.h) and of the web page (recording/scene.h,
  * where a scene is the state of all nodes at one moment). Conflicts between logs are named
  * at any time. The progress of an entry is explained only in a frozen cluster.
  */

@@ -14,20 +14,20 @@
 #include "common/print.h"
 #include "faults/kinds.h"
 #include "gate/wording.h"
+#include "narrator/reasons.h"
 #include "shm/event_text.h"
-#include "timeline/reasons.h"
 #include "top/frame.h"
 
 const struct top_role top_roles[RAFT_TIMELINE_STATES_COUNT] = {
-    [RAFT_TIMELINE_UNKNOWN] = {"-", ' ', ' ', TOP_PLAIN},
-    [RAFT_TIMELINE_FOLLOWER] = {"follower", '.', U'·', TOP_PLAIN},
-    [RAFT_TIMELINE_INSTALLING] = {"gets snapshot", '>', U'»', TOP_MAGENTA},
-    [RAFT_TIMELINE_PAUSED] = {"paused", ':', U'░', TOP_MAGENTA},
-    [RAFT_TIMELINE_DOWN] = {"down", '_', U'─', TOP_RED},
-    [RAFT_TIMELINE_PRE_VOTE] = {"pre-vote", '~', '~', TOP_YELLOW},
-    [RAFT_TIMELINE_CANDIDATE] = {"candidate", '^', U'▲', TOP_YELLOW | TOP_BOLD},
-    [RAFT_TIMELINE_STALE] = {"stale leader", '-', U'═', TOP_YELLOW | TOP_BOLD},
-    [RAFT_TIMELINE_LEADER] = {"leader", '=', U'━', TOP_GREEN | TOP_BOLD},
+    [RAFT_TIMELINE_UNKNOWN] = {' ', TOP_PLAIN},
+    [RAFT_TIMELINE_FOLLOWER] = {U'·', TOP_PLAIN},
+    [RAFT_TIMELINE_INSTALLING] = {U'»', TOP_MAGENTA},
+    [RAFT_TIMELINE_PAUSED] = {U'░', TOP_MAGENTA},
+    [RAFT_TIMELINE_DOWN] = {U'─', TOP_RED},
+    [RAFT_TIMELINE_PRE_VOTE] = {'~', TOP_YELLOW},
+    [RAFT_TIMELINE_CANDIDATE] = {U'▲', TOP_YELLOW | TOP_BOLD},
+    [RAFT_TIMELINE_STALE] = {U'═', TOP_YELLOW | TOP_BOLD},
+    [RAFT_TIMELINE_LEADER] = {U'━', TOP_GREEN | TOP_BOLD},
 };
 
 const char *top_words_role(const struct raft_view_node *node)
@@ -44,7 +44,7 @@ const char *top_words_role(const struct raft_view_node *node)
         return raft_view_is_polled(node) ? "no vote" : "no member";
     }
 
-    return top_roles[state].name;
+    return raft_narrator_states[state].name;
 }
 
 const char *top_words_substate(const struct top_model *model, const struct raft_view_node *node)

@@ -5,13 +5,12 @@
 #ifndef RAFTCTL_TOP_WORDS_H
 #define RAFTCTL_TOP_WORDS_H
 
+#include "narrator/history.h"
 #include "top/model.h"
 
 /* How a state of timeline/timeline.h is shown. */
 struct top_role {
-    const char *name;
-    char ascii; /* draws its line in the pane of roles */
-    uint32_t rune;
+    uint32_t rune; /* draws its line in the pane of roles, if the terminal shows UTF-8 */
     uint8_t style;
 };
 

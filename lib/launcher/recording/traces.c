@@ -11,12 +11,12 @@
  */
 #include <sys/param.h>
 
+#include "narrator/reasons.h"
 #include "raft/config.h"
 #include "raft/effect.h"
 #include "recording/internal.h"
 #include "shm/event_fields.h"
 #include "shm/timers.h"
-#include "timeline/reasons.h"
 
 #define REFUSAL(reason) (1 + RAFT_VOTE_REASON_##reason) /* for fact->refusal, where 0 = yes */
 

@@ -7,30 +7,44 @@
 struct flow_selection {
     const struct raft_timeline_election *election;
     const struct raft_flows_source *source;
-    uint64_t reached; /* bit id % 64 = the new leader has sent an append to this node */
+    bool lacks_first_appends; /* the oldest appends that are left may be later ones */
+    bool is_over;             /* the winner has begun another campaign */
+    uint64_t reached;         /* bit id % 64 = the winner has sent an append to this node */
 };
+
+/* Notes a message from after the win. Returns whether it still belongs to the election. */
+static bool take_aftermath(struct flow_selection *selection, const struct raft_message *message)
+{
+    const struct raft_timeline_election *election = selection->election;
+    bool is_from_winner = message->from == election->leader;
+    selection->is_over |= is_from_winner && message->type == RAFT_MESSAGE_VOTE;
+    if (selection->is_over) {
+        return false;
+    }
+
+    if (message->type == RAFT_MESSAGE_VOTE_REPLY) {
+        return message->to == election->leader && message->term <= election->term;
+    }
+    if (message->type != RAFT_MESSAGE_APPEND || !is_from_winner || selection->lacks_first_appends) {
+        return false;
+    }
+
+    uint64_t to = UINT64_C(1) << message->to % 64;
+    bool is_first = (selection->reached & to) == 0;
+    selection->reached |= to;
+    return is_first;
+}
 
 static void select_flow(void *context, const struct raft_message_flow *flow)
 {
     struct flow_selection *selection = context;
     const struct raft_timeline_election *election = selection->election;
-    const struct raft_message *message = &flow->message;
-    uint64_t to = UINT64_C(1) << message->to % 64;
-
-    if (flow->sent + RAFT_ELECTION_SAME_STEP_NS < election->begin_real) {
+    if (flow->sent + RAFT_ELECTION_SAME_STEP_NS < election->begin) {
         return;
     }
 
-    bool is_before_win = election->won == 0 || flow->sent < election->won_real;
-    bool is_first_append = !is_before_win && message->type == RAFT_MESSAGE_APPEND &&
-                           message->from == election->leader && (selection->reached & to) == 0;
-    bool is_late_vote = message->type == RAFT_MESSAGE_VOTE_REPLY &&
-                        message->to == election->leader && message->term <= election->term;
-
-    if (is_first_append) {
-        selection->reached |= to;
-    }
-    if (is_before_win || is_first_append || is_late_vote) {
+    bool is_before_win = election->won == 0 || flow->sent < election->won;
+    if (is_before_win || take_aftermath(selection, &flow->message)) {
         selection->source->handler(selection->source->context, flow);
     }
 }
@@ -56,16 +70,14 @@ bool raft_election_flows_read(const struct raft_timeline_election *election,
         return true;
     }
 
-    /* The oldest appends that are left may not be the leader's first. */
-    struct flow_selection selection = {.election = election, .source = source};
-    if (is_overwritten(source->shm, election->leader, election->won_real)) {
-        selection.reached = UINT64_MAX;
-    }
-
+    struct flow_selection selection = {
+        .election = election,
+        .source = source,
+        .lacks_first_appends = is_overwritten(source->shm, election->leader, election->won)};
     const struct raft_flows_source all = {source->shm, source->view, select_flow, &selection};
     struct raft_flows flows = {.count = 0};
     raft_flows_read(&flows, &all, RAFT_FLOWS_PAST);
     raft_flows_free(&flows);
 
-    return !is_overwritten(source->shm, 0, election->begin_real);
+    return !is_overwritten(source->shm, 0, election->begin);
 }

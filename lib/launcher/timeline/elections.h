@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * The elections of a cluster, made from its events: who wanted to lead, how each node voted, and
- * how it ended. reasons.h puts it into words. A server that is only probed has no candidacies.
+ * how it ended. narrator/reasons.h puts it into words. A server that is only probed has no
+ * candidacies.
  *
  * A candidacy is one node in one term. It begins when no leader is heard or a leader hands over.
  * Usually the node first asks whether the others would vote for it (pre-vote, Raft thesis 9.6); its
@@ -54,6 +55,10 @@ struct raft_trigger {
     uint64_t next_ms; /* the time that `next` had left */
     raft_id leader;   /* the leader that handed over, or whose port was closed */
 };
+
+/* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
+ * then have answered all of its heartbeats. */
+enum { RAFT_REASONS_OWN_TIME = 64 };
 
 /* Why a candidacy or the time of a leader ended. */
 struct raft_ending {
@@ -160,6 +165,9 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
 /* Events are missing from this time on. */
 void raft_elections_gap(struct raft_elections *elections, uint64_t time);
 void raft_elections_free(struct raft_elections *elections); /* leaves it all 0 */
+
+/* Returns why a candidacy or the time of a leader ended: "killed by signal 9"; "" = it did not. */
+const char *raft_ending_text(const struct raft_ending *ending);
 
 /* Was the end itself seen? If not, `until` is only the time at which the node was next seen in
  * another state, or at which its role became unknown. */

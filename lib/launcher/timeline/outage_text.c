@@ -6,8 +6,8 @@
 #include <math.h>
 
 #include "base/text.h"
+#include "timeline/elections.h"
 #include "timeline/failovers.h"
-#include "timeline/reasons.h"
 
 enum { NAMES_TEXT = 80 };
 
@@ -144,7 +144,7 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
             .kind = RAFT_ENDING_STEPPED_DOWN,
             .reason = (enum raft_step_down_reason)(cause->deposal.step_down - 1)};
         raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u stepped down: %s", cause->leader,
-                         raft_reasons_end(&ending));
+                         raft_ending_text(&ending));
     } else {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "n%u %s", cause->leader, describe_loss(cause));
     }

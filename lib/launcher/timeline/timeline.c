@@ -173,12 +173,11 @@ static void update_election(struct raft_timeline *timeline, const struct raft_sh
         timeline->contested_real = event->real;
     }
     if (is_role && event->role.to == RAFT_ROLE_LEADER) {
-        timeline->won = (struct raft_timeline_election){.begin = timeline->contested,
-                                                        .won = time,
+        timeline->won = (struct raft_timeline_election){.begin = timeline->contested_real,
+                                                        .won = event->real,
+                                                        .took_ns = time - timeline->contested,
                                                         .leader = event->node,
-                                                        .term = event->role.term,
-                                                        .begin_real = timeline->contested_real,
-                                                        .won_real = event->real};
+                                                        .term = event->role.term};
         timeline->contested = 0;
     } else if (!has_node_in(timeline, RAFT_READING_PRE_VOTE) &&
                !has_node_in(timeline, RAFT_READING_CANDIDATE) &&
@@ -190,8 +189,7 @@ static void update_election(struct raft_timeline *timeline, const struct raft_sh
 struct raft_timeline_election raft_timeline_election(const struct raft_timeline *timeline)
 {
     bool goes_on = timeline->contested != 0 && !has_node_in(timeline, RAFT_READING_LEADER);
-    const struct raft_timeline_election open = {.begin = timeline->contested,
-                                                .begin_real = timeline->contested_real};
+    const struct raft_timeline_election open = {.begin = timeline->contested_real};
     return goes_on ? open : timeline->won;
 }
 

@@ -62,13 +62,13 @@ struct raft_timeline_node {
     struct raft_timeline_span *spans;
 };
 
+/* A change of leader. Its moments are the `real` of events, like those of the recorded messages. */
 struct raft_timeline_election {
-    uint64_t begin; /* of its first candidate; 0 = there is no election */
-    uint64_t won;   /* 0 = it goes on */
+    uint64_t begin;   /* of its first candidate; 0 = there is no election */
+    uint64_t won;     /* 0 = it goes on */
+    uint64_t took_ns; /* by the times of the timeline, which may leave out a freeze */
     raft_id leader;
     raft_term term;
-    uint64_t begin_real; /* the same two moments by the clock of the recorded messages */
-    uint64_t won_real;
 };
 
 struct raft_timeline {

@@ -75,10 +75,11 @@ END
   refute_output --partial follower
 }
 
-@test "trace --election shows the last election from what was recorded" {
+@test "trace --election shows the last election, or an earlier one, from what was recorded" {
   raftctl freeze # There is one election, and no other one follows.
   raftctl step --until leader --count 100000 > /dev/null
   old=$(leader)
+  old_term=$(raftctl status "$old" -o term)
   raftctl kill "$old"
   raftctl step --until leader --count 100000 > /dev/null
   new=$(leader)
@@ -92,6 +93,12 @@ END
   assert_output --regexp '^[0-9]+ messages drawn in '
   refute grep -q 'class="label">leader<' "$RAFTCTL_HOME/diagram.svg" # at the beginning
   grep -q '>leader, term ' "$RAFTCTL_HOME/diagram.svg"
+  run -0 raftctl trace --election --term "$old_term"
+  assert_line --regexp "n[1-3]>$old .* vote_reply .*term $old_term, granted"
+  refute_line --regexp "term $((old_term + 1))"
+  run -1 raftctl trace --election --term 99
+  assert_output --partial "no election of term 99"
+  run -2 raftctl trace --term 1
   run -2 raftctl trace --election --for 1s
   assert_output --partial "--for cannot be used with --election"
 }

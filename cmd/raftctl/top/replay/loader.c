@@ -49,7 +49,7 @@ static bool read_script(const struct raft_shm *shm, struct top_model *model)
 void top_loader_read(struct top_loader *loader, const struct raft_shm *shm, struct top_model *model)
 {
     struct top_replay *replay = &model->replay;
-    uint64_t won = model->timeline.won.won_real;
+    uint64_t won = model->timeline.won.won;
     if (won != loader->won) {
         *loader = (struct top_loader){.must_play = loader->has_looked,
                                       .won = won,

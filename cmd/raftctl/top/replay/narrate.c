@@ -153,7 +153,7 @@ static void tell_loss(struct story *story, const struct raft_elected *former, st
         RESULT("The leader is lost: it is cut off from the majority.");
         actor->role = CUT_OFF;
     } else if (former->ending.kind != RAFT_ENDING_NONE) {
-        RESULT("The leader is lost: %s.", raft_reasons_end(&former->ending));
+        RESULT("The leader is lost: %s.", raft_ending_text(&former->ending));
         actor->role = FOLLOWER;
     }
 }

@@ -124,7 +124,7 @@ static const struct raft_candidacy *find_owner(const struct top_script_record *r
 
     const struct raft_candidacy *candidacy =
         find_candidacy(record->elections, is_request ? message->from : message->to, term);
-    if (candidacy == NULL || !is_pre || candidacy->attempt_real > record->timeline->won.won_real) {
+    if (candidacy == NULL || !is_pre || candidacy->attempt_real > record->timeline->won.won) {
         return candidacy;
     }
 
@@ -351,7 +351,7 @@ static void measure(struct top_script *script, const struct raft_timeline *timel
     const struct raft_failover *last =
         failovers->count > 0 ? &failovers->list[failovers->count - 1] : NULL;
 
-    script->duration_us = (timeline->won.won - timeline->won.begin) / NS_PER_US;
+    script->duration_us = timeline->won.took_ns / NS_PER_US;
     if (last != NULL && last->new_leader.term == script->term &&
         last->timing != RAFT_FAILOVER_UNTIMED) {
         script->is_failover = true;

@@ -17,8 +17,8 @@
 #ifndef RAFTCTL_TOP_SCRIPT_H
 #define RAFTCTL_TOP_SCRIPT_H
 
+#include "narrator/reasons.h"
 #include "timeline/election_flows.h"
-#include "timeline/reasons.h"
 #include "top/replay/ring.h"
 
 enum top_script_kind { TOP_SCRIPT_REQUEST, TOP_SCRIPT_YES, TOP_SCRIPT_NO, TOP_SCRIPT_APPEND };

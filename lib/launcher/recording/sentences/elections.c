@@ -8,9 +8,9 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "narrator/reasons.h"
 #include "raft/effect.h"
 #include "recording/sentences/describe.h"
-#include "timeline/reasons.h"
 
 /* An answer's `refusal` is 0 for a yes, else 1 + the reason. */
 static bool is_refused_for(const struct raft_fact *fact, enum raft_vote_reason reason)

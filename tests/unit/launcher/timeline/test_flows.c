@@ -251,7 +251,7 @@ static struct raft_timeline_election become(raft_id id, enum raft_role role, raf
                                             uint64_t time)
 {
     const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_ROLE, .node = id, .role.to = role, .role.term = term};
+        .type = RAFT_SHM_EVENT_ROLE, .real = time, .node = id, .role.to = role, .role.term = term};
     raft_timeline_event(&timeline, &event, time);
     return raft_timeline_election(&timeline);
 }

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
+#include "narrator/reasons.h"
 #include "raft/persist.h"
 #include "shm/layout.h"
-#include "timeline/reasons.h"
 #include "unit/view_fixture.h"
 
 #define MS UINT64_C(1000000) /* in nanoseconds */

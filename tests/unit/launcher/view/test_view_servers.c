@@ -14,8 +14,8 @@
 #include <cmocka.h>
 
 #include "base/text.h"
+#include "narrator/reasons.h"
 #include "shm/notes.h"
-#include "timeline/reasons.h"
 #include "unit/files_fixture.h"
 #include "unit/launcher/view/condition_fixture.h"
 #include "view/contact.h"

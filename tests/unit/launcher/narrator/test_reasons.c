@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
+#include "narrator/reasons.h"
 #include "raft/config.h"
 #include "shm/refusals.h"
 #include "shm/timers.h"
-#include "timeline/reasons.h"
 #include "unit/view_fixture.h"
 
 enum { MS = 1000 };

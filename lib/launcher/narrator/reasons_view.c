@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "narrator/reasons.h"
 #include "raft/config.h"
-#include "timeline/reasons.h"
 #include "view/round_trip.h"
 
 /* Each one writes the reason, or returns false if it does not apply. */

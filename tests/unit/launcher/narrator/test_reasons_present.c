@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 
 enum { NOW = 10000000 };
 
@@ -281,7 +281,7 @@ static void each_reason_to_step_down_has_its_words(void **state)
     for (uint32_t i = 0; i < sizeof words / sizeof words[0]; i++) {
         const struct raft_ending ending = {.kind = RAFT_ENDING_STEPPED_DOWN,
                                            .reason = (enum raft_step_down_reason)i};
-        assert_non_null(strstr(raft_reasons_end(&ending), words[i]));
+        assert_non_null(strstr(raft_ending_text(&ending), words[i]));
         assert_non_null(strstr(raft_reasons_step_down(1 + i), words[i]));
     }
     assert_string_equal(raft_reasons_step_down(0), "");

@@ -4,7 +4,7 @@
  * functions in turn; most of them look at the newest election. SAY appends to the first sentence of
  * the reason, MORE to the second.
  */
-#include "timeline/reasons.h"
+#include "narrator/reasons.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,16 +5,12 @@
  *
  * The sentences are written for a reader who knows only the Raft paper.
  */
-#ifndef RAFT_TIMELINE_REASONS_H
-#define RAFT_TIMELINE_REASONS_H
+#ifndef RAFT_NARRATOR_REASONS_H
+#define RAFT_NARRATOR_REASONS_H
 
 #include "timeline/elections.h"
 
 enum { RAFT_REASONS_TEXT = 256 };
-
-/* Replaces RAFT_STEP_DOWN_QUORUM if the leader was stopped or its clock has jumped. The others may
- * then have answered all of its heartbeats. */
-enum { RAFT_REASONS_OWN_TIME = 64 };
 
 enum raft_reason_kind {
     RAFT_REASON_NONE,
@@ -85,9 +81,6 @@ void raft_reasons_refusal(const struct raft_elections *elections,
 /* Writes why a term got no leader, with the reasons of the voters who refused. */
 void raft_reasons_round(const struct raft_elections *elections, const struct raft_round *round,
                         char *text, size_t bytes);
-
-/* Returns why a candidacy or the time of a leader ended: "killed by signal 9"; "" = it did not. */
-const char *raft_reasons_end(const struct raft_ending *ending);
 
 /* Writes what had become of the last leader before a candidacy. */
 void raft_reasons_former(const struct raft_candidacy *candidacy, char *text, size_t bytes);
