@@ -73,7 +73,7 @@ void raft_failovers_add(struct raft_failovers *failovers)
 
 const struct raft_failover *raft_failovers_present(const struct raft_failovers *failovers)
 {
-    if (failovers->count == 0 || failovers->succession.is_out) {
+    if (failovers->count == 0 || raft_succession_is_stopped(&failovers->succession)) {
         return NULL;
     }
     return &failovers->list[failovers->count - 1];

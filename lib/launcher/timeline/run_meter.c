@@ -178,7 +178,8 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
     struct raft_run_figures figures = {
         .outage = measure_outage(meter, view, &list),
         .failovers = count_failovers(meter),
-        .awaits_successor = succession->is_out && !succession->is_transferring &&
+        .awaits_successor = raft_succession_is_stopped(succession) &&
+                            !succession->is_transferring &&
                             succession->interruption.cause != RAFT_FAILOVER_UNKNOWN,
         .is_growing = succession->is_out || meter->first_served == 0 ||
                       raft_outage_find_present(&list) != NULL};

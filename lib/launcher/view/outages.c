@@ -200,6 +200,11 @@ static bool make_part(const struct raft_outages *outages, const struct raft_fail
         return false;
     }
 
+    /* If writes wait meanwhile, the leader reports a stall. */
+    if (interruption->is_unproven) {
+        return false;
+    }
+
     *part = (struct raft_outage){
         .cause = {.leader = outages->leader.id,
                   .loss = interruption->cause,
@@ -443,7 +448,7 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
 
     /* The leader takes writes if it works, is ready and is not stalled. If it commits before that,
      * the start of the run is over all the same. */
-    if (!succession->is_out && outages->is_ready && !outages->is_stalled) {
+    if (!raft_succession_is_stopped(succession) && outages->is_ready && !outages->is_stalled) {
         note_service(outages, succession->is_new ? succession->elected : now, has_committed);
     } else if (has_committed && !outages->has_served) {
         outages->has_served = true;

@@ -12,7 +12,8 @@
  * is then joined with them. In the same way, an outage that a repair has ended is extended when the
  * leader reports that an entry was still waiting at that time.
  *
- * The start of a run, a transfer that succeeds in time, and the end of a run are no outages.
+ * The start and the end of a run, a transfer that succeeds in time, and a campaign that leaves the
+ * leader's term alone are no outages.
  * Durations are in waking time (reading.h), so neither a freeze nor a suspend adds anything.
  */
 #ifndef RAFT_VIEW_OUTAGES_H

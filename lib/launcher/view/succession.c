@@ -89,24 +89,35 @@ static bool is_new_leader(const struct raft_succession *succession,
            succession->has_left;
 }
 
-static bool supports(const struct raft_succession *succession, const struct step *step,
-                     const struct raft_reading_node *node)
+/* Returns whether the leader would propose an entry, or another node would accept it. */
+static bool may_support(const struct raft_succession *succession, const struct step *step,
+                        const struct raft_reading_node *node)
 {
     const struct raft_reading_state *state = &node->state;
     const struct raft_leadership *leader = &succession->leader;
     if (node == step->leader) {
-        return raft_reading_leads(state) && !is_new_leader(succession, node) && !state->is_frozen &&
+        bool has_role = state->role == RAFT_READING_LEADER && !state->is_replaced;
+        return has_role && can_answer(state) && !is_new_leader(succession, node) &&
                !succession->is_transferring && state->process != RAFT_SHM_PROCESS_STOPPING;
     }
 
-    /* Some programs do not show that they follow after a lost election. */
-    bool has_lost = succession->voters[node - step->reading->nodes].has_lost;
-    bool wants_to_lead = raft_reading_is_candidate(state) || state->role == RAFT_READING_LEADER;
-    bool has_left =
-        (wants_to_lead && !has_lost) || (leader->term != 0 && state->term > leader->term);
+    bool has_higher_term = leader->term != 0 && state->term > leader->term;
     bool is_starting = state->process == RAFT_SHM_PROCESS_STARTING || state->is_silent;
-    return can_answer(state) && !is_starting && !has_left &&
+    return can_answer(state) && !is_starting && !has_higher_term &&
            !raft_cuts_separate(&step->reading->cuts, leader->id, node->id);
+}
+
+static bool has_fitting_role(const struct raft_succession_voter *voter, const struct step *step,
+                             const struct raft_reading_node *node)
+{
+    const struct raft_reading_state *state = &node->state;
+    if (node == step->leader) {
+        return raft_reading_leads(state);
+    }
+
+    /* Some programs do not show that they follow after a lost election. */
+    bool wants_to_lead = raft_reading_is_candidate(state) || state->role == RAFT_READING_LEADER;
+    return !wants_to_lead || voter->has_lost;
 }
 
 /* Notes when a voter has stopped to support the leader. If a fault was the cause, the voter tells
@@ -122,7 +133,8 @@ static void update_voter(struct raft_succession *succession, const struct step *
         voter->has_lost = false;
     }
 
-    voter->supports = supports(succession, step, node);
+    voter->may_support = may_support(succession, step, node);
+    voter->supports = voter->may_support && has_fitting_role(voter, step, node);
     if (voter->supports) {
         voter->has_contact = false;
     } else if (ago_us != 0 && !voter->has_contact) {
@@ -153,6 +165,24 @@ static bool has_worked_since(const struct raft_succession *succession, const str
         const struct raft_reading_node *node = &step->reading->nodes[i];
         const struct raft_succession_voter *voter = &succession->voters[i];
         if (voter->supports || voter->until.cluster_us >= since) {
+            raft_reach_enable(&reach, node->id);
+        } else if (node == step->leader) {
+            return false;
+        }
+    }
+
+    return !knows_voters || raft_reach_has_majority(&reach, step->leader->id);
+}
+
+/* Would the leader have a majority if no voter campaigned? */
+static bool may_work(const struct raft_succession *succession, const struct step *step)
+{
+    struct raft_reach reach;
+    bool knows_voters = raft_reading_reach(step->reading, step->leader, &reach);
+
+    for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &step->reading->nodes[i];
+        if (succession->voters[i].may_support) {
             raft_reach_enable(&reach, node->id);
         } else if (node == step->leader) {
             return false;
@@ -264,8 +294,20 @@ static void begin_interruption(struct raft_succession *succession, const struct 
     succession->interruption = (struct raft_failover){
         .cause = cause,
         .timing = cause != RAFT_FAILOVER_UNKNOWN ? RAFT_FAILOVER_EXACT : RAFT_FAILOVER_APPROXIMATE,
+        .is_unproven = raft_reading_leads(&step->leader->state) && may_work(succession, step),
         .begin = keep_in_term(succession, date_act(succession, step, cause))};
     succession->starting_us = 0;
+}
+
+/* The leader is now known to be stopped. An act is a better beginning than the campaigns before it,
+ * but a suspend precedes them. */
+static void prove_interruption(struct raft_succession *succession, const struct step *step)
+{
+    enum raft_failover_cause cause = find_act(succession, step);
+    if (cause != RAFT_FAILOVER_UNKNOWN && cause != RAFT_FAILOVER_SUSPEND) {
+        begin_interruption(succession, step);
+    }
+    succession->interruption.is_unproven = false;
 }
 
 /* Has a majority heard the leader between a repair and the next interruption? */
@@ -342,6 +384,10 @@ static void end_interruption(struct raft_succession *succession,
 
     if (raft_shm_is_own_act(step->event) && step->event->node != succession->leader.id) {
         succession->repairs_count = 0;
+        return;
+    }
+
+    if (succession->interruption.is_unproven) {
         return;
     }
 
@@ -584,6 +630,8 @@ static void watch_leader(struct raft_succession *succession, const struct step *
         end_interruption(succession, &before, step);
     } else if (!works && !succession->is_out) {
         begin_interruption(succession, step);
+    } else if (!works && succession->interruption.is_unproven && !may_work(succession, step)) {
+        prove_interruption(succession, step);
     }
     succession->is_out = !works;
 
@@ -656,6 +704,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         failover.cause = RAFT_FAILOVER_TRANSFER; /* A server does not report that it hands over. */
     }
 
+    failover.is_unproven = false;
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
     failover.end = end;

@@ -10,6 +10,10 @@
  * It ends with an election, which makes it a failover, or when the same leader works again. But a
  * leader that is replaced after a repair, before a majority has heard it, has not worked again.
  *
+ * A voter that campaigns without a higher term, as for pre-votes, still accepts the leader's
+ * entries. An interruption that only such voters cause is "unproven". It dates an election that
+ * follows, but is no evidence that the leader cannot commit.
+ *
  * outages.h adds what this does not see: whether a working leader commits.
  *
  * Durations are in cluster time, like the election timeout, so a freeze does not count. Neither
@@ -69,6 +73,7 @@ struct raft_deposal {
 struct raft_failover {
     enum raft_failover_cause cause;
     enum raft_failover_timing timing;
+    bool is_unproven; /* an interruption, while only campaigns keep the leader from a majority */
     struct raft_leadership old_leader;
     struct raft_leadership new_leader;
     struct raft_instant begin;
@@ -115,6 +120,7 @@ struct raft_succession {
     uint64_t starting_us;        /* it will count once the nodes are seen to have started */
     struct raft_succession_voter {
         bool supports;
+        bool may_support; /* it does, or would if it did not campaign */
         bool has_lost;    /* it has lost to the leader, and has shown no other state since */
         bool has_contact; /* `until` is a fact that the node has reported */
         struct raft_instant until; /* when it last supported the leader */
@@ -133,6 +139,12 @@ struct raft_succession {
  * a failover, which is then in `last`. */
 bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
                            const struct raft_shm_event *event, uint64_t ns);
+
+/* Returns whether the leader is known to be unable to commit. */
+static inline bool raft_succession_is_stopped(const struct raft_succession *succession)
+{
+    return succession->is_out && !succession->interruption.is_unproven;
+}
 
 /* Returns the present interruption up to `now`. Call it while is_out. */
 struct raft_failover raft_succession_interruption(const struct raft_succession *succession,

@@ -303,6 +303,56 @@ static void isolated_followers_are_named_instead_of_the_leader(void **state)
     expect_list("[300 ms: no majority: n2 and n3 were cut off; n1 leads again]");
 }
 
+static void ask_for_pre_votes(uint64_t ms, raft_id id)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_ROLE,
+                                    .node = id,
+                                    .role = {.to = RAFT_ROLE_CANDIDATE, .term = term},
+                                    .data.heard_ago_us = 50000});
+}
+
+static void a_refused_pre_vote_is_no_outage(void **state)
+{
+    (void)state;
+    process(100, 3, RAFT_SHM_PROCESS_DOWN);
+    ask_for_pre_votes(1000, 2);
+    view.now += 20000;
+    expect_list("");
+    follow(1050, 2);
+
+    /* The leader loses its spare voter during the campaign. */
+    process(2000, 3, RAFT_SHM_PROCESS_UP);
+    ask_for_pre_votes(3000, 2);
+    process(3010, 3, RAFT_SHM_PROCESS_PAUSED);
+    follow(3050, 2);
+    expect_list("");
+
+    /* Only the leader's report shows that writes have waited. */
+    ask_for_pre_votes(5000, 2);
+    stall(6200, 1, RAFT_SHM_STALL_UNSTORED);
+    commit(6500, 1, RAFT_SHM_CHANGE_UNSTALLED);
+    follow(6600, 2);
+    expect_list("[1300 ms: writes waited: no acknowledgement from n2 and n3]");
+}
+
+static void pre_votes_date_an_outage_only_if_no_fault_follows_them(void **state)
+{
+    (void)state;
+    ask_for_pre_votes(1000, 2);
+    ask_for_pre_votes(1000, 3);
+    process(1200, 1, RAFT_SHM_PROCESS_DOWN);
+    elect(1300, 2);
+    commit(1310, 2, RAFT_SHM_CHANGE_READY);
+    follow(1320, 3);
+
+    ask_for_pre_votes(5000, 3);
+    process(5001, 1, RAFT_SHM_PROCESS_STARTING);
+    elect(5100, 3);
+    follow(5101, 2);
+    commit(5110, 3, RAFT_SHM_CHANGE_READY);
+    expect_list("[110 ms: n1 was killed; n2 commits][160 ms: n2 lost its leadership; n3 commits]");
+}
+
 static void only_a_transfer_that_fails_is_an_outage(void **state)
 {
     (void)state;
@@ -656,6 +706,8 @@ int main(void)
         TEST(futile_elections_cause_no_search_for_a_majority),
         TEST(isolated_followers_are_named_instead_of_the_leader),
         TEST(a_slow_callback_is_the_cause_unless_a_fault_is),
+        TEST(a_refused_pre_vote_is_no_outage),
+        TEST(pre_votes_date_an_outage_only_if_no_fault_follows_them),
         TEST(only_a_transfer_that_fails_is_an_outage),
         TEST(a_handover_that_only_the_successor_reports_is_no_failover),
         TEST(a_suspend_lengthens_no_outage),
