@@ -380,7 +380,7 @@ static void note_end_of_run(struct raft_outages *outages, const struct raft_shm_
     }
 }
 
-/* Ends the present outage, if there is one, without a leader that takes writes. */
+/* Ends the present outage, if there is one, although no leader takes new writes. */
 static void break_off(struct raft_outages *outages, const struct raft_succession *succession,
                       const struct raft_reading *reading, enum raft_outage_ending ending)
 {
@@ -390,7 +390,8 @@ static void break_off(struct raft_outages *outages, const struct raft_succession
     }
 
     if (outages->is_open) {
-        close_outage(outages, outages->last, ending, 0);
+        close_outage(outages, outages->last, ending,
+                     ending == RAFT_OUTAGE_COMMIT ? outages->leader.id : 0);
     }
 }
 
@@ -446,11 +447,12 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
         has_committed = take_report(outages, reading, event, now);
     }
 
-    /* The leader takes writes if it works, is ready and is not stalled. If it commits before that,
-     * the start of the run is over all the same. */
+    /* The leader takes writes if it works, is ready and is not stalled. If it commits all the same,
+     * as during a handover, clients get answers, so no outage spans this moment. */
     if (!raft_succession_is_stopped(succession) && outages->is_ready && !outages->is_stalled) {
         note_service(outages, succession->is_new ? succession->elected : now, has_committed);
-    } else if (has_committed && !outages->has_served) {
+    } else if (has_committed) {
+        break_off(outages, succession, reading, RAFT_OUTAGE_COMMIT);
         outages->has_served = true;
         outages->served = now;
     }

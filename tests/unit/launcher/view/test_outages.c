@@ -375,6 +375,17 @@ static void only_a_transfer_that_fails_is_an_outage(void **state)
     expect_list("[500 ms: n3 began a transfer; n3 leads again]");
 }
 
+static void a_commit_during_a_handover_ends_an_outage(void **state)
+{
+    (void)state;
+    stall(1100, 1, RAFT_SHM_STALL_UNSTORED);
+    trace(1200, 1, RAFT_TRACE_TRANSFER_STARTED, 2);
+    commit(1300, 1, RAFT_SHM_CHANGE_UNSTALLED);
+    elect(1310, 2);
+    commit(1320, 2, RAFT_SHM_CHANGE_READY);
+    expect_list("[1200 ms: writes waited: no acknowledgement from n2 and n3]");
+}
+
 static void a_handover_that_only_the_successor_reports_is_no_failover(void **state)
 {
     (void)state;
@@ -709,6 +720,7 @@ int main(void)
         TEST(a_refused_pre_vote_is_no_outage),
         TEST(pre_votes_date_an_outage_only_if_no_fault_follows_them),
         TEST(only_a_transfer_that_fails_is_an_outage),
+        TEST(a_commit_during_a_handover_ends_an_outage),
         TEST(a_handover_that_only_the_successor_reports_is_no_failover),
         TEST(a_suspend_lengthens_no_outage),
         TEST(a_suspend_blames_no_node_and_enters_no_median),

@@ -331,6 +331,7 @@ static inline void tf_trouble(void)
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_COMMAND}, 9, "partition cut n4-n3,n5");
     tf_cut(3, 4, 1);
     tf_cut(4, 5, 2);
+    tf_model.timeline.reading.cuts = (struct raft_cuts){{3, 4, 5}, {2, 5, 2}};
     tf_lose_leader(4);
     tf_event((struct raft_shm_event){.type = RAFT_SHM_EVENT_TRACE,
                                      .node = 4,
