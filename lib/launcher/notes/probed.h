@@ -12,7 +12,7 @@
 
 enum {
     RAFT_NOTE_PROBES_MAX = 6,
-    RAFT_NOTE_RULES_MAX = 12,
+    RAFT_NOTE_RULES_MAX = 14,
     RAFT_NOTE_PORTS_MAX = 16,
     RAFT_NOTE_VALUE_BYTES = 400 /* JSON turns a byte that is not UTF-8 into three. */
 };

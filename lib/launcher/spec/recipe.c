@@ -31,7 +31,8 @@
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
-enum { IN_LIST = 32, IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER | IN_LIST };
+enum { IN_LIST = 32, IN_MEMBER = 64 };
+enum { IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER | IN_LIST | IN_MEMBER };
 
 static bool is_not_empty(const char *text)
 {
@@ -219,6 +220,8 @@ static void check_request_words(struct raft_fields *fields, const struct raft_tr
         place |= RAFT_RECIPE_IN_CLIENT;
     } else if (form == IN_TRANSFER) {
         place |= RAFT_RECIPE_IN_TRANSFER;
+    } else if (form == IN_MEMBER) {
+        place |= RAFT_RECIPE_IN_MEMBER;
     }
 
     bool is_target = strcmp(item->text, step->target) == 0;
@@ -279,6 +282,14 @@ static void check_new_group(struct raft_fields *fields, const struct raft_tree *
     }
 }
 
+static void check_learners(struct raft_fields *fields, const struct raft_tree *map)
+{
+    const struct raft_tree *rule = raft_tree_find(map, "learners");
+    if (rule != NULL && raft_tree_find(map, "voters") == NULL) {
+        raft_fields_complain(fields, rule, "this rule requires a voters rule in the same probe");
+    }
+}
+
 /* A path yields digits, whose character codes would be shown as a wrong number. */
 static void check_numbers(struct raft_fields *fields, const struct raft_tree *map,
                           const struct raft_recipe_step *step)
@@ -332,6 +343,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
     check_session(fields, map, step);
     check_digest(fields, map, step);
     check_new_group(fields, map, step);
+    check_learners(fields, map);
     check_numbers(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
@@ -415,6 +427,26 @@ static void take_transfer(struct raft_fields *fields, const struct raft_tree *va
 {
     struct raft_recipe *recipe = fields->into;
     read_step(fields, value, &recipe->transfer, IN_TRANSFER, "ok");
+}
+
+const char *raft_recipe_member_step_name(enum raft_recipe_member_step step)
+{
+#define X(name, text, purpose) text,
+    static const char *const names[] = { RAFT_RECIPE_MEMBER_STEPS(X) };
+#undef X
+    return names[step];
+}
+
+static void take_member_step(struct raft_fields *fields, const struct raft_tree *value)
+{
+    struct raft_recipe *recipe = fields->into;
+    enum raft_recipe_member_step step = 0;
+    while (strcmp(value->key, raft_recipe_member_step_name(step)) != 0) {
+        step++;
+    }
+
+    read_step(fields, value, &recipe->members[step], IN_MEMBER,
+              step == RAFT_RECIPE_LOOKUP ? "value" : "ok");
 }
 
 /* Reads `keep` of the newest step of `setup`. A name becomes the name of a file. */
@@ -606,6 +638,7 @@ static const struct raft_fields_shape request_shape = ONE_STEP("request", IN_CLI
 static const struct raft_fields_shape list_shape = ONE_STEP("list", IN_LIST);
 static const struct raft_fields_shape snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
 static const struct raft_fields_shape transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
+static const struct raft_fields_shape member_shape = ONE_STEP("member", IN_MEMBER);
 static const struct raft_fields_shape tls_shape = {RAFT_TYPE_MAP, 0, "tls", ROWS(tls_rows),
                                                    .form = IN_FILE};
 static const struct raft_fields_shape ports_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
@@ -657,6 +690,16 @@ static const struct raft_fields_row rows[] = {
      .about = "The step that makes a server take a snapshot."},
     {"transfer", .take = take_transfer, .shape = &transfer_shape,
      .about = "The step that makes the leader transfer its leadership."},
+#define X(name, text, purpose)                                                                     \
+    {text, .take = take_member_step, .shape = &member_shape, .about = purpose},
+    RAFT_RECIPE_MEMBER_STEPS(X)
+#undef X
+        {"auto_join", RAFT_FIELD_BOOL, RECIPE(auto_join),
+         .about = "Set to true if a new server joins by itself, without an add step."},
+    {"add_args", TEXT((raft_recipe, add_args)), .wanted = "a string of 1 to 1023 bytes" QUOTES,
+     .about = "Further arguments for the nodes that member add creates."},
+    {"removed", TEXT((raft_recipe, removed)), .wanted = "a regular expression of 1 to 255 bytes",
+     .about = "Matches the last output of a server that was removed and can never return."},
     {"setup", .take = take_sequence, .shape = &sequence_shape,
      .about = "The steps that run once per cluster, when all nodes are up."},
     {"after_start", .take = take_sequence, .shape = &sequence_shape,
@@ -679,18 +722,13 @@ static const struct raft_fields_row rows[] = {
 };
 const struct raft_fields_rows raft_recipe_fields = {rows, sizeof rows / sizeof rows[0]};
 
-/* The rules `applied` and `digest` describe the state machine, and all others Raft itself. */
+/* The other rules describe the state machine or the members, which the traffic does not show. */
 static bool probes_raft_state(const struct raft_recipe *recipe)
 {
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        for (enum raft_recipe_rule rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
-            bool is_of_raft = rule != RAFT_RECIPE_APPLIED && rule != RAFT_RECIPE_DIGEST;
-            if (is_of_raft && recipe->probes[i].rules[rule][0] != 0) {
-                return true;
-            }
-        }
-    }
-    return false;
+    return raft_recipe_has_rule(recipe, RAFT_RECIPE_ROLE) ||
+           raft_recipe_has_rule(recipe, RAFT_RECIPE_TERM) ||
+           raft_recipe_has_rule(recipe, RAFT_RECIPE_LEADER) ||
+           raft_recipe_has_rule(recipe, RAFT_RECIPE_COMMIT);
 }
 
 enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
@@ -720,6 +758,11 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
         raft_recipe_check_value(&fields, raft_tree_find(root, "helper"), RAFT_RECIPE_IN_NODE);
     }
 
+    if (!fields.failed && recipe->add_args[0] != 0) {
+        check_command(&fields, raft_tree_find(root, "add_args"));
+        raft_recipe_check_value(&fields, raft_tree_find(root, "add_args"), RAFT_RECIPE_IN_NODE);
+    }
+
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
     recipe->taps_traffic =
         recipe->wire == RAFT_RECIPE_AUTO && raft_spec_runs_program(spec) && !spec->is_embedded;
@@ -738,24 +781,30 @@ const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe 
     return strcmp(name, "transfer") == 0 ? &recipe->transfer : NULL;
 }
 
-bool raft_recipe_has_new_group(const struct raft_recipe *recipe)
+bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule)
 {
     for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[RAFT_RECIPE_NEW_GROUP][0] != 0) {
+        if (recipe->probes[i].rules[rule][0] != 0) {
             return true;
         }
     }
     return false;
 }
 
+bool raft_recipe_has_new_group(const struct raft_recipe *recipe)
+{
+    return raft_recipe_has_rule(recipe, RAFT_RECIPE_NEW_GROUP);
+}
+
 bool raft_recipe_has_digest(const struct raft_recipe *recipe)
 {
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[RAFT_RECIPE_DIGEST][0] != 0) {
-            return true;
-        }
-    }
-    return false;
+    return raft_recipe_has_rule(recipe, RAFT_RECIPE_DIGEST);
+}
+
+bool raft_recipe_changes_members(const struct raft_recipe *recipe)
+{
+    return recipe->auto_join || recipe->members[RAFT_RECIPE_ADD].source != RAFT_RECIPE_NONE ||
+           recipe->members[RAFT_RECIPE_REMOVE].source != RAFT_RECIPE_NONE;
 }
 
 bool raft_recipe_is_etcd(const struct raft_spec *spec)
@@ -794,13 +843,9 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         if (recipe->has_rest) {
             abilities |= RAFT_CAN_ASK_LEADER;
         }
-        if (recipe->has_rest || recipe->is_etcd) {
+        if (recipe->has_rest || recipe->is_etcd ||
+            raft_recipe_has_rule(recipe, RAFT_RECIPE_VOTERS)) {
             abilities |= RAFT_CAN_SHOW_VOTERS;
-        }
-        for (uint32_t i = 0; i < recipe->probes_count; i++) {
-            if (recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0) {
-                abilities |= RAFT_CAN_SHOW_VOTERS;
-            }
         }
     }
 

@@ -57,6 +57,7 @@ enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
     X(APPLIED, "applied", "finds the applied index.")                                              \
     X(DIGEST, "digest", "finds a hash of the state at the applied index of this response.")        \
     X(VOTERS, "voters", "finds the voters' names, in the form that leader has.")                   \
+    X(LEARNERS, "learners", "finds the names of the members without a vote.")                      \
     X(CLUSTER, "cluster", "finds a value that only the nodes of this cluster share.")              \
     X(NEW_GROUP, "new_group", "matches the line with which the server creates its Raft group.")    \
     X(SELF, "self", "finds the node's own name, in the form that leader has.")
@@ -73,6 +74,21 @@ enum raft_recipe_rule {
     RAFT_RECIPE_PROBE_RULES(X) RAFT_RECIPE_CLIENT_RULES(X)
 #undef X
         RAFT_RECIPE_RULES
+};
+
+/* The steps of `raftctl member`. They name their subject with words such as {member.id}. */
+#define RAFT_RECIPE_MEMBER_STEPS(X)                                                                \
+    X(ADD, "add", "The step that adds a member; with a promote step, as a learner.")               \
+    X(PROMOTE, "promote", "The step that turns a learner into a voter.")                           \
+    X(LEAVE, "leave", "The step that a running member gets before it is removed.")                 \
+    X(REMOVE, "remove", "The step that removes a member.")                                         \
+    X(LOOKUP, "lookup", "The step that asks the leader for {member.self}.")
+
+enum raft_recipe_member_step {
+#define X(name, text, purpose) RAFT_RECIPE_##name,
+    RAFT_RECIPE_MEMBER_STEPS(X)
+#undef X
+        RAFT_RECIPE_MEMBER_STEPS_COUNT
 };
 
 enum raft_recipe_source {
@@ -140,13 +156,15 @@ enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
 
 /* It is large, and owns no memory. */
 struct raft_recipe {
-    char each[RAFT_RECIPE_TEXT_BYTES];    /* the text for one node in {all} and {peers} */
-    char join[RAFT_RECIPE_RULE_BYTES];    /* the separator between these texts */
-    char helper[RAFT_RECIPE_TEXT_BYTES];  /* a command that runs once for the whole cluster */
-    char client[RAFT_RECIPE_RULE_BYTES];  /* the address for a node's clients */
-    char package[RAFT_RECIPE_RULE_BYTES]; /* how to install the server */
-    char tuning[RAFT_RECIPE_RULE_BYTES];  /* a sentence: which timeouts are not the server's own */
-    char notice[RAFT_RECIPE_RULE_BYTES];  /* a sentence that `up` prints */
+    char each[RAFT_RECIPE_TEXT_BYTES];     /* the text for one node in {all} and {peers} */
+    char join[RAFT_RECIPE_RULE_BYTES];     /* the separator between these texts */
+    char helper[RAFT_RECIPE_TEXT_BYTES];   /* a command that runs once for the whole cluster */
+    char client[RAFT_RECIPE_RULE_BYTES];   /* the address for a node's clients */
+    char package[RAFT_RECIPE_RULE_BYTES];  /* how to install the server */
+    char tuning[RAFT_RECIPE_RULE_BYTES];   /* a sentence: which timeouts are not the server's own */
+    char notice[RAFT_RECIPE_RULE_BYTES];   /* a sentence that `up` prints */
+    char add_args[RAFT_RECIPE_TEXT_BYTES]; /* follow the command of a node that is no founder */
+    char removed[RAFT_RECIPE_RULE_BYTES];  /* matches the last output of a removed server */
     char identity[17]; /* with has_rest: the cluster's id, which each request names */
     /* "NAME: VALUE" for each request by HTTP; "" = none. They may be secrets. */
     char headers[RAFT_RECIPE_HEADERS_MAX][4 * RAFT_RECIPE_TEXT_BYTES];
@@ -166,6 +184,7 @@ struct raft_recipe {
     bool is_linearizable; /* reads: linearizable */
     bool is_hexadecimal;  /* radix: 16 */
     bool all_vote;
+    bool auto_join; /* a new server becomes a member without an add step */
     bool sync_at_up;
     uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
@@ -173,6 +192,7 @@ struct raft_recipe {
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
     struct raft_recipe_step put, get, cas, list;
     struct raft_recipe_step snapshot, transfer;
+    struct raft_recipe_step members[RAFT_RECIPE_MEMBER_STEPS_COUNT];
     struct raft_recipe_sequence setup;       /* once for the cluster */
     struct raft_recipe_sequence after_start; /* at each node */
     uint32_t kept_count;
@@ -205,6 +225,14 @@ static inline uint32_t raft_recipe_nodes_max(const struct raft_recipe *recipe)
 bool raft_recipe_has_new_group(const struct raft_recipe *recipe);
 
 bool raft_recipe_has_digest(const struct raft_recipe *recipe);
+
+/* Returns whether some probe has this rule. */
+bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule);
+
+/* Returns the key of a step, such as "add". */
+const char *raft_recipe_member_step_name(enum raft_recipe_member_step step);
+/* Returns whether `raftctl member` can add or remove a node. */
+bool raft_recipe_changes_members(const struct raft_recipe *recipe);
 
 /* Returns whether the transfer step names the new leader, with a word such as {to.id}. */
 bool raft_recipe_names_successor(const struct raft_recipe *recipe);
@@ -254,6 +282,7 @@ enum raft_recipe_place {
     RAFT_RECIPE_IN_NODE = 1,    /* {folder}, {shared_folder}, {helper_port}, {all}, {peers} */
     RAFT_RECIPE_IN_CLIENT = 2,  /* {key}, {value}, {old} and their Base64 forms */
     RAFT_RECIPE_IN_SEND = 4,    /* {body}, {bytes}, {random}, {hex:00} */
+    RAFT_RECIPE_IN_MEMBER = 64, /* {member.id}, {member.port} and the like */
     RAFT_RECIPE_IN_TRANSFER = 8 /* {to.id}, {to.port} and the like */
 };
 /* False: the text has a word that is not allowed in this place, or seems mistyped. */
@@ -266,7 +295,7 @@ struct raft_recipe_words {
     const struct raft_spec *spec;
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
-    const struct raft_spec_node *to;   /* the new leader, for `transfer`; NULL = `node` */
+    const struct raft_spec_node *to;   /* the new leader, or the member; NULL = `node` */
     const char *to_self; /* its `self`; "" = unknown, NULL = the step is only checked */
     struct raft_span key, value, old; /* of a client; old is what cas expects */
     uint64_t request_number;          /* counts the requests, for {request_number} */
@@ -296,6 +325,10 @@ bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *
 
 /* Replaces the words of a node in a text. The caller frees the result. */
 char *raft_recipe_text(const struct raft_recipe_words *words, const char *text);
+
+/* The same for a rule of this step. */
+char *raft_recipe_step_text(const struct raft_recipe_words *words,
+                            const struct raft_recipe_step *step, const char *text);
 
 /* The same for a header. NULL: it needs a value that `setup` has not kept, or that does not fit. */
 char *raft_recipe_header(const struct raft_recipe_words *words, const char *text);

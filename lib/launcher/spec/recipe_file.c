@@ -146,6 +146,7 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
 }
 
 enum { IN_PUT = 1, IN_GET = 2, IN_CAS = 4, IN_SEQUENCE = 8, IN_ACTION = 16, IN_LIST = 32 };
+enum { IN_CHANGE = 64, IN_LOOKUP = 128 };
 
 /* Refuses the keys that a request would ignore. A stored recipe may have them and must still open,
  * so raft_recipe_read() does not check this. */
@@ -155,13 +156,14 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
         const char *key;
         unsigned kinds;
         const char *names;
-    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_LIST | IN_SEQUENCE | IN_ACTION,
+    } keys[] = {{"ok", IN_PUT | IN_CAS | IN_LIST | IN_SEQUENCE | IN_ACTION | IN_CHANGE,
                  "put, cas, list and setup support"},
-                {"value", IN_GET | IN_LIST, "get and list support"},
+                {"value", IN_GET | IN_LIST | IN_LOOKUP, "get and list support"},
                 {"base64", IN_GET, "get supports"},
                 {"differs", IN_CAS, "cas supports"},
                 {"missing", IN_PUT | IN_GET | IN_CAS, "put, get and cas support"},
-                {"refused", IN_PUT | IN_GET | IN_CAS | IN_LIST, "put, get, cas and list support"}};
+                {"refused", IN_PUT | IN_GET | IN_CAS | IN_LIST | IN_CHANGE,
+                 "put, get, cas and list support"}};
 
     for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
         const struct raft_tree *key = raft_tree_find(step, keys[k].key);
@@ -189,7 +191,10 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
     } requests[] = {{"put", IN_PUT},         {"get", IN_GET},
                     {"cas", IN_CAS},         {"list", IN_LIST},
                     {"snapshot", IN_ACTION}, {"transfer", IN_ACTION},
-                    {"setup", IN_SEQUENCE},  {"after_start", IN_SEQUENCE}};
+                    {"setup", IN_SEQUENCE},  {"after_start", IN_SEQUENCE},
+                    {"add", IN_CHANGE},      {"promote", IN_CHANGE},
+                    {"leave", IN_CHANGE},    {"remove", IN_CHANGE},
+                    {"lookup", IN_LOOKUP}};
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i].key);
@@ -220,7 +225,7 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
 {
     bool is_for_start = strcmp(top->key, "run") == 0 || strcmp(top->key, "files") == 0 ||
                         strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0 ||
-                        strcmp(top->key, "helper") == 0;
+                        strcmp(top->key, "helper") == 0 || strcmp(top->key, "add_args") == 0;
     for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
         for (const char *word = strstr(at->text, "{setup."); word != NULL;
              word = strstr(word + 1, "{setup.")) {
@@ -326,14 +331,40 @@ static void check_rule_words(struct raft_fields *fields, const struct raft_tree 
 static void check_all_vote(struct raft_fields *fields, const struct raft_tree *root,
                            const struct raft_recipe *recipe)
 {
-    bool has_rule = false;
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        has_rule |= recipe->probes[i].rules[RAFT_RECIPE_VOTERS][0] != 0;
-    }
-
-    if (recipe->all_vote && !has_rule) {
+    if (recipe->all_vote && !raft_recipe_has_rule(recipe, RAFT_RECIPE_VOTERS)) {
         raft_fields_notice(fields, raft_tree_find(root, "all_vote"),
                            "this field has no effect unless a probe has a voters rule");
+    }
+}
+
+/* A change of the members is complete only when the server's own list shows it. */
+static void check_members(struct raft_fields *fields, const struct raft_tree *root,
+                          const struct raft_recipe *recipe)
+{
+    static const struct {
+        const char *key;
+        enum raft_recipe_rule rule;
+    } needs[] = {{"add", RAFT_RECIPE_VOTERS},
+                 {"auto_join", RAFT_RECIPE_VOTERS},
+                 {"remove", RAFT_RECIPE_VOTERS},
+                 {"removed", RAFT_RECIPE_VOTERS},
+                 {"promote", RAFT_RECIPE_LEARNERS}};
+    const struct raft_spec *spec = fields->into;
+
+    for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
+        const struct raft_tree *key = raft_tree_find(root, needs[i].key);
+        if (key != NULL && !raft_recipe_has_rule(recipe, needs[i].rule)) {
+            raft_fields_complain(fields, key, "this field requires a probe with a %s rule",
+                                 raft_recipe_rule_name(needs[i].rule));
+        }
+    }
+
+    const struct raft_tree *remove = raft_tree_find(root, "remove");
+    bool has_index =
+        strstr(spec->program, "{index}") != NULL || strstr(spec->recipe, "{index}") != NULL;
+    if (remove != NULL && has_index) {
+        raft_fields_complain(fields, remove,
+                             "a removal would change the {index} of other nodes; use {id} instead");
     }
 }
 
@@ -424,6 +455,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     check_list(fields, root);
     check_helper(fields, root);
     check_all_vote(fields, root, recipe);
+    check_members(fields, root, recipe);
     for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
         check_kept_words(fields, at, recipe);
         check_rule_words(fields, at);

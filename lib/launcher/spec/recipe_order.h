@@ -7,22 +7,27 @@
 #define RAFT_SPEC_RECIPE_ORDER_H
 
 #include "base/span.h"
-#include "spec/spec.h"
+#include "spec/recipe.h"
 
 /* Each value is the first byte of the order. No key-value command begins with it, and nodes that an
  * earlier release has started expect it. */
 enum raft_recipe_order_step {
+    RAFT_RECIPE_ORDER_MEMBER = 0xf0,
     RAFT_RECIPE_ORDER_LIST = 0xfc, /* Each value of the result ends with a NUL. */
     RAFT_RECIPE_ORDER_TRANSFER = 0xfd,
     RAFT_RECIPE_ORDER_SNAPSHOT = 0xfe
 };
 
+enum { RAFT_RECIPE_SELF_BYTES = 128 };
+
 struct raft_recipe_order {
     enum raft_recipe_order_step step;
-    raft_id to; /* the new leader, for a transfer */
+    raft_id to; /* the new leader, or the member */
+    enum raft_recipe_member_step member_step;
+    char self[RAFT_RECIPE_SELF_BYTES]; /* of the member, as `lookup` has found it; "" = unknown */
 };
 
-enum { RAFT_RECIPE_ORDER_BYTES = 1 + sizeof(raft_id) };
+enum { RAFT_RECIPE_ORDER_BYTES = 2 + sizeof(raft_id) + RAFT_RECIPE_SELF_BYTES };
 
 /* Returns the command, which lies in `buffer`. */
 struct raft_span raft_recipe_order_encode(struct raft_recipe_order order,

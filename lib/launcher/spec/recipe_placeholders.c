@@ -50,6 +50,7 @@ static const struct {
     [RAFT_WORD_HEARTBEAT] = {"{heartbeat_ms}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_HEX] = {RAFT_RECIPE_HEX, RAFT_WORD_OF_BYTES},
     [RAFT_WORD_SUCCESSOR] = {"{to.", RAFT_WORD_OF_SUCCESSOR},
+    [RAFT_WORD_MEMBER] = {"{member.", RAFT_WORD_OF_MEMBER},
     [RAFT_WORD_KEPT] = {"{setup.", RAFT_WORD_OF_SETUP},
 };
 
@@ -66,6 +67,7 @@ static const struct {
     [RAFT_WORD_OF_REQUEST] = {.follows_dollar = true},
     [RAFT_WORD_OF_BYTES] = {.follows_dollar = true},
     [RAFT_WORD_OF_SUCCESSOR] = {.follows_dollar = true},
+    [RAFT_WORD_OF_MEMBER] = {.follows_dollar = true},
     [RAFT_WORD_OF_SETUP] = {.needs = 0},
 };
 
@@ -81,7 +83,7 @@ static enum raft_word find_word(const char *name)
     return word;
 }
 
-/* Returns the part that follows "{to.". */
+/* Returns the part that follows "{to." or "{member.". */
 static enum raft_word find_part(const char *name)
 {
     if (raft_text_starts_with(name, "self}")) {
@@ -113,7 +115,7 @@ struct raft_placeholder raft_recipe_placeholder_read(const char *text, const cha
         found.bytes++;
     }
 
-    if (word == RAFT_WORD_SUCCESSOR) {
+    if (word == RAFT_WORD_SUCCESSOR || word == RAFT_WORD_MEMBER) {
         found.part = find_part(at + strlen(table[word].spelling));
     }
     return found;
@@ -264,11 +266,13 @@ static bool check_word(const char *text, const char *at, enum raft_recipe_place 
     }
 
     bool is_successor = found.word == RAFT_WORD_SUCCESSOR && (place & RAFT_RECIPE_IN_TRANSFER) != 0;
-    if (is_successor && found.part == RAFT_WORD_NONE) {
+    bool is_member = found.word == RAFT_WORD_MEMBER && (place & RAFT_RECIPE_IN_MEMBER) != 0;
+    if ((is_successor || is_member) && found.part == RAFT_WORD_NONE) {
+        const char *start = table[found.word].spelling;
         snprintf(why, why_bytes,
-                 "unknown placeholder %.*s}; expected {to.id}, {to.index}, {to.self}, {to.host} or "
-                 "a port such as {to.port}",
-                 (int)MIN(strcspn(at, "} "), NAME_BYTES), at);
+                 "unknown placeholder %.*s}; expected %sid}, %sself}, %shost} or a port such as "
+                 "%sport}",
+                 (int)MIN(strcspn(at, "} "), NAME_BYTES), at, start, start, start, start);
         return false;
     }
 

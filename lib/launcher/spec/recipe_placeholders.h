@@ -35,9 +35,10 @@ enum raft_word {
     RAFT_WORD_HEARTBEAT,
     RAFT_WORD_HEX,
     RAFT_WORD_SUCCESSOR,
+    RAFT_WORD_MEMBER,
     RAFT_WORD_KEPT,
     RAFT_WORD_NONE,
-    RAFT_WORD_SELF /* only the part of {to.self} */
+    RAFT_WORD_SELF /* only the part of {to.self} and {member.self} */
 };
 
 /* What a word stands for. */
@@ -50,6 +51,7 @@ enum raft_word_kind {
     RAFT_WORD_OF_REQUEST,   /* the length of a client's text, or the number of the request */
     RAFT_WORD_OF_BYTES,     /* {hex:00ff} */
     RAFT_WORD_OF_SUCCESSOR, /* a word of the new leader in a transfer step, such as {to.id} */
+    RAFT_WORD_OF_MEMBER,    /* a word of the node that joins or leaves, such as {member.id} */
     RAFT_WORD_OF_SETUP      /* {setup.NAME} */
 };
 

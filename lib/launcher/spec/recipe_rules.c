@@ -55,7 +55,9 @@ static bool is_allowed(const char *at, unsigned allowed)
     if (kind == RAFT_WORD_OF_SETUP || kind == RAFT_WORD_OF_NODE || kind == RAFT_WORD_OF_CLUSTER) {
         return (allowed & RAFT_RECIPE_RULE_NODE) != 0;
     }
-    return kind == RAFT_WORD_IS_TEXT;
+
+    /* {member.id} is a word in the steps for members, and text in all others. */
+    return kind == RAFT_WORD_IS_TEXT || kind == RAFT_WORD_OF_MEMBER;
 }
 
 const char *raft_recipe_find_stray_word(const char *rule, unsigned allowed)

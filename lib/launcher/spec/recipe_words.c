@@ -44,7 +44,7 @@ struct expansion {
     uint64_t random;       /* the same in all of one request */
     const char *refused;   /* the word that could not be written; NULL = none */
     const char *kept;      /* the same for a value of `setup` */
-    bool lacks_self;       /* the same for {to.self} */
+    bool lacks_self;       /* the same for {to.self} and {member.self} */
 };
 
 /* Whether the text has only allowed characters. False for an empty text. */
@@ -231,6 +231,13 @@ static void write_node_word(FILE *out, const struct raft_spec *spec,
     }
 }
 
+/* A joining server may insist that its list has exactly the present members and itself. */
+static bool is_listed(const struct raft_recipe_words *words, const struct raft_spec_node *node)
+{
+    bool is_member = node->member != RAFT_SPEC_NEW && node->member != RAFT_SPEC_GONE;
+    return is_member || node == words->node || !raft_spec_has_servers(words->spec);
+}
+
 /* Writes {all} or {peers}: the text `each` for every node, separated by `join`. */
 static void write_node_list(FILE *out, const struct raft_recipe_words *words, bool has_self)
 {
@@ -238,7 +245,7 @@ static void write_node_list(FILE *out, const struct raft_recipe_words *words, bo
     const char *join = "";
     for (uint32_t i = 0; i < words->spec->nodes_count; i++) {
         const struct raft_spec_node *node = &words->spec->nodes[i];
-        if (node == words->node && !has_self) {
+        if ((node == words->node && !has_self) || !is_listed(words, node)) {
             continue;
         }
 
@@ -303,6 +310,16 @@ static void write_successor_word(FILE *out, struct expansion *expansion, enum ra
         !write_value(out, (struct raft_span){self, strlen(self)}, expansion->escape, is_in_string);
 }
 
+static bool is_member_step(const struct raft_recipe *recipe, const struct raft_recipe_step *step)
+{
+    for (size_t i = 0; i < RAFT_RECIPE_MEMBER_STEPS_COUNT; i++) {
+        if (step == &recipe->members[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Writes the value of the word that was found at `at`. False: it is ordinary text here. */
 static bool write_word(FILE *out, struct expansion *expansion, const char *at,
                        const struct raft_placeholder *found, bool is_in_string)
@@ -335,6 +352,12 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         return expansion->is_send && raft_recipe_write_hex(out, at);
     case RAFT_WORD_OF_SUCCESSOR:
         if (step != &words->recipe->transfer || found->part == RAFT_WORD_NONE) {
+            return false;
+        }
+        write_successor_word(out, expansion, found->part, is_in_string);
+        return true;
+    case RAFT_WORD_OF_MEMBER:
+        if (!is_member_step(words->recipe, step) || found->part == RAFT_WORD_NONE) {
             return false;
         }
         write_successor_word(out, expansion, found->part, is_in_string);
@@ -383,6 +406,13 @@ char *raft_recipe_text(const struct raft_recipe_words *words, const char *text)
 {
     size_t bytes = 0;
     return expand(&(struct expansion){.words = words}, text, &bytes);
+}
+
+char *raft_recipe_step_text(const struct raft_recipe_words *words,
+                            const struct raft_recipe_step *step, const char *text)
+{
+    size_t bytes = 0;
+    return expand(&(struct expansion){.words = words, .step = step}, text, &bytes);
 }
 
 char *raft_recipe_header(const struct raft_recipe_words *words, const char *text)
@@ -435,8 +465,14 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
                          char *message, size_t message_bytes)
 {
     *command = (struct raft_words){.count = 0};
-    return expand_command(&(struct expansion){.words = words}, words->spec->program, command,
-                          message, message_bytes);
+    struct expansion expansion = {.words = words};
+    if (!expand_command(&expansion, words->spec->program, command, message, message_bytes)) {
+        return false;
+    }
+
+    const char *add_args = words->recipe->add_args;
+    return add_args[0] == 0 || raft_spec_is_founder(words->spec, words->node->id) ||
+           expand_command(&expansion, add_args, command, message, message_bytes);
 }
 
 bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct raft_words *command,
@@ -561,6 +597,13 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "{setup.%s} (line %u) has no value yet, or cannot be passed safely",
                               expansion.kept, step->line);
+    }
+
+    if (expansion.lacks_self && is_member_step(words->recipe, step)) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "{member.self} (line %u) has no value that can be passed safely; it "
+                              "requires a lookup step, or a self rule that has matched at n%u",
+                              step->line, words->to->id);
     }
 
     if (expansion.lacks_self) {

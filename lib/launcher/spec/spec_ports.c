@@ -426,7 +426,8 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
     spec->nodes[spec->nodes_count++] = node;
     spec->next_id++;
     *id = node.id;
-    return spec->is_embedded ? give_ports_like_first(spec, message, message_bytes) : RAFT_OK;
+    bool has_own_ports = raft_spec_has_recipe(spec) && raft_spec_runs_program(spec);
+    return has_own_ports ? give_ports_like_first(spec, message, message_bytes) : RAFT_OK;
 }
 
 void raft_spec_remove(struct raft_spec *spec, raft_id id)

@@ -102,6 +102,12 @@ static bool check_rules(const struct recipe_check *check)
         raft_probe_rules_finish(&rules);
     }
 
+    if (is_valid && recipe->removed[0] != 0) {
+        struct raft_probe_field *removed = raft_probe_field_make(recipe->removed, why, sizeof why);
+        is_valid = removed != NULL;
+        raft_probe_field_free(&removed);
+    }
+
     if (!is_valid) {
         raft_text_format(check->findings->error, sizeof check->findings->error, "%s: %s",
                          check->file, why);

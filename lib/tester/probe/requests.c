@@ -26,8 +26,19 @@ struct step_request {
     struct raft_probe_rules filled; /* those rules that have a placeholder such as {key} */
 };
 
-static const char *const verbs[RAFT_PROBE_OPS] = {"such", "put",      "get",      "del", "cas",
-                                                  "PUT",  "snapshot", "transfer", "list"};
+static const char *const verbs[RAFT_PROBE_OPS] = {"such",
+                                                  "put",
+                                                  "get",
+                                                  "del",
+                                                  "cas",
+                                                  "PUT",
+                                                  "snapshot",
+                                                  "transfer",
+                                                  "list",
+#define X(name, text, purpose) text,
+                                                  RAFT_RECIPE_MEMBER_STEPS(X)
+#undef X
+};
 static const struct raft_span no_value = {"", 0};
 
 const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *recipe, int op)
@@ -39,7 +50,7 @@ const struct raft_recipe_step *raft_probe_find_step(const struct raft_recipe *re
     const struct raft_recipe_step *const steps[RAFT_PROBE_OPS] = {
         &none, &recipe->put,      &recipe->get,      &none,        &recipe->cas,
         &rest, &recipe->snapshot, &recipe->transfer, &recipe->list};
-    return steps[op];
+    return op >= RAFT_PROBE_MEMBER ? &recipe->members[op - RAFT_PROBE_MEMBER] : steps[op];
 }
 
 /* A result of the key-value app is a status byte and a value. */
@@ -258,6 +269,22 @@ static void take_get_answer(const struct step_request *request, struct raft_prob
     free(value);
 }
 
+static void take_lookup_answer(const struct step_request *request, struct raft_probe_answer *answer)
+{
+    if (!answer->is_success || answer->text.has_hit_limit) {
+        finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
+        return;
+    }
+
+    char *value = raft_probe_field_read(find_rule(request, RAFT_RECIPE_VALUE), &answer->text);
+    if (value != NULL) {
+        finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, strlen(value)});
+    } else {
+        finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
+    }
+    free(value);
+}
+
 static void take_list_answer(const struct step_request *request, struct raft_probe_answer *answer)
 {
     struct raft_buffer values = {0};
@@ -356,6 +383,8 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         take_action_answer(request, answer);
     } else if (request->op == RAFT_PROBE_LIST) {
         take_list_answer(request, answer);
+    } else if (request->op == RAFT_PROBE_MEMBER + RAFT_RECIPE_LOOKUP) {
+        take_lookup_answer(request, answer);
     } else if (matches(request, RAFT_RECIPE_MISSING, answer)) {
         finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
     } else if (request->op == RAFT_KV_GET) {
@@ -388,6 +417,8 @@ static int decode(const struct raft_recipe *recipe, struct raft_span command,
             return RAFT_PROBE_TRANSFER;
         case RAFT_RECIPE_ORDER_LIST:
             return RAFT_PROBE_LIST;
+        case RAFT_RECIPE_ORDER_MEMBER:
+            return RAFT_PROBE_MEMBER + (int)order.member_step;
         }
     }
 
@@ -460,6 +491,43 @@ static bool fill_rules(struct step_request *request, const struct raft_recipe_st
     return is_filled;
 }
 
+/* Compiles the rules that have a word such as {member.port}. */
+static bool fill_member_rules(struct step_request *request, const struct raft_recipe_step *step,
+                              char why[RAFT_PROBE_TEXT_BYTES])
+{
+    const struct raft_recipe_words *words = &request->caller->words;
+    if (words->to == NULL) {
+        raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "the node has left the cluster");
+        return false;
+    }
+
+    for (int rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
+        if (strstr(step->rules[rule], "{member.") == NULL) {
+            continue;
+        }
+
+        char *filled = raft_recipe_step_text(words, step, step->rules[rule]);
+        request->filled.fields[rule] = raft_probe_field_make(filled, why, RAFT_PROBE_TEXT_BYTES);
+        free(filled);
+        if (request->filled.fields[rule] == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Sets the node for words such as {to.id} and {member.id}. The words borrow from the order. */
+static void set_subject(struct raft_probe_caller *caller, const struct raft_recipe_order *order)
+{
+    struct raft_recipe_words *words = &caller->words;
+    words->to = raft_spec_find(words->spec, order->to);
+    words->to_self = order->self;
+
+    if (order->self[0] == 0 && words->to != NULL && caller->reading != NULL) {
+        words->to_self = caller->reading->selves[words->to - words->spec->nodes];
+    }
+}
+
 bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span command,
                        raft_node_done done, void *context)
 {
@@ -471,12 +539,9 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
     int op = decode(caller->words.recipe, command, &kv);
 
     struct raft_recipe_order order;
-    if (op == RAFT_PROBE_TRANSFER && raft_recipe_order_decode(command, &order)) {
-        const struct raft_spec_node *to = raft_spec_find(caller->words.spec, order.to);
-        bool knows_self = to != NULL && caller->reading != NULL;
-        caller->words.to = to;
-        caller->words.to_self =
-            knows_self ? caller->reading->selves[to - caller->words.spec->nodes] : "";
+    bool has_key = !raft_recipe_order_decode(command, &order);
+    if (!has_key) {
+        set_subject(caller, &order);
     }
 
     struct step_request *request = raft_malloc(sizeof *request);
@@ -484,8 +549,8 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
 
     char why[RAFT_PROBE_TEXT_BYTES];
     const struct raft_recipe_step *step = raft_probe_find_step(caller->words.recipe, op);
-    bool has_key = !is_action(op) && op != RAFT_PROBE_LIST;
-    bool has_rules = !has_key || fill_rules(request, step, &kv, why);
+    bool has_rules = op >= RAFT_PROBE_MEMBER ? fill_member_rules(request, step, why)
+                                             : !has_key || fill_rules(request, step, &kv, why);
 
     const struct raft_probe_field *until = request->filled.until;
     const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
@@ -493,7 +558,11 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
                                                  until != NULL ? until : caller->rules[op].until,
                                              .done = take_answer,
                                              .context = request};
-    if (!has_rules || !raft_probe_call(caller, step, has_key ? &kv : NULL, asked, why)) {
+    bool is_sent = has_rules && raft_probe_call(caller, step, has_key ? &kv : NULL, asked, why);
+    caller->words.to = NULL;
+    caller->words.to_self = NULL;
+
+    if (!is_sent) {
         reject(request, why, NULL);
         free_request(request);
         return false;

@@ -275,7 +275,8 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
     bool must_not_fall = (is_line && !may_be_of_new_group(&next->rules, text)) || next->is_error;
 
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
-        char *value = i != RAFT_RECIPE_VOTERS ? read_value(recipe, &next->rules, i, text) : NULL;
+        bool is_list = i == RAFT_RECIPE_VOTERS || i == RAFT_RECIPE_LEARNERS;
+        char *value = is_list ? NULL : read_value(recipe, &next->rules, i, text);
         if (value != NULL && !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
@@ -324,36 +325,51 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
     }
 }
 
-/* Sets the voters of `next`, and the text that shows them. Returns false if there are none. */
-static bool read_voters(const struct raft_probe_reading *reading, struct raft_probe_source *next,
-                        struct raft_probe_text *text, bool is_line)
+/* Reads the rule `voters` or `learners`, and sets the text that shows its names. */
+static struct raft_probe_voters read_list(const struct raft_probe_reading *reading,
+                                          struct raft_probe_source *next,
+                                          enum raft_recipe_rule rule, struct raft_probe_text *text)
 {
     struct raft_probe_list list;
-    struct raft_probe_voters voters = {.count = 0};
+    struct raft_probe_voters found = {.count = 0};
     char shown[RAFT_PROBE_VALUE_BYTES] = "";
-    bool is_found = raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list);
-
-    /* An error answer or a line without a list says nothing about the voters, so the old ones
-     * stay. */
-    if (next->is_error || (is_line && !is_found)) {
-        return false;
+    if (raft_probe_field_list(next->rules.fields[rule], text, &list)) {
+        read_names(reading, list.words, &found, shown);
     }
 
-    if (is_found) {
-        read_names(reading, list.words, &voters, shown);
-    }
-
-    for (uint32_t i = 0; i < reading->spec->nodes_count; i++) {
-        raft_id id = reading->spec->nodes[i].id;
-        if (raft_config_flags(&voters.nodes, id) != 0) {
-            raft_text_join(shown, sizeof shown, " ", "n%u", id);
-        }
+    for (uint32_t i = 0; i < found.nodes.count; i++) {
+        raft_text_join(shown, sizeof shown, " ", "n%u", found.nodes.members[i].id);
     }
     raft_text_mark_cut(shown, sizeof shown);
-    memcpy(next->values[RAFT_RECIPE_VOTERS], shown, sizeof shown);
+    memcpy(next->values[rule], shown, sizeof shown);
+    return found;
+}
 
-    next->voters = voters;
-    return voters.count > 0;
+/* Sets the members of `next`. Returns a bit for each of the two rules that has found some. */
+static uint32_t read_members(const struct raft_probe_reading *reading,
+                             struct raft_probe_source *next, struct raft_probe_text *text,
+                             bool is_line)
+{
+    struct raft_probe_list list;
+
+    /* An error answer or a line without a list says nothing about the members, so the old ones
+     * stay. */
+    if (next->is_error ||
+        (is_line && !raft_probe_field_list(next->rules.fields[RAFT_RECIPE_VOTERS], text, &list))) {
+        return 0;
+    }
+
+    const struct raft_probe_voters learners = read_list(reading, next, RAFT_RECIPE_LEARNERS, text);
+    next->voters = read_list(reading, next, RAFT_RECIPE_VOTERS, text);
+    next->voters.members = next->voters.nodes;
+    for (uint32_t i = 0; i < learners.nodes.count; i++) {
+        raft_id id = learners.nodes.members[i].id;
+        if (raft_config_flags(&next->voters.nodes, id) == 0) {
+            (void)raft_config_set(&next->voters.members, id, RAFT_MEMBER_LEARNER); /* All fit. */
+        }
+    }
+
+    return (next->voters.count > 0 ? BIT(VOTERS) : 0) | (learners.count > 0 ? BIT(LEARNERS) : 0);
 }
 
 /* Does the probe with this index give the field, and does `next` have a new value for it? */
@@ -483,9 +499,7 @@ bool raft_probe_take(struct raft_probe_reading *reading, uint32_t index,
     bool is_line = reads_file(reading, index);
 
     uint32_t found = read_values(reading->recipe, &next, text, is_line);
-    if (read_voters(reading, &next, text, is_line)) {
-        found |= BIT(VOTERS);
-    }
+    found |= read_members(reading, &next, text, is_line);
     update_pairing(&next, source, found, is_line);
     update_pair(reading->recipe, &next, text, found);
 

@@ -41,9 +41,10 @@ void raft_probe_rules_finish(struct raft_probe_rules *rules);
 
 /* What the rule `voters` has found last. */
 struct raft_probe_voters {
-    uint32_t count;           /* 0 = it has found none */
-    struct raft_config nodes; /* those that are nodes */
-    bool may_be_nodes;        /* the others may be nodes that have not shown their `self` yet */
+    uint32_t count;             /* 0 = it has found none */
+    struct raft_config nodes;   /* those that are nodes */
+    struct raft_config members; /* `nodes`, and the nodes that the rule `learners` has found */
+    bool may_be_nodes;          /* the others may be nodes that have not shown their `self` yet */
 };
 
 /* What the rules `applied` and `digest` have found in the last answer (states.h). */

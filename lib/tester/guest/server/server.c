@@ -74,6 +74,7 @@ static void make_spec(const struct raft_guest_server *server, uint32_t nodes,
 {
     *spec = server->spec;
     spec->nodes_count = nodes;
+    spec->founders_count = nodes;
     uint32_t kinds =
         MAX(raft_recipe_count_ports(spec->program), raft_recipe_count_ports(spec->recipe));
 
@@ -83,6 +84,8 @@ static void make_spec(const struct raft_guest_server *server, uint32_t nodes,
             add_node(spec, i);
         }
         node->id = i + 1;
+        node->member = RAFT_SPEC_VOTER;
+        spec->founders[i] = node->id;
         if (node->server.host[0] == '\0') {
             raft_text_format(node->server.host, sizeof node->server.host, "127.0.0.1");
         }

@@ -318,6 +318,10 @@ static const char *const errors[][2] = {
      ":3: run: cannot find the program \"no-such-server\"; install it: get it"},
     {"run: env /usr/no.jar:b\npackage: get it",
      ":3: run: file /usr/no.jar does not exist; install it: get it"},
+    {"remove: {command: r, ok: x}", ":3: remove: this field requires a probe with a voters rule"},
+    {"probe: {file: log, learners: x}", ":3: probe.learners: this rule requires a voters rule"},
+    {"add: {command: 'a {member.name}', ok: x}",
+     ":3: add.command: unknown placeholder {member.name}"},
     {"probes: []", ":3: probes: unknown field; did you mean probe?"},
     {"each: {host}", ":3: each: expected a string of 1 to 1023 bytes (in quotes if it begins"},
     {"each: '{all}'", ":3: each: {all} cannot be used here"},
@@ -513,6 +517,29 @@ static void transfer_names_the_new_leader(void **state)
     expect_text("{to.id}", "{to.id}");
 }
 
+static void a_joiner_gets_its_arguments_and_a_list_of_the_members(void **state)
+{
+    struct raft_words command;
+    (void)state;
+    use("nodes: 5\nrun: env {all}\neach: '{id}'\nadd_args: --join {id}");
+    spec.founders_count = 3;
+    spec.nodes[0].member = RAFT_SPEC_GONE;
+    spec.nodes[3].member = spec.nodes[4].member = RAFT_SPEC_NEW;
+
+    assert_true(raft_recipe_command(&words, &command, message, sizeof message));
+    assert_int_equal(command.count, 2);
+    raft_words_finish(&command);
+
+    words.node = &spec.nodes[4];
+    assert_true(raft_recipe_command(&words, &command, message, sizeof message));
+    assert_int_equal(command.count, 4);
+    assert_string_equal(command.words[1], "2,3,5");
+    assert_string_equal(command.words[3], "5");
+    raft_words_finish(&command);
+
+    expect_text("{member.id}", "{member.id}"); /* as in a Python script among the files */
+}
+
 static void the_keys_of_a_recipe_give_abilities(void **state)
 {
     enum { RUNS = RAFT_CAN_STORE_TEXT | RAFT_CAN_CONTROL };
@@ -528,6 +555,8 @@ static void the_keys_of_a_recipe_give_abilities(void **state)
         {"run: env\nudp: true", RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_LOSE},
         {"run: env\nwire: etcd", RUNS | RAFT_CAN_LOSE | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
         {"run: env\nprobe: {tcp: 80, applied: x, digest: x}", RUNS | RAFT_CAN_SHOW_AT_ONCE},
+        {"run: env\nprobe: {tcp: 80, voters: x}",
+         RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_SHOW_VOTERS},
         {"run: env\nprobe: {file: log, role: x}", RUNS | RAFT_CAN_SHOW_ROLE},
         {"run: env\nprobe: [{file: log, role: x}, {file: log, voters: x}]",
          RUNS | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
@@ -582,6 +611,7 @@ int main(void)
         cmocka_unit_test(each_key_reaches_its_member),
         cmocka_unit_test(cas_sends_each_text_in_its_place),
         cmocka_unit_test(transfer_names_the_new_leader),
+        cmocka_unit_test(a_joiner_gets_its_arguments_and_a_list_of_the_members),
         cmocka_unit_test(the_keys_of_a_recipe_give_abilities),
         cmocka_unit_test(a_recipe_has_at_most_six_probes),
         cmocka_unit_test(a_recipe_has_at_most_16_files_and_16_kib),
