@@ -30,8 +30,8 @@ class Node:
     def start(self, program, *options):
         """Returns when the node is ready."""
         self.program = program
-        if '--key' not in options and b'shared key, or none' in subprocess.check_output([program, '--help']):
-            options += ('--key', 'none')  # Versions before 0.13 would read a file of that name.
+        if '--key' not in options:
+            options += ('--key', 'none')
         reader, writer = os.pipe()
         with open(f'{self.folder}/n{self.id}.log', 'a', encoding='utf-8') as log:
             self.process = subprocess.Popen(

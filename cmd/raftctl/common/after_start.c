@@ -23,10 +23,7 @@ static bool is_unfinished(const struct raft_shm *shm, uint32_t slot, struct raft
         return false;
     }
 
-    if (note->process == 0) {
-        raft_text_format(note->unfinished, sizeof note->unfinished,
-                         "it runs a version before 0.12; run raftctl down, then raftctl up");
-    } else if (note->process != raft_note_probed_process(service.incarnation)) {
+    if (note->process != raft_note_probed_process(service.incarnation)) {
         raft_text_format(note->unfinished, sizeof note->unfinished, "its recipe has not run yet");
     }
     return note->unfinished[0] != 0;

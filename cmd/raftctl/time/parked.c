@@ -105,14 +105,6 @@ static void print_lines(const char *prefix, const struct raft_json *lines)
     }
 }
 
-void parked_refuse_version(const struct call *call, raft_id id)
-{
-    fatal(call, EXIT_REFUSED,
-          "n%u runs a version before 0.12; to upgrade it and keep its data, run raftctl down, then "
-          "raftctl up",
-          id);
-}
-
 static void print_compact(raft_id id, const struct raft_json *answer)
 {
     printf("n%u %s\n", id,

@@ -18,9 +18,6 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
 /* Sends a request that has only a verb. The answer is valid until the next request. */
 struct raft_json *parked_ask(struct call *call, raft_id id, const char *verb);
 
-/* Ends the command, because the node's answer lacks a key that every supported version sends. */
-_Noreturn void parked_refuse_version(const struct call *call, raft_id id);
-
 /* Prints a node's answer to `step` or `pass`: the input that it processed, and what changed. */
 void parked_print(const struct call *call, raft_id id, struct raft_json *answer);
 

@@ -68,21 +68,7 @@ bool raft_link_read(struct raft_link *link, enum raft_link_quality quality, cons
 /* Writes the values that are not 0: "loss=20% delay=80ms". */
 void raft_link_text(const struct raft_link *link, char *text, size_t bytes);
 
-enum { RAFT_LINK_SIDE_BYTES = 64 };
-
-/* The two sides of a link's text. The caller knows which nodes they mean. */
-struct raft_link_sides {
-    char from[RAFT_LINK_SIDE_BYTES]; /* "*" = all other nodes */
-    char to[RAFT_LINK_SIDE_BYTES];
-    bool both; /* both ways */
-};
-
-/* Reads "n1:n2", "n1-n2", "n2" (means "n2-*") and "*" (means "*-*"). With another separator a dash
- * is part of a side: 1-3:4 has the range 1-3. False: it is not a link. */
-bool raft_link_sides_read(struct raft_link_sides *sides, const char *text);
-
-/* Adds the links between two sets of slots to `rows`. `all` are the slots that exist;
- * RAFT_LINK_OTHERS means all others. False: there is no such link. */
+/* Two sets of slots. `all` are the slots that exist; RAFT_LINK_OTHERS means all others. */
 #define RAFT_LINK_OTHERS UINT64_MAX
 struct raft_link_ends {
     uint64_t all;
@@ -90,6 +76,5 @@ struct raft_link_ends {
     uint64_t to;
     bool both;
 };
-bool raft_link_rows(const struct raft_link_ends *ends, uint64_t rows[RAFT_NODES_MAX]);
 
 #endif

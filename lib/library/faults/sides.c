@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Parses the text of links, such as "n1:n2" (link.h), and adds links to the matrix of a fault
+ * Parses the text of links, such as "n1:n2" (split.h), and adds links to the matrix of a fault
  * (faults.h). Sets of nodes are masks of slots; RAFT_FAULT_LATER stands for nodes added later.
  */
 #include <stdio.h>
@@ -40,16 +40,6 @@ bool raft_link_lists_read(struct raft_link_lists *sides, const char *text)
     bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != NULL;
     return !has_second_separator && copy_side(sides->from, text, from_length) &&
            copy_side(sides->to, separator + 1, strlen(separator + 1));
-}
-
-bool raft_link_sides_read(struct raft_link_sides *sides, const char *text)
-{
-    struct raft_link_lists lists;
-    bool is_link = raft_link_lists_read(&lists, text);
-    sides->both = lists.both;
-    return is_link &&
-           snprintf(sides->from, sizeof sides->from, "%s", lists.from) < RAFT_LINK_SIDE_BYTES &&
-           snprintf(sides->to, sizeof sides->to, "%s", lists.to) < RAFT_LINK_SIDE_BYTES;
 }
 
 /* Returns the nodes that are not in `side`. If `side` contains all nodes, returns all nodes. */
@@ -96,19 +86,6 @@ bool raft_fault_add_ends(struct raft_fault *fault, const struct raft_link_ends *
     bool has_link = raft_fault_add_links(fault, sets.from, sets.to);
     if (sets.both) {
         has_link = raft_fault_add_links(fault, sets.to, sets.from) || has_link;
-    }
-    return has_link;
-}
-
-bool raft_link_rows(const struct raft_link_ends *ends, uint64_t rows[RAFT_NODES_MAX])
-{
-    struct raft_fault fault = {.id = 0};
-    struct raft_link_ends present = *ends;
-    present.all &= ~RAFT_FAULT_LATER_BIT;
-
-    bool has_link = raft_fault_add_ends(&fault, &present);
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        rows[slot] |= fault.row[slot];
     }
     return has_link;
 }

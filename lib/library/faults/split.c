@@ -133,17 +133,6 @@ uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id)
     return 0;
 }
 
-uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side)
-{
-    uint32_t size = 0;
-    for (uint32_t i = 0; i < sides->nodes_count; i++) {
-        if (sides->sides[i] == side) {
-            size++;
-        }
-    }
-    return size;
-}
-
 /* -- words --------------------------------------------------------------------------------------*/
 
 void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes)

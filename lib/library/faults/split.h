@@ -24,8 +24,6 @@ void raft_sides_apart(const struct raft_faults *faults, raft_time now, struct ra
 bool raft_sides_has(const struct raft_sides *sides, raft_id id);
 /* Returns the side of a node; 0 if it is not listed. */
 uint32_t raft_sides_side(const struct raft_sides *sides, raft_id id);
-/* Counts the nodes of one side. */
-uint32_t raft_sides_size(const struct raft_sides *sides, uint32_t side);
 
 /* Writes "n1 n2 | n3 n4 n5". has_ranges: four or more nodes in a row are "n3-n7". */
 void raft_sides_text(const struct raft_sides *sides, bool has_ranges, char *text, size_t bytes);
@@ -42,13 +40,17 @@ void raft_fault_describe(const struct raft_fault *fault, const raft_id ids[RAFT_
  * cut n1-all --add". False: it has none or is of the kind groups; `text` is unchanged. */
 bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t bytes);
 
-/* As struct raft_link_sides, whose size is published, but with room for the names of all nodes. */
 enum { RAFT_LINK_LIST_BYTES = 4096 };
+
+/* The two sides of a link's text. The caller knows which nodes they mean. */
 struct raft_link_lists {
-    char from[RAFT_LINK_LIST_BYTES];
+    char from[RAFT_LINK_LIST_BYTES]; /* "*" = all other nodes */
     char to[RAFT_LINK_LIST_BYTES];
-    bool both;
+    bool both; /* both ways */
 };
+
+/* Reads "n1:n2", "n1-n2", "n2" (means "n2-*") and "*" (means "*-*"). With another separator a dash
+ * is part of a side: 1-3:4 has the range 1-3. False: it is not a link. */
 bool raft_link_lists_read(struct raft_link_lists *sides, const char *text);
 
 /* Lists the slots that have a node, by ascending id. Returns their number. */

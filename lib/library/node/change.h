@@ -3,8 +3,8 @@
  * A request to change the members, with all of its options.
  *
  * A forced change does not check that a majority of the new voters answers, so the caller may add a
- * voter first and start it later. raft_node_change() and raft_node_change_places() of node.h are
- * forced. Requests of users come through the function below.
+ * voter first and start it later. raft_node_change() of node.h is forced. Requests of users come
+ * through the function below.
  */
 #ifndef RAFT_NODE_CHANGE_H
 #define RAFT_NODE_CHANGE_H
@@ -22,7 +22,8 @@ struct raft_change_request {
                                  A caller that repeats its request passes the age of the request */
 };
 
-/* *index, if not NULL, gets the index of the new entry. */
+/* With places, target may be the present configuration. *index, if not NULL, gets the index of the
+ * new entry. */
 enum raft_refusal raft_node_request_change(struct raft_node *node,
                                            const struct raft_change_request *request,
                                            raft_index *index);

@@ -56,41 +56,6 @@ static enum raft_error read_config(struct raft_native *node, raft_index index,
     return RAFT_OK;
 }
 
-/* Returns a member whose version is too old to decode a configuration with addresses; 0 = none. A
- * member that `target` removes is ignored if the capable voters are a majority without it. */
-raft_id raft_native_find_old(const struct raft_node *base, const struct raft_config *target)
-{
-    const struct raft_native *node = raft_native_of(base);
-    struct raft_status status;
-    uint32_t capable_voters = 0; /* voters that can decode addresses */
-    raft_id old = 0;             /* an old member that `target` removes */
-
-    /* Without options.compares the features of the members are unknown. A cluster with a founding
-     * id (folders.h), or with addresses in its configuration, has no old member. */
-    if (!node->options.compares || node->folders.label.founding != 0 ||
-        raft_metadata_list_at(&node->metadata, UINT64_MAX).bytes > 0) {
-        return 0;
-    }
-
-    raft_status(node->core, &status);
-    for (uint32_t i = 0; i < status.config.count; i++) {
-        const struct raft_member *member = &status.config.members[i];
-        if (member->id == node->options.core.id ||
-            (raft_node_features(&node->base, member->id) & RAFT_FEATURE_ADDRESSES) != 0) {
-            if ((member->flags & RAFT_MEMBER_VOTER) != 0) {
-                capable_voters++;
-            }
-        } else if (raft_config_flags(target, member->id) != 0) {
-            return member->id;
-        } else {
-            old = member->id;
-        }
-    }
-
-    /* The capable voters must be able to commit the change without the old member. */
-    return 2 * capable_voters > raft_config_count(&status.config, RAFT_MEMBER_VOTER) ? 0 : old;
-}
-
 /* -- changes of the members ---------------------------------------------------------------------*/
 
 enum raft_refusal raft_native_request_change(struct raft_node *base,
@@ -106,12 +71,6 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
                                           .heard_within_ms = request->heard_within_ms}};
 
     ASSERT(!node->is_in_step);
-
-    /* places: the endpoints of the members. An old member could not decode them. */
-    if (request->places != NULL && node->leading && !node->founding.is_requested &&
-        raft_node_find_old(&node->base, request->target) != 0) {
-        return RAFT_REFUSAL_OLD_MEMBER;
-    }
 
     raft_node_folders_delay_voters(node, &target);
 

@@ -125,8 +125,7 @@ static void run_other_timers(struct raft_native *node)
     }
 }
 
-/* Sends the batch if a leader is known that accepts batches. Otherwise waits, or gives up. A leader
- * must have announced this feature, because an older version drops a batch without an answer. */
+/* Sends the batch if a leader is known that accepts batches. Otherwise waits, or gives up. */
 void raft_node_forward_run(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;

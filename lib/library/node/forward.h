@@ -14,8 +14,8 @@
  * command has not run, and it is sent again in the next batch. The order stays: a command expires
  * when all sessions are gone that are older than its batch, so the later commands expire too.
  *
- * A leader of an older version drops such packets. So nothing is sent to a leader that has not
- * announced this feature (state_packets.c), and after a while the commands are refused.
+ * Nothing is sent to a leader that has not announced its features (state_packets.c). After a while,
+ * the commands are refused.
  *
  * The packet is a request whose command consists of parts: position u8, bytes u32, and the command.
  */

@@ -150,14 +150,6 @@ enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_con
     return raft_node_request_change(node, &request, index);
 }
 
-enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
-                                          const struct raft_member_places *places,
-                                          raft_index *index)
-{
-    const struct raft_change_request request = {.target = target, .places = places};
-    return raft_node_request_change(node, &request, index);
-}
-
 enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep, raft_index *index)
 {
     *index = 0;
@@ -240,11 +232,6 @@ uint32_t raft_node_differences(const struct raft_node *node,
 uint64_t raft_node_features(const struct raft_node *node, raft_id peer)
 {
     return CALL_OR(features, 0, node, peer);
-}
-
-raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target)
-{
-    return CALL_OR(find_old, 0, node, target);
 }
 
 struct raft_node_wait raft_node_wait(struct raft_node *node)

@@ -64,7 +64,6 @@ struct raft_node_kind {
     uint32_t (*places)(const struct raft_node *node, struct raft_member_place *places);
     uint32_t (*differences)(const struct raft_node *node, struct raft_node_difference *list);
     uint64_t (*features)(const struct raft_node *node, raft_id peer);
-    raft_id (*find_old)(const struct raft_node *node, const struct raft_config *target);
     struct raft_node_wait (*wait)(struct raft_node *node);
     bool (*is_busy)(const struct raft_node *node);
     bool (*is_behind)(const struct raft_node *node);

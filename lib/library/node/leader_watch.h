@@ -9,8 +9,8 @@
  *     - a connection to the leader has ended
  *     - a candidate or a client turns to this node
  *
- * A probe is a state packet, which older versions accept or drop. It passes the faults of its link
- * like any packet. A cut link, a paused process and a host that is off refuse nothing.
+ * A probe is a state packet. It passes the faults of its link like any packet. A cut link, a paused
+ * process and a host that is off refuse nothing.
  * Over UDP the server also finds a closed port by itself (server/leader_link.h).
  */
 #ifndef RAFT_NODE_LEADER_WATCH_H

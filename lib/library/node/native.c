@@ -337,7 +337,6 @@ const struct raft_node_kind raft_native_kind = {
     .places = copy_endpoints,
     .differences = raft_native_differences,
     .features = raft_native_features,
-    .find_old = raft_native_find_old,
     .wait = raft_native_wait,
     .is_busy = is_busy,
     .is_behind = is_behind,

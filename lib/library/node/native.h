@@ -37,7 +37,6 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
 uint32_t raft_native_differences(const struct raft_node *base,
                                  struct raft_node_difference list[RAFT_NODES_MAX]);
 uint64_t raft_native_features(const struct raft_node *base, raft_id peer);
-raft_id raft_native_find_old(const struct raft_node *base, const struct raft_config *target);
 struct raft_node_wait raft_native_wait(struct raft_node *base);
 void raft_native_await_search(struct raft_node *base, const struct raft_config *nodes);
 void raft_native_release(struct raft_node *base);

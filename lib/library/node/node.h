@@ -236,17 +236,6 @@ const char *raft_node_timer_name(const struct raft_node *node, raft_time due);
 enum raft_refusal raft_node_change(struct raft_node *node, const struct raft_config *target,
                                    raft_index base, raft_index *index);
 
-/* The same for any base, and writes places into the log, from which all members learn them. Other
- * members keep theirs. target may be the present configuration. RAFT_REFUSAL_OLD_MEMBER: see
- * raft_node_find_old(). */
-enum raft_refusal raft_node_change_places(struct raft_node *node, const struct raft_config *target,
-                                          const struct raft_member_places *places,
-                                          raft_index *index);
-
-/* Returns a member that prevents a change of places: its version cannot read them, or its version
- * is not known. 0 = none. If the log already has places, all members can read them. */
-raft_id raft_node_find_old(const struct raft_node *node, const struct raft_config *target);
-
 /* Copies the places in the log, ascending by id, and returns their number. */
 uint32_t raft_node_places(const struct raft_node *node,
                           struct raft_member_place places[RAFT_NODES_MAX]);

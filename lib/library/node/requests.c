@@ -396,30 +396,15 @@ static void reply_status(struct raft_native *node, const struct raft_caller *cal
     raft_node_reply(node, caller, &reply);
 }
 
-/* Leaves out a result that was cut off. During a rolling upgrade, a peer may not know that status.
- * It would drop the reply and hold back its other commands, so it gets the reply that it expects.
- */
-static struct raft_reply withhold_cut_result(const struct raft_native *node,
-                                             const struct raft_caller *caller,
-                                             struct raft_reply reply)
-{
-    if (reply.status != RAFT_REPLY_CUT) {
-        return reply;
-    }
-
-    uint64_t features = caller->node != 0 ? raft_node_features(&node->base, caller->node) : 0;
-    if (features != 0 && (features & RAFT_FEATURE_CUT) == 0) {
-        reply.status = RAFT_REPLY_OK;
-    } else {
-        reply.result.bytes = 0;
-    }
-    return reply;
-}
-
 void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
                      const struct raft_reply *reply)
 {
-    const struct raft_reply sent = withhold_cut_result(node, caller, *reply);
+    /* A part of a result could be mistaken for all of it. */
+    struct raft_reply sent = *reply;
+    if (sent.status == RAFT_REPLY_CUT) {
+        sent.result.bytes = 0;
+    }
+
     if (caller->done != NULL) {
         caller->done(caller->context, sent.status, sent.index, sent.result);
         return;

@@ -210,11 +210,6 @@ uint32_t raft_sessions_count(const struct raft_sessions *sessions)
     return sessions->count;
 }
 
-raft_index raft_sessions_watermark(const struct raft_sessions *sessions)
-{
-    return sessions->watermark;
-}
-
 uint64_t raft_sessions_digest(const struct raft_sessions *sessions)
 {
     uint64_t hash = raft_hash_word(RAFT_HASH_SEED, sessions->sum);

@@ -86,7 +86,6 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
                         const struct raft_session_answer *answer);
 
 uint32_t raft_sessions_count(const struct raft_sessions *sessions);
-raft_index raft_sessions_watermark(const struct raft_sessions *sessions);
 
 /* Equal sessions have equal digests. */
 uint64_t raft_sessions_digest(const struct raft_sessions *sessions);

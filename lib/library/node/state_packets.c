@@ -5,8 +5,8 @@
  * (compare.c), and what it knows of the receiver. An "incarnation" is the id of one process.
  *
  * A follower sends a state packet right after a reply to the leader, which saves a wake-up. It does
- * so until the leader has answered, and after it has applied new entries. Older versions drop these
- * packets, so the interval grows while there is no answer.
+ * so until the leader has answered, and after it has applied new entries. The interval grows while
+ * there is no answer.
  *
  * The packets also reveal lost data in a cluster that has no folder ids (folders.h), because a
  * member has an older version:

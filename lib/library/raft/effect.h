@@ -37,7 +37,6 @@
     X(NOT_READY, "the leader has not yet committed in its term")                                   \
     X(NO_VOTER, "no voter would be left")                                                          \
     X(IMPOSSIBLE, "not a possible configuration")                                                  \
-    X(OLD_MEMBER, "a member cannot read endpoints in the log: upgrade it first")                   \
     X(NO_QUORUM, "the leader does not hear a majority of the voters that would be left")           \
     X(NOT_HEARD_YET, "the leader has not yet heard a majority of the voters that would be left")   \
     X(DIFFERS, "the next leader would have another state than the majority")                       \

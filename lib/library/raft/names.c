@@ -54,25 +54,15 @@ NAMES(raft_step_down_reason_text, raft_step_down_reason, RAFT_STEP_DOWN_REASONS(
 const char *raft_refusal_name(enum raft_refusal refusal)
 {
     static const char *const names[] = {
-        [RAFT_REFUSAL_NONE] = "none",
-        [RAFT_REFUSAL_NOT_LEADER] = "not_leader",
-        [RAFT_REFUSAL_NO_LEADER] = "no_leader",
-        [RAFT_REFUSAL_BUSY] = "busy",
-        [RAFT_REFUSAL_DISK_FULL] = "disk_full",
-        [RAFT_REFUSAL_TRANSFERRING] = "transferring",
-        [RAFT_REFUSAL_TOO_LARGE] = "too_large",
-        [RAFT_REFUSAL_NO_SUCH_PEER] = "no_such_peer",
-        [RAFT_REFUSAL_ALREADY] = "already",
-        [RAFT_REFUSAL_CHANGING] = "changing",
-        [RAFT_REFUSAL_CHANGED] = "changed",
-        [RAFT_REFUSAL_NOT_READY] = "not_ready",
-        [RAFT_REFUSAL_NO_VOTER] = "no_voter",
-        [RAFT_REFUSAL_IMPOSSIBLE] = "impossible",
-        [RAFT_REFUSAL_OLD_MEMBER] = "old_member",
-        [RAFT_REFUSAL_NO_QUORUM] = "no_quorum",
-        [RAFT_REFUSAL_NOT_HEARD_YET] = "not_heard_yet",
-        [RAFT_REFUSAL_DIFFERS] = "differs",
-        [RAFT_REFUSAL_UNSUPPORTED] = "unsupported",
+        [RAFT_REFUSAL_NONE] = "none",           [RAFT_REFUSAL_NOT_LEADER] = "not_leader",
+        [RAFT_REFUSAL_NO_LEADER] = "no_leader", [RAFT_REFUSAL_BUSY] = "busy",
+        [RAFT_REFUSAL_DISK_FULL] = "disk_full", [RAFT_REFUSAL_TRANSFERRING] = "transferring",
+        [RAFT_REFUSAL_TOO_LARGE] = "too_large", [RAFT_REFUSAL_NO_SUCH_PEER] = "no_such_peer",
+        [RAFT_REFUSAL_ALREADY] = "already",     [RAFT_REFUSAL_CHANGING] = "changing",
+        [RAFT_REFUSAL_CHANGED] = "changed",     [RAFT_REFUSAL_NOT_READY] = "not_ready",
+        [RAFT_REFUSAL_NO_VOTER] = "no_voter",   [RAFT_REFUSAL_IMPOSSIBLE] = "impossible",
+        [RAFT_REFUSAL_NO_QUORUM] = "no_quorum", [RAFT_REFUSAL_NOT_HEARD_YET] = "not_heard_yet",
+        [RAFT_REFUSAL_DIFFERS] = "differs",     [RAFT_REFUSAL_UNSUPPORTED] = "unsupported",
     };
     return (size_t)refusal < sizeof names / sizeof names[0] ? names[refusal] : "unknown";
 }

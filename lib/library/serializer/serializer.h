@@ -66,7 +66,8 @@ struct raft_line {
     struct raft_span text;
 };
 
-/* What a node can do, as bits. A feature is used only if all nodes involved have it. */
+/* What a node can do, as bits. Every supported version has the first four, but nodes of 0.13 still
+ * test for them. */
 enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */
     RAFT_FEATURE_FORWARDS = 2,  /* it takes commands that other nodes forward */

@@ -5,9 +5,9 @@
  * hint (node/leader_watch.h). ICMP tells the same, but only after the follower has sent a datagram,
  * and Linux sends only one such error a second to each host.
  *
- * The connection goes to the number of the leader's UDP port. Usually HTTP listens there, also in
- * older versions. If not, the leader does so while it leads. It reads and sends nothing. A refusal
- * counts only after a connection has succeeded, so a firewall causes no hint.
+ * The connection goes to the number of the leader's UDP port. Usually HTTP listens there. If not,
+ * the leader does so while it leads. It reads and sends nothing. A refusal counts only after a
+ * connection has succeeded, so a firewall causes no hint.
  */
 #ifndef RAFT_SERVER_LEADER_LINK_H
 #define RAFT_SERVER_LEADER_LINK_H

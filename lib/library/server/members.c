@@ -232,17 +232,11 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
     return "as: expected none, voter, learner or joining";
 }
 
-static void add_refusal(struct raft_json *answer, const struct raft_server *server,
-                        enum raft_refusal refusal, const struct raft_config *target)
+static void add_refusal(struct raft_json *answer, enum raft_refusal refusal)
 {
     char why[256];
     (void)snprintf(why, sizeof why, "%s", raft_refusal_text(refusal));
-    if (refusal == RAFT_REFUSAL_OLD_MEMBER) {
-        (void)snprintf(why, sizeof why,
-                       "n%u has not said that it can read endpoints in the log: upgrade it first, "
-                       "start it, or remove it in the same request",
-                       raft_node_find_old(server->node, target));
-    } else if (refusal == RAFT_REFUSAL_NO_QUORUM) {
+    if (refusal == RAFT_REFUSAL_NO_QUORUM) {
         (void)snprintf(
             why, sizeof why,
             "%s, so the cluster would stop: check the ids, start the nodes that are down, "
@@ -304,7 +298,7 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
     enum raft_refusal refusal = raft_node_request_change(server->node, &change, &index);
 
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
-    add_refusal(answer, server, refusal, &wanted.target);
+    add_refusal(answer, refusal);
     raft_json_add_integer(answer, "index", (int64_t)index);
     raft_json_add_id(answer, "repeated", 'n', find_repeated_id(changes));
     return answer;

@@ -191,30 +191,12 @@ cut_leader() {
   await_copy "$cut"
 }
 
-# Whether the hosts begin with a version that knows neither host names nor endpoints in the log.
-lacks_endpoints() { [[ -n ${RAFTCTL_FORMER-} && $("$RAFTCTL_FORMER/raftnode" --help) != *--endpoint* ]]; }
-
-refuses_endpoint() {
-  on 0 curl -s -m 2 -H "$TOKEN" -X PUT -d '{"members": [{"id": 2, "endpoint": "10.9.0.2:9100"}]}' \
-    "http://${ADDRESS[$1]}:9100/members" | grep -F "n$2 has not said that it can read endpoints"
-}
-
-# check_old_member HOST: while its node has the former version, the others keep endpoints out of the log.
-check_old_member() {
-  local host others=()
-  for host in 1 2 3; do [[ $host -eq $1 ]] || others+=("$host"); done
-  on "$1" systemctl restart "shop-n$1"
-  find_leader "${others[@]}"
-  until_true refuses_endpoint "$LEADER" "$1"
-}
-
 upgrade() {
   local host order=()
   find_leader 1 2 3
   for host in 1 2 3; do [[ $host -eq $LEADER ]] || order+=("$host"); done
   order+=("$LEADER")
   for host in "${order[@]}"; do
-    if [[ $host -eq ${order[2]} ]] && lacks_endpoints; then check_old_member "$host"; fi
     install_programs "$host" "$PROGRAMS"
     type_on "$host" UPGRADE 1 "s/n1/n$host/"
     until_true ask "$host" /status
@@ -374,7 +356,6 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
 }
 
 @test "hosts: the same with host names and over tcp" {
-  ! lacks_endpoints || skip "the former version knows no host names"
   start_cluster 's/10.9.0.\([1-4]\), port: 9100/db\1.example.org, port: 9101, http: 9100/; s/^app/transport: tcp\n&/'
   cut_leader
   upgrade
@@ -441,7 +422,6 @@ lists_voters() { [[ $(on 0 raftctl member ls | awk '/^n.* voter(, leader)? / { p
 }
 
 @test "hosts: raftctl alone watches three hosts, and replaces one that is lost" {
-  ! lacks_endpoints || skip "the former version knows no endpoints in the log"
   start_cluster
   on 0 raftctl put colour blue
   [[ -n ${RAFTCTL_FORMER-} ]] || until_true on 0 sh -c 'raftctl assert leader=n3 || raftctl transfer n3'

@@ -424,7 +424,7 @@ serve_of_three() {
   put_members '{"members": [{"id": 7, "endpoint": "127.0.0.1:7"}]}' 'id: this node is no member.* 400$'
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
   assert_output --regexp '"id": ?"n2", ?"as": ?"voter"'
-  put_members "$output" ' 200$|n3 has not said that it can read endpoints'
+  put_members "$output" ' 200$'
   run -0 curl -s -m 20 --noproxy '*' "$MEMBERS"
   refute_output --regexp ":$((PORT + 2))\", ?\"http\": ?\"[0-9.]*:$((PORT + 1))\"" # Redirects go there.
   put_members '{"members": [{"id": 4, "as": "learner", "endpont": "127.0.0.1:7"}]}' '"index":0.* 200$' # committed

@@ -36,13 +36,6 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
         return;
     }
 
-    /* Older versions reject a chunk with a waiver, so the peer's features must be known first. It
-     * repeats its request. */
-    if (is_waived(node) && raft_node_features(&node->base, packet->from) == 0) {
-        raft_node_state_query(node, packet->from);
-        return;
-    }
-
     /* While a peer fetches this snapshot, a newer one should not replace it (schedule.c). */
     node->served_at = node->now;
     struct raft_node_serve *slot = find_slot(node, packet->from, fetch);
@@ -135,7 +128,6 @@ static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
 static void send_chunk(struct raft_native *node, const struct raft_node_serve *serve,
                        struct raft_span data)
 {
-    bool reads_waivers = (raft_node_features(&node->base, serve->peer) & RAFT_FEATURE_WAIVERS) != 0;
     struct raft_packet packet = {
         .kind = RAFT_PACKET_CHUNK,
         .to = serve->peer,
@@ -147,7 +139,7 @@ static void send_chunk(struct raft_native *node, const struct raft_node_serve *s
                 .offset = serve->fetch.offset,
                 .data_checksum = raft_hash_bytes(RAFT_HASH_SEED, data.data, data.bytes),
                 .data = data,
-                .is_waived = is_waived(node) && reads_waivers,
+                .is_waived = is_waived(node),
             },
     };
     raft_node_send(node, &packet, NULL);

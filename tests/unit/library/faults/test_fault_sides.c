@@ -97,7 +97,6 @@ static void the_network_has_the_sides_of_all_active_cuts(void **state)
     assert_true(raft_sides_of_network(&faults, 100, &sides));
     expect_sides(&sides, "n3 n5 | n4 | n8");
     assert_true(raft_sides_side(&sides, 5) == 0 && raft_sides_side(&sides, 8) == 2);
-    assert_true(raft_sides_size(&sides, 0) == 2 && raft_sides_size(&sides, 1) == 1);
     assert_true(raft_sides_of_network(&faults, 200, &sides));
     expect_sides(&sides, "n3 n4 n5 | n8");
 }

@@ -123,15 +123,15 @@ static void test_losses_multiply_and_delays_add(void **state)
 
 static uint32_t count_links(const char *text, uint64_t from, uint64_t to)
 {
-    struct raft_link_sides sides;
-    uint64_t rows[RAFT_NODES_MAX] = {0};
-    assert_true(raft_link_sides_read(&sides, text));
+    struct raft_link_lists sides;
+    struct raft_fault fault = {.id = 0};
+    assert_true(raft_link_lists_read(&sides, text));
     const struct raft_link_ends ends = {.all = 0x1f, .from = from, .to = to, .both = sides.both};
-    bool any = raft_link_rows(&ends, rows);
+    bool any = raft_fault_add_ends(&fault, &ends);
     uint32_t count = 0;
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        assert_int_equal(rows[slot] >> slot & 1, 0);
-        count += (uint32_t)__builtin_popcountll(rows[slot]);
+        assert_int_equal(fault.row[slot] >> slot & 1, 0);
+        count += (uint32_t)__builtin_popcountll(fault.row[slot]);
     }
     assert_int_equal(any, count > 0);
     return count;
@@ -152,21 +152,18 @@ static void test_links_have_two_sides(void **state)
         {"n1:n2", "n1", "n2", false}, {"n1->n2", "n1", "n2", false},
         {"1-3:4", "1-3", "4", false}, {"1-3->4", "1-3", "4", false},
     };
-    static const char *const bad[] = {
-        "",    ">",        "n1>",
-        ">n2", "n1>n2>n3", "n1-n2-n3",
-        ":",   "n1:",      "n1:n2>n3",
-        ":n2", "n1->",     "->n2",
-        "-",   "n1-",      "n1>aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"};
-    struct raft_link_sides sides;
+    static const char *const bad[] = {"",         ">",    "n1>", ">n2",      "n1>n2>n3",
+                                      "n1-n2-n3", ":",    "n1:", "n1:n2>n3", ":n2",
+                                      "n1->",     "->n2", "-",   "n1-"};
+    struct raft_link_lists sides;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
-        assert_true(raft_link_sides_read(&sides, good[i].text));
+        assert_true(raft_link_lists_read(&sides, good[i].text));
         assert_string_equal(sides.from, good[i].from);
         assert_string_equal(sides.to, good[i].to);
         assert_int_equal(sides.both, good[i].both);
     }
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        if (raft_link_sides_read(&sides, bad[i])) {
+        if (raft_link_lists_read(&sides, bad[i])) {
             fail_msg("taken: \"%s\"", bad[i]);
         }
     }

@@ -212,8 +212,7 @@ static void test_missing_reads_and_facts_have_defaults(void **state)
     assert_int_equal(raft_node_tail(node, 1, 1, NULL, 1) + raft_node_places(node, NULL) +
                          raft_node_differences(node, NULL),
                      0);
-    assert_int_equal(
-        raft_node_features(node, 1) + raft_node_founding(node) + raft_node_find_old(node, NULL), 0);
+    assert_int_equal(raft_node_features(node, 1) + raft_node_founding(node), 0);
     assert_string_equal(raft_node_timer_name(node, 0), "timer");
     assert_false(raft_node_pass(node));
     assert_false(raft_node_is_busy(node) || raft_node_is_behind(node) ||

@@ -14,7 +14,7 @@
 
 #include "app/app.h"
 #include "base/random.h"
-#include "node/sessions.h"
+#include "node/sessions_table.h"
 
 enum { CLIENTS = 24, SEQS = 400, COMMANDS = 20000 };
 
@@ -115,9 +115,9 @@ static void the_session_with_the_oldest_command_is_removed(void **state)
     assert_int_equal(apply_at(sessions, 4, 1, 2, 0), RAFT_SESSION_RUN);
     /* A repeated command does not make the session newer. */
     assert_int_equal(apply_at(sessions, 5, 2, 1, 0), RAFT_SESSION_REPEAT);
-    assert_int_equal(raft_sessions_watermark(sessions), 0);
+    assert_int_equal(sessions->watermark, 0);
     assert_int_equal(apply_at(sessions, 6, 4, 1, 0), RAFT_SESSION_RUN); /* Client 2 is removed. */
-    assert_int_equal(raft_sessions_watermark(sessions), 2);
+    assert_int_equal(sessions->watermark, 2);
     assert_int_equal(apply_at(sessions, 7, 1, 2, 0), RAFT_SESSION_REPEAT);
     assert_int_equal(apply_at(sessions, 8, 3, 1, 0), RAFT_SESSION_REPEAT);
     assert_int_equal(raft_sessions_count(sessions), 3);
@@ -154,11 +154,11 @@ static void kept_results_are_bounded_and_the_newest_stays(void **state)
     struct raft_session_answer answer = {11, 1, {large, 1}};
     assert_int_equal(apply(sessions, 11, 1, 0, &answer), RAFT_SESSION_RUN);
     assert_int_equal(raft_sessions_count(sessions), 10);
-    assert_int_equal(raft_sessions_watermark(sessions), 1);
+    assert_int_equal(sessions->watermark, 1);
     answer = (struct raft_session_answer){12, 1, {large, sizeof large}};
     assert_int_equal(apply(sessions, 5, 2, 0, &answer), RAFT_SESSION_RUN);
     assert_int_equal(raft_sessions_count(sessions), 1);
-    assert_int_equal(raft_sessions_watermark(sessions), 11);
+    assert_int_equal(sessions->watermark, 11);
     assert_int_equal(apply(sessions, 5, 2, 0, &answer), RAFT_SESSION_REPEAT);
     assert_int_equal(answer.result.bytes, sizeof large);
     answer = (struct raft_session_answer){13, 1, {large, 1}};
@@ -179,7 +179,7 @@ static void large_results_are_counted_apart(void **state)
         assert_int_equal(apply(sessions, i, 1, 0, &answer), RAFT_SESSION_RUN);
     }
     assert_int_equal(raft_sessions_count(sessions), RAFT_SESSIONS_LARGE_MAX + 1);
-    assert_int_equal(raft_sessions_watermark(sessions), 0);
+    assert_int_equal(sessions->watermark, 0);
     size_t bytes = raft_sessions_image_bytes(sessions);
     uint8_t *image = malloc(bytes);
     raft_sessions_encode(sessions, image);
@@ -188,7 +188,7 @@ static void large_results_are_counted_apart(void **state)
     assert_int_equal(raft_sessions_digest(copy), raft_sessions_digest(sessions));
     struct raft_session_answer answer = {100, 1, {large, sizeof large}};
     assert_int_equal(apply(sessions, 100, 1, 0, &answer), RAFT_SESSION_RUN);
-    assert_int_equal(raft_sessions_watermark(sessions), 2);
+    assert_int_equal(sessions->watermark, 2);
     assert_int_equal(raft_sessions_count(sessions), RAFT_SESSIONS_LARGE_MAX);
     free(image);
     raft_sessions_destroy(&copy);
@@ -353,7 +353,7 @@ static void impossible_values_in_an_image_are_refused(void **state)
     struct raft_span image = image_of(sessions);
     uint8_t *bytes = malloc(image.bytes);
     assert_non_null(bytes);
-    assert_int_equal(raft_sessions_watermark(sessions), 12);
+    assert_int_equal(sessions->watermark, 12);
     for (size_t i = 0; i < sizeof lies / sizeof lies[0]; i++) {
         memcpy(bytes, image.data, image.bytes);
         bytes[lies[i].at] = lies[i].value;

@@ -171,28 +171,6 @@ static void in_a_new_cluster_it_votes_at_once(void **state)
     assert_true(gets_vote(f, 2, 49));
 }
 
-static raft_id find_old(const struct fixture *f, raft_id leaves, raft_id leaves_too)
-{
-    struct raft_config target;
-    raft_config_voters(&target, 3);
-    (void)raft_config_set(&target, leaves, 0);
-    (void)raft_config_set(&target, leaves_too, 0);
-    return raft_node_find_old(f->node, &target);
-}
-
-/* Nobody may get a log that it cannot read, so a member of an older version keeps endpoints out. */
-static void a_member_that_cannot_read_endpoints_is_found(void **state)
-{
-    struct fixture *f = *state;
-    start(f);
-    assert_int_equal(find_old(f, 0, 0), 2);
-    assert_int_equal(find_old(f, 2, 0), 3);
-    assert_int_equal(find_old(f, 2, 3), 3); /* They would have to commit their own removal. */
-    hear_state(f, THEIRS, MINE);
-    assert_int_equal(find_old(f, 0, 0), 3);
-    assert_int_equal(find_old(f, 3, 0), 0);
-}
-
 static void a_restarted_leader_learns_what_its_former_process_had_committed(void **state)
 {
     static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, NULL},
@@ -251,17 +229,6 @@ static void a_new_peer_replaces_the_one_that_was_silent_longest(void **state)
     }
 }
 
-static void half_of_the_voters_cannot_remove_an_older_member(void **state)
-{
-    struct fixture *f = *state;
-    struct raft_config target;
-    build(f, 2, 0);
-    raft_config_voters(&target, 1);
-    assert_int_equal(raft_node_find_old(f->node, &target), 0); /* It does not ask for versions. */
-    raft_native_of(f->node)->options.compares = true;
-    assert_int_equal(raft_node_find_old(f->node, &target), 2);
-}
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -274,11 +241,9 @@ int main(void)
         TEST(with_an_empty_log_it_asks_before_it_votes),
         TEST(with_an_empty_log_it_does_not_wait_long),
         TEST(in_a_new_cluster_it_votes_at_once),
-        TEST(a_member_that_cannot_read_endpoints_is_found),
         TEST(a_restarted_leader_learns_what_its_former_process_had_committed),
         TEST(a_new_state_is_reported_three_times),
         TEST(a_new_peer_replaces_the_one_that_was_silent_longest),
-        TEST(half_of_the_voters_cannot_remove_an_older_member),
     };
     return cmocka_run_group_tests_name("node_states", tests, NULL, NULL);
 }

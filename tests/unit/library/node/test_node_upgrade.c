@@ -71,9 +71,8 @@ static void the_founding_waits_until_each_voter_has_caught_up_with_its_folder(vo
     assert_int_equal(read_founding(), named->founding);
 }
 
-static void a_voter_of_an_older_version_gets_no_stamp_and_no_addresses(void **state)
+static void a_voter_of_an_older_version_gets_no_stamp(void **state)
 {
-    const struct raft_member_places none = {NULL, 0};
     (void)state;
     lead_without_founding();
     acknowledge_as(3, 0, 2);
@@ -82,9 +81,6 @@ static void a_voter_of_an_older_version_gets_no_stamp_and_no_addresses(void **st
     for (unsigned i = 0; i < f->sent_count; i++) {
         assert_int_equal(f->sent[i].stamp.folder, f->sent[i].to == 2 ? FOLDER : 0);
     }
-    const struct raft_config config = read_status().config;
-    assert_int_equal(raft_node_change_places(f->node, &config, &none, NULL),
-                     RAFT_REFUSAL_OLD_MEMBER);
 }
 
 static void a_silent_voter_is_reported_once_after_20_timeouts(void **state)
@@ -137,7 +133,6 @@ static void with_a_founding_only_a_voter_with_an_unknown_folder_is_delayed(void 
     }
     assert_int_equal(raft_config_flags(&target, 5), RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING);
     assert_int_equal(raft_config_flags(&target, 6), RAFT_MEMBER_LEARNER);
-    assert_int_equal(raft_node_find_old(f->node, &target), 0);
 }
 
 static void an_empty_node_stamps_messages_unless_the_peer_is_known_to_be_older(void **state)
@@ -158,7 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_founding_waits_until_each_voter_has_caught_up_with_its_folder),
-        cmocka_unit_test(a_voter_of_an_older_version_gets_no_stamp_and_no_addresses),
+        cmocka_unit_test(a_voter_of_an_older_version_gets_no_stamp),
         cmocka_unit_test(a_silent_voter_is_reported_once_after_20_timeouts),
         cmocka_unit_test(a_new_voter_joins_as_a_learner_and_delays_the_founding_for_4_timeouts),
         cmocka_unit_test(with_a_founding_only_a_voter_with_an_unknown_folder_is_delayed),
