@@ -53,6 +53,7 @@ static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 static struct raft_note_ports unanswered;
+static char ailment[RAFT_SHM_CAUSE_TEXT]; /* what the rule `unhealthy` finds; "" = nothing */
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
@@ -340,6 +341,7 @@ void probes_write_note(void)
     note.read_ms = probes.recipe.probes_count > 0 ? (int64_t)read_ms : INT64_MAX;
     watch_leaders(&note);
     describe_trouble(note.trouble);
+    memcpy(note.ailment, ailment, sizeof ailment);
 
     raft_note_probed_write(adapter.shm, adapter.slot, &note);
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
@@ -476,6 +478,31 @@ static void update_cause(struct probe_input *input, const struct raft_probe_answ
     }
 }
 
+/* Publishes each change of the server's own view of its health. */
+static void update_ailment(bool has_answered)
+{
+    const char *reason = raft_probe_read_ailment(reading);
+    char text[sizeof ailment] = "";
+    if (reason != NULL) {
+        char safe[4 * RAFT_PROBE_VALUE_BYTES];
+        raft_text_escape((struct raft_span){reason, strlen(reason)}, safe, sizeof safe);
+        raft_text_format(text, sizeof text, "it reports that it is unhealthy: %s", safe);
+    }
+
+    if (strcmp(text, ailment) == 0) {
+        return;
+    }
+
+    memcpy(ailment, text, sizeof ailment);
+    probes_write_note();
+
+    /* Silence is no recovery. */
+    if (reason != NULL || has_answered) {
+        server_tell_change((struct raft_shm_event){.node = 0},
+                           reason != NULL ? text : "it no longer reports that it is unhealthy");
+    }
+}
+
 /* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
  * cluster probe; an open one does not count. Counts these answers, and makes that probe due. */
 static void wait_for_confirmation(uint32_t answered, bool is_early)
@@ -520,6 +547,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
     raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
     update_cause(&inputs[index], answer, why_wrong);
+    update_ailment(answer->failure == NULL);
     replicas_compare();
 
     /* A new failure and a rare answer are published at once. */

@@ -26,6 +26,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/reader.h"
+#include "base/text.h"
 #include "base/units.h"
 #include "etcd/etcd.h"
 #include "probes.h"
@@ -45,6 +46,7 @@ struct wire_link {
     raft_id peer;
     bool is_opener;    /* This node has opened the connection. */
     bool is_uploading; /* a snapshot arrives, as bytes */
+    uint64_t uploaded; /* bytes of that request so far */
     uint64_t tail;     /* the last 7 bytes that have arrived */
     uint64_t proposal; /* the packet id of the newest proposal that was received */
 };
@@ -311,25 +313,66 @@ static void take_sent(void *state, struct raft_span bytes)
     }
 }
 
+static void tell_upload(struct wire_link *link, bool is_uploading, const char *text)
+{
+    link->is_uploading = is_uploading;
+    if (!wire.is_running) {
+        return;
+    }
+
+    server_tell_change((struct raft_shm_event){.node = 0}, text);
+    if (probes.has_wire_facts) {
+        raft_etcd_note_snapshot(adapter.common.facts, is_uploading);
+    }
+}
+
+static void begin_upload(struct wire_link *link)
+{
+    char text[RAFT_SHM_TEXT];
+    raft_text_format(text, sizeof text, "is receiving a snapshot from n%u", link->peer);
+    link->uploaded = 0;
+    tell_upload(link, true, text);
+}
+
+static void end_upload(struct wire_link *link, bool is_whole)
+{
+    char text[RAFT_SHM_TEXT];
+    raft_text_format(text, sizeof text, "has received %s snapshot from n%u: %llu bytes",
+                     is_whole ? "a" : "only part of a", link->peer,
+                     (unsigned long long)link->uploaded);
+    tell_upload(link, false, text);
+}
+
 /* Follows the bytes that arrive for our etcd, to know when a snapshot upload begins and ends. */
 static void take_received(void *state, struct raft_span bytes)
 {
     static const uint64_t last_chunk = 0x0d0a300d0a0d0a; /* CRLF, 0, CRLF, CRLF */
     struct wire_link *link = state;
-    link->is_uploading |= memmem(bytes.data, bytes.bytes, "POST /raft/snapshot ", 20) != NULL;
+    if (!link->is_uploading &&
+        memmem(bytes.data, bytes.bytes, "POST /raft/snapshot ", 20) != NULL) {
+        begin_upload(link);
+    }
+    link->uploaded += bytes.bytes;
 
     for (size_t i = bytes.bytes - MIN(bytes.bytes, 7); i < bytes.bytes; i++) {
         link->tail = (link->tail << 8 | ((const uint8_t *)bytes.data)[i]) & UINT64_MAX >> 8;
     }
-    link->is_uploading &= link->tail != last_chunk;
+    if (link->is_uploading && link->tail == last_chunk) {
+        end_upload(link, true);
+    }
 
     raft_etcd_flow_read(&link->flow, bytes);
 }
 
 static void close_link(void *state)
 {
-    raft_etcd_flow_finish(&((struct wire_link *)state)->flow);
-    free(state);
+    struct wire_link *link = state;
+    if (link->is_uploading) {
+        end_upload(link, false);
+    }
+
+    raft_etcd_flow_finish(&link->flow);
+    free(link);
     if (wire.closed_ms == 0) {
         wire.closed_ms = raft_clock_ms();
     }

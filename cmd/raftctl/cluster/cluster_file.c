@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "common/node_program.h"
 #include "common/recipes.h"
 #include "dialect/names.h"
 
@@ -49,12 +48,7 @@ const char *cluster_file_like(const struct call *call)
 const char *cluster_file_recipe(const struct call *call, const char *like)
 {
     static char real_path[PATH_MAX];
-    char name[96];
-    char path[PATH_MAX];
-    snprintf(name, sizeof name, RECIPES_FOLDER "/%.32s.yaml", like);
-
-    if (!raft_paths_is_name(like) || !find_installed(name, path, sizeof path) ||
-        realpath(path, real_path) == NULL) {
+    if (!recipes_find(like, real_path)) {
         char names[RECIPES_TEXT];
         recipes_list(", ", names);
         fatal(call, EXIT_USAGE,
@@ -64,6 +58,29 @@ const char *cluster_file_recipe(const struct call *call, const char *like)
     }
 
     return real_path;
+}
+
+bool cluster_file_load_project(const char *path, struct raft_spec_file *file)
+{
+    char message[256];
+    if (raft_spec_load_hosts(path, file, message, sizeof message) == RAFT_OK) {
+        return true;
+    }
+
+    char names[RECIPES_TEXT];
+    char recipe[PATH_MAX];
+    char *rest = NULL;
+    recipes_list(" ", names);
+
+    for (char *name = strtok_r(names, " ", &rest); name != NULL;
+         name = strtok_r(NULL, " ", &rest)) {
+        raft_spec_file_finish(file);
+        if (recipes_find(name, recipe) &&
+            raft_spec_load_with_recipe(path, recipe, file, message, sizeof message) == RAFT_OK) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static enum raft_error load_spec(const char *path, const char *recipe, bool has_hosts,
@@ -126,11 +143,20 @@ const struct raft_spec_file *cluster_file_read_like(const struct call *call, con
     return print_notices(call);
 }
 
+/* Reads the project's file into last_file. Returns an exit code. */
+static int load_project(const struct call *call, const char *path)
+{
+    raft_spec_file_finish(&last_file);
+    if (cluster_file_load_project(path, &last_file) && last_file.spec.program_fields[0] == 0) {
+        return EXIT_DONE;
+    }
+    return load(call, path, NULL, true); /* It checks that setting, and prints the error. */
+}
+
 int cluster_file_name(const struct call *call, char *name, size_t bytes)
 {
     const char *path = find_default();
-    int code =
-        path != NULL ? load(call, path, NULL, true) : EXIT_DONE; /* Any hosts are fine here. */
+    int code = path != NULL ? load_project(call, path) : EXIT_DONE;
     bool has_name =
         path != NULL && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
     snprintf(name, bytes, "%s", has_name ? last_file.spec.name : "");
@@ -140,7 +166,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
 void cluster_file_warn_unused(const struct call *call)
 {
     const char *path = find_default();
-    if (path == NULL || load(call, path, NULL, true) != EXIT_DONE) {
+    if (path == NULL || load_project(call, path) != EXIT_DONE) {
         return;
     }
 

@@ -94,8 +94,7 @@ bool project_was_created_from(const struct raft_paths *paths, const char *file)
 static bool may_name(const char *file, const char *cluster)
 {
     static struct raft_spec_file content; /* large */
-    char message[256];
-    if (raft_spec_load_hosts(file, &content, message, sizeof message) != RAFT_OK) {
+    if (!cluster_file_load_project(file, &content)) {
         raft_spec_file_finish(&content);
         return true;
     }
@@ -314,8 +313,7 @@ bool project_find_file_of_test(const char *tests, char file[PATH_MAX])
 static bool may_name_other(const char *file, const char *cluster)
 {
     static struct raft_spec_file content; /* large */
-    char message[256];
-    bool is_valid = raft_spec_load_hosts(file, &content, message, sizeof message) == RAFT_OK;
+    bool is_valid = cluster_file_load_project(file, &content);
     bool is_named = (content.given & RAFT_SPEC_GIVEN_NAME) != 0;
     bool is_other = !is_valid || (is_named && strcmp(content.spec.name, cluster) != 0);
     raft_spec_file_finish(&content);

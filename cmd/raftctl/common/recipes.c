@@ -11,6 +11,15 @@
 #include "common/node_program.h"
 #include "spec/paths.h"
 
+bool recipes_find(const char *name, char path[PATH_MAX])
+{
+    char relative[96];
+    char installed[PATH_MAX];
+    raft_text_format(relative, sizeof relative, RECIPES_FOLDER "/%.32s.yaml", name);
+    return raft_paths_is_name(name) && find_installed(relative, installed, sizeof installed) &&
+           realpath(installed, path) != NULL;
+}
+
 void recipes_list(const char *joint, char text[RECIPES_TEXT])
 {
     char folder[PATH_MAX];

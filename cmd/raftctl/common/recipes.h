@@ -5,6 +5,8 @@
 #ifndef RAFTCTL_RECIPES_H
 #define RAFTCTL_RECIPES_H
 
+#include <limits.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #define RECIPES_FOLDER "../share/raftctl/recipes" /* for find_installed() */
@@ -13,5 +15,8 @@ enum { RECIPES_TEXT = 1024 };
 
 /* Writes their names in alphabetical order, with `joint` between them. "" = none is installed. */
 void recipes_list(const char *joint, char text[RECIPES_TEXT]);
+
+/* Finds the file of an installed recipe. Returns false if there is none of this name. */
+bool recipes_find(const char *name, char path[PATH_MAX]);
 
 #endif

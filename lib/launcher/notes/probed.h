@@ -49,6 +49,7 @@ struct raft_note_probed {
     char other_leader[RAFT_NOTE_VALUE_BYTES]; /* a leader's name that fits no node */
     char cause[RAFT_SHM_CAUSE_TEXT];          /* why the node does not work */
     char trouble[RAFT_SHM_CAUSE_TEXT];        /* why a probe gives no role */
+    char ailment[RAFT_SHM_CAUSE_TEXT];        /* why the server calls itself unhealthy */
 
     bool may_repeat_terms; /* the recipe has the rule `new_group` */
 

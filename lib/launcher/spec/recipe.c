@@ -290,6 +290,16 @@ static void check_learners(struct raft_fields *fields, const struct raft_tree *m
     }
 }
 
+/* No later line of a file would say that the server has recovered. */
+static void check_unhealthy(struct raft_fields *fields, const struct raft_tree *map,
+                            const struct raft_recipe_step *step)
+{
+    const struct raft_tree *rule = raft_tree_find(map, "unhealthy");
+    if (rule != NULL && step->source == RAFT_RECIPE_FILE) {
+        raft_fields_complain(fields, rule, "this rule requires a request, not file");
+    }
+}
+
 /* A path yields digits, whose character codes would be shown as a wrong number. */
 static void check_numbers(struct raft_fields *fields, const struct raft_tree *map,
                           const struct raft_recipe_step *step)
@@ -344,6 +354,7 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
     check_digest(fields, map, step);
     check_new_group(fields, map, step);
     check_learners(fields, map);
+    check_unhealthy(fields, map, step);
     check_numbers(fields, map, step);
     if (needed_rule == NULL && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");

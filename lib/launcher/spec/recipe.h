@@ -60,6 +60,7 @@ enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
     X(LEARNERS, "learners", "finds the names of the members without a vote.")                      \
     X(CLUSTER, "cluster", "finds a value that only the nodes of this cluster share.")              \
     X(NEW_GROUP, "new_group", "matches the line with which the server creates its Raft group.")    \
+    X(UNHEALTHY, "unhealthy", "finds the reason why the server calls itself unhealthy.")           \
     X(SELF, "self", "finds the node's own name, in the form that leader has.")
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
     X(OK, "ok", "matches if the request succeeded.")                                               \

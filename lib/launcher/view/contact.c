@@ -428,6 +428,19 @@ static void explain_answer(const struct raft_note_probed *note, struct raft_view
     }
 }
 
+void raft_view_read_ailment(const struct raft_shm *shm, struct raft_view_node *node)
+{
+    struct raft_note_probed note;
+    if (node->cause.kind != RAFT_SHM_CAUSE_NONE || !raft_note_probed_read(shm, node->slot, &note)) {
+        return;
+    }
+
+    bool is_current = note.process == raft_note_probed_process(node->service.incarnation);
+    if (is_current && note.ailment[0] != 0) {
+        set_cause(node, RAFT_SHM_CAUSE_TOLD, note.ailment);
+    }
+}
+
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)
 {
     enum raft_shm_cause_kind kind = node->cause.kind;

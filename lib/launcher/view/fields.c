@@ -353,8 +353,8 @@ static void add_program_pid(const struct raft_field_cell *cell)
     raft_json_add_known(cell->json, cell->key, pid != 0, pid);
 }
 
-/* The key is "http", "udp" or "tcp". A transport that is not in use shows as "-". A node that runs
- * elsewhere shows "-" for each key: the table has only the ports of its watcher. */
+/* The key is "http", "udp" or "tcp". A transport that is not in use shows as "-". A server shows
+ * "-" for each key: the table has only the ports of the process that wraps or watches it. */
 static void print_endpoint(const struct raft_field_cell *cell)
 {
     const struct raft_shm_service *service = &cell->node->service;
@@ -367,7 +367,7 @@ static void print_endpoint(const struct raft_field_cell *cell)
              is_http ? service->http_host : service->host);
 
     write_text(cell, "-");
-    if (is_used && endpoint.port != 0 && !raft_view_is_connected(cell->view)) {
+    if (is_used && endpoint.port != 0 && !raft_view_has_servers(cell->view)) {
         raft_endpoint_text(&endpoint, cell->text, cell->bytes);
     }
 }

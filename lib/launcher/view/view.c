@@ -548,6 +548,9 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
         raft_shm_disk_read(shm, node->slot, &node->disk);
         raft_shm_cause(shm, node->slot, &node->node, &node->cause);
         raft_view_read_probe_note(shm, node);
+        if (raft_view_has_servers(view)) {
+            raft_view_read_ailment(shm, node);
+        }
 
         bool is_writing = node->disk.present != 0;
         if (is_writing || node->cause.kind != RAFT_SHM_CAUSE_NONE) {

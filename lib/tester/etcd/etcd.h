@@ -65,6 +65,8 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
  * another source. Adopts these if is_sure, or if no message has shown any. Returns false if they
  * still differ. Ignores an older term. */
 bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term term, bool is_sure);
+/* Notes that a snapshot begins to arrive, or that its transfer has ended in any way. */
+void raft_etcd_note_snapshot(struct raft_facts *facts, bool is_arriving);
 /* Notes that the node sends nothing. If it leads, its log is unknown until its next append. */
 void raft_etcd_note_silence(struct raft_facts *facts);
 

@@ -126,6 +126,15 @@ bool raft_etcd_follow(struct raft_facts *facts, enum raft_role role, raft_term t
     return true;
 }
 
+void raft_etcd_note_snapshot(struct raft_facts *facts, bool is_arriving)
+{
+    facts->gets_snapshot = is_arriving;
+    facts->following = RAFT_SUBSTATE_JOINED;
+    if (facts->role == RAFT_ROLE_FOLLOWER) {
+        NOTIFY(facts, substate, is_arriving ? RAFT_SUBSTATE_INSTALLING_SNAPSHOT : facts->following);
+    }
+}
+
 void raft_etcd_note_silence(struct raft_facts *facts)
 {
     if (facts->role == RAFT_ROLE_LEADER && (facts->known & RAFT_KNOWN_LOG) != 0) {
@@ -188,6 +197,7 @@ static bool handle_special(struct raft_facts *facts, const struct raft_etcd_mess
     if (is_sent) { /* An acknowledgement without a request follows a snapshot (not decoded). */
         if (lacks_request && reply->ok && reply->index > facts->commit) {
             facts->known &= ~(uint32_t)(RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT);
+            facts->following = RAFT_SUBSTATE_SYNCED;
         }
         return lacks_request;
     }

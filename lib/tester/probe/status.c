@@ -529,7 +529,8 @@ bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t ind
 {
     struct raft_probe_source next = {.rules = reading->sources[index].rules};
     enum raft_role role = RAFT_ROLE_FOLLOWER;
-    bool has_value = (read_values(reading->recipe, &next, text, false) & ~BIT(CLUSTER)) != 0;
+    uint32_t found = read_values(reading->recipe, &next, text, false);
+    bool has_value = (found & ~(BIT(CLUSTER) | BIT(UNHEALTHY))) != 0;
     bool has_role = has_value && read_role(reading->recipe, next.values[RAFT_RECIPE_ROLE], &role);
     return has_value && !(has_role && role == RAFT_ROLE_CANDIDATE);
 }
@@ -598,6 +599,23 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
     }
 
     return is_left_out ? "" : NULL;
+}
+
+const char *raft_probe_read_ailment(const struct raft_probe_reading *reading)
+{
+    for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
+        const struct raft_probe_source *source = &reading->sources[i];
+        const char *reason = source->values[RAFT_RECIPE_UNHEALTHY];
+        if (source->has_failed || (source->has & BIT(UNHEALTHY)) == 0) {
+            continue;
+        }
+
+        /* A healthy server may still send the field. */
+        if (reason[0] != 0 && strcmp(reason, "false") != 0) {
+            return reason;
+        }
+    }
+    return NULL;
 }
 
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading)

@@ -510,7 +510,13 @@ static void on_append_accepted(struct raft_facts *facts, struct raft_program_req
         }
     }
 
-    facts->following = RAFT_SUBSTATE_SYNCED;
+    /* A heartbeat of etcd has no previous entry, so even an empty log accepts it. */
+    if (!facts->rules.is_exact || raft_facts_has_prev(request->missing)) {
+        facts->following = RAFT_SUBSTATE_SYNCED;
+    } else if (facts->following != RAFT_SUBSTATE_SYNCED) {
+        facts->following = RAFT_SUBSTATE_JOINED;
+    }
+
     accept_entries(facts, request, match);
 }
 
@@ -594,6 +600,10 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
 
     if (request->term != facts->term) {
         return;
+    }
+
+    if (facts->leader != meaning->to) {
+        facts->following = RAFT_SUBSTATE_JOINED;
     }
 
     /* The leader is reported first: observers must know the term in which entries are committed. */

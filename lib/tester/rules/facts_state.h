@@ -89,6 +89,7 @@ struct raft_facts {
     bool accepts_heartbeats; /* it has answered one with success */
     bool refuses_heartbeats; /* a process of the program has refused one that fitted its log */
     bool asks_pre_votes;     /* of a candidate of etcd */
+    bool gets_snapshot;      /* one of etcd is arriving */
     bool may_campaign; /* since it last followed, it has sent what may be a request for votes */
     raft_time heard;
     raft_time unanswered_at;      /* it got new entries then, and has sent nothing since; 0 = no */

@@ -131,6 +131,10 @@ static enum raft_substate find_substate(const struct raft_facts *facts)
         return facts->asks_pre_votes ? RAFT_SUBSTATE_PRE_VOTE : RAFT_SUBSTATE_VOTING;
     }
 
+    if (facts->gets_snapshot) {
+        return RAFT_SUBSTATE_INSTALLING_SNAPSHOT;
+    }
+
     return facts->leader == 0 ? RAFT_SUBSTATE_STARTING : facts->following;
 }
 

@@ -223,6 +223,21 @@ up_with_failing_etcd() {
   until [[ $(raftctl status "$old" -o log) == *[0-9] ]]; do raftctl put colour green -t 1 || true; done
 }
 
+@test "etcd: a follower is synced only after its snapshot, whose transfer has events" {
+  require_pidfd_getfd
+  cluster_up 3 --like etcd -- --snapshot-count 5
+  raftctl kill n3
+  for i in {1..15}; do must_put "key$i" value; done
+  for node in n1 n2; do raftctl restart $node; done # Otherwise etcd keeps 5,000 entries.
+  must_put colour blue
+
+  seq=$(seq_of start n3)
+  wait_for 'event n3 cluster has received a snapshot from n[12]: [0-9]+ bytes' --after "$seq"
+  wait_for 'event n3 substate installing_snapshot' --after "$seq"
+  must_put colour green
+  wait_for 'substate n3=synced'
+}
+
 @test "etcd: inspect shows no timers, snapshot or sessions, which raftctl does not see" {
   require_pidfd_getfd
   cluster_up 3 --like etcd

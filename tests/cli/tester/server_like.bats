@@ -66,6 +66,30 @@ logged_timing() {
   assert_output --partial 'omit --like'
 }
 
+@test "the project's file may be valid only with --like, and status shows none of raftctl's own ports" {
+  printf '%s\n' 'name: shop' "nodes: [{host: 127.$((RANDOM % 200 + 20)).$((RANDOM % 250)).1, port: 12380, port2: 12379}]" > raftctl.yaml
+  raftctl up -d --like etcd -f raftctl.yaml
+  must_put colour blue
+  assert_equal "$(raftctl status -o udp,http)" $'-\t-'
+  raftctl down --wipe --yes
+
+  echo 'nmae: typo' >> raftctl.yaml
+  run -2 raftctl status
+  rm raftctl.yaml
+}
+
+@test "status shows an alarm of etcd until it is disarmed" {
+  cluster_up 1 --like etcd -- --quota-backend-bytes 100000
+  until ! raftctl put large "$(printf '%050000d' 0)" -t 5; do :; done
+  wait_for 'event n1 cluster .*unhealthy: alarm:NOSPACE'
+  run raftctl status
+  assert_output --regexp 'degraded.*unhealthy: alarm:NOSPACE'
+
+  etcdctl --endpoints "$(raftctl port)" alarm disarm
+  wait_for healthy
+  run -2 raftctl config - <<< "{run: 'true {port}', probe: {file: log, unhealthy: full}}"
+}
+
 @test "--like starts a cluster whose recipe had another command, but no other server" {
   sed 's/^run: etcd/& --snapshot-count 500/' "$CHECKOUT/clusters/recipes/etcd.yaml" > old.yaml
   cluster_up 1 -f old.yaml
