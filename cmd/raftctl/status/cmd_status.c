@@ -49,6 +49,7 @@ const struct command command_status = {
                "`-o` prints the fields that you select, separated by tabs: id, name, process,\n"
                "state, substate, term, vote, commit, applied, lag, log, heartbeat, pid, udp,\n"
                "tcp, http, restarts (after crashes), digest, member, faults, held and cause.\n"
+               "A socket server has no udp, tcp or http; `raftctl port` prints its addresses.\n"
                "\n"
                "The fields `uptime`, `cpu` (total CPU time) and `memory` (resident size) show\n"
                "what a node uses. raftctl runs a stdio node, socket server or embedded node\n"
