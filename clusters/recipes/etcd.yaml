@@ -8,8 +8,7 @@ election_timeout_ms: 1000
 env: {ETCD_ELECTION_TIMEOUT: '{election_timeout_ms}', ETCD_HEARTBEAT_INTERVAL: '{heartbeat_ms}'}
 wire: etcd
 probe: [{file: log, role: '(?:INFO: |"msg":")\w+ became (?:pre-)?(\w+) at', term: '(?:INFO: |"msg":")\w+ became \S+ at term (\d+)'},
-  {http: 'POST {port2}/v3/maintenance/status', body: '{}', self: .header.member_id, leader: .leader, commit: .raftIndex,
-    unhealthy: 'alarm:\w+'}]
+  {http: 'POST {port2}/v3/maintenance/status', body: '{}', self: .header.member_id, leader: .leader, commit: .raftIndex, unhealthy: 'alarm:\w+'}]
 put: {http: 'POST {port2}/v3/kv/put', body: '{"key":"{key64}","value":"{value64}"}', ok: .header.revision}
 get: {http: 'POST {port2}/v3/kv/range', body: '{"key":"{key64}"}', value: '"version":"\d+"(?:, ?"value":"([^"]*)|()(?:\}|, ?"lease"))', base64: true, missing: '^\{"header":\{[^}]*\}\}$'}
 reads: linearizable

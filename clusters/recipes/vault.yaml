@@ -40,8 +40,7 @@ setup:
 # A joining node answers before it is unsealed. If it is asked again, it starts twice, and misses the loss of a leadership.
 after_start: {http: 'PUT {port2}/v1/sys/unseal', body: '{"key": "{setup.key}"}', ok: '200'}
 probe:
-  - {http: 'GET {port2}/v1/sys/leader', leader: .leader_address, commit: .raft_committed_index, applied: .raft_applied_index,
-    unhealthy: 'Vault is sealed'}
+  - {http: 'GET {port2}/v1/sys/leader', leader: .leader_address, commit: .raft_committed_index, applied: .raft_applied_index, unhealthy: 'Vault is sealed'}
   - {http: 'GET {port2}/v1/sys/storage/raft/configuration', voters: '"node_id":"(\w+)"[^{}]*"voter":true'}
 all_vote: true
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{"value": "{value}"}', ok: '204', refused: '307'}
