@@ -6,12 +6,23 @@
 source "${BASH_SOURCE[0]%/*}/raftctl.bash"
 unset -f raftctl
 
-# Only a test's own process knows its jobs, so it lists them for the cluster_down of a shared cluster.
+# In a home from setup_file or setup_suite, each test or file has a scope, which limits what it allows.
 # The trap has one line and calls no function, or bats would blame it for a failed teardown.
-if [[ $0 == */bats-exec-test && -n ${RAFTCTL_TEST_WARNINGS:-} ]]; then
-  _RAFTCTL_JOBS=$RAFTCTL_TEST_WARNINGS.jobs.$$
-  trap '[[ ${FUNCNAME:-} != teardown ]] || LC_ALL=C jobs 2> /dev/null > "$_RAFTCTL_JOBS" || true' RETURN
-fi
+_raftctl_enter_scope() {
+  [[ ${RAFTCTL_TEST_WARNINGS:-} == "${RAFTCTL_HOME:-}/.test-warnings" ]] || return 0
+  case $0 in
+  */bats-exec-test) _RAFTCTL_LAST=teardown ;;
+  */bats-exec-file) _RAFTCTL_LAST=teardown_file ;;
+  *) return 0 ;;
+  esac
+
+  [[ ${RAFTCTL_TEST_SCOPE:-} != "$$" ]] || return 0 # A test may load this file twice.
+  export RAFTCTL_TEST_SCOPE=$$
+  _RAFTCTL_LIST=$RAFTCTL_HOME/.test-jobs.$$
+  _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "$(type -P raftctl)" review)
+  "${_RAFTCTL_REVIEW[@]}" enter
+  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { LC_ALL=C jobs -l > "$_RAFTCTL_LIST" && "${_RAFTCTL_REVIEW[@]}" leave $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
+}
 
 _raftctl_put_in_path() {
   local program folder
@@ -25,4 +36,5 @@ _raftctl_put_in_path() {
   PATH=$folder:$PATH
 }
 
-[[ -z ${RAFTCTL_BIN:-} ]] || _raftctl_put_in_path
+[[ -z ${RAFTCTL_BIN:-} ]] || _raftctl_put_in_path || return
+_raftctl_enter_scope

@@ -65,7 +65,7 @@ cluster_up() {
 # The proxy keeps none of the caller's output streams, because $(...), `run` and bats wait until those are closed.
 cluster_proxy() {
   local files addresses status=0
-  files=$(mktemp -d "${CLUSTER_HOME:?call cluster_up first}/.proxy.XXXXXX") && mkfifo "$files/ready" || return
+  files=$(mktemp -d "${RAFTCTL_HOME:?call cluster_up first}/.proxy.XXXXXX") && mkfifo "$files/ready" || return
   env "${RAFTCTL_BIN:-raftctl}" proxy "$@" < /dev/null > "$files/ready" 2> "$files/log" 3>&- &
 
   if read -r addresses < "$files/ready"; then
@@ -75,89 +75,6 @@ cluster_proxy() {
   fi
   cat "$files/log" >&2
   return $status
-}
-
-# Processes of this home, whoever started them.
-cluster_processes() {
-  local pid
-  grep -lzxsF "RAFTCTL_HOME=$CLUSTER_HOME" /proc/[0-9]*/environ | while read -r pid; do
-    pid=${pid#/proc/}
-    pid=${pid%/environ}
-    [[ $(readlink "/proc/$pid/exe") =~ /raft[^/]*$ ]] && echo "$pid"
-  done
-  return 0
-}
-
-# bash lists a job that has exited until the test waits for it. An exit code above 128 comes from a signal.
-_raftctl_record_failed_jobs() {
-  local job check='(wait_for|(raftctl|RAFTCTL_BIN)[^ ]* (-q |-c [^ ]+ )*(wait|assert|chaos)) '
-  LC_ALL=C jobs > "$CLUSTER_HOME/.test-warnings.jobs.$$"
-  while read -r job; do
-    if [[ $job =~ $check && $job =~ ^[^\ ]+\ +Exit\ ([0-9]+)\ +(.*) ]] && ((BASH_REMATCH[1] < 128)); then
-      echo "cluster_down: ${BASH_REMATCH[2]} failed unnoticed, with exit code ${BASH_REMATCH[1]}; add: wait \$!"
-    fi
-  done < <(cat "$CLUSTER_HOME"/.test-warnings.jobs.*) >> "$CLUSTER_HOME/.test-warnings"
-}
-
-# Ends the commands that a test has left in the background, such as `raftctl load &`.
-_raftctl_end_commands() {
-  local pid words
-  _raftctl_record_failed_jobs
-  for pid in $(cluster_processes); do
-    [[ $(readlink "/proc/$pid/exe") == */raftctl ]] || continue
-    words=$(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline") || continue
-    case " $words" in
-    *' supervise '* | ' raftctl -c '*' restore '* | ' raftctl -c '*' discard '*) continue ;;
-    esac
-
-    if [[ ${words#*raftctl } =~ ^(-q |-c [^ ]+ )*(wait|assert)\  ]]; then
-      echo "cluster_down: raftctl ${words#*raftctl }was still running, so it has checked nothing; add: wait \$!" \
-        >> "$CLUSTER_HOME/.test-warnings"
-    fi
-
-    { kill "$pid" && kill -CONT "$pid"; } 2> /dev/null || continue
-    timeout 30 tail --pid="$pid" -s 0.01 -f /dev/null || true # cluster_down reports one that stays.
-  done
-}
-
-# If chaos or `bench failover` is killed, its guard process undoes the faults or deletes the scratch clusters.
-cluster_await_guards() {
-  local pid guards=
-  for pid in $(cluster_processes); do
-    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
-    *' supervise '*) ;;
-    ' raftctl -c '*' restore '* | ' raftctl -c '*' discard '*) guards+=" $pid" ;;
-    */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
-    esac
-  done
-  for pid in $guards; do timeout 60 tail --pid="$pid" -s 0.01 -f /dev/null || true; done
-}
-
-# Shows the cluster after a failure.
-_raftctl_show() {
-  raftctl status
-  grep -hs warning: "$CLUSTER_HOME"/.proxy.*/log
-  if [[ -n ${RAFTCTL_SHOW_LOGS:-} ]]; then
-    raftctl logs -n 20
-    raftctl events | tail -n 20
-  else
-    raftctl events --type command,process,fault,role,cause,program | tail -n 8
-  fi
-}
-
-_raftctl_keep() {
-  local folder=${RAFTCTL_TEST_ARTIFACTS:-raftctl-failures} title=${BATS_TEST_FILENAME:-suite}
-  [[ -n $(raftctl names clusters) ]] || return 0
-  title=${title##*/}
-  title=${title%.bats}-${BATS_TEST_DESCRIPTION:-file}
-  title=${title//[^A-Za-z0-9]/-}
-  [[ $folder == /* ]] || folder=$_RAFTCTL_START_FOLDER/$folder
-  if ! mkdir -p "$folder" || ! folder=$(mktemp -u "$folder/${title:0:80}.XXXX") || ! mkdir "$folder"; then
-    echo "cluster_down: cannot save the logs; set RAFTCTL_TEST_ARTIFACTS to a writable directory"
-    return
-  fi
-  raftctl review keep "$folder" || true # It has printed what is missing.
-  echo "The logs and a report are in $folder"
 }
 
 # A filter for what must be seen: bats shows stderr only for a failed test, and not for teardown_file.
@@ -175,8 +92,25 @@ _raftctl_has_failed() {
     [[ ${bats_exec_suite_status:-0} != 0 ]]
 }
 
-# _raftctl_review [verdict]: records the problems of the test's clusters, or prints them and fails for them.
-_raftctl_review() { RAFTCTL_HOME=$CLUSTER_HOME RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review "$@"; }
+# bash lists a job until the test waits for it. This script turns the lines of `jobs -l` into PID=EXIT_CODE.
+_RAFTCTL_JOBS='s/^[^ ]* +([0-9]+) (Running|Stopped|Exit ([0-9]+)).*/\1=\3/p'
+
+# Checks and stops the clusters of the test's home, and prints the verdict.
+_raftctl_finish() {
+  local title=${BATS_TEST_FILENAME:-suite} words verdict status=0
+  title=${title##*/}
+  LC_ALL=C jobs -l > "$CLUSTER_HOME/.test-jobs"
+  mapfile -t words < <(sed -nE "$_RAFTCTL_JOBS" "$CLUSTER_HOME/.test-jobs")
+  if _raftctl_has_failed; then
+    words+=(--failed)
+    grep -hs warning: "$CLUSTER_HOME"/.proxy.*/log >&2 || true
+  fi
+
+  verdict=$(RAFTCTL_HOME=$CLUSTER_HOME RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review end \
+    --title="${title%.bats}-${BATS_TEST_DESCRIPTION:-file}" --start="$_RAFTCTL_START_FOLDER" "${words[@]}") || status=1
+  [[ -z $verdict ]] || _raftctl_notice <<< "$verdict"
+  return $status
+}
 
 # bats uses only the status of a teardown's last command. This makes it report a failure whatever follows.
 _raftctl_fail_teardown() {
@@ -191,7 +125,7 @@ _raftctl_fail_teardown() {
 
 cluster_down() {
   [[ -n ${CLUSTER_HOME:-} ]] || return 0
-  local status=0 left pid verdict is_kept=
+  local status=0
   if [[ ${1:-} == -* ]]; then
     echo "cluster_down: unknown option $1; remove it. To expect a problem, see: raftctl help allow" >&2
     status=1
@@ -199,43 +133,8 @@ cluster_down() {
   if [[ -n ${BATS_TEST_NAME:-} && -z ${BATS_RUN_TMPDIR:-} && -e /dev/fd/3 ]]; then
     echo "# cluster_down: bats 1.2.1 or later is required to show warnings and keep the logs of failed tests" >&3
   fi
-  if _raftctl_has_failed; then
-    RAFTCTL_TEST_WARNINGS='' _raftctl_show >&2 || true
-  fi
 
-  # A background command may record a warning when it exits.
-  _raftctl_end_commands
-  _raftctl_review || { echo "cluster_down: the test fails because the invariants could not be checked" >&2 && status=1; }
-
-  # The status of a cluster is worth saving only while it runs.
-  if _raftctl_has_failed || ! _raftctl_review verdict > /dev/null; then
-    _raftctl_keep | _raftctl_notice
-    is_kept=1
-  fi
-
-  cluster_await_guards
-  # A server that is cut off waits for its peers, which is of no use for data that is deleted.
-  raftctl down --all --timeout 2 > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
-
-  # `down` warns of faults that expired or were never healed, if they missed their client.
-  if ! verdict=$(_raftctl_review verdict); then
-    status=1
-    [[ -n $is_kept ]] || _raftctl_keep | _raftctl_notice
-  fi
-  [[ -z $verdict ]] || _raftctl_notice <<< "$verdict"
-
-  left=$(cluster_processes)
-  if [[ -n $left ]]; then
-    echo "cluster_down: left behind: $(for pid in $left; do tr '\0' ' ' < "/proc/$pid/cmdline"; echo; done)" >&2
-    # shellcheck disable=SC2086
-    kill -9 $left
-    status=1
-  fi
-  [[ ! -e $CLUSTER_HOME/run ]] || {
-    echo "cluster_down: left behind:" >&2
-    ls -R "$CLUSTER_HOME/run" >&2
-    status=1
-  }
+  _raftctl_finish || status=1
   rm -rf "$CLUSTER_HOME"
   unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS RAFTCTL_OWNER
 
@@ -256,12 +155,7 @@ followers() { raftctl status followers -o id; }
 # status prints the pid and exits with 1 while there is no leader.
 node_pid() { raftctl status "$1" -o pid || (($? == 1)); }
 
-supervisor_pid() {
-  local pid
-  for pid in $(cluster_processes); do
-    if tr '\0' ' ' < "/proc/$pid/cmdline" | grep -q ' supervise '; then echo "$pid"; fi
-  done
-}
+supervisor_pid() { raftctl review supervisors; }
 
 seq_of() { raftctl -q "$@"; }
 

@@ -13,7 +13,8 @@ ends. A failed test shows the status and the last events, and keeps the logs and
 A violated invariant, a crashed node, or a warning that the test may not have tested anything is an
 error. A test that expects one says so, as in `cluster("allow", "crash")`.
 
-The fixture `session_cluster` is the same, but all tests share its home.
+The fixture `session_cluster` is the same, but all tests share its home. An allowance still covers
+only its test.
 
     RAFTCTL_BIN               the program; the default is the raftctl of PATH
     RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
@@ -22,10 +23,8 @@ The fixture `session_cluster` is the same, but all tests share its home.
 """
 import os
 import re
-import secrets
-import signal
+import shutil
 import subprocess
-import time
 import warnings
 from collections.abc import Iterator
 from pathlib import Path
@@ -43,16 +42,6 @@ def _warn(message: str, stacklevel: int) -> None:
         warnings.warn(message, stacklevel=stacklevel + 1)
 
 
-def _await_start(process: subprocess.Popen[Any]) -> None:
-    """Waits until a command blocks or exits. By then, it has checked its arguments."""
-    deadline = time.monotonic() + 5
-    while process.poll() is None and time.monotonic() < deadline:
-        state = Path(f"/proc/{process.pid}/stat").read_bytes().rpartition(b")")[2].split()[0]
-        if state not in (b"R", b"D"):
-            return
-        time.sleep(0.005)
-
-
 class Cluster:
     """Runs raftctl in one home. `env` is its environment."""
 
@@ -64,10 +53,9 @@ class Cluster:
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):
             self.env["RAFTCTL_TIMEOUT"] = timeout
-        self._warnings_file = home / ".test-warnings"
-        self.env["RAFTCTL_TEST_WARNINGS"] = str(self._warnings_file)
+        self.env["RAFTCTL_TEST_WARNINGS"] = str(home / ".test-warnings")
         self._tests = tests
-        self._started: list[tuple[subprocess.Popen[Any], tuple[object, ...]]] = []
+        self.started: list[subprocess.Popen[Any]] = []
 
     def _command(self, words: tuple[object, ...]) -> list[str]:
         return [self.env.get("RAFTCTL_BIN") or "raftctl", *map(str, words)]
@@ -82,9 +70,8 @@ class Cluster:
         if "exec" in own:
             self.run(*own, "--", "true")  # After an error the real command fails too, and says why.
         options = {"env": self.env, "stdin": subprocess.DEVNULL, **options}
-        process = subprocess.Popen(self._command(words), **options)
-        self._started.append((process, words))
-        return process
+        self.started.append(subprocess.Popen(self._command(words), **options))
+        return self.started[-1]
 
     def proxy(self, name: str, *words: object) -> list[str]:
         """Runs `raftctl proxy` until the test ends, and returns one address for each node."""
@@ -118,15 +105,14 @@ class Cluster:
 
     def up(self, *words: object) -> None:
         """Starts a cluster with the arguments of `raftctl up`, and waits for its leader."""
-        timing = self.env.get("RAFTCTL_TEST_TIMING")
-        if timing and "RAFTCTL_TIMING" not in self.env:
-            words = ("--timing", timing, *words)  # The last value of an option counts.
-
-        self.env["RAFTCTL_TEST_DIRECTORY"] = str(self._tests)  # It leads to raftctl.yaml.
+        env = self.env
+        timing = env.get("RAFTCTL_TIMING") or env.get("RAFTCTL_TEST_TIMING") or ""
+        # These are for this command only. The directory leads to raftctl.yaml.
+        self.env = {**env, "RAFTCTL_TIMING": timing, "RAFTCTL_TEST_DIRECTORY": str(self._tests)}
         try:
             self("up", "--detach", *words)
         finally:
-            del self.env["RAFTCTL_TEST_DIRECTORY"]
+            self.env = env
 
     def leader(self) -> str:
         while True:  # The leader may be gone before the second command.
@@ -149,90 +135,63 @@ class Cluster:
         self("wait", f"leader!={old}")
         return old
 
-    def keep(self, folder: Path) -> None:
-        """Saves the logs and a report of each cluster, but neither its data nor its key."""
-        folder.mkdir(parents=True, exist_ok=True)
-        print(self.run("review", "--", "keep", folder).stderr, end="")
 
-    def _record(self, mistake: str) -> None:
-        with self._warnings_file.open("a", encoding="utf-8") as file:
-            print(f"{mistake}; check the result of its wait()", file=file)
+class _Scopes:
+    """A plugin that limits an allowance in a shared home to its test, class or module."""
 
-    def stop_commands(self) -> None:
-        """Stops the commands that start() has started."""
-        for process, words in self._started:
-            if process.returncode is not None:  # The test has seen its result.
-                continue
+    def __init__(self, made: Cluster, name: object) -> None:
+        self._made, self._name = made, name
+        self._open = [0]  # The session needs no scope.
 
-            _await_start(process)  # Otherwise, a mistyped command could end without a complaint.
-            line = " ".join(map(str, words))
-            code = process.poll()
-            if code is None and re.match(r"(-q |-c \S+ )*(wait|assert) ", line):
-                self._record(f"raftctl {line} was still running, so it has checked nothing")
-            elif code in range(1, 128) and re.match(r"(-q |-c \S+ )*(wait|assert|chaos)\b", line):
-                self._record(f"raftctl {line} failed unnoticed, with exit code {code}")
+    def _enter(self, node: Any, fixtures: list[str]) -> None:
+        scope = 0 if node is node.session or self._name not in fixtures else id(node)
+        self._made.env["RAFTCTL_TEST_SCOPE"] = str(scope)
+        if scope not in self._open:
+            self._open.append(scope)
+            self._made.run("review", "enter")
+            node.addfinalizer(lambda: self._leave(scope))
 
-            process.terminate()
-            process.send_signal(signal.SIGCONT)  # A paused client gets SIGTERM only when it runs.
-            try:
-                process.wait(30)
-            except subprocess.TimeoutExpired:
-                process.kill()
-                process.wait()
+    def _leave(self, scope: int) -> None:
+        self._made.env["RAFTCTL_TEST_SCOPE"] = str(scope)
+        self._made.run("review", "leave")
+        self._open.remove(scope)
+        self._made.env["RAFTCTL_TEST_SCOPE"] = str(self._open[-1])
 
-    def close(self) -> None:
-        """Stops the background commands, and deletes the clusters."""
-        self.stop_commands()
-        self("down", "--all", "--wipe", "--yes")
+    def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> None:
+        self._enter(request.node, request.fixturenames)
 
-
-def _report_failure(made: Cluster, request: pytest.FixtureRequest) -> str:
-    """Shows the cluster and keeps its logs. Returns a sentence that says where."""
-    events = made.run("events", "--type", "command,process,fault,role,cause,program")
-    print(made.run("status").stdout, *events.stdout.splitlines()[-15:], sep="\n")
-    parent = made.env.get("RAFTCTL_TEST_ARTIFACTS") or "raftctl-failures"
-    title = re.sub(r"[^A-Za-z0-9_]+", "-", request.node.name or "session")[:80]
-    folder = request.config.invocation_params.dir / parent / f"{title}.{secrets.token_hex(3)}"
-    try:
-        made.keep(folder)
-    except OSError as error:
-        return f"Cannot save the logs: {error}. Set RAFTCTL_TEST_ARTIFACTS to a writable directory."
-    return f"The logs and a report are in {folder}"
-
-
-def _finish(made: Cluster, request: pytest.FixtureRequest, has_failed: bool) -> None:
-    """Deletes the test's clusters, and fails it for the problems that it has not allowed."""
-    kept = ""
-    try:
-        made.stop_commands()  # A background command may record a warning when it exits.
-        review = made.run("review")
-        if has_failed or review.returncode != 0 or made.run("review", "verdict").returncode != 0:
-            kept = _report_failure(made, request)
-    finally:
-        made.close()
-
-    # `down` warns of faults that expired or were never healed, if they missed their client.
-    verdict = made.run("review", "verdict")
-    message = f"{review.stderr}{verdict.stdout}{kept}"
-    if has_failed:
-        print(message)
-    elif review.returncode != 0 or verdict.returncode != 0:
-        pytest.fail(message, pytrace=False)
-    else:
-        for line in verdict.stdout.splitlines():
-            _warn(line, stacklevel=1)
+    def pytest_runtest_call(self, item: pytest.Item) -> None:
+        self._enter(item, getattr(item, "fixturenames", []))
 
 
 def _provide_home(request: pytest.FixtureRequest,
                   tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    base = tmp_path_factory.getbasetemp()
+    base, home = tmp_path_factory.getbasetemp(), tmp_path_factory.mktemp("raftctl")
     shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
     test = request.node if request.scope == "function" else request.session.items[0]
-    tests = Path(test.reportinfo()[0]).parent
-    made = Cluster(tmp_path_factory.mktemp("raftctl"), shared / "raftctl-ports", tests)
+    made = Cluster(home, shared / "raftctl-ports", Path(test.reportinfo()[0]).parent)
+    if request.scope == "session":
+        request.config.pluginmanager.register(_Scopes(made, request.fixturename))
     failures_before = request.session.testsfailed
     yield made
-    _finish(made, request, has_failed=request.session.testsfailed > failures_before)
+
+    failed = ["--failed"] if request.session.testsfailed > failures_before else []
+    jobs = [process for process in made.started if process.returncode is None]  # never awaited
+    end = made.run("review", "end", *failed, f"--title={request.node.name or 'session'}",
+                   f"--start={request.config.invocation_params.dir}",
+                   *(f"{process.pid}={process.poll() or ''}" for process in jobs))
+    for process in jobs:
+        process.kill()  # raftctl has ended all but those with another environment.
+        process.wait()
+    shutil.rmtree(home, ignore_errors=True)
+
+    if failed:
+        print(end.stderr + end.stdout)
+    elif end.returncode != 0:
+        pytest.fail(end.stderr + end.stdout, pytrace=False)
+    else:
+        for line in end.stdout.splitlines():
+            _warn(line, stacklevel=1)
 
 
 @pytest.fixture

@@ -20,6 +20,18 @@ const struct command *command_find(const char *name)
     return NULL;
 }
 
+int command_find_word(int argc, char *const *argv)
+{
+    char message[8];
+    struct options options = {0};
+    options_add(&options, global_options);
+    bool is_valid = options_parse(&options, argc, argv, true, message, sizeof message);
+    int at = is_valid ? argc - options.argc : 0;
+
+    options_free(&options);
+    return at;
+}
+
 const struct command *command_find_verb(const struct command *command, const char *verb)
 {
     char name[64];

@@ -37,6 +37,7 @@ static void read_line(struct call *call, int argc, char **argv)
 
 int command_line_run(struct call *call, int argc, char **argv)
 {
+    test_home_note_use(TEST_USE_ANY);
     read_line(call, argc, argv);
 
     /* Help comes before the check of the arguments, because it needs none of them. */
@@ -57,7 +58,7 @@ int command_line_run(struct call *call, int argc, char **argv)
 
     /* `raftctl test` does not see the connections of raftctl's own clients. */
     if (call->command->group == GROUP_DATA || call->command == &command_chaos) {
-        test_home_note_use();
+        test_home_note_use(TEST_USE_DATA);
     }
     return call->command->run(call);
 }

@@ -19,7 +19,7 @@ ticks() {
 screen=$(mktemp "${TMPDIR:-/tmp}/screen.XXXXXX")
 script -qfc "stty cols 120 rows 40; exec '$RAFTCTL' top" "$screen" >/dev/null 2>&1 < <(tail -f --pid=$$ /dev/null) &
 terminal=$!
-"$RAFTCTL" wait 'stable' --hold 2000 >/dev/null
+"$RAFTCTL" wait 'stable' --hold 2s >/dev/null
 
 declare -A before=()
 for directory in /proc/[0-9]*; do

@@ -24,10 +24,64 @@ unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
 RAFTCTL_TEST_DIRECTORY= # The checkout may be part of a project that has a raftctl.yaml.
 # shellcheck source=clusters/testing/raftctl.bash
 source "$CHECKOUT/clusters/testing/raftctl.bash"
-_raftctl_end_commands() { :; } # A command that is left fails our tests.
+
+# Processes of this home, whoever started them.
+cluster_processes() {
+  local pid
+  grep -lzxsF "RAFTCTL_HOME=$CLUSTER_HOME" /proc/[0-9]*/environ | while read -r pid; do
+    pid=${pid#/proc/}
+    pid=${pid%/environ}
+    [[ $(readlink "/proc/$pid/exe") =~ /raft[^/]*$ ]] && echo "$pid"
+  done
+  return 0
+}
+
+supervisor_pid() {
+  local pid
+  for pid in $(cluster_processes); do
+    if tr '\0' ' ' < "/proc/$pid/cmdline" | grep -q ' supervise '; then echo "$pid"; fi
+  done
+}
+
+# If chaos or `bench failover` is killed, its guard process undoes the faults or deletes the scratch clusters.
+cluster_await_guards() {
+  local pid guards=
+  for pid in $(cluster_processes); do
+    case " $(tr '\0' ' ' 2> /dev/null < "/proc/$pid/cmdline")" in
+    *' supervise '*) ;;
+    ' raftctl -c '*' chaos-guard '* | ' raftctl -c '*' discard '*) guards+=" $pid" ;;
+    */raftctl\ *chaos\ * | ' raftctl '*chaos\ *) return 0 ;; # Its guard would wait for it.
+    esac
+  done
+  for pid in $guards; do timeout 60 tail --pid="$pid" -s 0.01 -f /dev/null || true; done
+}
+
 # Many of our tests provoke a crash, a warning or a violation, and some damage their cluster. They check the outcome
-# themselves. The tests of the verdict load the library as a user does.
-_raftctl_review() { :; }
+# themselves, so they get no verdict. Instead, any process that they leave fails them, also a command in the background.
+# The tests of the verdict load the library as a user does.
+_raftctl_finish() {
+  local status=0 left pid
+  if _raftctl_has_failed; then
+    RAFTCTL_TEST_WARNINGS=$CLUSTER_HOME/.test-warnings raftctl review end --failed --start="$_RAFTCTL_START_FOLDER" \
+      --title="$(basename "$BATS_TEST_FILENAME" .bats)-${BATS_TEST_DESCRIPTION:-file}" | _raftctl_notice
+  fi
+
+  cluster_await_guards
+  raftctl down --all --timeout 2 > "$CLUSTER_HOME/down.out" 2>&1 || { status=1; cat "$CLUSTER_HOME/down.out" >&2; }
+
+  left=$(cluster_processes)
+  if [[ -n $left ]]; then
+    echo "cluster_down: left behind: $(for pid in $left; do tr '\0' ' ' < "/proc/$pid/cmdline"; echo; done)" >&2
+    # shellcheck disable=SC2086
+    kill -9 $left
+    status=1
+  fi
+  if [[ -e $CLUSTER_HOME/run ]]; then
+    echo "cluster_down: left behind: $(ls -R "$CLUSTER_HOME/run")" >&2
+    status=1
+  fi
+  return $status
+}
 
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.

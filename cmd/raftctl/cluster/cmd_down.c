@@ -12,6 +12,7 @@
 #include "spec/processes.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
+#include "verdict/review.h"
 
 static void check_down(struct call *call);
 static int run_down(struct call *call);
@@ -115,6 +116,8 @@ static int stop_cluster(struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
+
+    review_doubts(call);
 
     /* Without a readable table or the supervisor's socket, signals may have to do the work. */
     uint32_t grace = choose_grace(call);

@@ -10,12 +10,12 @@
 
 #include "base/file.h"
 #include "cluster/backup/backup.h"
-#include "common/test_review.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
 #include "supervisor/owner.h"
 #include "supervisor/supervisor.h"
+#include "verdict/review.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
 static const char *skip_node_name(const char *name)
@@ -218,7 +218,7 @@ int remove_cluster(const struct call *call)
         return complain(call, exit_of(error), "%s", message);
     }
 
-    test_review_finished_runs(call);
+    review_finished_runs(call);
 
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);

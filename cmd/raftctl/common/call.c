@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "common/command.h"
+#include "common/mistakes.h"
 #include "common/remark.h"
 #include "common/test_warnings.h"
 #include "notes/program.h"
@@ -579,6 +580,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
             ? raft_target_parse_end(text, call->view, &random, target, message, sizeof message)
             : raft_target_parse(text, call->view, &random, target, message, sizeof message);
     if (error != RAFT_OK) {
+        mistakes_note_name(call, target->unknown);
         return complain(call, target->lacks_leader ? EXIT_NO_LEADER : exit_of(error), "%s",
                         message);
     }
@@ -629,8 +631,10 @@ int call_stored_node(const struct call *call, const struct raft_spec *spec, cons
 
     *id = number <= UINT32_MAX ? (raft_id)number : 0;
     if (raft_spec_find(spec, *id) == NULL) {
-        return complain(call, EXIT_NO_SUCH, "no node n%" PRIu64 " in cluster %s", number,
-                        call->paths.name);
+        char name[32];
+        raft_text_format(name, sizeof name, "n%" PRIu64, number);
+        mistakes_note_name(call, name);
+        return complain(call, EXIT_NO_SUCH, "no node %s in cluster %s", name, call->paths.name);
     }
 
     return EXIT_DONE;

@@ -112,6 +112,8 @@ extern const struct option_row global_options[];
 
 /* Finds a command by name or alias; NULL if there is none. */
 const struct command *command_find(const char *name);
+/* Returns the index of the first word after the global options; 0 if one of those is invalid. */
+int command_find_word(int argc, char *const *argv);
 /* Finds a command of two words, such as "bench failover". It is hidden in the lists of commands. */
 const struct command *command_find_verb(const struct command *command, const char *verb);
 

@@ -8,6 +8,7 @@
 
 #include "base/quote.h"
 #include "common/command.h"
+#include "common/mistakes.h"
 #include "common/test_warnings.h"
 
 /* The running command and its arguments, from ending_prepare(). */
@@ -100,24 +101,25 @@ void ending_note_complaint(int code, const char *text)
     raft_text_format(complaint.text, sizeof complaint.text, "%s", text);
 }
 
-/* A test does not notice a mistyped command that runs in the background, or that should fail. */
-static void record_mistake(int code)
+/* A test does not see the exit code of a command in the background, and may expect a failure. */
+static void report_to_test(int code)
 {
-    /* `exec` returns the exit code of its command. A script and the dashboard show their errors. */
-    if (complaint.code != code || getenv("RAFTCTL_IN_RUN") != NULL ||
-        getenv("RAFTCTL_IN_TOP") != NULL) {
-        return;
-    }
-
     char line[256] = "raftctl";
     for (int i = 0; i < program.argc; i++) {
         append(line, sizeof line, " %s", raft_quote_word(program.argv[i]).text);
     }
     raft_text_mark_cut(line, sizeof line);
 
-    /* A correct test may try a name until it exists. */
-    enum test_file file = code == EXIT_NO_SUCH ? TEST_NOTES : TEST_WARNINGS;
-    test_record(file, "%s: rejected with exit code %d: %s", line, code, complaint.text);
+    /* `exec` returns the exit code of its command without a complaint. */
+    bool has_complaint = code != EXIT_DONE && code == complaint.code;
+    mistakes_report(line, code, has_complaint ? complaint.text : NULL);
+
+    const struct command *command = program.call != NULL ? program.call->command : NULL;
+    bool is_check =
+        command == &command_wait || command == &command_assert || command == &command_chaos;
+    if (is_check && code != EXIT_DONE && code < EXIT_SIGNAL) {
+        test_record_check(line, code);
+    }
 }
 
 /* Is the reader of stdout gone, as after `| head`? */
@@ -140,14 +142,12 @@ void end_program(int code)
 
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {
         explain_lookalike(program.argc, program.argv);
-        record_mistake(code);
-    }
-    if (code == EXIT_NO_COMMAND || code == EXIT_NOT_PERMITTED) {
-        record_mistake(code); /* For example, `exec` could not start its command. */
     }
     if (code == EXIT_USAGE && program.call != NULL) {
         explain_client_fault(program.call->command, program.argc, program.argv);
     }
+
+    report_to_test(code);
 
     /* Lost output makes a command fail. A reader that has left needs no message. */
     int cause = fflush(stdout) != 0 ? errno : 0;

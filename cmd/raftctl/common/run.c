@@ -96,7 +96,14 @@ bool run_is_crash(const struct raft_shm_event *event)
         return false;
     }
 
-    /* Users and breakpoints send these signals. */
+    if (event->data.down == RAFT_SHM_DOWN_BY_DISK) {
+        return false;
+    }
+    if (event->data.down == RAFT_SHM_DOWN_BY_SIGNAL) {
+        return true;
+    }
+
+    /* Commands and breakpoints send these signals, and so do users to a built-in node. */
     uint64_t signal = event->process.exit_signal;
     if (signal != 0) {
         return signal != SIGKILL && signal != SIGTERM && signal != SIGINT;

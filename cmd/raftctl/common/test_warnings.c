@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/process.h"
 #include "common/remark.h"
 
 enum { WARNING_BYTES = 1024 };
@@ -32,26 +33,52 @@ bool test_is_running(void)
     return find_path("", path);
 }
 
-static const char *const suffixes[] = {[TEST_VIOLATIONS] = "violations",
-                                       [TEST_CRASHES] = "crashes",
-                                       [TEST_WARNINGS] = "",
-                                       [TEST_UNUSED] = "unused",
-                                       [TEST_NOTES] = "notes"};
+static const char *const suffixes[] = {
+    [TEST_VIOLATIONS] = "violations", [TEST_CRASHES] = "crashes",     [TEST_WARNINGS] = "",
+    [TEST_UNUSED] = "unused",         [TEST_UNKNOWN_NAMES] = "names", [TEST_NOTES] = "notes",
+    [TEST_FAILED_CHECKS] = "checks",  [TEST_SCOPES] = "scopes"};
 
-FILE *test_open(enum test_file file)
+struct test_lines test_open(enum test_file file)
 {
     char path[PATH_MAX];
-    return find_path(suffixes[file], path) ? fopen(path, "re") : NULL;
+    return (struct test_lines){.stream =
+                                   find_path(suffixes[file], path) ? fopen(path, "re") : NULL};
 }
 
-void test_record(enum test_file file, const char *format, ...)
+bool test_read(struct test_lines *lines)
+{
+    if (lines->stream == NULL) {
+        return false;
+    }
+
+    lines->offset = (uint64_t)ftello(lines->stream);
+    if (getline(&lines->text, &lines->room, lines->stream) > 0) {
+        lines->text[strcspn(lines->text, "\n")] = '\0';
+        return true;
+    }
+
+    free(lines->text);
+    (void)fclose(lines->stream); /* It was only read. */
+    *lines = (struct test_lines){.stream = NULL};
+    return false;
+}
+
+uint64_t test_measure(enum test_file file)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    return find_path(suffixes[file], path) && stat(path, &status) == 0 ? (uint64_t)status.st_size
+                                                                       : 0;
+}
+
+bool test_record(enum test_file file, const char *format, ...)
 {
     char path[PATH_MAX];
     if (!find_path(suffixes[file], path)) {
-        return;
+        return true;
     }
 
-    char text[2 * WARNING_BYTES];
+    char text[TEST_LINE_BYTES];
     va_list arguments;
     va_start(arguments, format);
     raft_text_vformat(text, sizeof text, format, arguments);
@@ -65,9 +92,25 @@ void test_record(enum test_file file, const char *format, ...)
     }
 
     /* A note changes no result, so its loss is not worth changing the output of a command. */
-    if ((stream == NULL || fclose(stream) != 0) && file != TEST_NOTES) {
+    bool is_written = stream != NULL && fclose(stream) == 0;
+    if (!is_written && file != TEST_NOTES && file != TEST_FAILED_CHECKS) {
         fprintf(stderr, "raftctl: cannot record a warning in %s: %s\n", path, strerror(errno));
     }
+    return is_written;
+}
+
+void test_record_check(const char *line, int code)
+{
+    if (!test_is_running()) {
+        return;
+    }
+
+    char lineage[256] = "/";
+    for (pid_t pid = getpid(); pid > 1; pid = raft_process_parent(pid)) {
+        append(lineage, sizeof lineage, "%d/", pid);
+    }
+    test_record(TEST_FAILED_CHECKS, "%s %s failed unnoticed, with exit code %d", lineage, line,
+                code);
 }
 
 /* The link leads to the stderr of the process that prints the files. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "app/bank.h"
+#include "common/mistakes.h"
 #include "data/ask.h"
 
 static void check_bank(struct call *call);
@@ -48,6 +49,7 @@ static int64_t read_amount(const struct call *call, const char *text)
     errno = 0;
     int64_t amount = strtoll(text, NULL, 10);
     if (errno != 0) {
+        mistakes_note_limit();
         fatal(call, EXIT_USAGE, "%s is too large: the maximum amount is %" PRId64, text, INT64_MAX);
     }
     return amount;

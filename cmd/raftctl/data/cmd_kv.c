@@ -6,6 +6,7 @@
 
 #include "app/kv.h"
 #include "base/text.h"
+#include "common/mistakes.h"
 #include "common/print.h"
 #include "data/ask.h"
 #include "data/list_keys.h"
@@ -124,6 +125,7 @@ static void check_command(const struct call *call, const struct raft_kv_command 
 
     size_t bytes = command->key.bytes + command->expected.bytes + command->value.bytes;
     if (bytes + ENCODING_BYTES > RAFT_COMMAND_BYTES_MAX) {
+        mistakes_note_limit();
         fatal(call, EXIT_USAGE, "the key and values together exceed %d bytes",
               RAFT_COMMAND_BYTES_MAX - ENCODING_BYTES);
     }

@@ -10,9 +10,9 @@
 #include "cluster/clusters.h"
 #include "cluster/remove.h"
 #include "common/exit_watcher.h"
-#include "common/test_review.h"
 #include "inject/undo.h"
 #include "spec/variant.h"
+#include "verdict/review.h"
 
 #define PREFIX "scratch-"
 
@@ -89,7 +89,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
         return EXIT_DONE;
     }
 
-    test_review_skip(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
+    review_skip(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
     call_close(&scratch->call);
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "common/arguments.h"
 #include "common/disk_faults.h"
+#include "common/mistakes.h"
 #include "common/successor.h"
 #include "common/test_warnings.h"
 #include "control/control.h"
@@ -54,6 +55,7 @@ static void refuse_stray_word(const struct call *call, const char *text)
     char why[256];
     struct raft_target target;
     enum raft_error error = raft_target_parse_end(text, call->view, NULL, &target, why, sizeof why);
+    mistakes_note_name(call, target.unknown);
     fatal(call, exit_of(error), "\"%s\" is not a target (raftctl help targets)", text);
 }
 

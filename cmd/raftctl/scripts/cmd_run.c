@@ -41,6 +41,9 @@ const struct command command_run = {
                "  expect exit N...     The last exit code must be one of these.\n"
                "  repeat N, end        Repeat the enclosed lines 1 to 1000000 times.\n"
                "\n"
+               "A command that is invalid or names an unknown node does not satisfy `!`, unless\n"
+               "`expect exit` follows.\n"
+               "\n"
                "`$seq` is the event number printed by the last command that changed the cluster,\n"
                "such as `kill` or `put`. Use it as in `events --since $seq`. `$run` is a number\n"
                "that differs in each run of the script, and `$round` counts the repetitions of\n"
@@ -209,11 +212,16 @@ static void print_warnings(const struct script_run *run, const struct script_lin
 }
 
 /* Returns why a command that has run does not do what its line demands; NULL = it does. */
-static const char *judge_exit(const struct script_line *line, int code)
+static const char *judge_exit(const struct script_line *line, int code, bool is_mistake)
 {
     /* A command that a signal has ended is no expected failure either. */
     if (code >= EXIT_SIGNAL) {
         return "it failed";
+    }
+
+    if (line->shall_fail && is_mistake && !line->has_expected_exit) {
+        return "it is invalid or names an unknown node, so it tested nothing; if that is intended, "
+               "add expect exit N";
     }
 
     if (line->shall_fail) {
@@ -259,7 +267,8 @@ static void play_command(struct script_run *run, const struct script_line *line)
     }
 
     /* This returns only after a success. */
-    finish_line(run, line, run->exit < 0 ? why_not_run : judge_exit(line, run->exit));
+    finish_line(run, line,
+                run->exit < 0 ? why_not_run : judge_exit(line, run->exit, result.is_mistake));
 
     if (result.has_seq) {
         script_set_number(&run->variables, "seq", result.seq);

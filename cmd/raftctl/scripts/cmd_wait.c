@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/after_start.h"
+#include "common/mistakes.h"
 #include "common/test_warnings.h"
 #include "common/waiting.h"
 #include "scripts/offending_rows.h"
@@ -24,13 +25,16 @@ static int run_assert(struct call *call);
         .help = "count events, substates, outages and failovers only after this seq"               \
     }
 
+#define HOLD_OPTION                                                                                \
+    {                                                                                              \
+        .kind = OPTION_TIME, .name = "hold", .metavar = "TIME",                                    \
+        .help = "require the condition to stay true for this long, such as 5s"                     \
+    }
+
 static const struct option_row wait_options[] = {
     TIMEOUT_OPTION("exit with 124 after this time (default: 30s)"),
     AFTER_OPTION,
-    {.kind = OPTION_MILLIS,
-     .name = "hold",
-     .metavar = "MS",
-     .help = "require the condition to stay true for this long"},
+    HOLD_OPTION,
     ONCE_OPTION(0, "or-fail", "COND", "conditions", "exit with 1 as soon as COND becomes true"),
     {.kind = OPTION_END},
 };
@@ -51,8 +55,7 @@ const struct command command_wait = {
                "  Cluster    `healthy`, `quorum`, `healed`, `frozen`, `break`, `break=b1`\n"
                "  History    `outage<2s`, `failovers=0`, `event REGEX`\n"
                "\n"
-               "Give `--hold` a unit, as in `--hold 5s`. A bare number below 100 is refused, and\n"
-               "a larger one means milliseconds.\n"
+               "`--hold` needs a unit, as in `--hold 5s` or `--hold 500ms`.\n"
                "\n"
                "Exit codes:\n"
                "  11   raftctl cannot tell whether the `--or-fail` condition became true.\n"
@@ -73,10 +76,7 @@ const struct command command_wait = {
 
 static const struct option_row assert_options[] = {
     AFTER_OPTION,
-    {.kind = OPTION_MILLIS,
-     .name = "hold",
-     .metavar = "MS",
-     .help = "require the condition to stay true for this long"},
+    HOLD_OPTION,
     {.kind = OPTION_END},
 };
 
@@ -107,19 +107,7 @@ const struct command command_assert = {
 };
 
 enum { TIMEOUT_MS = 30000 };
-enum { RECHECK_NS = 10000000 };   /* A commit does not ring the bell. */
-enum { LIKELY_SECONDS_MAX = 99 }; /* A --hold up to this number was probably meant as seconds. */
-
-/* A bare number is milliseconds for --hold, and seconds for all other options. */
-static void check_hold(const struct call *call)
-{
-    const char *text = options_text(&call->options, "hold", "");
-    bool has_unit = text[strspn(text, "0123456789.")] != 0;
-    double number = strtod(text, NULL);
-    if (!has_unit && number > 0 && number <= LIKELY_SECONDS_MAX) {
-        fatal(call, EXIT_USAGE, "--hold %s needs a unit: write %ss or %sms", text, text, text);
-    }
-}
+enum { RECHECK_NS = 10000000 }; /* A commit does not ring the bell. */
 
 static void parse_condition(const struct call *call, int argc, const char *const *argv,
                             uint64_t after, struct raft_condition **condition)
@@ -134,8 +122,6 @@ static void parse_condition(const struct call *call, int argc, const char *const
 /* Checks the syntax of the condition. A real call checks its nodes once the cluster is open. */
 static void check_condition(struct call *call)
 {
-    check_hold(call);
-
     struct raft_condition *condition = NULL;
     parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
@@ -254,11 +240,16 @@ static void warn_of_earlier_failover(const struct call *call,
         return;
     }
 
-    char step[96];
+    char step[128];
     raft_text_format(step, sizeof step, "elected-%" PRIu64 "-%" PRIu64 "-n%u-%" PRIu64,
                      view->cluster.created, condition->succession.group_seq, view->leader,
                      view->term);
-    if (test_repeats(step)) {
+    bool has_waited = test_repeats(step);
+
+    /* Without a fault in between, the test expects no other failover. */
+    append(step, sizeof step, "-%" PRIu64, condition->stability.fault_at);
+    bool has_same_fault = test_repeats(step);
+    if (has_waited && !has_same_fault) {
         test_warn_on_terminal(
             call,
             "this test has already waited for the election of n%u in term %" PRIu64
@@ -267,10 +258,29 @@ static void warn_of_earlier_failover(const struct call *call,
     }
 }
 
+/* A term about an unknown node has tested nothing, whether it is true or false. */
+static void note_unknown_nodes(const struct call *call, const struct raft_condition *condition)
+{
+    for (uint32_t i = 0; condition != NULL && i < condition->terms_count; i++) {
+        const struct raft_condition_term *term = &condition->terms[i];
+        struct raft_target target;
+        char why[160];
+        char id[16];
+        raft_text_format(id, sizeof id, "n%u", term->id);
+
+        const char *text = term->id != 0 ? id : term->target;
+        if (raft_target_parse(text, call->view, NULL, &target, why, sizeof why) != RAFT_OK) {
+            mistakes_note_name(call, target.unknown);
+        }
+    }
+}
+
 /* Prints the result with --json. Warns if a true condition names a node that does not exist: that
  * is no error, but it may be a typing mistake. */
 static void print_result(struct call *call, const struct raft_condition *condition, int code)
 {
+    note_unknown_nodes(call, condition);
+
     char message[512];
     if (code == EXIT_DONE &&
         raft_condition_lacks_node(condition, call->view, message, sizeof message)) {
@@ -371,6 +381,7 @@ static int run_wait(struct call *call)
         raft_condition_explain(waiting.condition, call->view, stdout);
     }
     print_result(call, waiting.condition, code);
+    note_unknown_nodes(call, waiting.or_fail);
 
     open_bound_finish(&goal_bound);
     open_bound_finish(&or_fail_bound);

@@ -57,22 +57,6 @@ static bool is_name(const char *text)
     return bytes > 0 && bytes < SCRIPT_NAME_BYTES && text[bytes] == 0 && !begins_with_digit;
 }
 
-/* Returns the index of the command's name: the first word after the global options. */
-static size_t find_command_word(const struct parsing *parsing, size_t from)
-{
-    char message[8];
-    struct options options = {0};
-    size_t count = parsing->words.count - from;
-
-    options_add(&options, global_options);
-    bool is_good = options_parse(&options, (int)count, parsing->words.words + from, true, message,
-                                 sizeof message);
-    size_t at = is_good ? parsing->words.count - (size_t)options.argc : from;
-
-    options_free(&options);
-    return at;
-}
-
 /* Returns true for the commands with which a story, a script of `raftctl sim`, begins. */
 static bool begins_story(const char *name)
 {
@@ -82,7 +66,9 @@ static bool begins_story(const char *name)
 
 static bool check_command(struct parsing *parsing)
 {
-    size_t at = find_command_word(parsing, parsing->line.first);
+    size_t first = parsing->line.first;
+    size_t at = first + (size_t)command_find_word((int)(parsing->words.count - first),
+                                                  parsing->words.words + first);
     if (at >= parsing->words.count) {
         return fail(parsing, "a command is missing");
     }
@@ -171,6 +157,14 @@ static bool parse_expect(struct parsing *parsing)
     if (!parsing->has_command) {
         return fail(parsing, "expect must follow a command");
     }
+
+    /* Only expectations may lie between the command and this line. */
+    struct script_line *lines = parsing->script->lines;
+    size_t at = parsing->script->count - 1;
+    while (lines[at].kind == SCRIPT_EXPECT) {
+        at--;
+    }
+    lines[at].has_expected_exit |= script_expects_exit(&parsing->words);
 
     return script_expect(&parsing->words, NULL, why, sizeof why) || fail(parsing, "%s", why);
 }

@@ -3,7 +3,7 @@
  * A script of raftctl commands, one a line, and what is expected of each.
  *
  *   COMMAND ..          runs it; it must end with exit code 0
- *   ! COMMAND ..        it must not
+ *   ! COMMAND ..        it must not, and not by a mistake in the line (common/mistakes.h)
  *   let NAME = COMMAND  runs it, and stores its output in $NAME
  *   expect TEXT         the output of the last command contains TEXT
  *   expect ~REGEX       .. has a line that matches
@@ -64,11 +64,12 @@ enum script_kind { SCRIPT_COMMAND, SCRIPT_EXPECT, SCRIPT_REPEAT, SCRIPT_END };
 struct script_line {
     unsigned number; /* in the file */
     enum script_kind kind;
-    bool shall_fail;   /* command after ! */
-    bool prints_value; /* the command may print a stored value as it is */
-    bool runs_program; /* exec: the exit code and the output are those of the user's program */
-    size_t first;      /* which word begins the command */
-    char *text;        /* without blanks around it */
+    bool shall_fail;        /* command after ! */
+    bool has_expected_exit; /* `expect exit` follows, which may expect a mistake on purpose */
+    bool prints_value;      /* the command may print a stored value as it is */
+    bool runs_program;      /* exec: the exit code and the output are those of the user's program */
+    size_t first;           /* which word begins the command */
+    char *text;             /* without blanks around it */
     char name[SCRIPT_NAME_BYTES]; /* let: the variable; else empty */
     size_t matching_line;         /* end: its repeat; repeat: its end */
     uint64_t rounds;              /* repeat; with a variable it is read when the line runs */
@@ -101,6 +102,9 @@ struct script_seen {
     bool is_cut; /* there may be more output */
     int exit;
 };
+
+/* Returns whether an expect line is about the exit code. */
+bool script_expects_exit(const struct raft_words *words);
 
 /* Tests an expect line against `seen`. With seen NULL it checks only the syntax of the line. False:
  * message says what is wrong. */

@@ -196,11 +196,16 @@ static bool expect_exit(const struct raft_words *words, const struct script_seen
     return holds || seen == NULL;
 }
 
+bool script_expects_exit(const struct raft_words *words)
+{
+    return words->count > 1 && !words->is_quoted[1] && strcmp(words->words[1], "exit") == 0;
+}
+
 bool script_expect(const struct raft_words *words, const struct script_seen *seen, char *message,
                    size_t message_bytes)
 {
     struct script_expectation expectation;
-    if (words->count > 1 && !words->is_quoted[1] && strcmp(words->words[1], "exit") == 0) {
+    if (script_expects_exit(words)) {
         return expect_exit(words, seen, message, message_bytes);
     }
 

@@ -19,15 +19,18 @@
 #include "base/process.h"
 #include "base/random.h"
 #include "base/remove.h"
-#include "common/self_command.h"
 #include "common/test_warnings.h"
 #include "supervisor/spawn.h"
+#include "verdict/finish.h"
 
 enum { REMOVE_TRIES = 50, RETRY_MS = 100 };
 
 #define HOME_PREFIX      "/raftctl-test."
 #define ENVIRONMENT_FILE ".test-environment" /* entries as in environ, each ended by a NUL byte */
-#define UNUSED_FILE      ".test-unused"      /* exists until a command has used the cluster */
+
+/* Each of these files exists until a command has used the home in that way. */
+static const char *const unused_files[] = {
+    [TEST_USE_ANY] = ".test-untouched", [TEST_USE_DATA] = ".test-unused"};
 
 struct test_path test_home_file(const struct test_home *home, const char *name)
 {
@@ -41,13 +44,6 @@ void test_home_export(const struct call *call, const char *name, const char *val
     if (setenv(name, value, 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set %s: %s", name, strerror(errno));
     }
-}
-
-int test_home_stop(const struct call *call)
-{
-    /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
-    const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", NULL};
-    return self_command_run(call, &(struct self_command){.argv = down});
 }
 
 /* False: see errno. */
@@ -99,7 +95,7 @@ static _Noreturn void run_guard(const struct call *call, const struct test_home 
     while (poll(&(struct pollfd){.fd = STDIN_FILENO}, 1, -1) < 0 && errno == EINTR) {
     }
 
-    (void)test_home_stop(call); /* The clusters also stop by themselves, as their owner has gone. */
+    (void)finish_stop(call); /* The clusters also stop by themselves, as their owner has gone. */
     _exit(remove_files(home) ? EXIT_DONE : EXIT_FALSE);
 }
 
@@ -193,28 +189,31 @@ void test_home_open(struct call *call, struct test_home *home)
     export_home(call, home);
     start_guard(call, home);
 
-    const struct test_path unused = test_home_file(home, UNUSED_FILE);
-    if (mknod(unused.text, S_IFREG | 0600, 0) != 0) {
-        fatal(call, exit_of_errno(errno), "cannot create %s: %s", unused.text, strerror(errno));
-    }
-
     export_program(call, home);
     must(call_choose(call, getenv("RAFTCTL_CLUSTER")));
 }
 
-void test_home_note_use(void)
+void test_home_watch_use(const struct call *call, const struct test_home *home, enum test_use use)
+{
+    const struct test_path unused = test_home_file(home, unused_files[use]);
+    if (mknod(unused.text, S_IFREG | 0600, 0) != 0) {
+        fatal(call, exit_of_errno(errno), "cannot create %s: %s", unused.text, strerror(errno));
+    }
+}
+
+void test_home_note_use(enum test_use use)
 {
     const char *home = getenv("RAFTCTL_HOME");
     char path[PATH_MAX];
     if (home != NULL) {
-        raft_text_format(path, sizeof path, "%s/" UNUSED_FILE, home);
+        raft_text_format(path, sizeof path, "%s/%s", home, unused_files[use]);
         (void)unlink(path); /* Usually there is none. */
     }
 }
 
-bool test_home_was_used(const struct test_home *home)
+bool test_home_was_used(const struct test_home *home, enum test_use use)
 {
-    return access(test_home_file(home, UNUSED_FILE).text, F_OK) != 0;
+    return access(test_home_file(home, unused_files[use]).text, F_OK) != 0;
 }
 
 void test_home_save_environment(const struct call *call)

@@ -39,13 +39,18 @@ void test_home_save_environment(const struct call *call);
  * which runners pass on. Every command calls this first. */
 void test_home_rejoin(void);
 
-/* Notes that this command is a client of the cluster, if it runs in such a home. */
-void test_home_note_use(void);
+enum test_use {
+    TEST_USE_ANY, /* any raftctl command has run */
+    TEST_USE_DATA /* one of raftctl's own clients has, such as `put` */
+};
 
-bool test_home_was_used(const struct test_home *home);
+/* Begins to watch for such a use. An error is fatal. */
+void test_home_watch_use(const struct call *call, const struct test_home *home, enum test_use use);
 
-/* Stops all clusters of the home. Returns an exit code. */
-int test_home_stop(const struct call *call);
+/* Notes that this command is such a use, if it runs in the home of a test. */
+void test_home_note_use(enum test_use use);
+
+bool test_home_was_used(const struct test_home *home, enum test_use use);
 
 /* Deletes the home, whose clusters must have been stopped. Returns an exit code. */
 int test_home_remove(const struct call *call, struct test_home *home);

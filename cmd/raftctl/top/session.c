@@ -253,6 +253,12 @@ void top_session_add(struct top_session *session, const struct top_outcome *outc
             add_steps(session, replace_fault_id(outcome, model), count, false);
         }
 
+        /* "!" alone does not accept a mistyped line. */
+        if (outcome->result.is_mistake && !is_interrupted && count > 0) {
+            raft_text_append(session->text, sizeof session->text, "expect exit %d\n",
+                             outcome->exit_code);
+        }
+
         if (count > 0) {
             session->count++;
         }

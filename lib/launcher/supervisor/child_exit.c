@@ -3,8 +3,13 @@
 #include <signal.h>
 #include <stdio.h>
 
+#include "base/clock.h"
+#include "faults/disks.h"
 #include "supervisor/children.h"
 #include "supervisor/clean_end.h"
+
+/* A program that has got an I/O error may take this long to shut down. */
+enum { DISK_EXIT_MS = 5000 };
 
 void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes)
 {
@@ -60,7 +65,8 @@ void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_ch
 void raft_child_check_late_end(struct raft_child *child)
 {
     bool is_clean = child->exit_code == RAFT_EXIT_CLEAN_END;
-    if (is_clean) {
+    child->is_program_killed = child->exit_code == RAFT_EXIT_KILLED;
+    if (is_clean || child->is_program_killed) {
         child->exit_code = RAFT_SHM_EXIT_PROGRAM;
     }
 
@@ -77,4 +83,57 @@ void raft_child_check_late_end(struct raft_child *child)
         child->end_asked = true;
     }
     child->survived_signal = 0;
+}
+
+/* A fault counts until the supervisor removes it, even if its time is over. */
+static bool has_failing_disk(const struct raft_supervisor *supervisor,
+                             const struct raft_child *child)
+{
+    struct raft_disk_fault disk;
+    return raft_faults_disk(&supervisor->faults, 0, child->slot, &disk) &&
+           (disk.fails || disk.is_full);
+}
+
+void raft_children_note_disks(struct raft_supervisor *supervisor)
+{
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
+        if (has_failing_disk(supervisor, &supervisor->children[i])) {
+            supervisor->children[i].disk_failed_ms = raft_clock_ms();
+        }
+    }
+}
+
+static bool is_explained_by_disk(const struct raft_supervisor *supervisor,
+                                 const struct raft_child *child)
+{
+    bool has_just_failed =
+        child->disk_failed_ms != 0 && raft_clock_ms() - child->disk_failed_ms < DISK_EXIT_MS;
+    if (!has_just_failed && !has_failing_disk(supervisor, child)) {
+        return false;
+    }
+
+    /* Our own Raft says why it exits. A user's program can only be seen to give up. */
+    if (child->exit_signal != 0) {
+        return child->exit_signal == SIGABRT && raft_spec_runs_program(&supervisor->spec);
+    }
+    return child->exit_code == RAFT_SHM_EXIT_IO ||
+           (child->exit_code == RAFT_SHM_EXIT_PROGRAM && !child->is_program_killed);
+}
+
+enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervisor,
+                                          const struct raft_child *child)
+{
+    if (raft_child_is_end_wanted(child)) {
+        return RAFT_SHM_DOWN_ASKED;
+    }
+    if (is_explained_by_disk(supervisor, child)) {
+        return RAFT_SHM_DOWN_BY_DISK;
+    }
+
+    bool is_killed = child->exit_signal != 0 || child->is_program_killed;
+    bool is_our_signal = child->killed_us != 0 || child->is_killed_by_break;
+    if (is_killed && !is_our_signal && raft_spec_runs_program(&supervisor->spec)) {
+        return RAFT_SHM_DOWN_BY_SIGNAL;
+    }
+    return RAFT_SHM_DOWN_UNASKED;
 }

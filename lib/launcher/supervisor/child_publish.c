@@ -51,8 +51,7 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
                                    .data.change = is_watcher ? RAFT_SHM_CHANGE_WATCHER : 0};
 
     if (child->state == RAFT_SHM_PROCESS_DOWN) {
-        event.data.down =
-            raft_child_is_end_wanted(child) ? RAFT_SHM_DOWN_ASKED : RAFT_SHM_DOWN_UNASKED;
+        event.data.down = raft_child_explain_end(supervisor, child);
 
         /* An exit is noticed some time after the kill. Readers need the time of the kill. */
         raft_time ago_us = raft_shm_now(supervisor->shm) - child->killed_us;

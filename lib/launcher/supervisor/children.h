@@ -87,6 +87,13 @@ void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_ch
 /* After an exit: marks it as requested if the process was only slow to obey that signal. */
 void raft_child_check_late_end(struct raft_child *child);
 
+/* Remembers the disks that fail, because a node may exit just after its fault has ended. */
+void raft_children_note_disks(struct raft_supervisor *supervisor);
+
+/* Returns the cause of the exit that has just happened. */
+enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervisor,
+                                          const struct raft_child *child);
+
 /* "killed by signal 9", "exit 65: damaged or foreign data" .. */
 void raft_child_exit_text(const struct raft_child *child, char *text, size_t bytes);
 

@@ -17,6 +17,7 @@
 #include "shm/event_text.h"
 #include "shm/topology.h"
 #include "spec/spec_faults.h"
+#include "supervisor/children.h"
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
@@ -35,6 +36,7 @@ static void report_fault(struct raft_supervisor *supervisor, const struct raft_f
 static raft_time begin_change(struct raft_supervisor *supervisor, struct raft_faults *former)
 {
     raft_missed_nodes_check(supervisor); /* The change may remove a fault. */
+    raft_children_note_disks(supervisor);
 
     raft_time now = raft_shm_now(supervisor->shm);
     raft_faults_settle_clocks(&supervisor->faults, now);

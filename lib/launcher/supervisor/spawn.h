@@ -73,7 +73,8 @@ pid_t raft_spawn_attached(const char *program, char *const *argv, int output);
 struct raft_spawn_result {
     uint64_t seq; /* the last event number that the command has printed */
     bool has_seq;
-    bool can_force; /* it has refused something that --force would do */
+    bool can_force;  /* it has refused something that --force would do */
+    bool is_mistake; /* it has failed because of how its command line is written */
     /* Its first error, "kill: no node n9". Only raft_spawn_result_fail() sets it. */
     char error[200];
 };

@@ -143,6 +143,7 @@ static enum raft_error take_set(struct raft_target_set set, const char *text,
             set.wrong.text);
     case RAFT_TARGET_NO_NODE:
         target->lacks_node = true;
+        memcpy(target->unknown, set.wrong.text, sizeof target->unknown);
         raft_target_describe(view, has, sizeof has);
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
                               "no node %s in cluster %s (it has %s)", set.wrong.text, view->name,
@@ -193,6 +194,7 @@ enum raft_error raft_target_parse_end(const char *text, const struct raft_view *
         return error;
     }
 
+    memcpy(target->unknown, name, sizeof target->unknown);
     if (view->clients.slots == 0) { /* Without clients it stays an error of usage. */
         raft_text_append(message, message_bytes,
                          "; to add it as a client, run: raftctl exec %s -- true", name);

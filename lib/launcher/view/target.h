@@ -16,6 +16,7 @@ struct raft_target {
     bool lacks_leader;           /* after an error: the text names the leader, and none is known */
     bool lacks_node;             /* after an error: the text has an id that no node has */
     bool later;                  /* nodes that are added later belong to it: "all", "!n2" */
+    char unknown[RAFT_TARGET_ITEM_BYTES]; /* after an error: a name that nothing has; "" = none */
 };
 
 /* Returns the nodes of a word, as raft_roster.find_word does; bit i is view->nodes[i]. */

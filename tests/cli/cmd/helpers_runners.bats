@@ -36,7 +36,7 @@ END
   assert_output --partial 'default: healthy'
   assert_output --partial 'leader in term 1'
   refute_output --partial ' substate '
-  assert_line "The logs and a report are in $(echo "$(pwd -P)"/kept/*)"
+  assert_line "The logs and a report are in $(echo "$(pwd -P)"/kept/*/default)"
   assert_equal "$(find homes -name cluster.json)" ''
   cd kept/test_failure.*/default
   assert_equal "$(echo *)" "events.txt n1.log report.html status.txt supervisor.log"
@@ -106,15 +106,75 @@ def test_unnoticed(cluster):
     import os
     cluster.up(1)
     assert cluster.start("assert", "no-leader", "down n1").wait() == 1
-    os.waitid(os.P_PID, cluster.start("assert", "down n1").pid, os.WEXITED | os.WNOWAIT)
+    os.waitid(os.P_PID, cluster.start("--quiet", "assert", "down n1").pid, os.WEXITED | os.WNOWAIT)
 END
   run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes
   assert_output --partial '4 passed, 4 errors'
   assert_output --partial 'cluster default is UNSAFE'
   assert_output --partial 'raftctl load --rte 50: rejected'
   assert_output --partial 'was still running'
-  assert_output --partial 'raftctl assert down n1 failed unnoticed'
-  refute_output --partial 'no-leader down n1 failed unnoticed'
+  assert_output --partial "raftctl --quiet assert 'down n1' failed unnoticed"
+  refute_output --partial 'assert no-leader'
+}
+
+@test "an allowance in session_cluster covers only its test, or the tests of its fixture" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  cat > test_app.py << 'END'
+import pytest
+
+@pytest.fixture(scope="session")
+def shared(session_cluster):
+    session_cluster.up(1)
+    return session_cluster
+
+@pytest.fixture(scope="session")
+def tolerant(shared):
+    shared("allow", "warning")
+
+@pytest.fixture(scope="class")
+def tolerant_class(shared):
+    shared("allow", "warning")
+
+def test_before(shared):
+    shared.run("load", "--before")
+
+def test_allows(shared):
+    shared.run("load", "--own")
+    shared("allow", "warning")
+
+class TestClass:
+    def test_first(self, tolerant_class):
+        pass
+
+    def test_second(self, shared):
+        shared.run("load", "--class")
+
+def test_after(shared):
+    shared.run("load", "--after")
+
+def test_tolerant(tolerant):
+    pass
+END
+  run -1 as_user /usr/bin/python3 -m pytest -q --basetemp homes -k 'not tolerant'
+  for option in own class; do assert_line --regexp "^allowed: raftctl load --$option"; done
+  for option in before after; do assert_line --regexp "^raftctl load --$option"; done
+  run -0 as_user /usr/bin/python3 -m pytest -q --basetemp homes
+}
+
+@test "the fixture for pytest passes the test timing as a default, which a server ignores" {
+  cp "$testing/raftctl_pytest.py" conftest.py
+  printf '%s\n' "run: sh -c 'echo leader; exec sleep 600' {port} {election_ms}" "probe: {file: log, role: '^(leader)'}" > server.yaml
+  cat > test_app.py << 'END'
+def test_timing(cluster):
+    cluster.up(1, "-f", "server.yaml")
+    assert "wan" not in cluster("ls") and "RAFTCTL_TIMING" not in cluster.env
+END
+  run -0 as_user RAFTCTL_TEST_TIMING=wan /usr/bin/python3 -m pytest -q --basetemp homes
+}
+
+@test "a library from an earlier release fails with the advice to copy it again" {
+  run -5 raftctl review
+  assert_output --partial 'copy it again'
 }
 
 @test "the fixtures for pytest find the project's raftctl.yaml from any working directory" {

@@ -43,17 +43,57 @@ END
   assert_line --partial '# allowed: cluster default is UNSAFE: '
 }
 
-@test "a mistyped command in the background fails the test, but an unknown name is only shown" {
+@test "a mistyped command or name fails the test, but not a large value or a node that comes or has gone" {
   write_tests my.bats << 'END'
 setup() { cluster_up 1; }
 teardown() { cluster_down; }
 ATtest "option" { raftctl load --rte 50 3>&- & wait $! || true; }
-ATtest "name" { run raftctl kill n9; run raftctl get nothing; raftctl down; }
+ATtest "name" { run raftctl put colour red --at n9; raftctl down; }
+ATtest "condition" { raftctl assert not up n8; }
+ATtest "intended" { raftctl allow warning; run raftctl kill n7; }
+ATtest "state" { run raftctl get nothing; run raftctl start down; }
+ATtest "large" { run raftctl put key - < <(head -c 2M /dev/zero); [ "$status" = 2 ]; }
+ATtest "member" {
+  run raftctl status n2
+  raftctl member add
+  raftctl member remove n2 --force
+  raftctl wait not up n2
+  raftctl down --wipe --yes
+}
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "not ok 1 option,ok 2 name"
+  assert_equal "$(results)" "not ok 1 option,not ok 2 name,not ok 3 condition,ok 4 intended,ok 5 state,ok 6 large,ok 7 member"
   assert_line --partial '# raftctl load --rte 50: rejected with exit code 2: '
-  assert_line --partial '# raftctl kill n9: rejected with exit code 4: '
+  assert_line --regexp '^# raftctl put .* n9 does not exist'
+}
+
+@test "an allowance on a shared cluster covers only its test, and one from setup_file covers the file" {
+  write_tests my.bats << 'END'
+crash() { kill -ABRT "$(node_pid "$1")"; raftctl wait down "$1"; raftctl start "$1"; raftctl wait healthy; }
+setup_file() { cluster_up 3; raftctl allow warning; }
+teardown_file() { cluster_down; }
+ATtest "before" { crash n1; }
+ATtest "allows" { crash n2; raftctl allow crash; crash n3; }
+ATtest "after" { crash n3; run raftctl load --rte 50; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(grep -oP '^# \K(allowed: )?n.(?= of cluster)' <<< "$output" | paste -sd,)" 'n1,allowed: n2,allowed: n3,n3'
+  assert_line --regexp '^# allowed: raftctl load --rte'
+}
+
+@test "an allowance from setup_file covers no other file on the cluster of setup_suite" {
+  write_tests setup_suite.bash << 'END'
+setup_suite() { cluster_up 1; }
+teardown_suite() { cluster_down; }
+END
+  write_tests a.bats << 'END'
+setup_file() { raftctl allow warning; }
+ATtest "covered" { run raftctl load --first; }
+END
+  write_tests b.bats <<< 'ATtest "other" { run raftctl load --second; }'
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap a.bats b.bats
+  assert_line --regexp '^# allowed: raftctl load --first'
+  assert_line --regexp '^# raftctl load --second'
 }
 
 @test "a client that exec cannot start fails the test, but not one that fails by itself" {
@@ -165,10 +205,12 @@ await_job() { tail --pid=$! -s 0.01 -f /dev/null; }
 ATtest "forgets" { raftctl assert down n1 3>&- & await_job; }
 ATtest "expects" { raftctl assert down n1 3>&- & await_job; wait $! || [ $? = 1 ]; }
 ATtest "holds" { raftctl assert up n1 3>&- & await_job; }
+ATtest "long" { timeout 60 raftctl --cluster default assert no-leader 3>&- & await_job; }
+ATtest "ignores" { (raftctl assert no-leader || true) 3>&- & await_job; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds"
-  assert_line --regexp '^# .*assert down n1 .* failed unnoticed, with exit code 1'
+  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds,not ok 4 long,ok 5 ignores"
+  assert_line --regexp '^# .*assert down n1 failed unnoticed, with exit code 1'
 }
 
 @test "an assert that has failed in the background fails a file whose tests share a cluster" {
@@ -181,6 +223,6 @@ ATtest "expects" { raftctl assert no-leader down n1 3>&- & await_job; wait $! ||
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
   assert_equal "$(results)" "ok 1 forgets,ok 2 expects,not ok 3 teardown_file failed"
-  assert_line --regexp '^# .*assert down n1 .* failed unnoticed'
-  refute_line --regexp 'no-leader .* failed unnoticed'
+  assert_line --regexp '^# .*assert down n1 failed unnoticed'
+  refute_line --regexp 'no-leader .*failed unnoticed'
 }

@@ -197,6 +197,21 @@ EOF
   raftctl run number.raft
 }
 
+@test "a mistyped line does not satisfy !, unless the script expects its exit code" {
+  cluster_up 1
+  for line in 'put colour red --timout 1' 'put colour red --at n5' 'assert up n5' 'exec app -- ./missing'; do
+    run -1 raftctl run - <<< "! $line"
+    assert_output --partial 'tested nothing'
+  done
+  run -0 raftctl run - << END
+! kill n5
+expect n5
+expect exit 4
+! start down
+! put $(printf %5000s '' | tr ' ' k) value
+END
+}
+
 @test "run checks all of a long output" {
   cluster_up 1
   { yes a | head -c 1048575; printf b; } | raftctl put long -

@@ -69,7 +69,7 @@ assert_recorded() {
   assert_recorded '"healthy" is true, but the cluster is frozen' wait healthy converged
 }
 
-@test "a second wait for the same new leader records a warning" {
+@test "a second wait for the same new leader records a warning if a fault lies between them" {
   raftctl thaw
   raftctl rate 1
   raftctl kill "$(leader)"
@@ -79,22 +79,21 @@ assert_recorded() {
   export RAFTCTL_TEST_WARNINGS=$RAFTCTL_HOME/since-the-freeze
   raftctl wait new-leader
   raftctl assert new-leader
+  raftctl wait new-leader quorum
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
+  raftctl link n1-n2 delay=1ms
   assert_recorded 'this test has already waited for the election of' wait new-leader
 }
 
 @test "steps that have probably tested nothing are noted, and fail no test" {
-  raftctl assert 'commit>=0' 'not up n9'
+  raftctl assert 'commit>=0'
   raftctl break add term=1000 --then mark
   raftctl continue -t 5
   raftctl rate 0.001
   raftctl partition isolate "$old"
   raftctl heal
-  raftctl review
-
-  assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
-  run -0 cat "$RAFTCTL_TEST_WARNINGS.notes"
-  for text in 'always true' n9 'never triggered' 'timeout has no effect' 'shorter than a heartbeat'; do
+  run -0 raftctl review end
+  for text in 'always true' 'never triggered' 'timeout has no effect' 'shorter than a heartbeat'; do
     assert_output --partial "$text"
   done
 }

@@ -53,7 +53,7 @@ await_two_tries() {
 
 @test "test starts its command after after_start" {
   write_late_recipe
-  raftctl test 1 -f late.yaml -t 5m -- test -e open 3>&- &
+  raftctl test 1 -f late.yaml -t 5m -- sh -c 'test -e open && raftctl allow unused' 3>&- &
   await_two_tries
   touch open
   wait $!

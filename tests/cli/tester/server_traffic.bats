@@ -59,6 +59,11 @@ await_text() {
   run raftctl chaos --for 1 --faults pause --seed 1
   assert_line --regexp '^DOUBT: election_safety: .* --fields ignore=route$'
   [[ $status != 0 && $status != 10 ]]
+
+  # The doubt fails a test, even after its run has ended.
+  raftctl down
+  RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR run -11 raftctl review end
+  assert_line --partial 'warning: cluster default is in DOUBT'
 }
 
 @test "traffic: no leader is shown until setup has succeeded" {

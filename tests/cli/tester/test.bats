@@ -35,7 +35,7 @@ END
   assert [ ! -e failures ]
 
   run -42 raftctl test 1 -- sh -c 'exit 42'
-  assert_line "raftctl: test: the logs and a report are in $(echo "$PWD"/failures/test-*/test-*)"
+  assert_line "The logs and a report are in $(echo "$PWD"/failures/test-*/test-*)"
   for file in n1.log events.txt report.html; do assert [ -s failures/*/*/"$file" ]; done
   assert grep -q leader failures/*/*/status.txt
   assert_equal "$(ls -A "$TMPDIR")" ''
@@ -105,6 +105,33 @@ END
   assert_output --partial 'cluster rivals is UNSAFE'
 }
 
+@test "test may try a client's name until it exists, but fails for one that never does" {
+  require_pidfd_getfd
+  try='raftctl put colour blue; raftctl heal worker'
+  run -0 raftctl test 1 -- sh -c "$try; raftctl exec worker -- true"
+  run -11 raftctl test 1 -- sh -c "$try; true"
+  assert_output --partial 'worker does not exist'
+}
+
+@test "an exit that a disk fault explains is no crash, but a signal during that fault is" {
+  require_pidfd_getfd
+  run -0 run_script 3 --disk-faults << 'END'
+raftctl wait healthy
+node=$(raftctl status followers -o id | head -n 1)
+raftctl disk $node fail
+raftctl put colour blue
+raftctl wait down $node
+END
+  refute_output --partial crashed
+
+  printf '%s\n' "run: sh -c 'echo leader; trap \"exit 1\" USR1; while sleep 0.05; do :; done' {port}" \
+    "probe: {file: log, role: '^(leader)'}" > fragile.yaml
+  end='kill -$0 $(raftctl status n1 -o program_pid) && raftctl wait down n1'
+  run -0 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "raftctl disk n1 fail && raftctl heal && $end" USR1
+  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "raftctl disk n1 fail && $end" KILL
+  run -20 raftctl test 1 -f fragile.yaml --disk-faults -- sh -c "$end" USR1
+}
+
 @test "a warning appears once in the output of test, and its advice fits" {
   require_pidfd_getfd
   run -11 run_script 1 << 'END'
@@ -118,14 +145,17 @@ END
   assert grep -q 'never tried to connect' own.txt
 }
 
-@test "test fails if nothing has used the cluster, unless the nodes run the user's program" {
+@test "test fails if no client has used a server, or nothing at all has used other nodes" {
   require_pidfd_getfd
   run -11 raftctl test 1 -- raftctl status
   assert_line --regexp '^raftctl: test: app never connected.*RAFTCTL_ADDRESSES'
   run -11 raftctl test 1 --like etcd -- true
   run -0 raftctl test 1 -- raftctl allow unused
   run -0 raftctl test 1 -- env RAFTCTL_TEST_WARNINGS= raftctl put colour blue
-  run -0 raftctl test -f - -- true <<< "{nodes: 1, program: python3 $CHECKOUT/clusters/own/raft.py}"
+  run -11 raftctl test 1 -f "$CHECKOUT/clusters/recipes/etcd.yaml" -- raftctl status
+  echo "{nodes: 1, program: python3 $CHECKOUT/clusters/own/raft.py}" > own.yaml
+  run -11 raftctl test -f own.yaml -- true
+  run -0 raftctl test -f own.yaml -- raftctl status
 
   for client in '' 'raftctl exec worker --'; do
     run -0 run_script 1 << END

@@ -170,7 +170,7 @@ process_all() {
   screen_until '^:'
   screen_keys 'save failed.raft' Enter
   screen_until '^:save failed.raft  3 commands'
-  [[ $(tail -n 2 "$BATS_TEST_TMPDIR/failed.raft") == $'thaw\n! resume n9' ]]
+  [[ $(tail -n 3 "$BATS_TEST_TMPDIR/failed.raft") == $'thaw\n! resume n9\nexpect exit 4' ]]
 }
 
 @test "a saved session can run again: faults get new numbers, and w creates new topics" {

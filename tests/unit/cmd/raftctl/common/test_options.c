@@ -38,7 +38,7 @@ static const struct option_row rows[] = {
      .env = "TEST_OPTIONS_LINES"},
     {.kind = OPTION_COUNT, .name = "seed", .metavar = "S", .help = ""},
     {.kind = OPTION_SECONDS, .letter = 't', .name = "timeout", .metavar = "T", .help = ""},
-    {.kind = OPTION_MILLIS, .name = "hold", .metavar = "MS", .help = ""},
+    {.kind = OPTION_TIME, .name = "hold", .metavar = "TIME", .help = ""},
     LIST_OPTION(0, "type", "T", NULL, ""),
     ONCE_OPTION('f', "file", "FILE", NULL, ""),
     {.kind = OPTION_END},
@@ -154,7 +154,8 @@ static void errors_explain_the_wrong_option(void **state)
         {"--timeout 1e300", "is not a duration"},
         {"--timeout 0X10", "is not a duration"},
         {"--timeout 1e3", "is not a duration"},
-        {"--hold x", "milliseconds"},
+        {"--hold x", "is not a duration"},
+        {"--hold 120", "needs a unit"},
         {"--c=x", "ambiguous option --c"},
         {"--all", "unknown option --all"},
     };
@@ -177,9 +178,9 @@ static void durations_have_units(void **state)
         const char *name;
         uint64_t ms;
     } cases[] = {
-        {"-t 30", "timeout", 30000},  {"-t 1.5", "timeout", 1500},   {"-t 500ms", "timeout", 500},
-        {"-t 2m", "timeout", 120000}, {"-t 1h", "timeout", 3600000}, {"-t 0", "timeout", 0},
-        {"--hold 250", "hold", 250},  {"--hold 2s", "hold", 2000},
+        {"-t 30", "timeout", 30000},   {"-t 1.5", "timeout", 1500},   {"-t 500ms", "timeout", 500},
+        {"-t 2m", "timeout", 120000},  {"-t 1h", "timeout", 3600000}, {"-t 0", "timeout", 0},
+        {"--hold 250ms", "hold", 250}, {"--hold 2s", "hold", 2000},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct options options;

@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 /* Copies the log files of a cluster, and runs the commands that describe its last run. */
-#include "common/test_keep.h"
+#include "verdict/keep.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/file.h"
+#include "common/child.h"
 #include "common/self_command.h"
 
 struct file_path {
@@ -21,6 +23,55 @@ static struct file_path join(const char *folder, const char *name)
     struct file_path path;
     raft_text_format(path.text, sizeof path.text, "%s/%s", folder, name);
     return path;
+}
+
+static void collect_output(void *stream, struct raft_span piece)
+{
+    fwrite(piece.data, 1, piece.bytes, stream);
+}
+
+/* Prints the last lines of a command's output to stderr. */
+static void show_tail(const char *const *argv, size_t lines)
+{
+    char *text = NULL;
+    size_t bytes = 0;
+    FILE *stream = open_memstream(&text, &bytes);
+    ASSERT(stream != NULL);
+
+    /* The output has any error. */
+    (void)child_run(&(struct child){.kind = CHILD_SELF,
+                                    .argv = argv,
+                                    .joins_errors = true,
+                                    .take_output = collect_output,
+                                    .context = stream});
+    int result = fclose(stream);
+    ASSERT(result == 0);
+
+    size_t first = bytes;
+    for (size_t count = 0; first > 0; first--) {
+        if (text[first - 1] == '\n' && count++ == lines) {
+            break;
+        }
+    }
+
+    fwrite(text + first, 1, bytes - first, stderr);
+    free(text);
+}
+
+void keep_show(const struct call *call)
+{
+    const char *name = call->paths.name;
+    show_tail((const char *[]){"raftctl", "-c", name, "status", NULL}, SIZE_MAX);
+
+    const char *shows_logs = getenv("RAFTCTL_SHOW_LOGS");
+    if (shows_logs != NULL && shows_logs[0] != '\0') {
+        show_tail((const char *[]){"raftctl", "-c", name, "logs", "-n", "20", NULL}, SIZE_MAX);
+        show_tail((const char *[]){"raftctl", "-c", name, "events", NULL}, 20);
+        return;
+    }
+
+    const char *types = "--type=command,process,fault,role,cause,program";
+    show_tail((const char *[]){"raftctl", "-c", name, "events", types, NULL}, 8);
 }
 
 /* False: see errno. */
@@ -63,25 +114,19 @@ static int save_output(const struct call *call, const char *const *argv, const c
     return self_command_run(call, &command);
 }
 
-int test_keep(const struct call *call, const char *parent)
+int keep_files(const struct call *call, const char *folder)
 {
     const char *name = call->paths.name;
-    const struct file_path folder = join(parent, name);
-    if (mkdir(folder.text, 0777) != 0 && errno != EEXIST) {
-        return complain(call, exit_of_errno(errno), "cannot create %s: %s", folder.text,
-                        strerror(errno));
-    }
-
-    int code = copy_logs(call, folder.text);
+    int code = copy_logs(call, folder);
 
     const char *status[] = {"raftctl", "-c", name, "status", NULL};
-    int state = save_output(call, status, join(folder.text, "status.txt").text);
+    int state = save_output(call, status, join(folder, "status.txt").text);
     const char *run = state == EXIT_NOT_RUNNING ? "--previous" : NULL; /* NULL ends the words. */
 
     const char *events[] = {"raftctl", "-c", name, "events", run, NULL};
-    (void)save_output(call, events, join(folder.text, "events.txt").text); /* It has the error. */
+    (void)save_output(call, events, join(folder, "events.txt").text); /* It has the error. */
 
-    const struct file_path page = join(folder.text, "report.html");
+    const struct file_path page = join(folder, "report.html");
     const char *report[] = {"raftctl", "-c", name, "-q", "report", page.text, run, NULL};
     int report_code = self_command_run(call, &(struct self_command){.argv = report});
     return code != EXIT_DONE ? code : report_code;

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the verdicts of the present run from its table, and those of finished runs from their
  * record. */
-#include "common/test_review.h"
+#include "verdict/review.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "archive/segments.h"
+#include "common/mistakes.h"
 #include "common/run.h"
 #include "common/test_warnings.h"
 #include "shm/event_text.h"
@@ -25,28 +26,39 @@ static struct step_name name_skip(uint64_t run)
     return name;
 }
 
-void test_review_skip(const struct call *call)
+void review_skip(const struct call *call)
 {
     if (call->shm != NULL) {
         (void)test_repeats(name_skip(raft_shm_run(call->shm)).text); /* It only takes a note. */
     }
 }
 
-static void review_result(const struct call *call, enum raft_live_check check,
+/* Returns true for the first call with a problem, which is the `number`th of its kind in a run. */
+static bool is_new(const struct call *call, uint64_t run, const char *kind, uint64_t number)
+{
+    char step[128];
+    raft_text_format(step, sizeof step, "%s-%s-%" PRIu64 "-%" PRIu64, kind, call->paths.name, run,
+                     number);
+    return !test_repeats(step);
+}
+
+static void review_result(const struct call *call, uint64_t run, enum raft_live_check check,
                           const struct raft_live_result *result)
 {
-    if (result->state == RAFT_LIVE_BROKEN) {
+    if (result->state == RAFT_LIVE_BROKEN && is_new(call, run, "violation", check)) {
         test_record(TEST_VIOLATIONS, "cluster %s is UNSAFE: %s: %.*s", call->paths.name,
                     raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
     }
 }
 
-static void review_crashes(const struct call *call, const struct raft_archive_source *source)
+static void review_crashes(const struct call *call, uint64_t run,
+                           const struct raft_archive_source *source)
 {
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_item item;
     while (raft_archive_next(archive, &item)) {
-        if (item.kind == RAFT_ARCHIVE_EVENT && run_is_crash(&item.event)) {
+        if (item.kind == RAFT_ARCHIVE_EVENT && run_is_crash(&item.event) &&
+            is_new(call, run, "crash", item.event.seq)) {
             char text[RAFT_SHM_SENTENCE];
             raft_shm_event_text(&item.event, text, sizeof text);
             test_record(TEST_CRASHES, "n%u of cluster %s crashed: %s", item.event.node,
@@ -63,21 +75,23 @@ static void review_finished_run(const struct call *call, uint64_t run)
     }
 
     const struct raft_archive_source source = {.data = call->paths.data, .run = run};
-    review_crashes(call, &source);
+    review_crashes(call, run, &source);
 
     struct raft_archive_end *end = raft_archive_read_end(&source);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        review_result(call, check, &end->checks[check].result);
+        review_result(call, run, check, &end->checks[check].result);
     }
     free(end);
 }
 
-void test_review_finished_runs(const struct call *call)
+void review_finished_runs(const struct call *call)
 {
     struct raft_archive_segments segments = {.count = 0};
     if (!test_is_running()) {
         return;
     }
+
+    mistakes_forgive_nodes(call);
 
     /* The segments of a run follow each other. A run that goes on has no stored verdict yet. */
     raft_archive_list(call->paths.data, 0, &segments);
@@ -104,7 +118,7 @@ static void review_unused_breakpoint(const struct call *call, const struct raft_
                 breakpoint->id, call->paths.name, breakpoint->text);
 }
 
-void test_review_effects(const struct call *call)
+void review_effects(const struct call *call)
 {
     const struct raft_view *view = call->view;
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
@@ -124,10 +138,37 @@ void test_review_effects(const struct call *call)
     }
 }
 
-void test_review_present_run(const struct call *call)
+static void record_doubts(const struct call *call, const struct raft_view_checks *checks)
 {
+    uint64_t run = raft_shm_run(call->shm);
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (checks->doubts[check][0] != '\0' && is_new(call, run, "doubt", check)) {
+            test_record(TEST_WARNINGS, "raftctl: warning: cluster %s is in DOUBT: %s: %s",
+                        call->paths.name, raft_live_name(check), checks->doubts[check]);
+        }
+    }
+}
+
+void review_doubts(const struct call *call)
+{
+    /* Only a Raft that is observed from outside leaves doubts. */
+    if (!test_is_running() || call->shm == NULL || raft_view_can(call->view, RAFT_CAN_REPORT) ||
+        test_has_taken(name_skip(raft_shm_run(call->shm)).text)) {
+        return;
+    }
+
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, call->shm);
+    record_doubts(call, &checks);
+    raft_view_checks_finish(&checks);
+}
+
+static void review_present_run(const struct call *call)
+{
+    uint64_t run = raft_shm_run(call->shm);
     const struct raft_archive_source source = run_present(call);
-    review_crashes(call, &source);
+    review_crashes(call, run, &source);
 
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
@@ -137,12 +178,20 @@ void test_review_present_run(const struct call *call)
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_live_result result;
         raft_live_result(checks.live, check, &result);
-        review_result(call, check, &result);
-
-        if (checks.doubts[check][0] != '\0') {
-            test_record(TEST_NOTES, "raftctl: note: cluster %s is in DOUBT: %s: %s",
-                        call->paths.name, raft_live_name(check), checks.doubts[check]);
-        }
+        review_result(call, run, check, &result);
     }
+
+    record_doubts(call, &checks);
     raft_view_checks_finish(&checks);
+}
+
+int review_cluster(struct call *call)
+{
+    review_finished_runs(call);
+
+    int code = call_open(call, true);
+    if (code == EXIT_DONE && call->shm != NULL) {
+        review_present_run(call);
+    }
+    return code;
 }

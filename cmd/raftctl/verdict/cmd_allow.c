@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* allow: names the problems that must not fail the present test (common/test_verdict.h). */
-#include <errno.h>
-#include <string.h>
-
-#include "common/test_verdict.h"
+/* allow: names the problems that must not fail the present test (verdict/verdict.h). */
+#include "verdict/verdict.h"
 
 static void check_allow(struct call *call);
 static int run_allow(struct call *call);
@@ -14,7 +11,9 @@ const struct command command_allow = {
     .summary = "name the problems that a test expects",
     .usage = "PROBLEM...",
     .details = "Keeps these problems from failing the present test, in bats, in pytest or under\n"
-               "`raftctl test`. Tests that share a cluster also share what they allow.\n"
+               "`raftctl test`. Other tests on the same cluster are not covered, unless you run\n"
+               "it in `setup_file` or in a fixture that they share. Under `raftctl test`, it\n"
+               "covers the whole command.\n"
                "  `violation`  An invariant of Raft is violated.\n"
                "  `crash`      A node crashes.\n"
                "  `warning`    The test may not have tested anything.\n"
@@ -34,7 +33,7 @@ const struct command command_allow = {
 static void check_allow(struct call *call)
 {
     for (int i = 0; i < call->argc; i++) {
-        if (!test_verdict_is_kind(call->argv[i])) {
+        if (!verdict_is_kind(call->argv[i])) {
             fatal(call, EXIT_USAGE,
                   "unknown problem \"%s\": expected violation, crash, warning or unused",
                   call->argv[i]);
@@ -51,9 +50,8 @@ static int run_allow(struct call *call)
     }
 
     for (int i = 0; i < call->argc; i++) {
-        if (!test_verdict_allow(call->argv[i])) {
-            fatal(call, exit_of_errno(errno), "cannot write beside $RAFTCTL_TEST_WARNINGS: %s",
-                  strerror(errno));
+        if (!verdict_allow(call->argv[i])) {
+            return EXIT_FALSE;
         }
     }
     return EXIT_DONE;

@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: MIT */
+/* A line of TEST_UNKNOWN_NAMES is "CLUSTER:NAME message". Its first word is also the step of the
+ * test that forgives it. */
+#include "common/mistakes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/test_warnings.h"
+#include "supervisor/spawn.h"
+
+struct name_key {
+    char text[RAFT_CLUSTER_NAME_MAX + RAFT_TARGET_ITEM_BYTES + 2];
+};
+
+static struct name_key unknown; /* the first unknown name of this command; "" = none */
+static bool is_over_limit;
+
+static struct name_key make_key(const struct call *call, const char *name)
+{
+    struct name_key key;
+    raft_text_format(key.text, sizeof key.text, "%s:%s", call->paths.name, name);
+    return key;
+}
+
+static struct name_key read_key(const char *line)
+{
+    struct name_key key;
+    raft_text_format(key.text, sizeof key.text, "%.*s", (int)strcspn(line, " "), line);
+    return key;
+}
+
+/* Returns whether the cluster has a node of this name, or has had one. Ids are never reused. */
+static bool has_had_node(const struct call *call, const char *name)
+{
+    static struct raft_spec spec; /* static because it is large */
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        if (strcmp(spec.nodes[i].name, name) == 0) {
+            return true;
+        }
+    }
+
+    uint64_t id = 0;
+    return name[0] == 'n' && raft_text_number(name + 1, &id) && id > 0 && id < spec.next_id;
+}
+
+void mistakes_note_name(const struct call *call, const char *name)
+{
+    if (name[0] != '\0' && unknown.text[0] == '\0' && !has_had_node(call, name)) {
+        unknown = make_key(call, name);
+    }
+}
+
+void mistakes_note_limit(void)
+{
+    is_over_limit = true;
+}
+
+static bool is_rejection(int code)
+{
+    return (code == EXIT_USAGE && !is_over_limit) || code == EXIT_NO_COMMAND ||
+           code == EXIT_NOT_PERMITTED;
+}
+
+void mistakes_report(const char *line, int code, const char *complaint)
+{
+    bool names_unknown = unknown.text[0] != '\0';
+    bool is_rejected = complaint != NULL && is_rejection(code);
+    if (code != EXIT_DONE && (names_unknown || is_rejected)) {
+        raft_spawn_result_write((struct raft_spawn_result){.is_mistake = true});
+    }
+
+    /* A script judges its failed commands itself, and the dashboard shows them. */
+    bool has_judge = getenv("RAFTCTL_IN_RUN") != NULL || getenv("RAFTCTL_IN_TOP") != NULL;
+    if (code != EXIT_DONE && has_judge) {
+        return;
+    }
+
+    if (names_unknown) {
+        test_record(TEST_UNKNOWN_NAMES, "%s %s: %s does not exist", unknown.text, line,
+                    strchr(unknown.text, ':') + 1);
+    } else if (is_rejected) {
+        test_record(TEST_WARNINGS, "%s: rejected with exit code %d: %s", line, code, complaint);
+    } else if (complaint != NULL && code == EXIT_NO_SUCH) {
+        /* This depends on the cluster's state, as `start down` does. */
+        test_record(TEST_NOTES, "%s: rejected with exit code %d: %s", line, code, complaint);
+    }
+}
+
+void mistakes_forgive_client(const struct call *call, const char *name)
+{
+    if (test_measure(TEST_UNKNOWN_NAMES) > 0) {
+        (void)test_repeats(make_key(call, name).text); /* It only takes a note. */
+    }
+}
+
+void mistakes_forgive_nodes(const struct call *call)
+{
+    const struct name_key prefix = make_key(call, "");
+    struct test_lines lines = test_open(TEST_UNKNOWN_NAMES);
+    while (test_read(&lines)) {
+        const struct name_key key = read_key(lines.text);
+        if (raft_text_starts_with(key.text, prefix.text) &&
+            has_had_node(call, key.text + strlen(prefix.text))) {
+            (void)test_repeats(key.text); /* It only takes a note. */
+        }
+    }
+}
+
+const char *mistakes_read_name(const char *line)
+{
+    const struct name_key key = read_key(line);
+    const char *message = line + strlen(key.text);
+    return test_has_taken(key.text) ? NULL : message + strspn(message, " ");
+}

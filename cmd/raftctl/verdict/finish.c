@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MIT */
+/* Takes the steps at the end of a test in their order, for each of its clusters. */
+#include "verdict/finish.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/cluster_list.h"
+#include "common/self_command.h"
+#include "verdict/keep.h"
+#include "verdict/review.h"
+#include "verdict/verdict.h"
+
+/* Works on the cluster of `call`. Returns an exit code. */
+typedef int cluster_step(struct call *call, const struct test_end *end);
+
+static int visit_clusters(const struct call *call, cluster_step *step, const struct test_end *end)
+{
+    static struct call one; /* static because it is large */
+    struct clusters clusters;
+    int worst = clusters_list(call, &clusters);
+
+    /* A cluster that cannot be opened must not hide the verdicts of the others. */
+    for (uint32_t i = 0; i < clusters.count; i++) {
+        int code = clusters_call(call, clusters.names[i], &one);
+        if (code == EXIT_DONE) {
+            code = step(&one, end);
+        }
+        if (code != EXIT_DONE) {
+            worst = code;
+        }
+        call_close(&one);
+    }
+
+    clusters_free(&clusters);
+    return worst;
+}
+
+/* `end` is NULL before the end, when a breakpoint or a partition may still have an effect. */
+static int record_problems(struct call *call, const struct test_end *end)
+{
+    int code = review_cluster(call);
+    if (code == EXIT_DONE && call->shm != NULL && end != NULL) {
+        review_effects(call);
+    }
+    return code;
+}
+
+int finish_review(const struct call *call)
+{
+    return visit_clusters(call, record_problems, NULL);
+}
+
+int finish_stop(const struct call *call)
+{
+    /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
+    const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", NULL};
+    return self_command_run(call, &(struct self_command){.argv = down});
+}
+
+/* Creates a directory and its missing parents. False: see errno. */
+static bool make_folders(char *path)
+{
+    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        (void)mkdir(path, 0777); /* If this matters, the last one fails too. */
+        *slash = '/';
+    }
+    return mkdir(path, 0777) == 0 || errno == EEXIST;
+}
+
+static int keep_cluster(struct call *call, const struct test_end *end)
+{
+    const char *parent = getenv("RAFTCTL_TEST_ARTIFACTS");
+    if (parent == NULL || parent[0] == '\0') {
+        parent = "raftctl-failures";
+    }
+
+    char folder[PATH_MAX] = "";
+    if (parent[0] != '/' && end->start != NULL) {
+        append(folder, sizeof folder, "%s/", end->start);
+    }
+    append(folder, sizeof folder, "%s/%s/%s", parent, end->name, call->paths.name);
+
+    if (!make_folders(folder)) {
+        fprintf(end->out,
+                "raftctl: cannot save the logs in %s: %s; set RAFTCTL_TEST_ARTIFACTS to a writable "
+                "directory\n",
+                folder, strerror(errno));
+        return EXIT_FALSE;
+    }
+
+    int code = keep_files(call, folder);
+    fprintf(end->out, "The logs %s in %s\n", code == EXIT_DONE ? "and a report are" : "are",
+            folder);
+    return code;
+}
+
+void finish_keep(const struct call *call, const struct test_end *end)
+{
+    (void)visit_clusters(call, keep_cluster, end); /* It has printed what is missing. */
+}
+
+static int show_cluster(struct call *call, const struct test_end *end)
+{
+    (void)end;
+    if (call_open(call, true) == EXIT_DONE && view_runs(call->view)) {
+        keep_show(call);
+    }
+    return EXIT_DONE;
+}
+
+int finish_test(const struct call *call, const struct test_end *end)
+{
+    if (end->jobs != NULL && end->has_failed) {
+        (void)visit_clusters(call, show_cluster, end); /* The review reports any error again. */
+    }
+
+    /* A background command may record a warning when it exits. */
+    if (end->jobs != NULL) {
+        leftovers_record_checks(*end->jobs, true);
+        leftovers_end_commands();
+    }
+
+    /* The status of a cluster is worth saving only while it runs. */
+    bool is_reviewed = visit_clusters(call, record_problems, end) == EXIT_DONE;
+    bool is_kept = end->has_failed || !is_reviewed || verdict_judge(NULL) != EXIT_DONE;
+    if (is_kept) {
+        finish_keep(call, end);
+    }
+
+    /* `down` warns of faults that expired or were never healed, if they missed their client. */
+    int code = finish_stop(call);
+    if (end->jobs != NULL && !leftovers_check(end->out)) {
+        code = EXIT_FALSE;
+    }
+    if (!is_kept && (code != EXIT_DONE || verdict_judge(NULL) != EXIT_DONE)) {
+        finish_keep(call, end);
+    }
+
+    int verdict = verdict_judge(end->out);
+    if (verdict != EXIT_DONE) {
+        return verdict;
+    }
+
+    if (!is_reviewed) {
+        fputs("raftctl: the test fails because the invariants could not be checked\n", end->out);
+        return EXIT_INCONCLUSIVE;
+    }
+    return code;
+}

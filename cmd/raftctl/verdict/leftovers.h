@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The raftctl processes that a bats or pytest test has left, found by RAFTCTL_HOME in their
+ * environment.
+ *
+ * A check (wait, assert or chaos) in the background has tested nothing unless the test collects its
+ * exit code. Only the test's shell or interpreter knows whether it has, so the library passes the
+ * "jobs" that were not collected, each as "PID=EXIT_CODE", or as "PID=" if it still runs. A job may
+ * be the check itself, or an ancestor such as a subshell.
+ */
+#ifndef RAFTCTL_VERDICT_LEFTOVERS_H
+#define RAFTCTL_VERDICT_LEFTOVERS_H
+
+#include <stdio.h>
+
+#include "common/command.h"
+
+struct test_jobs {
+    int count;
+    const char *const *list;
+};
+
+/* Records a warning for each check that belongs to one of the jobs, and has failed or still runs.
+ * With `is_last`, every check that still runs counts. */
+void leftovers_record_checks(struct test_jobs jobs, bool is_last);
+
+/* Ends the commands that still run, such as `load`, and waits until their guards have cleaned up.
+ */
+void leftovers_end_commands(void);
+
+/* Call it after `down`. Names and kills the processes that remain, and names the sockets and locks.
+ * Returns whether there were none. */
+bool leftovers_check(FILE *out);
+
+/* Prints the pid of each supervisor. */
+void leftovers_print_supervisors(void);
+
+#endif
