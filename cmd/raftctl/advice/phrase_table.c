@@ -62,8 +62,8 @@ static const char by_transfer[] = "transfer hands the leadership over without a 
                                   "election; to force one, use kill leader";
 static const char by_campaign[] = "campaign does not depose a working leader; transfer does";
 static const char any_fault[] =
-    "heal removes all faults, or with a node every fault that touches it, also for the other "
-    "nodes; to remove only one, run faults and then heal ID";
+    "heal removes all faults, or with a node the faults that are aimed at it; to remove only "
+    "one, run faults and then heal ID";
 static const char one_snapshot[] =
     "a snapshot compacts the log of one node; backup FILE saves the data of the cluster";
 static const char by_cas[] =

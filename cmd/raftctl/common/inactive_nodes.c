@@ -2,14 +2,11 @@
 /* Names paused and stopped nodes, and the command that brings them back. */
 #include "common/inactive_nodes.h"
 
-enum { COMMAND_BYTES = 96 };
-
-/* Writes the beginning of a command line for the same cluster. */
-static void write_command(const struct call *call, char command[COMMAND_BYTES])
+void write_same_cluster(const struct call *call, char command[SAME_CLUSTER_BYTES])
 {
-    raft_text_format(command, COMMAND_BYTES, "raftctl");
+    raft_text_format(command, SAME_CLUSTER_BYTES, "raftctl");
     if (options_typed(&call->options, "cluster")) {
-        append(command, COMMAND_BYTES, " -c %s", call->paths.name);
+        append(command, SAME_CLUSTER_BYTES, " -c %s", call->paths.name);
     }
 }
 
@@ -35,8 +32,8 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
         return;
     }
 
-    char command[COMMAND_BYTES];
-    write_command(call, command);
+    char command[SAME_CLUSTER_BYTES];
+    write_same_cluster(call, command);
     fflush(stdout); /* The result comes first, even if both streams go to one file. */
     say(call, "%s %s %s; %s %s with: %s %s %s", names_of(&found).text,
         found.count == 1 ? "is" : "are", raft_shm_process_name(state), verb,
@@ -69,8 +66,8 @@ void say_how_to_start(const struct call *call)
     }
 
     if (has_down && raft_view_can(view, RAFT_CAN_CONTROL)) {
-        char command[COMMAND_BYTES];
-        write_command(call, command);
+        char command[SAME_CLUSTER_BYTES];
+        write_same_cluster(call, command);
         fprintf(stderr, "  Start the nodes that are down with: %s start down\n", command);
     }
 }

@@ -16,4 +16,8 @@ void say_stopped_nodes(const struct call *call, const struct raft_target *nodes)
 /* Adds a line to the explanation of a missing quorum, if a node is down. */
 void say_how_to_start(const struct call *call);
 
+/* Writes the beginning of a command line for the same cluster: "raftctl -c NAME". */
+enum { SAME_CLUSTER_BYTES = 96 };
+void write_same_cluster(const struct call *call, char command[SAME_CLUSTER_BYTES]);
+
 #endif

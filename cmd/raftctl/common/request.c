@@ -313,11 +313,13 @@ void print_change(const struct call *call, const struct raft_json *answer,
         if (answer != NULL) {
             add_details(json, answer);
         }
-        if (answer != NULL && raft_json_get(call->answer, "lost") != NULL) { /* kill --power */
-            raft_json_add(json, "lost", raft_json_take(call->answer, "lost"));
-        }
-        if (answer != NULL && raft_json_get(call->answer, "successor") != NULL) { /* --wait */
-            raft_json_add(json, "successor", raft_json_take(call->answer, "successor"));
+
+        /* These come from kill --power, from --wait, and from heal NODE. */
+        static const char *const parts[] = {"lost", "successor", "faults"};
+        for (size_t i = 0; answer != NULL && i < sizeof parts / sizeof parts[0]; i++) {
+            if (raft_json_get(call->answer, parts[i]) != NULL) {
+                raft_json_add(json, parts[i], raft_json_take(call->answer, parts[i]));
+            }
         }
         print_object(json);
     }

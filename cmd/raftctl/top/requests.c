@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "common/command.h"
+#include "faults/aim.h"
 #include "top/timers.h"
 
 void top_request_refuse(struct top_model *model, const char *what, const char *why)
@@ -126,60 +127,22 @@ static bool is_isolated(const struct top_model *model, const struct raft_view_no
     return top_model_is_cut_off(&model->view, node->id, false);
 }
 
-/* Was the fault made for the nodes in these slots? It was if each of its links begins or ends at
- * one of them, or if it has all links from one. Bit j of row[i] is the link from slot i to j. */
-static bool is_aimed_at(const struct raft_view *view, const struct raft_fault *fault,
-                        uint64_t slots)
-{
-    uint64_t present = 0;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        present |= UINT64_C(1) << view->nodes[i].slot;
-    }
-
-    bool has_other_link = false;
-    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
-        uint64_t bit = UINT64_C(1) << slot;
-        if ((slots & bit) == 0) {
-            has_other_link |= (fault->row[slot] & present & ~slots) != 0;
-        } else if ((present & ~fault->row[slot]) == bit) {
-            return true;
-        }
-    }
-
-    return !has_other_link;
-}
-
-/* Heals the cuts that are aimed at the nodes. `heal n1` would also remove other faults on the links
- * of n1, such as the isolation of n2; if there are any, the command names the cuts by id. Returns
- * false if no cut is aimed at the nodes. */
+/* Heals the cuts that are aimed at the nodes. `heal n1` would also remove their other faults, such
+ * as a slow disk; if there are any, the command names the cuts by id. Returns false if no cut is
+ * aimed at the nodes. */
 static bool request_rejoin(const struct top_model *model, struct top_request *request)
 {
     const struct raft_faults *faults = &model->view.faults;
-    uint64_t slots = find_target_slots(model);
-    char command[TOP_COMMAND_BYTES] = "heal";
-    bool has_own = false;
-    bool has_other = false;
-
-    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
-        const struct raft_fault *fault = &faults->list[i];
-        if (fault->id == 0 || (raft_fault_slots(fault) & slots) == 0) {
-            continue;
-        }
-
-        bool is_cut =
-            (faults->shaping >> i & 1) == 0 && !raft_fault_is_of_clients(fault, faults->ids);
-        if (is_cut && is_aimed_at(&model->view, fault, slots)) {
-            raft_text_append(command, sizeof command, " f%llu", (unsigned long long)fault->id);
-            has_own = true;
-        } else {
-            has_other = true;
-        }
+    const struct raft_aim aim = raft_faults_aim(faults, find_target_slots(model));
+    uint64_t cuts = aim.aimed & raft_faults_of_nodes(faults) & ~faults->shaping;
+    if (cuts == 0) {
+        return false;
     }
 
-    if (has_own) {
-        top_request_command(model, has_other ? command : "heal %n", request);
-    }
-    return has_own;
+    char command[TOP_COMMAND_BYTES] = "heal ";
+    raft_faults_list_ids(faults, cuts, command + strlen(command), sizeof command - strlen(command));
+    top_request_command(model, cuts == aim.aimed ? "heal %n" : command, request);
+    return true;
 }
 
 const char *top_request_reversal(const struct top_model *model, const struct top_key *key)

@@ -320,6 +320,14 @@ struct raft_json *raft_request_fault(struct raft_supervisor *supervisor,
     return raft_missed_clients_deliver(supervisor, answer);
 }
 
+static void add_removed(struct raft_json *answer, const struct raft_faults *former, uint64_t used)
+{
+    struct raft_json *ids = raft_json_add_array(answer, "faults");
+    for (uint64_t gone = former->used & ~used; gone != 0; gone &= gone - 1) {
+        raft_json_add_id(ids, NULL, 'f', former->list[__builtin_ctzll(gone)].id);
+    }
+}
+
 struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
                                     struct raft_client_request *request,
                                     const struct raft_json *json)
@@ -351,5 +359,8 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     publish_faults(supervisor, &former, RAFT_SHM_CHANGE_HEALED, seq);
     struct raft_json *answer = raft_control_ok(seq);
     raft_json_add_integer(answer, "healed", healed);
+    if (mask != 0) {
+        add_removed(answer, &former, supervisor->faults.used);
+    }
     return raft_missed_clients_deliver(supervisor, answer);
 }

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "faults/aim.h"
 #include "faults/clients.h"
 #include "faults/line.h"
 
@@ -164,11 +165,11 @@ enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fa
 
 uint32_t raft_faults_heal(struct raft_faults *faults, uint64_t id, uint64_t mask)
 {
+    uint64_t positions = mask != 0 ? raft_faults_aim(faults, mask).aimed : UINT64_MAX;
     uint32_t healed = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         struct raft_fault *fault = &faults->list[i];
-        bool is_in_mask = mask == 0 || (raft_fault_slots(fault) & mask) != 0; /* 0 = all slots */
-        bool chosen = id != 0 ? fault->id == id : is_in_mask;
+        bool chosen = id != 0 ? fault->id == id : (positions >> i & 1) != 0;
         if (fault->id != 0 && chosen) {
             remove_fault(faults, i);
             healed++;

@@ -89,8 +89,8 @@ void raft_fault_text(const struct raft_fault *fault, char *text, size_t bytes);
 enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fault *fault,
                                 bool replace, uint64_t *id) RAFT_MUST_USE;
 
-/* Removes the fault `id`. If id is 0, removes the faults that affect a slot in `mask`, or all if
- * mask is 0 too. Returns the number of removed faults. */
+/* Removes the fault `id`. If id is 0, removes the faults whose links all begin or end at a slot in
+ * `mask`, or all faults if mask is 0 too. Returns the number of removed faults. */
 uint32_t raft_faults_heal(struct raft_faults *faults, uint64_t id, uint64_t mask);
 
 /* Updates all faults after the members have changed; ids has the node in each slot (0 = free). An

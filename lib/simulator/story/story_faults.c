@@ -9,6 +9,7 @@
 
 #include "base/duration.h"
 #include "base/text.h"
+#include "faults/aim.h"
 #include "faults/line.h"
 #include "story/story.h"
 
@@ -444,8 +445,20 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
     }
 
     bool has_held_disk = warn_of_held_disks(story, end == 1 ? all_nodes(story) : nodes);
-    return first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk ||
-           raft_story_fail(story, "no such fault: %s", first_nodes);
+    if (first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk) {
+        return true;
+    }
+
+    (void)raft_faults_expire(faults, raft_sim_now(story->sim)); /* The number does not matter. */
+    uint64_t reaching = raft_faults_aim(faults, nodes).reaching;
+    if (reaching == 0) {
+        return raft_story_fail(story, "no such fault: %s", first_nodes);
+    }
+
+    char list[RAFT_STORY_LINE_MAX];
+    raft_faults_list(faults, reaching, list, sizeof list);
+    return raft_story_fail(story, "no fault is aimed at %s alone; heal these by their ids: %s",
+                           raft_fault_nodes(faults->ids, nodes).text, list);
 }
 
 bool raft_story_heal(struct raft_story *story)

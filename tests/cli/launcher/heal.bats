@@ -33,6 +33,22 @@ teardown() { cluster_down; }
   refute_output --partial "n1-n2"
 }
 
+@test "heal NODE leaves the faults that are aimed at other nodes" {
+  raftctl partition isolate n1
+  raftctl partition isolate n2 --add
+  raftctl link all delay=1ms
+  raftctl clock n3,n4 rate=1.1
+  run -5 raftctl heal n3
+  assert_output --partial 'raftctl heal f1 f2 f3 f4'
+  run -0 --separate-stderr raftctl heal n1 --json
+  assert_equal "$(json '["faults"]' <<< "$output")" "['f1']"
+  run -0 raftctl heal n3 n4
+  assert_line '  removed f4 (clock n3,n4 rate=1.1)'
+  assert_line --partial 'raftctl heal f2 f3'
+  run -0 raftctl heal all
+  raftctl assert healed
+}
+
 @test "heal --newest ends the fault that was made last" {
   run -0 raftctl heal --newest
   raftctl partition cut n1-n2
@@ -62,7 +78,8 @@ teardown() { cluster_down; }
   raftctl partition cut n1-n4 --add
   run -4 raftctl heal f1 f4
   run -0 raftctl heal f1 n5
-  assert_output --regexp '^healed f1,n5  seq [0-9]+$'
+  assert_line --index 0 --regexp '^healed f1,n5  seq [0-9]+$'
+  assert_line --index 1 '  removed f2 (cut n4-n5)'
   run -0 raftctl faults
   assert_output --partial "n1-n4"
   refute_output --partial "n2-n3"

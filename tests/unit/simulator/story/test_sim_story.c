@@ -101,6 +101,8 @@ static const struct wrong wrongs[] = {
     {"nodes 3 prevote off", "1: unexpected argument \"prevote\"; usage: nodes N"},
     {"nodes 3 T=50ms T=60ms", "1: option given twice: T="},
     {"nodes 3\nheal n1", "2: no such fault: n1"},
+    {"nodes 3\nisolate n1\nisolate n2\nheal n1\nheal n1",
+     "5: no fault is aimed at n1 alone; heal these by their ids: f2 (isolate n2)"},
     {"nodes 3\ncut n1-n2\nheal n1 n2\nheal f1", "4: no such fault: f1"},
     {"nodes 3\nstep", "2: the cluster is not frozen"},
     {"nodes 3\nfreeze\nstep count=0\nstep", "4: no input is left"},

@@ -239,6 +239,9 @@ static void test_isolate_and_rejoin(void **state)
     tf_cut(2, 3, 2);
     expect_run('i', "partition isolate n3 --add");
     expect_nothing('1');
+    expect_run('i', "heal n1");
+    tf_cut(1, 2, 3); /* f3 only slows a link of n1, so it stays. */
+    tf_model.view.faults.shaping = 1U << 2;
     expect_run('i', "heal f1");
     tf_begin(1);
     tf_update();
