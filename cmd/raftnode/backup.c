@@ -411,13 +411,9 @@ static enum raft_error make_data_folder(struct copy *copy, const char *data, uid
 {
     char path[PATH_MAX];
 
-    /* Creates the missing parent folders. */
-    for (const char *at = strchr(data, '/'); at != NULL; at = strchr(at + 1, '/')) {
-        (void)snprintf(path, sizeof path, "%.*s", (int)(at - data), data);
-        if (at[strspn(at, "/")] != '\0' && mkdir(path, 0755) == 0) {
-            (void)chmod(path, 0755); /* The owner needs access, whatever the umask is. */
-        }
-    }
+    mode_t mask = umask(0); /* The owner needs access to the parents, whatever the umask is. */
+    raft_file_make_parents(data, 0755);
+    (void)umask(mask);
 
     (void)snprintf(path, sizeof path, "%s/lock.mdb", data);
     int fd = mkdir(data, 0700) == 0 || errno == EEXIST

@@ -396,43 +396,24 @@ static void give_to_parent_owner(const char *folder)
     }
 }
 
-/* Like mkdir -p, with the mode 0700. */
 static enum raft_error make_with_parents(const char *path, char *message, size_t bytes)
 {
-    char part[PATH_MAX];
-    snprintf(part, sizeof part, "%s", path);
-    for (char *at = part + 1;; at++) {
-        if (*at != '/' && *at != 0) {
-            continue;
-        }
-
-        bool is_last = *at == 0;
-        *at = 0;
-        int cause = mkdir(part, 0700) != 0 ? errno : 0;
-
-        /* The name exists, but leads nowhere. */
-        if (cause == EEXIST && access(part, F_OK) != 0 && errno == ENOENT) {
-            return raft_text_fail(message, bytes, RAFT_IO,
-                                  "%s is a symbolic link to a directory that does not exist", part);
-        }
-
-        if (cause != 0 && cause != EEXIST && access(part, F_OK) != 0) {
-            snprintf(
-                message, bytes,
-                "cannot create the directory %s: %s (set RAFTCTL_HOME to use a different location)",
-                part, strerror(cause));
-            return raft_error_of_errno(cause);
-        }
-
-        if (is_last) {
-            return RAFT_OK;
-        }
-
-        if (cause == 0) {
-            give_to_parent_owner(part);
-        }
-        *at = '/';
+    struct raft_file_making making = {.mode = 0700, .adjust_parent = give_to_parent_owner};
+    if (raft_file_make_folder(path, &making)) {
+        return RAFT_OK;
     }
+
+    /* The name exists, but leads nowhere. */
+    if (errno == EEXIST) {
+        return raft_text_fail(message, bytes, RAFT_IO,
+                              "%s is a symbolic link to a directory that does not exist",
+                              making.failed);
+    }
+
+    return raft_text_fail(
+        message, bytes, raft_error_of_errno(errno),
+        "cannot create the directory %s: %s (set RAFTCTL_HOME to use a different location)",
+        making.failed, strerror(errno));
 }
 
 /* Opens a directory. Follows a symbolic link only if this user or root made it: in /tmp another

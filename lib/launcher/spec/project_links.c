@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/hash.h"
 #include "base/text.h"
 
@@ -143,14 +144,13 @@ bool raft_project_links_add(struct raft_project_links *links, const char *folder
 
 /* -- links ------------------------------------------------------------------------------------- */
 
-/* Creates the directories in `path` that follow its first `bytes`. False: something else is in the
- * place of one. If that is a link, it must not be followed. */
-static bool make_parents(char *path, size_t bytes)
+/* Returns whether each parent of `path` that follows its first `bytes` is a directory or missing. A
+ * link in the place of one must not be followed. */
+static bool has_plain_parents(char *path, size_t bytes)
 {
     for (char *at = path + bytes; (at = strchr(at + 1, '/')) != NULL;) {
         struct stat about;
         *at = 0;
-        (void)mkdir(path, 0700); /* A failure shows when the link is created. */
         bool is_taken = lstat(path, &about) == 0 && !S_ISDIR(about.st_mode);
         *at = '/';
 
@@ -177,8 +177,12 @@ bool raft_project_links_make(const struct raft_project_links *links, const char 
             return false;
         }
 
-        if (make_parents(path, strlen(node_folder)) && symlink(target, path) != 0 &&
-            errno != EEXIST) {
+        if (!has_plain_parents(path, strlen(node_folder))) {
+            continue;
+        }
+
+        raft_file_make_parents(path, 0700);
+        if (symlink(target, path) != 0 && errno != EEXIST) {
             raft_text_format(why, why_bytes, "cannot create %s: %s", path, strerror(errno));
             return false;
         }

@@ -26,12 +26,7 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     char *name = raft_recipe_text(words, words->recipe->files.list[i].name);
     char *text = raft_recipe_text(words, words->recipe->files.list[i].text);
     snprintf(path, PATH_MAX, "%s/%s", words->folder, name);
-
-    /* Creates the parent folders. */
-    for (char *at = path + strlen(words->folder); (at = strchr(at + 1, '/')) != NULL; *at = '/') {
-        *at = 0;
-        (void)mkdir(path, 0700); /* If it fails, the file cannot be written. */
-    }
+    raft_file_make_parents(path, 0700);
 
     bool is_written =
         access(path, F_OK) == 0 ||

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads small files and folders, compares and closes files, and replaces files atomically. */
+/* Reads small files and folders, creates folders, compares and closes files, and replaces files
+ * atomically. */
 #include "base/file.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,6 +29,38 @@ bool raft_file_is_same(const char *one, const char *other)
     struct stat second;
     return stat(one, &first) == 0 && stat(other, &second) == 0 && first.st_dev == second.st_dev &&
            first.st_ino == second.st_ino;
+}
+
+bool raft_file_make_folder(const char *path, struct raft_file_making *making)
+{
+    char *part = making->failed;
+    const char *end = path;
+    do {
+        end = strchrnul(end + strspn(end, "/"), '/');
+        if (snprintf(part, PATH_MAX, "%.*s", (int)(end - path), path) >= PATH_MAX) {
+            errno = ENAMETOOLONG;
+            return false;
+        }
+
+        /* For a folder that exists, some file systems report another error than EEXIST. */
+        int cause = mkdir(part, making->mode) != 0 ? errno : 0;
+        if (cause != 0 && access(part, F_OK) != 0) {
+            errno = cause;
+            return false;
+        }
+
+        if (cause == 0 && *end != '\0' && making->adjust_parent != NULL) {
+            making->adjust_parent(part);
+        }
+    } while (*end != '\0');
+    return true;
+}
+
+void raft_file_make_parents(const char *path, mode_t mode)
+{
+    char copy[PATH_MAX];
+    (void)snprintf(copy, sizeof copy, "%s", path);
+    (void)raft_file_make_folder(dirname(copy), &(struct raft_file_making){.mode = mode});
 }
 
 void raft_file_close(int *fd)

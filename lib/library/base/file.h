@@ -6,7 +6,9 @@
 #define RAFT_BASE_FILE_H
 
 #include <dirent.h>
+#include <linux/limits.h>
 #include <stdbool.h>
+#include <sys/types.h>
 
 #include "base/span.h"
 
@@ -24,6 +26,19 @@ void raft_file_close(int *fd);
 /* Returns the next name in a folder. After the last one it closes the folder and returns NULL. A
  * folder that is NULL has no names. */
 const char *raft_file_next(DIR **folder);
+
+/* How raft_file_make_folder() treats the folders that it creates, and what it reports. */
+struct raft_file_making {
+    mode_t mode;
+    void (*adjust_parent)(const char *folder); /* is called for each new parent; NULL = nothing */
+    char failed[PATH_MAX];                     /* gets the folder that could not be created */
+};
+
+/* Creates a folder and its missing parents, like mkdir -p. False: errno has the reason. */
+bool raft_file_make_folder(const char *path, struct raft_file_making *making);
+
+/* Creates the folder that contains `path` in the same way. A failure shows when `path` is used. */
+void raft_file_make_parents(const char *path, mode_t mode);
 
 enum raft_file_flags {
     RAFT_FILE_DURABLE = 1, /* syncs the file, and then its folder */

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/file.h"
 #include "base/hash.h"
 #include "base/random.h"
 #include "base/standard_fds.h"
@@ -269,18 +270,14 @@ enum raft_error raft_server_check(const struct raft_server_config *config, char 
 
 /* -- opening ------------------------------------------------------------------------------------*/
 
-/* Creates the folder and its parents. Only an error of the last one is reported. */
 static enum raft_error make_directory(const char *path, const char *field, char *message,
                                       size_t message_bytes)
 {
-    char parent[PATH_MAX];
-    for (const char *at = strchr(path, '/'); at != NULL; at = strchr(at + 1, '/')) {
-        (void)snprintf(parent, sizeof parent, "%.*s", (int)(at - path), path);
-        (void)mkdir(parent, 0700);
-    }
+    char inside[PATH_MAX];
+    (void)snprintf(inside, sizeof inside, "%s/.", path); /* open_server() checked the length. */
 
-    (void)snprintf(parent, sizeof parent, "%s/.", path); /* open_server() checked the length. */
-    if ((mkdir(path, 0700) == 0 || errno == EEXIST) && access(parent, W_OK | X_OK) == 0) {
+    struct raft_file_making making = {.mode = 0700};
+    if (raft_file_make_folder(path, &making) && access(inside, W_OK | X_OK) == 0) {
         return RAFT_OK;
     }
 

@@ -169,22 +169,13 @@ void raft_command_find_executable(struct raft_command *command)
     }
 }
 
-/* Creates the folders in `path` that follow its first `bytes`. */
-static void make_parents(char *path, size_t bytes)
-{
-    for (char *at = path + bytes; (at = strchr(at + 1, '/')) != NULL; *at = '/') {
-        *at = 0;
-        (void)mkdir(path, 0700); /* A failure shows when the folder is used. */
-    }
-}
-
 bool raft_command_write_files(const struct raft_command *command, const char *folder,
                               struct raft_virtual_end *end)
 {
     char path[PATH_MAX];
     if (command->working[0] == '.') {
         raft_text_format(path, sizeof path, "%s/%s/", folder, command->working);
-        make_parents(path, strlen(folder));
+        raft_file_make_parents(path, 0700);
     }
 
     for (char *const *file = command->files; file != NULL && *file != NULL; file += 2) {
@@ -193,7 +184,7 @@ bool raft_command_write_files(const struct raft_command *command, const char *fo
             continue;
         }
 
-        make_parents(path, strlen(folder));
+        raft_file_make_parents(path, 0700);
         if (!raft_file_replace(path, (struct raft_span){file[1], strlen(file[1])}, 0)) {
             return raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot write %s: %s", file[0],
                                      strerror(errno));
