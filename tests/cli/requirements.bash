@@ -7,6 +7,13 @@ require_root() { ((EUID == 0)) || skip "only root can switch to another user"; }
 # Disk faults, virtual time and the clocks of users' programs depend on the processor.
 require_processor() { [[ $HOSTTYPE =~ ^(x86_64|aarch64)$ ]] || skip "this feature requires x86-64 or arm64"; }
 
+# Only raftctl can tell whether the kernel lets it run a program in virtual time, so this one asks it.
+require_virtual_time() {
+  local why
+  why=$(raftctl sim --story /dev/null -- cat 2>&1) || true
+  [[ $why != *"this machine cannot"* ]] || skip "$why"
+}
+
 # LD_PRELOAD has no effect on the programs of the tarball.
 require_preload() { ldd "$RAFTCTL_BIN" 2> /dev/null | grep -q "libc[.]so" || skip "a static program cannot preload a library"; }
 

@@ -183,9 +183,9 @@ PATIENT='/^raftctl up /s/ -d\b/& --timing wan/'
 }
 
 @test "a finding has the form that raftctl-own-nodes(7) shows" {
+  require_virtual_time
   cp clusters/own/find_the_mistake.py my_raft.py
   run raftctl sim --nodes 3 --seed 3925994798 --for 600 -- python3 my_raft.py
-  [[ $output != *"this machine cannot"* ]] || skip "$output"
   expect_block raftctl-own-nodes.7 "Find bugs with sim" 1
 }
 

@@ -89,8 +89,7 @@ describe() {
 
 # play CODE TRAITS STEP...
 play() {
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   ! ldd store | grep -q 'lib[at]san' || skip 'a sanitizer cannot run in virtual time'
 
   describe "$2"

@@ -15,8 +15,7 @@ teardown() { cluster_down; }
 
 # story LINE..: skips the test if the machine lacks virtual time.
 story() {
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   printf '%s\n' 'nodes 3 T=1000ms beat=100ms' 'start all' "$@" > s.story
 }
 

@@ -16,11 +16,6 @@ setup() {
 }
 teardown() { cluster_down; }
 
-require_virtual_time() {
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
-}
-
 @test "netrpc: the encoder and the decoder agree with Go's on random values" {
   build agree
   run -0 "$BATS_FILE_TMPDIR/agree" "${RAFTCTL_BIN%/*}/convert_gob" 1 1000

@@ -77,8 +77,7 @@ teardown() { cluster_down; }
 @test "each response has the same outcome in virtual time, and secrets are masked" {
   local -A actions=([put]=write [get]=read)
   local -A results=([success]='(ok|1)' [rejected]=error [unknown]=unknown [retried]=no_leader [missing]='no such key')
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
 
   printf '%s\n' 'nodes 2' 'start all' 'run for 3s' > s.story
   while read -r verb key _; do

@@ -31,8 +31,7 @@ END
 }
 
 story() {
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   printf '%s\n' 'nodes 3 T=300ms beat=50ms' 'start all' "$@" > s.story
 }
 

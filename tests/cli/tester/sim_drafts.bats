@@ -10,8 +10,7 @@ setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   cp "$CHECKOUT/clusters/own/socket_raft.py" my.py
 }
 teardown() { cluster_down; }

@@ -11,8 +11,7 @@ setup() {
   root=$CHECKOUT
   python=$(python3 -c 'import sys; print(sys.executable)')
   export GOCACHE=${RAFTCTL_BIN%/bin/*}/go GOPROXY=off GOENV=off GOFLAGS='' XDG_CONFIG_HOME=$PWD/config
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
 }
 teardown() { cluster_down; }
 

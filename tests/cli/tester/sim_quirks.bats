@@ -7,8 +7,7 @@ load ../cli.bash
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
 }
 teardown() { cluster_down; }
 

@@ -9,8 +9,7 @@ setup() {
   cluster_home
   require_pidfd_getfd
   cd "$BATS_TEST_TMPDIR" || return 1
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   export SERVER="/usr/bin/python3 -S $PWD/my.py"
   story 'elect n1' 'elect n2' 'verify' 'restart all' 'verify'
 }

@@ -8,8 +8,7 @@ load ../cli.bash
 setup() {
   cluster_home
   cd "$BATS_TEST_TMPDIR" || return 1
-  raftctl sim --story /dev/null -- cat 2> why || true
-  ! grep -q "this machine cannot" why || skip "$(cat why)"
+  require_virtual_time
   cp "$CHECKOUT"/tests/programs/servers/family/{figure2.py,links.py,node.py,pause.story} .
 }
 teardown() { cluster_down; }
