@@ -167,7 +167,7 @@ static void note_timing(const struct raft_spec *spec, struct failover_result *re
         return;
     }
 
-    snprintf(text, sizeof text, "%" PRIu64, spec->election_timeout / 1000);
+    snprintf(text, sizeof text, "%" PRIu64, raft_recipe_election_timeout(spec) / 1000);
     raft_json_add_string(result->settings, "election_timeout_ms", text);
     if (raft_recipe_takes_heartbeat(spec)) {
         snprintf(text, sizeof text, "%" PRIu64, spec->heartbeat_interval / 1000);

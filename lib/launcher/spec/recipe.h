@@ -242,6 +242,8 @@ bool raft_recipe_names_successor(const struct raft_recipe *recipe);
  * {election_timeout_ms}. Otherwise the timing only describes them. */
 bool raft_recipe_takes_timing(const struct raft_spec *spec);
 bool raft_recipe_takes_heartbeat(const struct raft_spec *spec); /* with {heartbeat_ms} */
+/* Returns the election timeout that the nodes use. etcd rounds it down to whole heartbeats. */
+raft_time raft_recipe_election_timeout(const struct raft_spec *spec);
 /* Returns whether the timing of such a cluster can change. It cannot if it is in `files`, which are
  * written only once. */
 bool raft_recipe_can_change_timing(const struct raft_spec *spec);

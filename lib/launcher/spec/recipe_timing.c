@@ -63,6 +63,22 @@ bool raft_recipe_is_timing_overridden(const struct raft_spec *spec)
     return is_overridden;
 }
 
+raft_time raft_recipe_election_timeout(const struct raft_spec *spec)
+{
+    uint64_t heartbeat_ms = spec->heartbeat_interval / US_PER_MS;
+    if (!raft_recipe_takes_timing(spec) || !raft_recipe_is_etcd(spec) || heartbeat_ms == 0) {
+        return spec->election_timeout;
+    }
+
+    /* The server may have another heartbeat than the cluster. */
+    if (!raft_recipe_takes_heartbeat(spec) || raft_recipe_is_timing_overridden(spec)) {
+        return spec->election_timeout;
+    }
+
+    uint64_t ticks = spec->election_timeout / US_PER_MS / heartbeat_ms;
+    return ticks * heartbeat_ms * US_PER_MS;
+}
+
 enum raft_error raft_recipe_check_timing(const struct raft_spec *spec, char *message,
                                          size_t message_bytes)
 {

@@ -49,10 +49,13 @@ bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_S
 {
     if (raft_recipe_takes_timing(spec) && !raft_recipe_is_timing_overridden(spec)) {
         raft_text_format(text, RAFT_SUMMARY_TEXT, "election timeout %" PRIu64 " ms",
-                         spec->election_timeout / 1000);
+                         raft_recipe_election_timeout(spec) / 1000);
         if (raft_recipe_takes_heartbeat(spec)) {
             raft_text_append(text, RAFT_SUMMARY_TEXT, ", heartbeat %" PRIu64 " ms",
                              spec->heartbeat_interval / 1000);
+        }
+        if (raft_recipe_election_timeout(spec) != spec->election_timeout) {
+            raft_text_append(text, RAFT_SUMMARY_TEXT, " (rounded down to whole heartbeats)");
         }
         return true;
     }
@@ -101,7 +104,7 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
     if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0 || raft_recipe_takes_timing(&spec)) {
         raft_text_format(summary.timing, sizeof summary.timing,
                          "election timeout %" PRIu64 " ms (as given to raftctl, not measured)",
-                         spec.election_timeout / 1000);
+                         raft_recipe_election_timeout(&spec) / 1000);
     }
     return summary;
 }

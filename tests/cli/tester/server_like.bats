@@ -31,6 +31,13 @@ logged_timing() {
   assert_equal "$(raftctl get colour)" blue
 }
 
+@test "raftctl shows the election timeout that etcd uses, which is whole heartbeats" {
+  run -0 raftctl up 1 -d --like etcd --timing 590/100
+  assert_line --partial 'election timeout 500 ms'
+  assert_equal "$(raftctl logs n1 -n 500 | grep -m 1 -oP 'election.ticks"?[ :]\K\d+')" 5
+  assert_equal "$(raftctl status --json | json '["election_timeout_ms"]')" 500
+}
+
 @test "etcd ignores RAFTCTL_TIMING, and prefers the user's flags and variables" {
   RAFTCTL_TIMING=700 raftctl up 1 -d --like etcd
   assert_equal "$(logged_timing)" '100 1000'
