@@ -17,9 +17,9 @@ jobs:
       image: debian:12
       options: --init
     steps:
-      - name: Install git, so that the programs know their commit
+      - name: Install git, and the glibc whose sources Debian still offers
         run: |
-          apt-get update && apt-get install -y --no-install-recommends ca-certificates git
+          apt-get update && apt-get upgrade -y && apt-get install -y --no-install-recommends ca-certificates git
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:

@@ -21,7 +21,7 @@ GH_RELEASES=$work PATH=$work/bin:$PATH "$root/.ci/release" publish "v$version" "
 
 cd "$work/v$version"
 sha256sum --check SHA256SUMS
-for file in "raftctl-$version-linux-$(uname -m).tar.gz" {raftctl,libraftctl-node2,libraftctl-dev}_"$version"_; do
+for file in "raftctl-$version-"{"linux-$(uname -m).tar.gz","sources-$(uname -m).tar.xz"} {raftctl,libraftctl-node2,libraftctl-dev}_"$version"_; do
   grep -qF "  $file" SHA256SUMS || fail "release: it lacks $file"
 done
 echo "release: the steps work"

@@ -181,11 +181,29 @@ static void add_header(struct ask *ask, const char *line)
     }
 }
 
+/* The tarball's libcurl cannot know where the host keeps its bundle of certificate authorities. */
+static void trust_system_bundle(CURL *easy)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt", /* Debian, Alpine, Arch */
+        "/etc/ssl/certs/ca-bundle.crt",       /* Fedora, RHEL */
+    };
+
+    for (size_t i = 0; i < sizeof bundles / sizeof bundles[0]; i++) {
+        if (access(bundles[i], R_OK) == 0) {
+            curl_easy_setopt(easy, CURLOPT_CAINFO, bundles[i]);
+            return;
+        }
+    }
+}
+
 static void set_tls(struct ask *ask, const struct raft_probe_request *request)
 {
     if (request->ca != NULL) { /* It replaces the authorities of the system. */
         curl_easy_setopt(ask->easy, CURLOPT_CAINFO, request->ca);
         curl_easy_setopt(ask->easy, CURLOPT_CAPATH, NULL);
+    } else if (curl_version_info(CURLVERSION_NOW)->cainfo == NULL) {
+        trust_system_bundle(ask->easy);
     }
 
     curl_easy_setopt(ask->easy, CURLOPT_SSLCERT, request->cert);
