@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Three nodes without a supervisor, as on three hosts, and clients that remember what was acknowledged."""
 import http.client
+import itertools
 import json
 import os
 import socket
@@ -115,6 +116,42 @@ class Writer(threading.Thread):
             self.fault = fault
 
 
+class Reply:
+    """The only write of a client, which retries it much later. Its key is overwritten, so that a second run would show."""
+
+    def __init__(self, cluster, number):
+        self.cluster, self.key = cluster, f'once-{number}'
+        self.value = 'v' * (20000 if number % 2 else 5)
+        known = max(node.status().get('commit', 0) for node in cluster.nodes)
+        self.headers = {'X-Raft-Client': f'f{number:031x}', 'X-Raft-Seq': '1', 'X-Raft-Known': str(known)}
+        self.index = self.put(cluster.nodes, self.value, self.headers)[1]['X-Raft-Index']
+        self.put(cluster.nodes, 'later', {})
+
+    def put(self, nodes, value, headers):
+        """Returns the status and the headers of the first of these nodes that knows the outcome."""
+        until = time.monotonic() + LIMIT
+        while time.monotonic() < until:
+            for node in nodes:
+                code, _, answer = node.ask('PUT', f'/kv/{self.key}', value, headers)
+                if code not in (0, 307, 503):
+                    return code, answer
+            time.sleep(0.01)
+        raise Wrong(f'PUT {self.key}: no answer in {LIMIT} s')
+
+    def check(self, must_compare):
+        """Each node answers a retry as the first attempt was answered, and applies no other write with that name."""
+        for node in self.cluster.nodes:
+            code, answer = self.put([node], self.value, self.headers)
+            if (code, answer['X-Raft-Index']) != (204, self.index):
+                raise Wrong(f'n{node.id} answers the retry of {self.key} with {code}: {answer}')
+            code, answer = self.put([node], 'other', self.headers)
+            is_warned = code == 204 and answer.get('X-Raft-Warning', '').startswith('not compared')
+            if code != 409 and (must_compare or not is_warned):
+                raise Wrong(f'n{node.id} answers another write with the name of {self.key} with {code}: {answer}')
+            if node.read(self.key) != (200, b'later'):
+                raise Wrong(f'the name of {self.key} has run twice')
+
+
 class Cluster:
     def __init__(self, folder, transport, options=()):
         self.options = options
@@ -126,6 +163,7 @@ class Cluster:
                        'nodes': [{'id': i + 1, 'slot': i, 'host': '127.0.0.1', 'port': ports[i + 3], 'http_host': '127.0.0.1',
                                   'http_port': ports[i]} for i in range(3)]}, file)
         self.is_over = False
+        self.replies, self.numbers = [], itertools.count()
         self.writers = [Writer(self, i) for i in range(CLIENTS)]
 
     def start(self, program):
@@ -158,27 +196,50 @@ class Cluster:
         goal = max(node.status().get('commit', 0) for node in self.nodes) + more
         self.wait('all nodes follow', lambda: all(node.status().get('applied', 0) >= goal for node in self.nodes))
 
+    def outrun(self, absent):
+        """The others write on, until the node that is down needs a snapshot."""
+        others = [node for node in self.nodes if node is not absent]
+        goal = max(node.status().get('commit', 0) for node in others) + 2 * SNAPSHOT_EVERY
+        self.wait('the others write on', lambda: min(node.status().get('first', 0) for node in others) > goal)
+
     def kill_leader(self):
-        """The others elect a new one and write on, until the old one needs a snapshot."""
+        """The others elect a new one, and the old one gets a snapshot."""
         self.wait('a leader', self.find_leader)
         former = self.find_leader() or self.nodes[0]
         former.end(is_kind=False)
-        others = [node for node in self.nodes if node is not former]
-        goal = max(node.status().get('commit', 0) for node in others) + 2 * SNAPSHOT_EVERY
-        self.wait('the others write on', lambda: max(node.status().get('first', 0) for node in others) > goal)
+        self.outrun(former)
         former.start(former.program, *self.options)
         self.settle()
 
-    def replace(self, program, nodes):
+    def restart_without(self, absent):
+        """The others restart and take snapshots while they cannot know the version of this node. It then gets one of them."""
+        absent.end()
+        for node in self.nodes:
+            if node is not absent:
+                node.end()
+                node.start(node.program, *self.options)
+        self.outrun(absent)
+        absent.start(absent.program, *self.options)
+        self.settle()
+
+    def replace(self, program, nodes, must_compare=False):
+        """Each node comes back with this program and gets a snapshot. Retries follow, also of all earlier calls unless
+        must_compare demands that the nodes recognize a name that is used again."""
+        if must_compare:
+            self.replies = []
         rest = list(nodes)
         while rest:
+            self.replies.append(Reply(self, next(self.numbers)))
             leader = self.find_leader()
             node = next((node for node in rest if node is not leader), rest[0])
             rest.remove(node)
             node.end()
+            self.outrun(node)
             node.start(program, *self.options)
             self.settle()
             self.kill_leader()
+            for reply in self.replies:
+                reply.check(must_compare)
 
     def check(self):
         """Every acknowledged write is on every node, and no node has found another state or lost data."""

@@ -198,14 +198,11 @@ void forge_image(struct liar *liar)
 {
     uint8_t flags = take(liar);
     uint8_t raw[RAW_MAX];
-    uint8_t empty[RAW_MAX];
-    struct raft_sessions *sessions = raft_sessions_create(SESSIONS_MAX, RAFT_SESSIONS_BYTES_MAX);
+    static const uint8_t empty[16] = {0, 0, 0, 2}; /* the format, and no session */
     struct raft_image image = {.index = pick_index(liar), .term = pick_term(liar)};
     image.config.index = (flags & 1) != 0 ? pick_index(liar) : liar->status.config_index;
     image.config.config = (flags & 2) != 0 ? pick_config(liar) : liar->status.config;
-    ASSERT(raft_sessions_image_bytes(sessions) <= sizeof empty);
-    raft_sessions_encode(sessions, empty);
-    image.sessions = (struct raft_span){empty, raft_sessions_image_bytes(sessions)};
+    image.sessions = (struct raft_span){empty, sizeof empty};
     if ((flags & 4) != 0) {
         image.sessions = (struct raft_span){raw, take_raw(liar, raw, sizeof raw)};
     }
@@ -220,5 +217,4 @@ void forge_image(struct liar *liar)
         put_app(liar);
     }
     liar->forged = raft_image_name(&liar->image, image.index, image.term);
-    raft_sessions_destroy(&sessions);
 }

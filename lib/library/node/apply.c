@@ -185,32 +185,22 @@ static enum raft_reply_status apply_command(struct raft_native *node,
     }
 
     if (verdict == RAFT_SESSION_REPEAT) {
-        return raft_sessions_is_cut(node->sessions, name.client) ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
+        bool was_cut = raft_sessions_details(node->sessions, name.client).is_cut;
+        return was_cut ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
     }
 
     size_t length = app->ops->apply(app, entry->index, raft_node_command(entry), node->result);
     answer->result = (struct raft_span){node->result, raft_app_result_bytes(length)};
     ASSERT(answer->result.bytes <= sizeof node->result);
-    raft_sessions_note(node->sessions, &name, answer);
 
-    /* Only a client's command has a session that can keep it. */
-    if (name.seq != 0) {
-        raft_sessions_keep_command(node->sessions, raft_node_command(entry));
-        if (raft_app_is_cut(length)) {
-            raft_sessions_mark_cut(node->sessions);
-        }
-    }
-
-    return raft_app_is_cut(length) ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
+    bool is_cut = raft_app_is_cut(length);
+    raft_sessions_note_command(node->sessions, &name, answer, raft_node_command(entry), is_cut);
+    return is_cut ? RAFT_REPLY_CUT : RAFT_REPLY_OK;
 }
 
-struct raft_span raft_native_find_command(const struct raft_node *base, const uint8_t client[16],
-                                          raft_index index)
+uint64_t raft_native_find_fingerprint(const struct raft_node *base, const uint8_t client[16])
 {
-    const struct raft_native *node = raft_native_of(base);
-    const struct raft_entry *entry = raft_tail_at(&node->tail, index);
-    return entry != NULL ? raft_node_command(entry)
-                         : raft_sessions_command(node->sessions, client, index);
+    return raft_sessions_details(raft_native_of(base)->sessions, client).fingerprint;
 }
 
 void raft_node_digest_app_only(struct raft_node *base)

@@ -48,8 +48,7 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
  * is false while committed entries are missing from that state. */
 uint64_t raft_native_snapshot_bytes(const struct raft_node *base, bool *is_loaded);
 
-/* Returns the client's command at an applied index; data NULL = it is not in memory. */
-struct raft_span raft_native_find_command(const struct raft_node *base, const uint8_t client[16],
-                                          raft_index index);
+/* Returns the raft_sessions_fingerprint() of the client's last command; 0 = it is not known. */
+uint64_t raft_native_find_fingerprint(const struct raft_node *base, const uint8_t client[16]);
 
 #endif

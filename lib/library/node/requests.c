@@ -248,7 +248,7 @@ static bool answer_duplicate(struct raft_native *node, const struct raft_caller 
         reply.index = answer.index;
         reply.term = answer.term;
         reply.result = answer.result;
-        if (raft_sessions_is_cut(node->sessions, caller->name.client)) {
+        if (raft_sessions_details(node->sessions, caller->name.client).is_cut) {
             reply.status = RAFT_REPLY_CUT;
         }
         raft_node_reply(node, caller, &reply);

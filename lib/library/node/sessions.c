@@ -151,8 +151,7 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     session->seq = name->seq;
     session->index = answer->index;
     session->term = answer->term;
-    session->command_bytes = 0;
-    session->is_cut = false;
+    session->details = (struct raft_session_details){.fingerprint = 0};
     store_result(session, answer->result);
 
     session->hash = hash_session(session);
@@ -174,35 +173,31 @@ void raft_sessions_note(struct raft_sessions *sessions, const struct raft_sessio
     }
 }
 
-void raft_sessions_mark_cut(struct raft_sessions *sessions)
+uint64_t raft_sessions_fingerprint(struct raft_span command)
 {
-    sessions->slots[sessions->newest].is_cut = true;
+    return raft_hash_words(RAFT_HASH_SEED, command.data, command.bytes) | 1;
 }
 
-bool raft_sessions_is_cut(const struct raft_sessions *sessions, const uint8_t client[16])
+void raft_sessions_note_command(struct raft_sessions *sessions,
+                                const struct raft_session_name *name,
+                                const struct raft_session_answer *answer, struct raft_span command,
+                                bool is_cut)
+{
+    if (name->seq == 0) {
+        return;
+    }
+
+    raft_sessions_note(sessions, name, answer);
+    sessions->slots[sessions->newest].details =
+        (struct raft_session_details){raft_sessions_fingerprint(command), is_cut};
+}
+
+struct raft_session_details raft_sessions_details(const struct raft_sessions *sessions,
+                                                  const uint8_t client[16])
 {
     uint32_t slot = find_session(sessions, client);
-    return slot != none && sessions->slots[slot].is_cut;
-}
-
-void raft_sessions_keep_command(struct raft_sessions *sessions, struct raft_span command)
-{
-    struct raft_session *session = &sessions->slots[sessions->newest];
-    if (command.bytes <= sizeof session->command) {
-        raft_bytes_put_span(session->command, command);
-        session->command_bytes = (uint32_t)command.bytes;
-    }
-}
-
-struct raft_span raft_sessions_command(const struct raft_sessions *sessions,
-                                       const uint8_t client[16], raft_index index)
-{
-    uint32_t slot = find_session(sessions, client);
-    const struct raft_session *session = slot != none ? &sessions->slots[slot] : NULL;
-    if (session == NULL || session->index != index || session->command_bytes == 0) {
-        return (struct raft_span){.data = NULL};
-    }
-    return (struct raft_span){session->command, session->command_bytes};
+    return slot != none ? sessions->slots[slot].details
+                        : (struct raft_session_details){.fingerprint = 0};
 }
 
 uint32_t raft_sessions_count(const struct raft_sessions *sessions)

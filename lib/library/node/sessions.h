@@ -90,9 +90,8 @@ uint32_t raft_sessions_count(const struct raft_sessions *sessions);
 /* Equal sessions have equal digests. */
 uint64_t raft_sessions_digest(const struct raft_sessions *sessions);
 
-/* The size of the image for a snapshot, and the image itself. */
+/* Returns the size of the image for a snapshot. */
 size_t raft_sessions_image_bytes(const struct raft_sessions *sessions);
-void raft_sessions_encode(const struct raft_sessions *sessions, uint8_t *image);
 
 /* Replaces the sessions by an image of a state at `applied`. Returns false, and changes nothing, if
  * the image is malformed or too large. The bytes may be hostile. */

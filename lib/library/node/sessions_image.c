@@ -4,7 +4,7 @@
  *
  * The image lists the sessions from the least to the most recently used, so it does not depend on
  * their slots. Both directions work in pieces: freeze, write and thaw make an image; the functions
- * raft_sessions_load_..() read one. Encode and decode do all at once.
+ * raft_sessions_load_..() read one. raft_sessions_decode() reads it all at once.
  */
 #include "node/sessions_image.h"
 
@@ -19,19 +19,21 @@
 #define NUMBER_MAX (UINT64_C(1) << 62) /* the largest index or term, as in datagrams */
 
 enum {
-    IMAGE_FORMAT = 1,
-    IMAGE_HEAD_BYTES = 4 + 4 + 8,            /* format, count, watermark */
-    IMAGE_SESSION_BYTES = 16 + 8 + 8 + 8 + 4 /* client, seq, index, term, result bytes */
+    IMAGE_HEAD_BYTES = 4 + 4 + 8,             /* format, count, watermark */
+    IMAGE_SESSION_BYTES = 16 + 8 + 8 + 8 + 4, /* client, seq, index, term, result bytes */
+    IMAGE_DETAILS_BYTES = 8 + 1               /* fingerprint, is_cut */
 };
 
 /* A copy of the table for a snapshot. It holds a reference to each unwritten result. */
 struct raft_sessions_frozen {
     bool has_written_head;
     uint32_t count;
-    uint32_t next; /* the session to be written */
+    uint32_t next;     /* the session to be written */
+    size_t head_bytes; /* of a session, in the format of this image */
+    size_t bytes;      /* of the image */
     uint8_t head[IMAGE_HEAD_BYTES];
     struct frozen_session {
-        uint8_t head[IMAGE_SESSION_BYTES];
+        uint8_t head[IMAGE_SESSION_BYTES + IMAGE_DETAILS_BYTES];
         uint32_t bytes;
         struct raft_session_result *result;
     } list[];
@@ -42,44 +44,28 @@ struct raft_sessions_load {
     struct raft_reader reader;
     uint64_t left; /* sessions to read */
     raft_index applied;
+    bool is_detailed;
 };
 
-static bool read_session(struct raft_sessions *sessions, struct raft_reader *reader,
-                         raft_index applied);
+static bool read_session(struct raft_sessions_load *load);
 
 size_t raft_sessions_image_bytes(const struct raft_sessions *sessions)
 {
-    return IMAGE_HEAD_BYTES + sessions->count * (size_t)IMAGE_SESSION_BYTES + sessions->bytes;
+    const size_t head_bytes = IMAGE_SESSION_BYTES + IMAGE_DETAILS_BYTES;
+    return IMAGE_HEAD_BYTES + sessions->count * head_bytes + sessions->bytes;
 }
 
-/* Writes to a block of memory. */
-struct memory_sink {
-    struct raft_app_sink sink;
-    uint8_t *next;
-};
-
-static void write_to_memory(struct raft_app_sink *sink, struct raft_span bytes)
-{
-    struct memory_sink *memory_sink = (struct memory_sink *)sink;
-    memory_sink->next = raft_bytes_put_span(memory_sink->next, bytes);
-}
-
-void raft_sessions_encode(const struct raft_sessions *sessions, uint8_t *image)
-{
-    struct memory_sink memory_sink = {.sink = {write_to_memory}, .next = image};
-    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
-    bool more = raft_sessions_write(frozen, SIZE_MAX, &memory_sink.sink);
-    ASSERT(!more && (size_t)(memory_sink.next - image) == raft_sessions_image_bytes(sessions));
-    raft_sessions_thaw(&frozen);
-}
-
-struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions)
+struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions,
+                                                  enum raft_sessions_format format)
 {
     struct raft_sessions_frozen *frozen =
         raft_malloc(sizeof *frozen + sessions->count * sizeof frozen->list[0]);
     *frozen = (struct raft_sessions_frozen){.count = sessions->count};
+    frozen->head_bytes =
+        format == RAFT_SESSIONS_DETAILED ? sizeof frozen->list[0].head : IMAGE_SESSION_BYTES;
+    frozen->bytes = IMAGE_HEAD_BYTES + sessions->count * frozen->head_bytes + sessions->bytes;
 
-    uint8_t *to = raft_bytes_put(frozen->head, IMAGE_FORMAT, 4);
+    uint8_t *to = raft_bytes_put(frozen->head, format, 4);
     to = raft_bytes_put(to, sessions->count, 4);
     (void)raft_bytes_put(to, sessions->watermark, 8);
 
@@ -91,7 +77,9 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
         to = raft_bytes_put(copy->head + sizeof session->client, session->seq, 8);
         to = raft_bytes_put(to, session->index, 8);
         to = raft_bytes_put(to, session->term, 8);
-        (void)raft_bytes_put(to, session->bytes, 4);
+        to = raft_bytes_put(to, session->bytes, 4);
+        to = raft_bytes_put(to, session->details.fingerprint, 8);
+        (void)raft_bytes_put(to, session->details.is_cut ? 1 : 0, 1);
 
         /* The reference keeps the result as it is while later commands run: see store_result() in
          * sessions.c. */
@@ -106,6 +94,11 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
     return frozen;
 }
 
+size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen)
+{
+    return frozen->bytes;
+}
+
 bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
                          struct raft_app_sink *sink)
 {
@@ -117,12 +110,12 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
 
     while (frozen->next < frozen->count && bytes < bytes_max) {
         const struct frozen_session *session = &frozen->list[frozen->next++];
-        raft_app_put_span(sink, (struct raft_span){session->head, sizeof session->head});
+        raft_app_put_span(sink, (struct raft_span){session->head, frozen->head_bytes});
         if (session->result != NULL) {
             raft_app_put_span(sink, (struct raft_span){session->result->bytes, session->bytes});
         }
         raft_sessions_release(session->result);
-        bytes += sizeof session->head + session->bytes;
+        bytes += frozen->head_bytes + session->bytes;
     }
 
     return frozen->next < frozen->count;
@@ -137,6 +130,11 @@ void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
 
     free(old);
     *frozen = NULL;
+}
+
+bool raft_sessions_image_is_detailed(struct raft_span image)
+{
+    return image.bytes >= 4 && raft_bytes_get(image.data, 4) == RAFT_SESSIONS_DETAILED;
 }
 
 bool raft_sessions_decode(struct raft_sessions *sessions, struct raft_span image,
@@ -160,11 +158,13 @@ struct raft_sessions_load *raft_sessions_load_begin(const struct raft_sessions *
     *load = (struct raft_sessions_load){
         .sessions = raft_sessions_create(sessions->count_max, sessions->bytes_max),
         .applied = applied,
+        .is_detailed = raft_sessions_image_is_detailed(image),
     };
 
     struct raft_reader *reader = &load->reader;
     raft_reader_init(reader, image);
-    raft_reader_require(reader, raft_reader_number(reader, 4) == IMAGE_FORMAT);
+    uint64_t format = raft_reader_number(reader, 4);
+    raft_reader_require(reader, format == RAFT_SESSIONS_SHORT || load->is_detailed);
     load->left = raft_reader_number(reader, 4);
     load->sessions->watermark = raft_reader_number(reader, 8);
 
@@ -179,7 +179,7 @@ bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max)
     size_t bytes_for_later = reader->left > bytes_max ? reader->left - bytes_max : 0;
     while (load->left > 0 && !reader->bad && reader->left > bytes_for_later) {
         uint32_t count = load->sessions->count;
-        bool is_good = read_session(load->sessions, reader, load->applied);
+        bool is_good = read_session(load);
         /* The count does not grow if a client appears twice, or if the results are too large. */
         raft_reader_require(reader, is_good && load->sessions->count == count + 1);
         load->left--;
@@ -212,11 +212,21 @@ void raft_sessions_load_end(struct raft_sessions_load **load)
     }
 }
 
+static struct raft_session_details read_details(struct raft_reader *reader)
+{
+    uint64_t fingerprint = raft_reader_number(reader, 8);
+    uint64_t is_cut = raft_reader_number(reader, 1);
+    raft_reader_require(reader, is_cut <= 1);
+    return (struct raft_session_details){fingerprint, is_cut == 1};
+}
+
 /* Reads one session and records it as if its command had just run. Its index must be higher than
  * that of the previous session, and its term not lower. */
-static bool read_session(struct raft_sessions *sessions, struct raft_reader *reader,
-                         raft_index applied)
+static bool read_session(struct raft_sessions_load *load)
 {
+    struct raft_sessions *sessions = load->sessions;
+    struct raft_reader *reader = &load->reader;
+    struct raft_session_details details = {.fingerprint = 0};
     struct raft_session_name name = {.known = 0};
     struct raft_session_answer answer;
     raft_index index_min = sessions->watermark + 1;
@@ -231,15 +241,19 @@ static bool read_session(struct raft_sessions *sessions, struct raft_reader *rea
     answer.index = raft_reader_number(reader, 8);
     answer.term = raft_reader_number(reader, 8);
     uint64_t bytes = raft_reader_number(reader, 4);
+    if (load->is_detailed) {
+        details = read_details(reader);
+    }
     answer.result = raft_reader_span(reader, bytes);
 
     /* A session has a real seq, and its command lies within the snapshot. */
-    if (reader->bad || name.seq == 0 || answer.index < index_min || answer.index > applied ||
+    if (reader->bad || name.seq == 0 || answer.index < index_min || answer.index > load->applied ||
         answer.term < term_min || answer.term > NUMBER_MAX || bytes > RAFT_APP_RESULT_BYTES_MAX) {
         return false;
     }
 
     memcpy(name.client, client, sizeof name.client);
     raft_sessions_note(sessions, &name, &answer);
+    sessions->slots[sessions->newest].details = details;
     return true;
 }

@@ -17,6 +17,13 @@ struct raft_session_result {
     uint8_t bytes[];
 };
 
+/* What a retry needs besides the result. A snapshot of the short format (sessions_image.h) lacks
+ * it, so equal states may differ in it, and it is no part of the digest. */
+struct raft_session_details {
+    uint64_t fingerprint; /* of the command; 0 = not known */
+    bool is_cut;          /* the result was cut off (app/cut.h) */
+};
+
 struct raft_session {
     uint8_t client[16];
     uint64_t seq; /* of the last command that ran */
@@ -28,9 +35,7 @@ struct raft_session {
     uint32_t chain;                     /* next in the same bucket, or next free slot */
     uint32_t older;                     /* neighbours by last use */
     uint32_t newer;
-    bool is_cut;            /* the result (app/cut.h); not part of digest or image */
-    uint32_t command_bytes; /* 0 = the command was not kept */
-    uint8_t command[16];    /* the last one; not part of digest or image */
+    struct raft_session_details details;
 };
 
 struct raft_sessions {
@@ -50,16 +55,18 @@ struct raft_sessions {
     struct raft_session *slots;
 };
 
-/* Marks the result of the session that was just noted as cut off, and tests for that mark. */
-void raft_sessions_mark_cut(struct raft_sessions *sessions);
-bool raft_sessions_is_cut(const struct raft_sessions *sessions, const uint8_t client[16]);
+/* Returns a hash of a command that is never 0. Snapshots contain it, so it must not change. */
+uint64_t raft_sessions_fingerprint(struct raft_span command);
 
-/* Adds the command to the session that was just noted, if it is short enough. */
-void raft_sessions_keep_command(struct raft_sessions *sessions, struct raft_span command);
+/* As raft_sessions_note(), but also keeps the details of the command. */
+void raft_sessions_note_command(struct raft_sessions *sessions,
+                                const struct raft_session_name *name,
+                                const struct raft_session_answer *answer, struct raft_span command,
+                                bool is_cut);
 
-/* Returns the client's command that ran at this index; data NULL = it was not kept. */
-struct raft_span raft_sessions_command(const struct raft_sessions *sessions,
-                                       const uint8_t client[16], raft_index index);
+/* Returns the details of the client's last command; all 0 = it has no session. */
+struct raft_session_details raft_sessions_details(const struct raft_sessions *sessions,
+                                                  const uint8_t client[16]);
 
 /* Drops a reference; NULL is fine. */
 void raft_sessions_release(struct raft_session_result *result);

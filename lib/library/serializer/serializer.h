@@ -72,13 +72,14 @@ enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */
     RAFT_FEATURE_FORWARDS = 2,  /* it takes commands that other nodes forward */
     RAFT_FEATURE_WAIVERS = 4,   /* it reads raft_chunk.is_waived */
-    RAFT_FEATURE_CUT = 8        /* it reads RAFT_REPLY_CUT */
+    RAFT_FEATURE_CUT = 8,       /* it reads RAFT_REPLY_CUT */
+    RAFT_FEATURE_DETAILS = 16   /* it reads snapshots with the details of sessions */
 };
 
 /* The features of this version. */
 enum {
-    RAFT_FEATURES =
-        RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS | RAFT_FEATURE_WAIVERS | RAFT_FEATURE_CUT
+    RAFT_FEATURES = RAFT_FEATURE_ADDRESSES | RAFT_FEATURE_FORWARDS | RAFT_FEATURE_WAIVERS |
+                    RAFT_FEATURE_CUT | RAFT_FEATURE_DETAILS
 };
 
 /* A digest of the state after this entry. */

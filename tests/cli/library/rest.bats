@@ -344,15 +344,21 @@ PATHS
   assert_output '200 {"balance":10,"text":"Your current account balance is: 10"}'
 }
 
-@test "a put with a used name is refused, or warned of if it cannot be compared" {
+@test "a put with a used name is refused, also after a restart and a snapshot" {
   cluster_up 1
   put_named() { curl -si -H "X-Raft-Client: 0123456789abcdef0123456789abcdef" -H "X-Raft-Seq: 1" -X PUT -d "$1" "$(url n1)/kv/a"; }
-  until [[ $(put_named too-long-for-a-session) == "HTTP/1.1 204"* ]]; do poll_pause; done
+  until [[ $(put_named one) == "HTTP/1.1 204"* ]]; do poll_pause; done
   run -0 put_named two
   assert_output --regexp "^HTTP/1.1 409.*X-Raft-Warning: different: "
-  raftctl restart n1
-  until run put_named two && [[ $output == "HTTP/1.1 204"* ]]; do poll_pause; done
-  assert_output --partial "X-Raft-Warning: not compared: "
+  for snapshot in false true; do
+    if $snapshot; then raftctl snapshot n1 --keep 0; fi
+    restart_alone
+    until run put_named two && [[ $output != "HTTP/1.1 503"* ]]; do poll_pause; done
+    assert_output --regexp "^HTTP/1.1 409.*X-Raft-Warning: different: "
+    run -0 put_named one
+    assert_output --regexp "^HTTP/1.1 204"
+    refute_output --partial X-Raft-Warning
+  done
 }
 
 # named CLIENT METHOD PATH [BODY]: sends command 1 of this client to n1 until it has an outcome.
@@ -372,17 +378,14 @@ restart_alone() {
   local first='200 {"balance":10,"text":"Successfully credited 10 to your account"}'
   cluster_up 1 --app bank
   assert_equal "$(named 1 POST /bank/credit '{"amount": 10}')" "$first"
-  named 2 POST /bank/credit '{"amount": 0}'
   restart_alone
   assert_regex "$(named 1 POST /bank/debit '{"amount": 500}')" '^409 .*X-Raft-Seq'
   assert_equal "$(named 1 POST /bank/credit '{"amount": 10}')" "$first"
   assert_equal "$(header X-Raft-Warning)" ""
   raftctl snapshot n1 --keep 0
   restart_alone
-  run -0 named 1 POST /bank/debit '{"amount": 500}'
-  assert_output '200 {"balance":10,"text":"An earlier request with this X-Raft-Seq succeeded"}'
-  run -0 named 2 POST /bank/debit '{"amount": 5}'
-  assert_output '400 {"balance":10,"error":"Amount must be positive"}'
+  assert_regex "$(named 1 POST /bank/debit '{"amount": 500}')" '^409 .*X-Raft-Seq'
+  assert_equal "$(named 1 POST /bank/credit '{"amount": 10}')" "$first"
 }
 
 @test "a used name gets the message that was taken, also after a snapshot" {
@@ -395,7 +398,7 @@ restart_alone() {
   run -0 named 3 POST /message/t
   assert_output '200 {"success": true, "message": "one"}'
   run -0 named 3 PUT /topic '{"topic": "u"}'
-  assert_output '200 {"success": true, "message": "one"}'
+  assert_output '409 {"success": false}'
 }
 
 @test "a dequeue returns a message that is not UTF-8 in base64" {

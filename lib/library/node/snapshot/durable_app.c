@@ -216,11 +216,8 @@ void raft_node_durable_app_replay(struct raft_native *node, const struct raft_en
         size_t length = app->ops->recall(app, entry->index, node->result);
         answer.result = (struct raft_span){node->result, raft_app_result_bytes(length)};
         ASSERT(answer.result.bytes <= sizeof node->result);
-        raft_sessions_note(node->sessions, &name, &answer);
-
-        if (raft_app_is_cut(length)) {
-            raft_sessions_mark_cut(node->sessions);
-        }
+        raft_sessions_note_command(node->sessions, &name, &answer, raft_node_command(entry),
+                                   raft_app_is_cut(length));
     }
 
     node->applied = entry->index;

@@ -107,6 +107,7 @@ struct raft_http_call {
     bool (*write_piece)(struct raft_http_call *call, void *context);
     void *context;                     /* the handler's data; freed with the call */
     struct raft_session_name name;     /* the client's session; seq 0 = none */
+    uint64_t fingerprint;              /* of the command, if it has a session */
     bool is_read;                      /* the command changes nothing */
     bool is_pending;                   /* the node will call back */
     uint64_t deadline;                 /* for the answer; 0 = the call does not wait */

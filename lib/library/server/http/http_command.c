@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "node/native.h"
+#include "node/sessions_table.h"
 #include "node/usage.h"
 #include "server/http/http.h"
 
@@ -71,9 +72,9 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
 }
 
 /* A session keeps only the result of its last command, and gives it to any request with that name.
- * Returns false if that command is seen to differ from the one of this call. A true retry needs the
- * result even if the first command is no longer in memory, so it only gets a warning then. A new
- * command is always in memory when it is answered. Only native nodes have sessions.
+ * Returns false if that command differs from the one of this call. A session from a snapshot of the
+ * short format has no fingerprint; a true retry needs its result, so the call only gets a warning.
+ * Only native nodes have sessions.
  *
  * Also warns if `known` is not below the index, as after a restore: sessions.h relies on that. */
 static bool check_command_that_ran(struct raft_http_call *call, raft_index index)
@@ -83,23 +84,15 @@ static bool check_command_that_ran(struct raft_http_call *call, raft_index index
         return true;
     }
 
-    struct raft_span own = call->command;
-    if (call != call->http->delivered) { /* It was proposed, and its entry has just been applied. */
-        struct raft_node_status status;
-        raft_node_status(node, &status);
-        own = raft_native_find_command(node, call->name.client, status.applied);
-    }
-
-    const struct raft_span ran = raft_native_find_command(node, call->name.client, index);
-    call->is_ran_unknown = ran.data == NULL || own.data == NULL;
+    uint64_t ran = raft_native_find_fingerprint(node, call->name.client);
+    call->is_ran_unknown = ran == 0;
     if (call->is_ran_unknown) {
         raft_http_header(call, "X-Raft-Warning",
                          "not compared: an earlier request with this X-Raft-Seq ran instead");
         return true;
     }
 
-    if (own.data != ran.data &&
-        (own.bytes != ran.bytes || memcmp(own.data, ran.data, own.bytes) != 0)) {
+    if (ran != call->fingerprint) {
         raft_http_header(call, "X-Raft-Warning",
                          "different: another command with this X-Raft-Seq ran instead");
         return false;
@@ -179,6 +172,10 @@ void raft_http_submit(struct raft_http_call *call, struct raft_span command,
 
     if (!call->is_read && !admit(call)) {
         return;
+    }
+
+    if (call->name.seq != 0) {
+        call->fingerprint = raft_sessions_fingerprint(command);
     }
 
     call->on_result = on_result;

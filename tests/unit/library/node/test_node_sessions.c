@@ -14,7 +14,9 @@
 
 #include "app/app.h"
 #include "base/random.h"
+#include "node/sessions_image.h"
 #include "node/sessions_table.h"
+#include "node/snapshot/image.h"
 
 enum { CLIENTS = 24, SEQS = 400, COMMANDS = 20000 };
 
@@ -50,13 +52,28 @@ static enum raft_session_verdict apply_at(struct raft_sessions *sessions, raft_i
     return apply(sessions, client, seq, known, &answer);
 }
 
+static struct raft_span image_in(const struct raft_sessions *sessions,
+                                 enum raft_sessions_format format)
+{
+    struct raft_image_buffer buffer;
+    raft_image_buffer_init(&buffer);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions, format);
+    assert_false(raft_sessions_write(frozen, SIZE_MAX, &buffer.sink));
+    assert_int_equal(buffer.bytes, raft_sessions_frozen_bytes(frozen));
+    raft_sessions_thaw(&frozen);
+
+    uint8_t *bytes = malloc(buffer.bytes);
+    assert_non_null(bytes);
+    const struct raft_span image = {memcpy(bytes, buffer.data, buffer.bytes), buffer.bytes};
+    raft_image_buffer_finish(&buffer);
+    return image;
+}
+
 static struct raft_span image_of(const struct raft_sessions *sessions)
 {
-    size_t bytes = raft_sessions_image_bytes(sessions);
-    uint8_t *image = malloc(bytes);
-    assert_non_null(image);
-    raft_sessions_encode(sessions, image);
-    return (struct raft_span){image, bytes};
+    struct raft_span image = image_in(sessions, RAFT_SESSIONS_DETAILED);
+    assert_int_equal(image.bytes, raft_sessions_image_bytes(sessions));
+    return image;
 }
 
 static void free_image(struct raft_span image)
@@ -180,17 +197,15 @@ static void large_results_are_counted_apart(void **state)
     }
     assert_int_equal(raft_sessions_count(sessions), RAFT_SESSIONS_LARGE_MAX + 1);
     assert_int_equal(sessions->watermark, 0);
-    size_t bytes = raft_sessions_image_bytes(sessions);
-    uint8_t *image = malloc(bytes);
-    raft_sessions_encode(sessions, image);
+    struct raft_span image = image_of(sessions);
     struct raft_sessions *copy = raft_sessions_create(1000, 1000);
-    assert_true(raft_sessions_decode(copy, (struct raft_span){image, bytes}, 1000));
+    assert_true(raft_sessions_decode(copy, image, 1000));
     assert_int_equal(raft_sessions_digest(copy), raft_sessions_digest(sessions));
     struct raft_session_answer answer = {100, 1, {large, sizeof large}};
     assert_int_equal(apply(sessions, 100, 1, 0, &answer), RAFT_SESSION_RUN);
     assert_int_equal(sessions->watermark, 2);
     assert_int_equal(raft_sessions_count(sessions), RAFT_SESSIONS_LARGE_MAX);
-    free(image);
+    free_image(image);
     raft_sessions_destroy(&copy);
     raft_sessions_destroy(&sessions);
 }
@@ -295,7 +310,7 @@ static bool try_image(const uint8_t *bytes, size_t count, raft_index applied)
     }
     bool taken = raft_sessions_decode(sessions, (struct raft_span){exact, count}, applied);
     if (taken) {
-        struct raft_span again = image_of(sessions);
+        struct raft_span again = image_in(sessions, (enum raft_sessions_format)bytes[3]);
         assert_int_equal(again.bytes, count);
         assert_memory_equal(again.data, bytes, count);
         free_image(again);
@@ -334,8 +349,8 @@ static void a_damaged_image_is_refused_and_changes_nothing(void **state)
     raft_sessions_destroy(&sessions);
 }
 
-/* Offsets in an image: format 0, count 4, watermark 8, then 44 bytes and the result for each
- * session: client 16, seq 32, index 40, term 48, result bytes 56. */
+/* Offsets in an image: format 0, count 4, watermark 8, then 53 bytes and the result for each
+ * session: client 16, seq 32, index 40, term 48, result bytes 56, fingerprint 60, is_cut 68. */
 static void impossible_values_in_an_image_are_refused(void **state)
 {
     (void)state;
@@ -343,8 +358,9 @@ static void impossible_values_in_an_image_are_refused(void **state)
         size_t at;
         uint8_t value;
     } lies[] = {
-        {3, 2},   {4, 1},  {7, 5},    {7, 3},  {15, 99},  {15, 27},  {39, 0},   {40, 255},
-        {47, 99}, {47, 0}, {48, 255}, {55, 0}, {55, 200}, {56, 255}, {59, 200}, {58, 200},
+        {3, 3},    {3, 1},   {68, 2},   {4, 1},    {7, 5},    {7, 3},
+        {15, 99},  {15, 27}, {39, 0},   {40, 255}, {47, 99},  {47, 0},
+        {48, 255}, {55, 0},  {55, 200}, {56, 255}, {59, 200}, {58, 200},
     };
     struct raft_sessions *sessions = raft_sessions_create(4, 64);
     for (raft_index i = 1; i <= 8; i++) {
@@ -363,7 +379,7 @@ static void impossible_values_in_an_image_are_refused(void **state)
     }
     /* The second session is of the same client as the first. */
     memcpy(bytes, image.data, image.bytes);
-    size_t second = 16 + 44 + bytes[59];
+    size_t second = 16 + 53 + bytes[59];
     memcpy(bytes + second, bytes + 16, 16);
     assert_false(try_image(bytes, image.bytes, 24));
     free(bytes);
@@ -383,11 +399,36 @@ static void random_bytes_are_refused_as_an_image(void **state)
             bytes[i] = (uint8_t)raft_random_below(&random, round % 2 == 0 ? 256 : 3);
         }
         if (count > 8) {
-            memcpy(bytes, (uint8_t[]){0, 0, 0, 1, 0, 0, 0}, 7);
+            memcpy(bytes, (uint8_t[]){0, 0, 0, round % 4 < 2 ? 1 : 2, 0, 0, 0}, 7);
         }
         /* try_image checks the table if the image is accepted. */
         (void)try_image(bytes, count, 1000);
     }
+}
+
+static void only_a_detailed_image_keeps_the_details_and_both_have_one_digest(void **state)
+{
+    (void)state;
+    const struct raft_session_name name = make_name(1, 1, 0);
+    const struct raft_session_answer answer = {1, 1, {"part", 4}};
+    struct raft_sessions *sessions = raft_sessions_create(4, 64);
+    raft_sessions_note_command(sessions, &name, &answer, (struct raft_span){"list", 4}, true);
+
+    for (int is_detailed = 0; is_detailed <= 1; is_detailed++) {
+        struct raft_sessions *copy = raft_sessions_create(4, 64);
+        struct raft_span image =
+            image_in(sessions, is_detailed ? RAFT_SESSIONS_DETAILED : RAFT_SESSIONS_SHORT);
+        assert_true(raft_sessions_decode(copy, image, 1));
+        assert_int_equal(raft_sessions_digest(copy), raft_sessions_digest(sessions));
+
+        /* Stored snapshots contain this number. */
+        const struct raft_session_details details = raft_sessions_details(copy, name.client);
+        assert_int_equal(details.fingerprint, is_detailed ? UINT64_C(0xc54af6d076fe25) : 0);
+        assert_int_equal(details.is_cut, is_detailed);
+        free_image(image);
+        raft_sessions_destroy(&copy);
+    }
+    raft_sessions_destroy(&sessions);
 }
 
 static void an_empty_table_can_be_restored(void **state)
@@ -417,6 +458,7 @@ int main(void)
         cmocka_unit_test(no_command_runs_twice_and_replicas_are_equal),
         cmocka_unit_test(a_damaged_image_is_refused_and_changes_nothing),
         cmocka_unit_test(impossible_values_in_an_image_are_refused),
+        cmocka_unit_test(only_a_detailed_image_keeps_the_details_and_both_have_one_digest),
         cmocka_unit_test(random_bytes_are_refused_as_an_image),
         cmocka_unit_test(an_empty_table_can_be_restored),
     };
