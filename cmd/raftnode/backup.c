@@ -36,7 +36,7 @@
  * shown only if that is not RAFT_OK. */
 #define WITH_MESSAGE(copy, ...) raft_text_fail((copy)->message, COPY_MESSAGE_BYTES, __VA_ARGS__)
 
-enum { EXIT_UNHEALTHY = 11 }; /* as raftctl's code for an inconclusive result */
+enum { EXIT_NOT_CURRENT = 11 }; /* as raftctl's code for an inconclusive result */
 
 static int finish_job(struct copy *copy, const char *name, enum raft_error error)
 {
@@ -141,17 +141,25 @@ static struct raft_log_description describe(const struct node_options *options,
     return description;
 }
 
-/* The other nodes may have gone on without this one. */
+/* The other nodes may have gone on without this one. doubt is that of a running node, or NULL. */
 static void warn_if_outdated(const struct node_options *options, const struct copy *copy,
-                             uint64_t written_ns)
+                             uint64_t written_ns, const char *doubt)
 {
     char time[40];
     raft_clock_text(written_ns, true, time, sizeof time);
     if (written_ns != 0) {
         (void)fprintf(stderr,
                       "raftnode: backup: warning: no node is running on %s, which was last written "
-                      "at %s, so the backup lacks any later writes of the cluster\n",
+                      "at %s, so the backup lacks any later writes of the cluster. To copy a "
+                      "stopped node on purpose, add --offline\n",
                       options->data, time);
+    }
+
+    if (doubt != NULL) {
+        (void)fprintf(stderr,
+                      "raftnode: backup: warning: the backup may lack later writes, so back up "
+                      "another node too. n%u is unhealthy: %s\n",
+                      copy->identity.node, doubt);
     }
 
     if (copy->config.count > 0 && raft_config_flags(&copy->config, copy->identity.node) == 0) {
@@ -296,23 +304,6 @@ static enum raft_error send_backup(struct copy *copy, const char *file)
     return error;
 }
 
-/* A node that is cut off, or was removed, still runs on data that gets older. */
-static void check_health(const struct raft_spec *spec, struct copy *copy)
-{
-    char reason[HEALTH_REASON_BYTES];
-    copy->doubts.is_unhealthy = reports_unhealthy(spec, copy->identity.node, reason);
-    if (!copy->doubts.is_unhealthy) {
-        return;
-    }
-
-    (void)fprintf(stderr,
-                  "raftnode: backup: warning: the backup may lack later writes, so back up another "
-                  "node too. n%u is unhealthy: ",
-                  copy->identity.node);
-    raft_text_print(stderr, reason);
-    (void)fputc('\n', stderr);
-}
-
 static enum raft_error write_description(struct copy *copy,
                                          const struct raft_log_description *description)
 {
@@ -338,16 +329,17 @@ static int back_up(const struct node_options *options)
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s", file);
 
-    error = open_data(options, spec, &copy);
-    bool is_running = !options->offline && description.written_ns == 0;
-    if (error == RAFT_OK && is_running && spec != NULL) {
-        check_health(spec, &copy);
-    }
+    /* A node that is cut off, or was removed, still runs on data that gets older. It is asked
+     * first, so that the copy has everything that it confirms. */
+    bool is_stopped = description.written_ns != 0;
+    const char *doubt = options->offline || is_stopped ? NULL : await_current(options->data);
 
+    error = open_data(options, spec, &copy);
     if (error == RAFT_OK) {
         error = is_stream ? copy_to_scratch(options, spec, &copy) : copy_log(&copy, dirname(path));
     }
     if (error == RAFT_OK) {
+        copy.doubts.is_unhealthy = is_stopped || doubt != NULL;
         warn_if_unverified(options->data, &copy);
         error = write_description(&copy, &description);
     }
@@ -357,13 +349,13 @@ static int back_up(const struct node_options *options)
     }
 
     if (error == RAFT_OK) {
-        warn_if_outdated(options, &copy, description.written_ns);
+        warn_if_outdated(options, &copy, description.written_ns, doubt);
         (void)fprintf(is_stream ? stderr : stdout, "backup of n%u up to entry %" PRIu64 "\n",
                       copy.identity.node, copy.state.last);
     }
 
     int code = finish_job(&copy, "backup", error);
-    return code == 0 && copy.doubts.is_unhealthy ? EXIT_UNHEALTHY : code;
+    return code == 0 && copy.doubts.is_unhealthy ? EXIT_NOT_CURRENT : code;
 }
 
 /* Finds the owner for data that root creates: the first owner other than root of the folder, its

@@ -38,6 +38,10 @@ struct copy {
 /* Sets the message: "cannot VERB PATH: REASON", from errno. */
 enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path) RAFT_MUST_USE;
 
+/* Finds the store of a data folder. A program that embeds a node keeps it in the subfolder "log".
+ */
+void copy_find_store(const char *folder, char store[PATH_MAX]);
+
 /* Opens the log in a data folder as it is now, also while a node uses it. RAFT_NOT_FOUND: the
  * folder has no entries. */
 enum raft_error copy_open_folder(struct copy *copy, const char *folder) RAFT_MUST_USE;

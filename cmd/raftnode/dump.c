@@ -123,7 +123,7 @@ static enum raft_error open_backup(const struct node_options *options, struct co
                       copy->identity.node, copy->state.last, copy->identity.cluster,
                       copy->label.founding);
         print_description(&copy->description);
-        if (copy->doubts.is_unhealthy) {
+        if (copy->doubts.is_unhealthy && copy->description.written_ns == 0) {
             (void)fputs("warning: its node was unhealthy, so it may lack later writes\n", stderr);
         }
     }

@@ -20,7 +20,7 @@
 struct doubts {
     raft_index unverified;    /* an earlier snapshot whose data it may lack; 0 = none */
     char directory[PATH_MAX]; /* of the node that has saved that snapshot */
-    bool is_unhealthy;        /* its node */
+    bool is_unhealthy;        /* its node was stopped, or has not confirmed that it is current */
 };
 
 /* Gives the file another name and warns, unless the closed store in `backup_fd` supersedes it. The

@@ -59,7 +59,7 @@ static const struct option_line rows[] = {
      "with --dump: print only where the log ends, even while the node runs"},
     {"backup", "FILE", KIND_TEXT, AT(backup),
      "back up --data, even while its node runs, and exit; - is stdout"},
-    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: accept a stopped or unhealthy node"},
+    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: copy a stopped or outdated node"},
     {"recover", "COPY", KIND_TEXT, AT(recover),
      "bootstrap a cluster in --data from a backup or directory, and exit; - is stdin"},
     {"other-cluster", NULL, KIND_FLAG, AT(other_cluster),

@@ -52,10 +52,9 @@ int copy_data(struct node_options *options);          /* --backup and --recover 
 int dump_log(const struct node_options *options);     /* --dump (dump.c) */
 int print_status(const struct node_options *options); /* --status (status.c) */
 
-enum { HEALTH_REASON_BYTES = 1280 };
-
-/* status.c: asks a node on this host for its /health. False: it is healthy, or cannot be asked. */
-bool reports_unhealthy(const struct raft_spec *spec, raft_id id, char reason[HEALTH_REASON_BYTES]);
+/* current.c: waits until the node that runs on this data has stored every write that was
+ * acknowledged before the call. Returns NULL, or why the node has not confirmed that. */
+const char *await_current(const char *data);
 
 /* Prints "raftnode: JOB: MESSAGE" and returns the exit code of the error. */
 int fail_job(const char *job, enum raft_error error, const char *message);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Asks a running node over HTTP: for its status (--status), and for its health (--backup). */
+/* raftnode --status: asks a running node for its status over HTTP. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -19,13 +19,10 @@
 
 enum { WAIT_SECONDS = 2, ANSWER_BYTES = 65536 };
 
-/* A node takes up to 3.2 s to find that no leader answers it. */
-enum { HEALTH_WAIT_SECONDS = 5 };
-
 /* Returns a connected socket, or -1 with errno. */
-static int connect_to(const struct addrinfo *address, int seconds)
+static int connect_to(const struct addrinfo *address)
 {
-    const struct timeval wait = {.tv_sec = seconds};
+    const struct timeval wait = {.tv_sec = WAIT_SECONDS};
     int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0) {
         return -1;
@@ -43,7 +40,7 @@ static int connect_to(const struct addrinfo *address, int seconds)
 
 /* Returns a connected socket, or -1 and the reason. A node whose host is a name listens on all
  * addresses. So this uses the loopback (host NULL), which needs no name server. */
-static int connect_to_node(const struct raft_endpoint *http, int seconds, const char **reason)
+static int connect_to_node(const struct raft_endpoint *http, const char **reason)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct addrinfo *addresses = NULL;
@@ -59,7 +56,7 @@ static int connect_to_node(const struct raft_endpoint *http, int seconds, const 
 
     for (const struct addrinfo *address = addresses; fd < 0 && address != NULL;
          address = address->ai_next) {
-        fd = connect_to(address, seconds);
+        fd = connect_to(address);
     }
 
     *reason = errno == EINPROGRESS ? "no answer" : strerror(errno); /* EINPROGRESS: timed out */
@@ -68,17 +65,16 @@ static int connect_to_node(const struct raft_endpoint *http, int seconds, const 
 }
 
 /* Sends the request and reads the whole answer. Returns its body; NULL = it is not complete. */
-static const char *send_request(int fd, const struct raft_spec *spec, const char *path,
-                                char answer[ANSWER_BYTES])
+static const char *send_request(int fd, const struct raft_spec *spec, char answer[ANSWER_BYTES])
 {
     const char *token = spec->http_token;
     char request[RAFT_HTTP_TOKEN_MAX + 160];
     size_t used = 0;
     ssize_t got = 0;
     int bytes = snprintf(request, sizeof request,
-                         "GET %s HTTP/1.0\r\nHost: localhost\r\nX-Raft-Cluster: %016" PRIx64
+                         "GET /status HTTP/1.0\r\nHost: localhost\r\nX-Raft-Cluster: %016" PRIx64
                          "\r\n%s%s%s\r\n",
-                         path, spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
+                         spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
                          token[0] != 0 ? "\r\n" : "");
     if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes) {
         return NULL;
@@ -96,16 +92,16 @@ static const char *send_request(int fd, const struct raft_spec *spec, const char
 
 /* Returns the status code and sets *text to the body, or returns 0 and sets it to the reason. The
  * next call overwrites the body. */
-static uint64_t get(const struct raft_spec *spec, const struct raft_spec_node *node,
-                    const char *path, int seconds, const char **text)
+static uint64_t get_status(const struct raft_spec *spec, const struct raft_spec_node *node,
+                           const char **text)
 {
     static char answer[ANSWER_BYTES];
-    int fd = connect_to_node(&node->http, seconds, text);
+    int fd = connect_to_node(&node->http, text);
     if (fd < 0) {
         return 0;
     }
 
-    const char *body = send_request(fd, spec, path, answer);
+    const char *body = send_request(fd, spec, answer);
     raft_file_close(&fd);
     if (body == NULL) {
         *text = "no answer";
@@ -138,28 +134,6 @@ static const char *check_sender(const char *body, raft_id id, char *text, size_t
     return is_own ? NULL : text;
 }
 
-bool reports_unhealthy(const struct raft_spec *spec, raft_id id, char reason[HEALTH_REASON_BYTES])
-{
-    const struct raft_spec_node *node = raft_spec_find(spec, id);
-    if (node == NULL || node->http.port == 0) {
-        return false;
-    }
-
-    /* Another node may run at this address, and /health does not name its sender. */
-    const char *body = NULL;
-    if (get(spec, node, "/status", WAIT_SECONDS, &body) != 200 ||
-        check_sender(body, id, reason, HEALTH_REASON_BYTES) != NULL) {
-        return false;
-    }
-
-    if (get(spec, node, "/health", HEALTH_WAIT_SECONDS, &body) != 503) {
-        return false;
-    }
-
-    raft_text_format(reason, HEALTH_REASON_BYTES, "%.*s", (int)strcspn(body, "\n"), body);
-    return true;
-}
-
 int print_status(const struct node_options *options)
 {
     static struct parts parts; /* large */
@@ -178,7 +152,7 @@ int print_status(const struct node_options *options)
     }
 
     const char *body = NULL;
-    bool is_ok = get(&parts.spec, node, "/status", WAIT_SECONDS, &body) == 200;
+    bool is_ok = get_status(&parts.spec, node, &body) == 200;
     const char *reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
     if (reason != NULL) {
         (void)snprintf(message, sizeof message, "n%u at %s:%u: %s", options->id, node->http.host,

@@ -24,7 +24,7 @@ enum raft_error raft_log_describe(struct raft_log *log,
 /* Reads the description of such a log. Its texts are printable ASCII. */
 struct raft_log_description raft_log_read_description(struct raft_log *log);
 
-/* Store and test the mark of a backup whose node was running, but reported itself unhealthy. */
+/* Store and test the mark of a backup whose node was not seen to be current. */
 enum raft_error raft_log_mark_unhealthy(struct raft_log *log) RAFT_MUST_USE;
 bool raft_log_is_unhealthy(struct raft_log *log);
 

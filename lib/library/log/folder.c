@@ -131,6 +131,11 @@ void raft_folder_add_journal(struct raft_folder *folder, int fd)
     folder->has_journal = identify(fd, "", &folder->journal) == 0;
 }
 
+int raft_folder_open_lock(const struct raft_folder *folder)
+{
+    return folder != NULL ? openat(folder->fd, "owner.lock", O_RDWR | O_CLOEXEC | O_NOFOLLOW) : -1;
+}
+
 void raft_folder_follow_parent(struct raft_folder *folder)
 {
     char real[PATH_MAX]; /* The path may end in a link. */

@@ -22,6 +22,9 @@ void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
 /* Notes the open journal. Call it once. */
 void raft_folder_add_journal(struct raft_folder *folder, int fd);
 
+/* Opens owner.lock for writing. Returns -1 if that fails, or if folder is NULL. */
+int raft_folder_open_lock(const struct raft_folder *folder);
+
 /* Renames a file of the directory to data.mdb, which the checks expect from then on. Returns false
  * if that fails, or if a check fails before. folder may be NULL. */
 bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name);

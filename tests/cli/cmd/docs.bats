@@ -302,6 +302,7 @@ serve_tarball() {
   read_program raftctl-embed.7 "Write the program" | shorten 's/\.cluster =/.election_ms = 2000, &/; s/10000/60000/' > count.c
   run_page raftctl-embed.7
   assert_line "ok: 2"
+  assert_line --partial "backup of n2 up to entry"
   wait "$two" "$three" || true
 
   # Only a majority has a command on disk. The log that ends with the highest term and index has both.

@@ -90,26 +90,62 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   for round in 1 2; do
     start 2
     await ask 1 "kv/$round" -X PUT -d 1
-    await back_up shop.backup # An election makes the node unhealthy for a moment.
+    back_up shop.backup
     cp shop.backup good
     stop 2
 
-    for _ in 1 2; do
-      run -11 back_up shop.backup
-      assert_output --partial 'n1 is unhealthy'
+    # Each backup waits for an election that does not come, so they wait together.
+    back_up - > streamed 2> errors 3>&- &
+    local streams=$!
+    raftnode --data n1 --backup shop.backup 2> without_spec 3>&- &
+    run -11 back_up shop.backup
+    assert_output --partial 'n1 is unhealthy: it knows no leader'
+    for pid in $streams $!; do
+      code=0
+      wait "$pid" || code=$?
+      assert_equal "$code" 11
     done
+    grep 'n1 is unhealthy' errors
+    grep 'n1 is unhealthy' without_spec
+
     cmp good shop.backup.healthy
     run -0 raftnode --dump shop.backup
     assert_output --partial 'was unhealthy'
   done
 
-  stream() { back_up - > streamed; }
-  run -11 stream
   raftnode --dump streamed
   run -0 back_up other --offline
-  run -0 raftnode --data n1 --backup other
   stop 1
-  run -0 back_up other
+  run -11 back_up other
+  run -0 back_up other --offline
+}
+
+@test "deployed: a backup waits out an election, and has the last acknowledged write" {
+  export_nodes '1 2 3'
+  start 1 2 3
+  await ask 1 kv/colour -X PUT -d green
+  await ask 3 health
+  stop 2 3
+  back_up shop.backup 3>&- &
+  local backup=$!
+  start 2
+  wait "$backup"
+
+  await ask 2 kv/shape -X PUT -d round
+  back_up shop.backup
+  raftnode --dump shop.backup | grep 'put shape round'
+}
+
+@test "deployed: the backup of a node that hangs exits with 11" {
+  export_nodes 1
+  start 1
+  await ask 1 kv/colour -X PUT -d green
+  back_up shop.backup
+  kill -STOP "${PIDS[1]}"
+  run back_up shop.backup
+  kill -CONT "${PIDS[1]}"
+  assert_failure 11
+  assert_output --partial 'does not respond'
 }
 
 @test "deployed: the manual's nightly backup prunes old files, and its drill leaves production alone" {
@@ -119,7 +155,16 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   mkdir nightly
   touch -d '40 days ago' nightly/shop-old.backup
   touch -d '20 days ago' nightly/shop-recent.backup
-  await bash -c "$(read_program raftctl-hosts.7 'BACK UP' 2 | sed 's,/etc/raftctl/,,; s,/var/lib/raftctl/shop/,,')"
+  local nightly
+  nightly=$(read_program raftctl-hosts.7 'BACK UP' 2 | sed 's,/etc/raftctl/,,; s,/var/lib/raftctl/shop/,,')
+  stop 1
+  run -11 bash -ec "$nightly"
+  assert [ -e nightly/shop-old.backup ]
+  rm nightly/shop-2*.backup
+
+  start 1
+  await ask 1 kv/colour
+  bash -ec "$nightly"
   mv nightly/shop-2*.backup shop.backup
   assert_equal "$(ls nightly)" shop-recent.backup
 

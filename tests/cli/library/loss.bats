@@ -125,7 +125,7 @@ await_stored() {
   run -0 "$raftnode" --data n1 --backup file --offline
   refute_output --partial warning
   rm n1/last_write
-  run -0 "$raftnode" --data n1 --backup file
+  run -0 "$raftnode" --data n1 --backup file --offline
   assert_output --partial "backup: warning: the file last_write is missing or damaged"
   run -0 "$raftnode" --id 1 --data new/log --recover n1
   assert_output --partial "recover: warning: the file last_write is missing or damaged"

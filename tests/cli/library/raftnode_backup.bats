@@ -48,7 +48,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -0 recover a file
   assert_line --partial "a has the data of n1 up to entry $last."
   assert_line "n1 is expected at 127.0.0.1:$(json '["nodes"][0]["port"]' < "$SPEC")"
-  raftnode --data "$DATA" --backup - | recover b -
+  raftnode --data "$DATA" --offline --backup - | recover b -
   recover c "$DATA"
   run -64 raftnode --id 7 --data deep/er --recover a
   assert_output --partial "pass --data deep/er/log"
@@ -61,7 +61,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   echo 2 | tee a/state_differs > deep/er/state_differs
   run -0 recover d a
   assert_output --partial "recover: warning: the state of n1 differed from the majority's"
-  run -0 raftnode --data deep/er/log/ --backup file
+  run -0 raftnode --data deep/er/log/ --offline --backup file
   assert_output --partial "backup: warning: the state of n1 differed from the majority's"
   # The markers of the former log go when it is replaced, and not before.
   rm -r deep/er/log a/data.mdb
@@ -77,7 +77,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   raftctl snapshot n1 --keep 0
   must_put shape round
   raftctl down
-  raftnode --data "$DATA" --backup file
+  raftnode --data "$DATA" --offline --backup file
   run -0 --separate-stderr raftnode --dump file --first -1
   assert_output "$(raftnode --dump "$DATA" --first -1)"
   assert_regex "$stderr" "^complete backup of n1 up to entry [0-9]+, cluster $(json '["cluster"]' < "$SPEC")"
@@ -88,7 +88,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "is not a complete backup"
 }
 
-@test "backup: a backup names its cluster and app, and warns if its node is not running" {
+@test "backup: a backup names its cluster and app, and exits with 11 if its node is not running" {
   run -0 raftnode --spec "$SPEC" --data "$DATA" --backup file
   refute_output --partial warning
   run -0 raftnode --dump file
@@ -99,7 +99,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial 'data of the app kv'
 
   raftctl kill n1
-  run -0 raftnode --data "$DATA" --backup file
+  run -11 raftnode --data "$DATA" --backup file
   assert_output --regexp "warning: no node is running on $DATA, which was last written at 20"
   run -0 raftnode --dump file
   assert_line --partial 'cluster name: unknown, app: unknown'
@@ -111,7 +111,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   python3 -c 'import os; os.open(".", os.O_TMPFILE | os.O_RDWR)' || skip "the file system lacks O_TMPFILE"
   raftctl down
   touch -d @1000 "$DATA"
-  raftnode --data "$DATA" --backup - > file
+  raftnode --data "$DATA" --offline --backup - > file
   assert_equal "$(stat -c %Y "$DATA")" 1000
 }
 
@@ -185,7 +185,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   put_large d e f
   while (($(raftctl status n1 -o commit) < 1100)); do raftctl bench --for 100ms --outstanding 16; done
   raftctl down
-  raftnode --data "$DATA" --backup - | recover new -
+  raftnode --data "$DATA" --offline --backup - | recover new -
   diff <(raftnode --dump "$DATA" --first 8) <(raftnode --dump new --first 8 --last -2)
   raftnode --spec "$SPEC" --id 1 --data new --key data/default/key 2> log 3>&- &
   LOAD=$!
@@ -206,7 +206,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
 
 @test "backup: a backup that is put in the place of the data has no vote" {
   raftctl down
-  raftnode --data "$DATA" --backup file
+  raftnode --data "$DATA" --offline --backup file
   mkdir copy
   cp file copy/data.mdb
   raftnode --spec "$SPEC" --id 1 --data copy --key none 2> log 3>&- &
@@ -320,7 +320,7 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   mkdir theirs
   chown 12345:54321 theirs || skip "this user may not give files away"
   recover theirs/n1 "$DATA"
-  raftnode --data theirs/n1 --backup file
+  raftnode --data theirs/n1 --offline --backup file
   assert_equal "$(stat -c %u:%g theirs/n1 theirs/n1/* | sort -u)" 12345:54321
 }
 
@@ -345,13 +345,13 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   unshare -rm bash -ec '
     mount -t tmpfs -o size=512k none small
-    TMPDIR=$PWD/small raftnode --data "$1" --backup - > small_tmpdir 2> errors
+    TMPDIR=$PWD/small raftnode --data "$1" --offline --backup - > small_tmpdir 2> errors
 
     mount -t tmpfs -o "size=$(($(du -sk "$1" | cut -f1) + 256))k" none volume
     cp -r "$1" volume/n1
     cat /dev/zero > volume/filler || truncate -s -64k volume/filler
     TMPDIR= raftnode --data volume/n1 --backup - > /dev/null 2>> errors || true
-    TMPDIR=$PWD raftnode --data volume/n1 --backup - > full_volume' - "$DATA"
+    TMPDIR=$PWD raftnode --data volume/n1 --offline --backup - > full_volume' - "$DATA"
   assert grep -q 'small.*using the data directory instead' errors
   assert grep -q 'set TMPDIR to a directory with more space' errors
   for backup in small_tmpdir full_volume; do
