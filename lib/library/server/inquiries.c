@@ -14,7 +14,7 @@
 enum {
     ASKED_LOOK_NS = 20000000, /* between two looks at the lock while someone asks */
     LOOK_NS = 100000000,      /* the same otherwise, if the loop runs anyway */
-    SLEEP_NS_MAX = 1000000000
+    SLEEP_NS_MAX = 250000000  /* for a node without timers, such as a single one */
 };
 
 void raft_inquiries_init(struct raft_server *server)
