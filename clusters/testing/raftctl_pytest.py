@@ -13,13 +13,8 @@ ends. A failed test shows the status and the last events, and keeps the logs and
 A violated invariant, a crashed node, or a warning that the test may not have tested anything is an
 error. A test that expects one says so, as in `cluster("allow", "crash")`.
 
-The fixture `session_cluster` is the same, but all tests share its home. An allowance still covers
-only its test.
-
-    RAFTCTL_BIN               the program; the default is the raftctl of PATH
-    RAFTCTL_TEST_TIMING       the default of --timing for up(), such as wan
-    RAFTCTL_TEST_TIMEOUT      the default of --timeout for all commands that wait
-    RAFTCTL_TEST_ARTIFACTS    the directory for the files of failed tests (./raftctl-failures)
+The fixture `session_cluster` is the same, but all tests share its home. "Variables for tests" in
+raftctl-reference(7) lists the settings. RAFTCTL_BIN selects another raftctl than that of PATH.
 """
 import os
 import re
@@ -47,13 +42,13 @@ class Cluster:
 
     def __init__(self, home: Path, ports: Path, tests: Path = Path()) -> None:
         self.env = {name: value for name, value in os.environ.items() if name not in DEFAULTS}
-        self.env["RAFTCTL_HOME"] = str(home)
-        self.env["RAFTCTL_OWNER"] = str(os.getpid())  # The clusters stop even if pytest is killed.
+        # With an owner, the clusters stop even if pytest is killed.
+        self.env.update(RAFTCTL_HOME=str(home), RAFTCTL_OWNER=str(os.getpid()),
+                        RAFTCTL_TEST_WARNINGS=str(home / ".test-warnings"))
         # No test gets a port of a cluster that another test has stopped.
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):
             self.env["RAFTCTL_TIMEOUT"] = timeout
-        self.env["RAFTCTL_TEST_WARNINGS"] = str(home / ".test-warnings")
         self._tests = tests
         self.started: list[subprocess.Popen[Any]] = []
 
@@ -66,9 +61,7 @@ class Cluster:
         For exec it returns when the client's name is known, so that a fault can name it.
         Keyword arguments, such as stdout, are passed to subprocess.Popen.
         """
-        own = words[:words.index("--")] if "--" in words else ()
-        if "exec" in own:
-            self.run(*own, "--", "true")  # After an error the real command fails too, and says why.
+        self.run("review", "--", "prepare", *words)
         options = {"env": self.env, "stdin": subprocess.DEVNULL, **options}
         self.started.append(subprocess.Popen(self._command(words), **options))
         return self.started[-1]
@@ -86,9 +79,8 @@ class Cluster:
 
     def run(self, *words: object) -> subprocess.CompletedProcess[str]:
         """Runs a command that may fail."""
-        command = self._command(words)
-        return subprocess.run(command, env=self.env, stdin=subprocess.DEVNULL, capture_output=True,
-                              encoding="utf-8", errors="surrogateescape", check=False)
+        return subprocess.run(self._command(words), env=self.env, stdin=subprocess.DEVNULL,
+                              capture_output=True, encoding="utf-8", errors="surrogateescape")
 
     def __call__(self, *words: object) -> str:
         """Runs a command and returns its output. Any exit code but 0 fails the test."""
@@ -166,6 +158,7 @@ class _Scopes:
 
 def _provide_home(request: pytest.FixtureRequest,
                   tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """A home without a cluster in it. It is reviewed and deleted after its last test."""
     base, home = tmp_path_factory.getbasetemp(), tmp_path_factory.mktemp("raftctl")
     shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
     test = request.node if request.scope == "function" else request.session.items[0]
@@ -194,15 +187,5 @@ def _provide_home(request: pytest.FixtureRequest,
             _warn(line, stacklevel=1)
 
 
-@pytest.fixture
-def cluster(request: pytest.FixtureRequest,
-            tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """A home without a cluster in it."""
-    yield from _provide_home(request, tmp_path_factory)
-
-
-@pytest.fixture(scope="session")
-def session_cluster(request: pytest.FixtureRequest,
-                    tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    """A home that all tests share. It is reviewed and deleted after the last one."""
-    yield from _provide_home(request, tmp_path_factory)
+cluster = pytest.fixture(_provide_home, name="cluster")
+session_cluster = pytest.fixture(_provide_home, name="session_cluster", scope="session")

@@ -7,6 +7,7 @@
  *     review leave JOB...     ends that scope
  *     review end JOB...       ends the last or only test of the home, prints the verdict to stdout,
  *                             and exits with it (finish.h)
+ *     review prepare WORD...  if this command line is an `exec`, makes its client's name known
  *     review supervisors      prints the pid of each supervisor
  */
 #include <ctype.h>
@@ -14,7 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/random.h"
+#include "common/self_command.h"
 #include "verdict/finish.h"
 #include "verdict/verdict.h"
 
@@ -30,7 +33,7 @@ static const struct option_row review_options[] = {
 const struct command command_review = {
     .name = "review",
     .summary = "examine the clusters of a test",
-    .usage = "enter|leave|end|supervisors [JOB...]",
+    .usage = "enter|leave|end|prepare|supervisors [WORD...]",
     .options = review_options,
     .flags = COMMAND_HIDDEN | COMMAND_NO_CLUSTER,
     .args_max = -1,
@@ -59,15 +62,45 @@ static int end_test(const struct call *call, const struct test_jobs *jobs)
     return finish_test(call, &end);
 }
 
+/* A test starts `exec` in the background, and may aim a fault at the client before that has run. */
+static int prepare_client(const struct call *call, int argc, const char *const *words)
+{
+    int at = command_find_word(argc, (char *const *)(uintptr_t)words);
+    if (at == argc || command_find(words[at]) != &command_exec) {
+        return EXIT_DONE;
+    }
+
+    while (at < argc && strcmp(words[at], "--") != 0) {
+        at++;
+    }
+    if (at == argc) {
+        return EXIT_DONE;
+    }
+
+    /* The same line, with `true` as its command. */
+    const char **argv = raft_calloc((size_t)at + 4, sizeof *argv);
+    argv[0] = "raftctl";
+    memcpy(argv + 1, words, ((size_t)at + 1) * sizeof *argv);
+    argv[at + 2] = "true";
+
+    int code = self_command_run(call, &(struct self_command){.argv = argv});
+    free(argv);
+    return code;
+}
+
 static int run_review(struct call *call)
 {
+    const char *verb = call->argc > 0 ? call->argv[0] : "";
+    if (strcmp(verb, "prepare") == 0) {
+        return prepare_client(call, call->argc - 1, call->argv + 1);
+    }
+
     /* Without a test's home, this would stop the user's own clusters. */
     const char *home = getenv("RAFTCTL_HOME");
     if (!test_is_running() || home == NULL || home[0] == '\0') {
         fatal(call, EXIT_REFUSED, "this command is internal to raftctl's test libraries");
     }
 
-    const char *verb = call->argc > 0 ? call->argv[0] : "";
     const struct test_jobs jobs = {.count = call->argc - 1, .list = call->argv + 1};
     if (strcmp(verb, "end") == 0) {
         return end_test(call, &jobs);

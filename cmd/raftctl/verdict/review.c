@@ -8,12 +8,17 @@
 #include <string.h>
 
 #include "archive/segments.h"
+#include "base/clock.h"
+#include "base/process.h"
 #include "common/mistakes.h"
 #include "common/run.h"
 #include "common/test_warnings.h"
 #include "shm/event_text.h"
 #include "shm/run.h"
 #include "view/idle_faults.h"
+#include "view/usage.h"
+
+enum { REPORT_MS = 3000, RECHECK_NS = 10000000 };
 
 struct step_name {
     char text[48];
@@ -185,12 +190,41 @@ static void review_present_run(const struct call *call)
     raft_view_checks_finish(&checks);
 }
 
+/* Returns whether a node counts as up although its process or its program has ended. */
+static bool has_unreported_exit(const struct raft_view *view)
+{
+    for (uint32_t i = 0; view->supervised && i < view->nodes_count; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        pid_t pid = raft_kinds[raft_view_kind(view)].runs_program
+                        ? raft_usage_find_program(view, node)
+                        : (pid_t)node->service.pid;
+        char state = 'Z';
+        uint64_t start_ticks;
+        if (node->service.process == RAFT_SHM_PROCESS_UP &&
+            (!raft_process_read_state(pid, &state, &start_ticks) || state == 'Z')) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A node may crash in the last statement of a test. Its event must not come after the review. */
+static void await_exit_events(struct call *call)
+{
+    uint64_t end = raft_clock_ms() + REPORT_MS;
+    while (has_unreported_exit(call->view) && raft_clock_ms() < end) {
+        (void)raft_shm_bell_wait(call->shm, raft_shm_bell(call->shm), RECHECK_NS);
+        call_refresh(call);
+    }
+}
+
 int review_cluster(struct call *call)
 {
     review_finished_runs(call);
 
     int code = call_open(call, true);
     if (code == EXIT_DONE && call->shm != NULL) {
+        await_exit_events(call);
         review_present_run(call);
     }
     return code;

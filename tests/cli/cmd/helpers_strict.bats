@@ -81,6 +81,22 @@ END
   assert_line --regexp '^# allowed: raftctl load --rte'
 }
 
+@test "a crash in the last statement of a test counts, although the supervisor has not seen it yet" {
+  write_tests my.bats << 'END'
+teardown() { cluster_down; }
+ATtest "late" {
+  cluster_up 1
+  supervisor=$(supervisor_pid) node=$(node_pid n1)
+  kill -STOP "$supervisor"
+  kill -ABRT "$node"
+  until [[ $(ps -o state= "$node") == Z ]]; do :; done
+  (sleep 0.5; kill -CONT "$supervisor") 3>&- &
+}
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_line --partial 'n1 of cluster default crashed'
+}
+
 @test "an allowance from setup_file covers no other file on the cluster of setup_suite" {
   write_tests setup_suite.bash << 'END'
 setup_suite() { cluster_up 1; }

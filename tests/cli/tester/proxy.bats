@@ -236,7 +236,7 @@ setup() { cluster_up 2 && address=\$(cluster_proxy app n1); }
 teardown() { cluster_down; }
 test "hit" { raftctl link app-n1 delay=1ms; curl -s "\$address/health"; }
 test "missed" { raftctl link app-n2 delay=1ms; curl -s "\$address/health"; }
-test "invalid" { run cluster_proxy app n3; [[ \$status == 4 && \$output == *n3* ]]; }
+test "invalid" { raftctl allow warning; run cluster_proxy app n3; [[ \$status == 4 && \$output == *n3* ]]; }
 END
   run -1 env -u RAFTCTL_HOME -u BATS_TEST_NAME -u BATS_NO_PARALLELIZE_WITHIN_FILE RAFTCTL_TEST_ARTIFACTS="$PWD/failures" \
     "$BATS_ROOT/bin/bats" --tap inner.bats 3>&-
