@@ -92,8 +92,7 @@ run until converged
 [  530.000] n1 appends 4 of term 2 (command)
 [  530.000] n1 commit 2 -> 4, applied 4
 disk n2 hold
-drop n2>n1 timeout_now 99
-drop n2>n3 timeout_now 99
+drop n2>* timeout_now 99
 propose n2 c
 [  530.000] n2 appends 5 of term 2 (command)
 run until n2 follower within=600ms

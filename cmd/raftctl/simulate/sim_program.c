@@ -477,9 +477,12 @@ static int shrink_story(struct sim_search *search, const char *story, const char
 
 /* Plays a story, and leaves its verdict in search->tally.worst. out gets the trace; it may be NULL.
  */
-static void judge_story(struct sim_search *search, const char *story, FILE *out)
+static void judge_story(struct sim_search *search, const char *story, const char *name, FILE *out)
 {
     struct raft_search_run run;
+    struct raft_sim_plans plans = {.line = 0};
+    search->subject.plans = &plans;
+
     raft_search_play(&search->subject, story, out, &run);
     (void)fflush(stdout); /* The messages follow the trace that they are about. */
     raft_search_tell_notices(&search->subject, &search->listener);
@@ -490,6 +493,13 @@ static void judge_story(struct sim_search *search, const char *story, FILE *out)
     if (run.verdict == RAFT_SEARCH_HELD) {
         try_other_seeds(search, story, out);
     }
+
+    search->subject.plans = NULL;
+    if (search->tally.worst.verdict == RAFT_SEARCH_HELD) {
+        search->has_idle_plan = sim_judge_plans(search->call, name, &plans) != EXIT_DONE;
+    }
+    raft_sim_plans_finish(&plans);
+
     if (search->tally.worst.verdict == RAFT_SEARCH_HELD && search->tally.counts.elections == 0) {
         demand_election(search);
     }
@@ -511,13 +521,13 @@ static int run_story(struct sim_search *search, const char *name)
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
         if (sim_is_saved(search->call)) {
-            judge_story(search, story, NULL);
+            judge_story(search, story, name, NULL);
         }
         code = open_judged(search, story, name);
     } else if (code == EXIT_DONE) {
         bool shrinks = options_given(&search->call->options, "shrink");
         FILE *out = search->call->json || search->call->quiet || shrinks ? NULL : stdout;
-        judge_story(search, story, out);
+        judge_story(search, story, name, out);
 
         sim_warn_unchecked(search);
         if (shrinks && raft_search_is_finding(search->tally.worst.verdict)) {

@@ -422,7 +422,8 @@ int sim_exit_code(const struct sim_search *search)
 
     char doubts[200] = "";
     sim_name_doubts(search, doubts, sizeof doubts);
-    if (search->tally.worst.verdict == RAFT_SEARCH_HELD && doubts[0] != '\0') {
+    bool is_unsure = doubts[0] != '\0' || search->has_idle_plan;
+    if (search->tally.worst.verdict == RAFT_SEARCH_HELD && is_unsure) {
         return EXIT_INCONCLUSIVE;
     }
     return verdicts[search->tally.worst.verdict].code;
@@ -505,6 +506,9 @@ int sim_print_story_result(const struct sim_search *search, const char *name,
         say(search->call, "inconclusive: no finding in %s before wipe", name);
     } else if (run->verdict == RAFT_SEARCH_HELD && doubts[0] != '\0') {
         say(search->call, "inconclusive: no finding in %s%s", name, doubts);
+    } else if (run->verdict == RAFT_SEARCH_HELD && search->has_idle_plan) {
+        say(search->call, "inconclusive: no finding in %s, but a planned fault had no effect",
+            name);
     } else if (run->verdict == RAFT_SEARCH_HELD) {
         say(search->call, "no finding in %s", name);
         say(search->call,

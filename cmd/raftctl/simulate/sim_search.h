@@ -42,8 +42,9 @@ struct sim_search {
     struct raft_virtual_watcher watcher; /* tells `links` of the first runs */
     bool lacks_placeholders;             /* the program is no server, but opens a port */
 
-    bool is_traced; /* --trace has been printed */
-    bool has_page;  /* an earlier finding has taken the file of --report */
+    bool has_idle_plan; /* a planned fault of the user's story has had no effect in any run */
+    bool is_traced;     /* --trace has been printed */
+    bool has_page;      /* an earlier finding has taken the file of --report */
     bool is_interrupted;
 };
 

@@ -194,6 +194,46 @@ void sim_warn_always(const struct call *call, const char *text)
     }
 }
 
+int sim_judge_plans(const struct call *call, const char *name, const struct raft_sim_plans *plans)
+{
+    int code = EXIT_DONE;
+    for (size_t i = 0; i < plans->count; i++) {
+        const struct raft_sim_plan *plan = &plans->list[i];
+        if (!raft_sim_plan_is_idle(plan)) {
+            continue;
+        }
+
+        char text[PATH_MAX + 200];
+        raft_text_format(text, sizeof text, "%s:%u: %s had no effect in any run: %s", name,
+                         plan->line, raft_sim_plan_step(plan), raft_sim_plan_advice(plan));
+        sim_warn_always(call, text);
+        code = EXIT_INCONCLUSIVE;
+    }
+    return code;
+}
+
+int sim_judge_story(const struct call *call, const char *text, const char *name, FILE *out)
+{
+    char message[1024] = "";
+    struct raft_sim_plans plans = {.line = 0};
+    bool good = raft_story_play_planned(text, &plans, out, message, sizeof message);
+    (void)fflush(stdout); /* The messages follow the trace that they are about. */
+
+    int code = good ? sim_judge_plans(call, name, &plans) : EXIT_FALSE;
+    raft_sim_plans_finish(&plans);
+
+    /* Without a trace, the player that shows the story prints the same message. */
+    if (out == NULL) {
+        return code;
+    }
+
+    if (!good) {
+        return complain(call, code, "%s:%s", name, message);
+    }
+    sim_warn_always(call, message);
+    return code;
+}
+
 /* -- the list -----------------------------------------------------------------------------------*/
 
 /* Copies the first sentence of the comment at the beginning of a story. */
@@ -268,12 +308,6 @@ int sim_stories_list(const struct call *call, bool is_for_shell)
 
 /* -- several in one page ------------------------------------------------------------------------*/
 
-int sim_judge_story(const char *text)
-{
-    char message[1024];
-    return raft_story_play(text, NULL, message, sizeof message) ? EXIT_DONE : EXIT_FALSE;
-}
-
 /* Returns whether the story could be recorded, as an exit code. A story that fails sets *verdict.
  */
 static int record_story(const struct call *call, const char *name, size_t bytes_max,
@@ -289,7 +323,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
 
     struct raft_player *player = raft_player_open(text, message, sizeof message);
     if (player != NULL && *verdict == EXIT_DONE) {
-        *verdict = sim_judge_story(text);
+        *verdict = sim_judge_story(call, text, name, NULL);
     }
 
     free(text);

@@ -6,6 +6,7 @@
 #define RAFTCTL_SIM_STORIES_H
 
 #include "common/command.h"
+#include "sim/plans.h"
 
 /* Reads the file with this name, else the story of raftctl; the text is the caller's. */
 int sim_read_story(const struct call *call, const char *name, char **text);
@@ -35,6 +36,12 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
 /* Warns also with -q, unless text is "". No exit code shows that a story has ended its checks. */
 void sim_warn_always(const struct call *call, const char *text);
 
+/* Names each planned fault of a story that has had no effect. Returns an exit code. */
+int sim_judge_plans(const struct call *call, const char *name, const struct raft_sim_plans *plans);
+
+/* Plays a story on our Raft, and returns its exit code. out gets the trace; it may be NULL. */
+int sim_judge_story(const struct call *call, const char *text, const char *name, FILE *out);
+
 /* Prints a line for each story: its name and title, or for a shell only its name. */
 int sim_stories_list(const struct call *call, bool is_for_shell);
 
@@ -45,8 +52,5 @@ int sim_stories_report(struct call *call, const char *page);
 
 /* Returns the story, which the caller frees. An error ends the program. */
 char *sim_from(struct call *call, const char *cluster);
-
-/* Plays a story on our Raft without any output, and returns its exit code. */
-int sim_judge_story(const char *text);
 
 #endif

@@ -61,8 +61,13 @@ uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added
     }
 
     sim->has_breaks = true;
-    sim->looks[find_place(sim, number)] =
-        (struct raft_sim_looker){.look = added->look, .context = added->context};
+    struct raft_sim_looker *looker = &sim->looks[find_place(sim, number)];
+    *looker = (struct raft_sim_looker){.look = added->look, .context = added->context};
+
+    /* The other two actions only watch, and a story may expect that they are never hit. */
+    if (breakpoint.action != RAFT_BREAK_FREEZE && breakpoint.action != RAFT_BREAK_MARK) {
+        looker->plan = raft_sim_plans_add(sim->plans, RAFT_SIM_PLAN_BREAKPOINT);
+    }
     return number;
 }
 
@@ -106,6 +111,7 @@ static void handle_hit(void *context, const struct raft_hit *hit)
 {
     struct raft_sim_process *process = context;
     struct raft_sim *sim = process->sim;
+    raft_sim_plans_note_effect(sim->plans, sim->looks[find_place(sim, hit->id)].plan);
     if (hit->moment.type == 0) { /* no message */
         (void)call_user(sim, hit, NULL);
     }

@@ -6,6 +6,7 @@
 #define RAFT_SIM_DISK_H
 
 #include "gate/operation.h"
+#include "sim/plans.h"
 
 struct raft_sim;
 
@@ -20,10 +21,11 @@ struct raft_sim_disk {
     raft_time latency_min;
     raft_time latency_max;
     raft_time held_until; /* if it is held; UINT64_MAX = until it is released */
-    bool held;            /* no operation finishes */
-    bool is_slow_once;    /* only the next access of a program has the latency */
-    bool has_been_slow;   /* .. and that access has begun */
-    bool has_failed;      /* in a program's last life, which therefore need not work any more */
+    raft_sim_plan_id slow_once_plan;
+    bool held;          /* no operation finishes */
+    bool is_slow_once;  /* only the next access of a program has the latency */
+    bool has_been_slow; /* .. and that access has begun */
+    bool has_failed;    /* in a program's last life, which therefore need not work any more */
     bool full;
     uint32_t finishes; /* a program's next turn ends so many accesses, even if the disk is held */
     bool broken;       /* the next write fails */

@@ -14,6 +14,7 @@
 #include "sim/clues.h"
 #include "sim/guest.h"
 #include "sim/pause.h"
+#include "sim/plans.h"
 #include "sim/process.h"
 #include "sim/queue.h"
 #include "sim/sim.h"
@@ -27,6 +28,7 @@ struct raft_sim_link {
     raft_time busy;    /* with a limited rate: it sends earlier packets until then */
     uint32_t hold;     /* mask of message types, bit 0 = all */
     uint32_t lose[16]; /* how many to lose, by message type, 0 = any */
+    raft_sim_plan_id lose_plans[16];
 };
 
 struct raft_sim_client;
@@ -37,6 +39,7 @@ struct raft_sim_looker {
     raft_sim_look look; /* may be NULL */
     void *context;
     uint64_t hits;
+    raft_sim_plan_id plan; /* if its action is a fault */
 };
 
 struct raft_sim {
@@ -45,7 +48,8 @@ struct raft_sim {
     struct raft_sim_guest_options guest_options;
     const char *rule; /* the rule that a guest has broken, as a sentence; may be NULL */
     struct raft_sim_clues clues;
-    uint64_t file_writes; /* of all nodes; see the same field of a process */
+    struct raft_sim_plans *plans; /* borrowed; may be NULL */
+    uint64_t file_writes;         /* of all nodes; see the same field of a process */
     struct raft_limits limits;
     raft_time now;
     raft_time elapsed;                /* since the world began: what the trace shows */

@@ -214,7 +214,11 @@ static size_t find_held(const struct raft_sim *sim, raft_id from, raft_id to, ui
 void raft_sim_link_lose(struct raft_sim *sim, raft_id from, raft_id to, enum raft_message_type type,
                         uint32_t count)
 {
-    find_link(sim, from, to)->lose[type] = count;
+    struct raft_sim_link *link = find_link(sim, from, to);
+    link->lose[type] = count;
+    if (count > 0) {
+        link->lose_plans[type] = raft_sim_plans_add(sim->plans, RAFT_SIM_PLAN_DROP);
+    }
 }
 
 void raft_sim_inject(struct raft_sim *sim, const struct raft_packet *packet)
@@ -253,14 +257,13 @@ static uint32_t stream_of(const struct raft_sim_datagram *datagram)
 static bool use_planned_loss(struct raft_sim *sim, const struct raft_sim_datagram *datagram)
 {
     struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
-    uint32_t *rule =
-        link->lose[type_of(datagram)] > 0 ? &link->lose[type_of(datagram)] : &link->lose[0];
-
-    if (*rule == 0) {
+    size_t rule = link->lose[type_of(datagram)] > 0 ? type_of(datagram) : 0;
+    if (link->lose[rule] == 0) {
         return false;
     }
 
-    --*rule;
+    link->lose[rule]--;
+    raft_sim_plans_note_effect(sim->plans, link->lose_plans[rule]);
     trace_datagram(sim, datagram->header.from, "lost", datagram);
     return true;
 }

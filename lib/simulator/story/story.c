@@ -16,29 +16,49 @@ static bool play_next_line(struct raft_story *story, const char **text);
 static void reset_options(struct raft_story *story);
 static void write_line(void *context, const char *text);
 
+/* Returns the one story that these functions play. */
+static struct raft_story *begin(FILE *out)
+{
+    static struct raft_story story;
+    raft_story_init(&story);
+    story.out = out;
+    return &story;
+}
+
+static bool play_whole(struct raft_story *story, const char *text, char *message,
+                       size_t message_bytes)
+{
+    bool good = raft_story_play_lines(story, text);
+    if (story->why[0] != '\0') {
+        raft_text_format(message, message_bytes, "%u: %s", story->line > 0 ? story->line : 1,
+                         story->why);
+    } else {
+        raft_text_format(message, message_bytes, "%s", story->unchecked);
+    }
+
+    raft_story_finish(story);
+    return good;
+}
+
 bool raft_story_play(const char *text, FILE *out, char *message, size_t message_bytes)
 {
-    return raft_story_play_within(text, STEPS_MAX, out, message, message_bytes);
+    return play_whole(begin(out), text, message, message_bytes);
 }
 
 bool raft_story_play_within(const char *text, uint64_t steps_max, FILE *out, char *message,
                             size_t message_bytes)
 {
-    static struct raft_story story;
-    raft_story_init(&story);
-    story.out = out;
-    story.steps_left = steps_max;
+    struct raft_story *story = begin(out);
+    story->steps_left = steps_max;
+    return play_whole(story, text, message, message_bytes);
+}
 
-    bool good = raft_story_play_lines(&story, text);
-    if (story.why[0] != '\0') {
-        raft_text_format(message, message_bytes, "%u: %s", story.line > 0 ? story.line : 1,
-                         story.why);
-    } else {
-        raft_text_format(message, message_bytes, "%s", story.unchecked);
-    }
-
-    raft_story_finish(&story);
-    return good;
+bool raft_story_play_planned(const char *text, struct raft_sim_plans *plans, FILE *out,
+                             char *message, size_t message_bytes)
+{
+    struct raft_story *story = begin(out);
+    story->plans = plans;
+    return play_whole(story, text, message, message_bytes);
 }
 
 void raft_story_init(struct raft_story *story)
@@ -102,6 +122,7 @@ struct raft_sim *raft_story_world(struct raft_story *story)
     }
 
     story->sim = raft_sim_create(&story->options);
+    story->sim->plans = story->plans;
     if (story->topology != NULL) {
         story->sim->topology = *story->topology;
     }
@@ -186,6 +207,7 @@ void raft_story_end_world(struct raft_story *story)
     }
     raft_sim_destroy(&story->sim);
     raft_story_asks_finish(story);
+    raft_sim_plans_expire(story->plans);
     story->worlds++;
 
     if (story->choices != NULL) {
@@ -292,6 +314,14 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
 
     if (story->words_count > 0) {
         story->commands++;
+    }
+
+    /* The world of `seed` or `replay` does not come from raft_story_world(). */
+    if (story->sim != NULL) {
+        story->sim->plans = story->plans;
+    }
+    if (story->plans != NULL) {
+        story->plans->line = story->line;
     }
 
     if (story->words_count > 0 && !raft_story_execute(story)) {

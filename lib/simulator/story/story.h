@@ -43,6 +43,7 @@ struct raft_story {
     struct raft_sim_recording *choices;   /* of `replay`; owned */
     const struct raft_topology *topology; /* for built-in nodes; NULL = perfect links */
     const struct raft_sim_guest *guest;   /* the nodes of its worlds; NULL = our Raft */
+    struct raft_sim_plans *plans;         /* gets the planned faults; may be NULL */
     struct raft_sim_options options;
     struct raft_sim_guest_options guest_options;
     struct raft_limits limits;

@@ -279,8 +279,11 @@ static bool control_disks(struct raft_story *story, const char *action)
             raft_sim_disk_full(sim, id, false);
         } else if (raft_story_duration(story, action, &latency)) {
             raft_sim_disk_latency(sim, id, latency, latency);
-            raft_sim_process(sim, id)->disk.is_slow_once = is_once;
-            raft_sim_process(sim, id)->disk.has_been_slow = false;
+            struct raft_sim_disk *disk = &raft_sim_process(sim, id)->disk;
+            disk->is_slow_once = is_once;
+            disk->has_been_slow = false;
+            disk->slow_once_plan =
+                is_once ? raft_sim_plans_add(sim->plans, RAFT_SIM_PLAN_SLOW_ACCESS) : 0;
         }
     }
     return story->why[0] == '\0';

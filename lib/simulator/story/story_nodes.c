@@ -92,6 +92,7 @@ void raft_story_cancel_crashes(struct raft_story *story)
         return;
     }
 
+    raft_sim_plans_cancel(story->plans);
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         guest->plan_crash(guest->maker.context, id, NULL);
         guest->plan_error(guest->maker.context, id, RAFT_FILE_NO_CALL, 0);

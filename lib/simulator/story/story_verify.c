@@ -107,6 +107,9 @@ static bool end_faults(struct raft_story *story)
     struct raft_sim *sim = story->sim;
     uint32_t up = 0;
     bool has_frozen = false;
+
+    /* This `heal` is not the author's decision to do without a planned fault. */
+    raft_sim_plans_expire(story->plans);
     bool good = end_slow_disks(story) && raft_story_do(story, "heal") &&
                 (!sim->has_breaks || raft_story_do(story, "break rm all")) &&
                 restart_failed_nodes(story);

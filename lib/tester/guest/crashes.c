@@ -79,6 +79,8 @@ void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file
     guest->report.planned_crashes++;
     crashes->calls |= 1U << crash->before;
     crashes->planned[crash->before] = *crash;
+    crashes->crash_plans[crash->before] =
+        raft_sim_plans_add(guest->sim->plans, RAFT_SIM_PLAN_CRASH);
 }
 
 void raft_guest_crash_if_due(struct raft_guest_node *node)
@@ -95,6 +97,7 @@ void raft_guest_crash_if_due(struct raft_guest_node *node)
     }
 
     node->guest->report.reached_crashes++;
+    raft_sim_plans_note_effect(node->guest->sim->plans, crashes->crash_plans[call]);
     crashes->calls &= ~(1U << call);
     crashes->due = crashes->planned[call];
     crashes->due_life = node->process->lives;
@@ -139,6 +142,8 @@ void raft_guest_plan_error(void *context, raft_id id, enum raft_file_call call, 
     struct raft_guest *guest = context;
     if (call != RAFT_FILE_NO_CALL) {
         guest->report.planned_errors++;
+        guest->list[id - 1].crashes.error_plan =
+            raft_sim_plans_add(guest->sim->plans, RAFT_SIM_PLAN_DISK_ERROR);
     }
 
     raft_virtual_plan_error(guest->cluster, id - 1, call, skip);
@@ -164,6 +169,7 @@ void raft_guest_note_error(struct raft_guest_node *node)
     }
 
     guest->report.disk_errors++;
+    raft_sim_plans_note_effect(guest->sim->plans, node->crashes.error_plan);
     node->process->disk.has_failed = true;
 }
 

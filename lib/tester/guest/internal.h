@@ -17,6 +17,8 @@ enum { RAFT_GUEST_ENTRIES = 2048, RAFT_GUEST_ACCESS_TURNS = 64 };
 struct raft_guest_crashes {
     uint32_t calls; /* bits of enum raft_file_call: the valid ones of `planned` */
     struct raft_sim_file_crash planned[RAFT_FILE_CALL_END];
+    raft_sim_plan_id crash_plans[RAFT_FILE_CALL_END];
+    raft_sim_plan_id error_plan;
     struct raft_sim_file_crash due; /* the newest one that was reached .. */
     uint64_t due_life;              /* .. in this life; 0 = none */
     bool has_cut_first_start;       /* one came before its first message, or before any election */

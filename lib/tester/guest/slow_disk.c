@@ -68,6 +68,7 @@ void raft_guest_note_accesses(struct raft_guest_node *node)
 
     struct raft_sim_disk *disk = &node->process->disk;
     disk->has_been_slow = disk->is_slow_once;
+    raft_sim_plans_note_effect(node->guest->sim->plans, disk->slow_once_plan);
 
     /* If the list is full, the new accesses end together with the newest ones in it. */
     if (accesses->count < RAFT_GUEST_ACCESS_TURNS) {

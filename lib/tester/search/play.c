@@ -45,6 +45,7 @@ static struct raft_story *begin_story(const struct raft_search_subject *subject,
     story.guest = raft_guest_nodes(subject->guest);
     story.topology = &subject->topology;
     story.out = out;
+    story.plans = subject->plans;
     story.seed_offset = subject->seed_offset;
 
     if (out == NULL) {

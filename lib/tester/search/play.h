@@ -25,9 +25,10 @@ struct raft_search_subject {
     struct raft_program_names names;
     bool is_lab; /* the program is a solution of MIT's lab */
 
-    uint32_t seed_offset; /* as in struct raft_story */
-    bool traces_messages; /* a trace shows every message, and every repeated line */
-    bool is_examined;     /* a run that fails fills `details` */
+    struct raft_sim_plans *plans; /* as in struct raft_story */
+    uint32_t seed_offset;         /* as in struct raft_story */
+    bool traces_messages;         /* a trace shows every message, and every repeated line */
+    bool is_examined;             /* a run that fails fills `details` */
     struct raft_search_details details;
 };
 

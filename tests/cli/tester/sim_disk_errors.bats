@@ -81,8 +81,9 @@ END
 
 @test "sim: a story names each step that has waited for a call which never came" {
   story 1 'kill n1 --before mkdir' 'kill n1 --before sync' 'ask n1 write' 'until answer' 'readers all' 'run for 1s'
-  play 0 append exit
-  assert_line --partial -- '--before took effect 1 of 2 times'
+  play 11 append exit
+  assert_line --partial -- 's.story:4: --before had no effect'
+  refute_line --partial 's.story:5:'
   assert_line --partial 'readers sent no read'
 
   story 1 'readers all' 'ask n1 write' 'until answer' 'kill n1 --before sync' 'ask n1 write' 'run for 1s'
@@ -120,4 +121,28 @@ END
     "$CHECKOUT/clusters/own/raft.py" > forgetful.py
   run -2 raftctl sim --seed 1 --faults io -- /usr/bin/python3 forgetful.py
   assert_output --partial 'io requires files'
+}
+
+@test "sim: a story is inconclusive if a planned fault of any kind has had no effect" {
+  for step in 'disk n1 fail --next sync' 'disk n1 50ms --once' 'restart n1 --before rename'; do
+    story 1 "$step" 'run for 1s'
+    play 11 append exit
+    assert_line --regexp 's.story:4: .* had no effect'
+  done
+
+  # verify cancels the crash, which leaves nothing for the later heal.
+  story 1 'kill n1 --before mkdir' verify heal
+  play 11 append exit
+  run -11 raftctl sim --story s.story --json -- "${NODE[@]}" append exit
+  assert_output --partial '"verdict":"inconclusive"'
+
+  for step in 'drop n1>n2 snapshot' 'break add before-send type=snapshot then=drop'; do
+    story 3 "$step" 'run for 1s'
+    run -11 raftctl sim -q --story s.story
+    assert_line --regexp 's.story:4: .* had no effect'
+    run -11 raftctl sim --story s.story --svg s.svg
+
+    sed -i 's/type=snapshot//; s/snapshot/any/' s.story
+    run -0 raftctl sim --story s.story
+  done
 }
