@@ -183,6 +183,11 @@ void traffic_note_message(const struct raft_traffic_reading *reading,
         hint_at_types(reading);
     } else if (type == RAFT_PROGRAM_REQUEST_VOTE || type == RAFT_PROGRAM_APPEND_ENTRIES) {
         fields = BIT(TERM);
+
+        /* The user's name for this type fits, so it is not asked for again. */
+        if (adapter.names.list[type][0] != 0) {
+            set_found(1U << type);
+        }
     }
 
     char why[TEXT_BYTES];

@@ -167,6 +167,9 @@ void explain_traffic(const struct call *call)
     } else if (is_raft_unread) {
         say(call, "the roles are not known; add a probe that reads them from a request or from the "
                   "log (see raftctl help servers)");
+    } else if (has_hints && notes->format[0] == 0 && !notes->hints.has_term) {
+        say(call, "no name helps if the term is inside an encoded payload; then add a probe that "
+                  "reads the roles from a request or from the log");
     } else if (!has_hints && notes->format[0] == 0) {
         if (call->view->nodes_count == 1 || !has_note(call)) {
             say(call, "the roles are not known, because there is no probe (raftctl help servers)");

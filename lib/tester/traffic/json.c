@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
  * Finds the beginning and the end of a JSON object among other bytes, and decodes it. msgpack.c
- * does the same for a msgpack map.
+ * does the same for a msgpack map. An object that is encoded twice arrives as one JSON string.
  */
 #include <ctype.h>
+#include <string.h>
 
 #include "traffic/readers.h"
 
@@ -13,7 +14,13 @@ enum { BLANKS_MAX = 256 }; /* after the first brace */
  * byte of a length. */
 bool raft_traffic_is_json(struct raft_span first)
 {
+    static const char encoded_twice[] = "\"{\\";
     const uint8_t *text = first.data;
+    if (first.bytes >= strlen(encoded_twice) &&
+        memcmp(text, encoded_twice, strlen(encoded_twice)) == 0) {
+        return true;
+    }
+
     if (text[0] != '{') {
         return false;
     }
@@ -46,6 +53,9 @@ bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span byt
             scan->offset++; /* The escaped character may be a quote. */
         } else if (next == '"') {
             scan->is_in_string = !scan->is_in_string;
+            if (!scan->is_in_string && scan->open == 0) {
+                return true;
+            }
         } else if (scan->is_in_string) {
             continue;
         } else if (next == '{') {
@@ -58,7 +68,8 @@ bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span byt
     return false;
 }
 
-struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
+/* Returns NULL unless the bytes are one JSON value. */
+static struct raft_json *decode_value(struct raft_span bytes)
 {
     struct raft_json *json = NULL;
     struct raft_json_mistake mistake;
@@ -66,8 +77,22 @@ struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
     if (error == RAFT_TOO_LARGE) { /* A random id may need all 64 bits. */
         error = raft_json_read(bytes, false, &json, &mistake);
     }
+    return error == RAFT_OK ? json : NULL;
+}
 
-    if (error != RAFT_OK || raft_json_kind(json) != RAFT_JSON_OBJECT) {
+struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
+{
+    struct raft_json *json = decode_value(bytes);
+    if (raft_json_kind(json) == RAFT_JSON_STRING) {
+        struct raft_json *outer = raft_json_array();
+        raft_json_add(outer, NULL, json);
+
+        const char *text = raft_json_string_at(outer, 0);
+        json = decode_value((struct raft_span){text, strlen(text)});
+        raft_json_free(&outer);
+    }
+
+    if (raft_json_kind(json) != RAFT_JSON_OBJECT) {
         raft_json_free(&json);
     }
     return json;

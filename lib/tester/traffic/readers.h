@@ -76,7 +76,7 @@ size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span
 bool raft_traffic_is_json(struct raft_span first);
 /* Returns whether the bytes have the whole object. It then ends at scan->offset. */
 bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span bytes);
-/* Returns NULL unless the bytes are one JSON object. */
+/* Returns NULL unless the bytes are one JSON object, or one string that contains it. */
 struct raft_json *raft_traffic_decode_json(struct raft_span bytes);
 
 bool raft_traffic_is_msgpack(struct raft_span first);

@@ -117,6 +117,25 @@ END
   refute_output --partial program_fields
 }
 
+@test "traffic: a payload that hides the term leads to a probe, and no given name is asked for again" {
+  cat > "$BATS_TEST_TMPDIR/node.py" << 'END'
+import socket, sys, time
+nodes = [(host, int(port)) for host, port in (address.split(":") for address in sys.argv[2].split(","))]
+udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(nodes[int(sys.argv[1])])
+while True:
+    for kind in range(10, 14):
+        udp.sendto(b'{"type": %d, "body": "CAEQARgA"}' % kind, nodes[1 - int(sys.argv[1])])
+    time.sleep(0.1)
+END
+  raftctl up 2 -d --timing fast --fields 'request_vote=10 append_entries=12' \
+    -- python3 -S "$BATS_TEST_TMPDIR/node.py" '{index}' '{all}'
+  require_pidfd_getfd
+  await_text 'append_entries=12 term=NAME' status
+  run raftctl status
+  assert_output --partial 'add a probe'
+}
+
 @test "traffic: up names a missing field, and --fields adds it to the stored cluster" {
   up_variant round --timing fast
   await_text 'program_fields: term=NAME' up -d

@@ -598,6 +598,25 @@ static void error_responses_are_reported(void **state)
     assert_string_equal(seen.errors, "n2 /R/A: gRPC status 2: full");
 }
 
+static void an_object_that_is_encoded_twice_is_read(void **state)
+{
+#define TWICE "'{\\'type\\':\\'request_vote\\',\\'term\\':7}'"
+    static const char *const framings[] = {
+        TWICE "\n" TWICE "\n",
+        "POST /raft HTTP/1.1\r\nHost: n2\r\nContent-Length: 40\r\n\r\n" TWICE};
+    _Static_assert(sizeof TWICE - 1 == 40, "the length of the body");
+#undef TWICE
+    (void)state;
+    for (size_t i = 0; i < COUNT(framings); i++) {
+        begin("", NULL);
+        talk(framings[i]);
+        assert_string_equal(seen.skipped, "");
+        if (strstr(seen.messages, "term 7, log ends") == NULL) {
+            fail_msg("framing %zu gives: %s", i, seen.messages);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -620,6 +639,7 @@ int main(void)
         cmocka_unit_test(the_state_is_unknown_while_leaders_alternate),
         cmocka_unit_test(rejected_heartbeats_of_an_old_term_are_not_another_group),
         cmocka_unit_test(two_claims_prove_only_what_no_group_explains),
+        cmocka_unit_test_teardown(an_object_that_is_encoded_twice_is_read, end),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
