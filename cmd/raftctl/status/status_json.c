@@ -14,7 +14,6 @@
 #include "faults/split.h"
 #include "narrator/reasons.h"
 #include "raft/vote_refusal.h"
-#include "rules/causes.h"
 #include "shm/event_text.h"
 #include "shm/notes.h"
 #include "shm/timers.h"
@@ -323,16 +322,6 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     return json;
 }
 
-/* The causes of a wrong answer are on separate lines, and those of a broken rule share one. */
-static uint32_t count_causes(const char *causes)
-{
-    uint32_t count = 1;
-    for (const char *at = causes; *at != '\0'; at++) {
-        count += *at == '\n' || *at == ';';
-    }
-    return count;
-}
-
 static void add_failure_details(struct raft_json *json, const struct raft_note_verdict *verdict,
                                 enum raft_live_check check)
 {
@@ -348,14 +337,7 @@ static void add_failure_details(struct raft_json *json, const struct raft_note_v
                         verdict->time_ms);
     raft_note_add_messages(json, verdict->messages);
 
-    /* Lost data can break each rule. Only a change while a node is down is noticed as an edit. */
-    const char *causes = verdict->causes;
-    char all[RAFT_SHM_NOTE_BYTES] = "";
-    append(all, sizeof all, "%s\ndata files were deleted or changed while a node was running",
-           causes != NULL ? causes : "");
-    bool has_room = causes != NULL && count_causes(causes) < RAFT_RULES_CAUSES_MAX;
-    raft_json_add_string(json, "causes", has_room && !verdict->is_cause_proved ? all : causes);
-
+    raft_json_add_string(json, "causes", verdict->causes);
     if (verdict->is_cause_proved) {
         raft_json_add_bool(json, "cause_is_proved", true);
     }

@@ -138,7 +138,10 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result);
 const char *raft_live_name(enum raft_live_check check);    /* "election_safety" */
 const char *raft_live_meaning(enum raft_live_check check); /* a sentence for people */
-const char *raft_live_causes(enum raft_live_check check);  /* usual in a program; NULL = none */
+
+/* Appends the usual causes in a program. has_restart: a node may have started with stored data. */
+void raft_live_add_causes(enum raft_live_check check, bool has_restart, char *text, size_t bytes);
+
 /* A further cause of a verdict that rests on a probe. */
 #define RAFT_LIVE_PROBE_CAUSE                                                                      \
     "the recipe's probe matches text that does not state the node's own role and term"

@@ -103,28 +103,44 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
     }
 }
 
-/* Returns the usual causes of a failure in the user's code, or NULL. */
-static const char *find_causes(const struct raft_shm *shm, enum raft_live_check check,
-                               bool runs_own_raft)
-{
-    if (raft_shm_kind(shm) != RAFT_KIND_EMBEDDED) {
-        return runs_own_raft ? raft_live_causes(check) : NULL;
-    }
-
-    if (check != RAFT_LIVE_STATE_MACHINE) {
-        return NULL;
-    }
-
-    return raft_live_app_causes(
-        raft_shm_contradiction_read(shm, RAFT_SHM_CONTRADICTED_STATE).text[0] != 0);
-}
-
 static bool reads_probes(const struct raft_shm *shm)
 {
     struct raft_shm_cluster cluster;
     return raft_shm_cluster_read(shm, &cluster) &&
            raft_kinds[raft_kind_of(cluster.lacks)].is_server &&
            !raft_view_is_of_traffic(cluster.lacks);
+}
+
+static bool has_ended_process(const struct raft_shm *shm)
+{
+    for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
+        struct raft_shm_service service;
+        if (raft_shm_service_read(shm, slot, &service) && service.ended != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Appends the usual causes of a failure in the user's code. */
+static void add_causes(const struct raft_shm *shm, enum raft_live_check check, bool runs_own_raft,
+                       char *text, size_t bytes)
+{
+    bool is_embedded = raft_shm_kind(shm) == RAFT_KIND_EMBEDDED;
+    if (is_embedded && check == RAFT_LIVE_STATE_MACHINE) {
+        bool is_after_restore =
+            raft_shm_contradiction_read(shm, RAFT_SHM_CONTRADICTED_STATE).text[0] != 0;
+        raft_text_append(text, bytes, "%s", raft_live_app_causes(is_after_restore));
+        return;
+    }
+
+    bool rests_on_probe = check == RAFT_LIVE_ELECTION && reads_probes(shm);
+    if (rests_on_probe) {
+        raft_text_append(text, bytes, RAFT_LIVE_PROBE_CAUSE);
+    }
+    if (rests_on_probe || (runs_own_raft && !is_embedded)) {
+        raft_live_add_causes(check, has_ended_process(shm), text, bytes);
+    }
 }
 
 /* The state of an embedded app is visible only through its digest callback. */
@@ -188,13 +204,12 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         raft_live_result(checks->live, check, &result);
 
         const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
-        struct raft_view_rule rule = {.causes = find_causes(shm, check, runs_own_raft)};
-        char causes[512];
-        if (failure != NULL && check == RAFT_LIVE_ELECTION && reads_probes(shm)) {
-            raft_text_format(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; %s",
-                             raft_live_causes(check));
-            rule.causes = causes;
+        char causes[512] = "";
+        if (failure != NULL) {
+            add_causes(shm, check, runs_own_raft, causes, sizeof causes);
         }
+
+        const struct raft_view_rule rule = {.causes = causes[0] != 0 ? causes : NULL};
         raft_view_checks_accuse(checks, shm, check, failure, &rule);
 
         /* A proof settles the doubt. */

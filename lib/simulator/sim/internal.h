@@ -49,6 +49,7 @@ struct raft_sim {
     const char *rule; /* the rule that a guest has broken, as a sentence; may be NULL */
     struct raft_sim_clues clues;
     struct raft_sim_plans *plans; /* borrowed; may be NULL */
+    uint64_t deliveries;          /* of packets to nodes; see `delivery` of a process */
     uint64_t file_writes;         /* of all nodes; see the same field of a process */
     struct raft_limits limits;
     raft_time now;

@@ -131,6 +131,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
         }
     } else if (raft_sim_node(sim, packet.to) != NULL &&
                raft_sim_addresses_hear(raft_sim_process(sim, packet.to), packet.from)) {
+        raft_sim_process(sim, packet.to)->delivery = ++sim->deliveries;
         raft_comms_memory_deliver(raft_sim_process(sim, packet.to)->wire, &packet,
                                   &datagram->address);
     }

@@ -50,6 +50,7 @@ struct raft_sim_process {
     uint32_t given_peers_count;
     struct raft_known_peer *given_peers;
     uint64_t lives;          /* starts so far */
+    uint64_t delivery;       /* the world's `deliveries` after the newest one to this node */
     uint64_t file_writes;    /* the world's count of these, after its newest one */
     uint64_t timeout_seed;   /* for the election timeouts of this life */
     uint64_t entropy;        /* the random part of its next election timeout */

@@ -39,6 +39,8 @@ struct asked_request {
     uint32_t expected;    /* the old value of a cas; 0 = another request */
     size_t acked;         /* how many writes of new keys were confirmed before it was sent */
     uint64_t file_writes; /* of the world, when it was sent */
+    uint64_t deliveries;  /* the same */
+    bool is_unreplicated; /* a write that was confirmed before a majority could have it */
     enum raft_sim_standing standing; /* of the node, at that time */
     raft_time sent;
     raft_time answered;
@@ -220,6 +222,7 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
                                       .expected = op == RAFT_KV_CAS ? asks->asked.written[key] : 0,
                                       .acked = asks->asked.acked.count,
                                       .file_writes = sim->file_writes,
+                                      .deliveries = sim->deliveries,
                                       .standing = find_standing(sim, id),
                                       .sent = sim->elapsed};
 
@@ -285,6 +288,28 @@ static void count_error(struct raft_story_errors *errors, const struct raft_sim_
     }
 }
 
+static bool has_heard(const struct asked_request *request, const struct raft_sim_process *process)
+{
+    return process->delivery > request->deliveries;
+}
+
+/* A commit takes messages to a majority, and the node that answers must hear of it. */
+static bool may_be_committed(const struct asked_request *write)
+{
+    struct raft_sim *sim = write->process->sim;
+    if (sim->options.voters == 1) {
+        return true;
+    }
+
+    uint32_t receivers = 0;
+    for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
+        if (has_heard(write, raft_sim_process(sim, id))) {
+            receivers++;
+        }
+    }
+    return has_heard(write, write->process) && 2 * receivers > sim->options.voters;
+}
+
 /* Records a result: in the newest numbers by key, as text, and in the history. */
 static void record_result(struct asked_request *request, const struct raft_kv_result *result,
                           struct raft_history_operation *operation)
@@ -301,6 +326,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
     }
 
     request->process->has_committed |= !request->is_read;
+    request->is_unreplicated = !request->is_read && !may_be_committed(request);
     if (!request->is_read && request->number > asked->confirmed_write) {
         asked->confirmed_write = request->number;
     }
@@ -356,7 +382,9 @@ static void check_new_key(const struct asked_request *read, uint64_t value)
         asked->reread++;
         raft_acked_note(&asked->acked, write, 0, value);
         if (write->state == RAFT_ACKED_LOST) {
-            read->process->sim->clues.has_lost_write = true;
+            struct raft_sim_clues *clues = &read->process->sim->clues;
+            clues->has_lost_write = true;
+            clues->has_unreplicated_write |= read->asks->requests[write->value - 1].is_unreplicated;
             raft_sim_fail(read->process->sim, &raft_check_linear,
                           "an acknowledged write is missing: n%u confirmed the only write to key "
                           "%u (value %" PRIu64 ") at %" PRIu64
@@ -462,6 +490,7 @@ static void note_read(const struct asked_request *read, const struct answer *ans
     sim->clues.has_unstored_read |= !may_be_stored(read);
     sim->clues.last_read_lacks_key = answer->result.status == RAFT_KV_NOT_FOUND;
     sim->clues.last_reader = read->standing;
+    sim->clues.last_reader_has_heard = has_heard(read, read->process);
 
     /* An old leader that has stepped down meanwhile may have passed the read on. */
     if (read->standing == RAFT_SIM_OLD_LEADER &&
@@ -593,6 +622,11 @@ static void check_key(const struct asked_request *read)
     char text[sizeof sim->audit->failure] = "";
     sim->clues.has_wrong_cas = read->expected != 0;
     describe_conflict(read->asks, &report, text, sizeof text);
+
+    for (uint32_t i = 0; i < report.conflict_count - raft_history_unlisted(&report); i++) {
+        const struct asked_request *request = &read->asks->requests[report.conflict[i]];
+        sim->clues.has_unreplicated_write |= request->is_unreplicated;
+    }
 
     /* The history has no such write, so the conflict does not show where the value came from. */
     const struct asked_request *write = find_refused_write(read);

@@ -156,6 +156,9 @@ static const char step_commands[] = "snapshot transfer";
 static const char fault_commands[] =
     "kill crash stop restart wipe pause partition cut isolate link";
 
+/* These may lose messages too. */
+static const char loss_commands[] = "drop lose hold break freeze network";
+
 static bool is_supported(const struct raft_story *story, const char *name)
 {
     if (story->guest == NULL) {
@@ -199,6 +202,11 @@ bool raft_story_execute(struct raft_story *story)
                     check_words(story, &commands[i]) && commands[i].run(story);
         if (is_fault) {
             raft_story_note_fault(story);
+        }
+
+        if (story->sim != NULL &&
+            (is_fault || raft_story_begins(commands[i].name, loss_commands))) {
+            story->sim->clues.has_fault = true;
         }
 
         if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {

@@ -14,7 +14,7 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
     uint32_t clues = 0;
 
     /* A message that is not one of Raft may be a request. */
-    if (node->adapter.has_sent_other) {
+    if (node->adapter.has_sent_other && raft_sim_nodes(node->guest->sim) > 1) {
         clues |= RAFT_ANSWER_FORWARDED;
     }
     if (node->adapter.has_snapshot) {
@@ -32,77 +32,63 @@ static uint32_t find_node_clues(const struct raft_guest_node *node)
     return clues;
 }
 
-/* Returns who may have answered a stale read after an election. A follower may have asked any
- * leader, and a probe may not have shown a role yet. */
+/* Returns who may have answered a stale read. A follower may have asked any leader, and a probe may
+ * not have shown a role yet. */
 static uint32_t find_readers(const struct raft_guest *guest)
 {
-    enum raft_sim_standing standing =
-        guest->nodes.is_probed ? RAFT_SIM_NO_LEADER : guest->sim->clues.last_reader;
-    if (standing == RAFT_SIM_OLD_LEADER) {
-        return RAFT_ANSWER_BY_OLD_LEADER;
+    const struct raft_sim *sim = guest->sim;
+    bool is_alone = raft_sim_nodes(sim) == 1;
+    if (sim->counts.elections <= 1) {
+        return RAFT_ANSWER_BY_LEADER | (is_alone ? 0 : RAFT_ANSWER_BY_FOLLOWER);
     }
-    if (standing == RAFT_SIM_NEW_LEADER) {
+
+    switch (guest->nodes.is_probed ? RAFT_SIM_NO_LEADER : sim->clues.last_reader) {
+    case RAFT_SIM_OLD_LEADER:
+        return RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_OLD_LEADER_SEEN;
+    case RAFT_SIM_NEW_LEADER:
         return RAFT_ANSWER_BY_NEW_LEADER | RAFT_ANSWER_BY_LEADER;
-    }
-    if (standing == RAFT_SIM_SETTLED_LEADER) {
+    case RAFT_SIM_SETTLED_LEADER:
         return RAFT_ANSWER_BY_LEADER;
+    case RAFT_SIM_NO_LEADER:
+        break;
     }
-    return RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_NEW_LEADER;
+
+    uint32_t others = is_alone ? 0 : RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER;
+    return RAFT_ANSWER_BY_NEW_LEADER | others;
+}
+
+/* Few entries can be decoded, but a read that goes through the log also shows in the files. */
+static bool may_be_local_read(const struct raft_guest *guest)
+{
+    const struct raft_sim_clues *seen = &guest->sim->clues;
+    return !seen->has_wrong_cas && seen->has_unstored_read && !guest->report.has_logged_read &&
+           !guest->nodes.has_stale_reads;
 }
 
 static void explain_answers(const struct raft_guest *guest, char *text, size_t bytes)
 {
     const struct raft_sim *sim = guest->sim;
-    bool has_election = sim->counts.elections > 1;
-    uint32_t clues = has_election ? RAFT_ANSWER_ELECTION : 0;
+    const struct raft_sim_clues *seen = &sim->clues;
+    bool is_server = guest->server != NULL;
+    const struct raft_guest_fact facts[] = {
+        /* A single node has no rival, however often it is elected. */
+        {RAFT_ANSWER_ELECTION, sim->counts.elections > 1 && raft_sim_nodes(sim) > 1},
+        {RAFT_ANSWER_RECIPE, is_server},
+        {RAFT_ANSWER_EMBEDDED,
+         is_server && raft_guest_server_abilities(guest->server)->is_embedded},
+        {RAFT_ANSWER_REFUSED_WRITE, seen->has_read_refused},
+        {RAFT_ANSWER_WRONG_CAS, seen->has_wrong_cas},
+        {RAFT_ANSWER_LOST_WRITE, seen->has_lost_write},
+        {RAFT_ANSWER_UNREPLICATED, seen->has_unreplicated_write},
+        {RAFT_ANSWER_LACKS_KEY, seen->last_read_lacks_key && !seen->has_wrong_cas},
+        {RAFT_ANSWER_READER_HEARD, seen->last_reader_has_heard},
+        {find_readers(guest), may_be_local_read(guest)},
+    };
+
+    uint32_t clues = raft_guest_collect_facts(facts, sizeof facts / sizeof facts[0]);
     for (uint32_t i = 0; i < raft_sim_nodes(sim); i++) {
         clues |= find_node_clues(&guest->list[i]);
     }
-
-    if (guest->server != NULL) {
-        clues |= RAFT_ANSWER_RECIPE;
-    }
-    if (guest->server != NULL && raft_guest_server_abilities(guest->server)->is_embedded) {
-        clues |= RAFT_ANSWER_EMBEDDED;
-    }
-    if (sim->clues.has_read_refused) {
-        clues |= RAFT_ANSWER_REFUSED_WRITE;
-    }
-
-    /* Few entries can be decoded, but a read that goes through the log also shows in the files. */
-    bool may_read_locally = !guest->report.has_logged_read && sim->clues.has_unstored_read &&
-                            !guest->nodes.has_stale_reads;
-    if (sim->clues.has_wrong_cas) {
-        clues |= RAFT_ANSWER_WRONG_CAS;
-    } else if (may_read_locally && has_election) {
-        clues |= find_readers(guest);
-    } else if (may_read_locally) {
-        clues |= RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_LEADER;
-    }
-
-    /* An old leader answers from its own state, whatever its successors have in their logs. */
-    if ((clues & (RAFT_ANSWER_BY_OLD_LEADER | RAFT_ANSWER_BY_FOLLOWER)) ==
-        RAFT_ANSWER_BY_OLD_LEADER) {
-        clues &= ~(uint32_t)RAFT_ANSWER_ELECTION;
-    }
-
-    /* A write that is applied twice brings back an old value, but removes no key. */
-    if (sim->clues.last_read_lacks_key && !sim->clues.has_wrong_cas) {
-        clues &= ~(uint32_t)RAFT_ANSWER_FORWARDED;
-    }
-
-    /* A single node has no follower and no rival, however often it is elected. */
-    if (raft_sim_nodes(sim) == 1) {
-        clues &= ~(uint32_t)(RAFT_ANSWER_BY_FOLLOWER | RAFT_ANSWER_BY_OLD_LEADER |
-                             RAFT_ANSWER_ELECTION | RAFT_ANSWER_FORWARDED);
-    }
-
-    if (sim->clues.has_lost_write && (clues & RAFT_ANSWER_ELECTION) != 0) {
-        clues |= RAFT_ANSWER_LOST_ENTRY;
-    } else if ((clues & RAFT_ANSWER_BY_OLD_LEADER) != 0 && guest->server != NULL) {
-        clues |= RAFT_ANSWER_LATE_REPLIES;
-    }
-
     raft_rules_answer_causes(clues, text, bytes);
 }
 
@@ -128,9 +114,6 @@ void raft_guest_causes(const struct raft_guest *guest, char *text, size_t bytes)
         explain_answers(guest, text, bytes);
         break;
     case RAFT_CHECK_LIVENESS:
-        if (guest->servers != NULL) {
-            raft_text_append(text, bytes, "%s", raft_guest_servers_find_cause(guest));
-        }
         raft_guest_standstill_causes(guest, text, bytes);
         break;
     }

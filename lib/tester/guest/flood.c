@@ -27,6 +27,8 @@ void raft_guest_note_progress(struct raft_guest *guest)
     guest->sim->storm_packets = guest->sim->counts.packets;
     guest->flood.since = guest->sim->now;
     guest->flood.count = 0;
+    guest->flood.refusing = 0;
+    guest->flood.accepting = 0;
     memset(guest->flood.requests, 0, sizeof guest->flood.requests);
 }
 
@@ -122,10 +124,12 @@ static void count_reply(struct raft_guest *guest, const struct raft_message *rep
     struct raft_sim *sim = guest->sim;
     if (reply->append_reply.ok) {
         flood->has_acceptance = true;
+        flood->accepting |= UINT64_C(1) << (reply->from - 1);
         note_acceptance(refusals, reply);
         return;
     }
 
+    flood->refusing |= UINT64_C(1) << (reply->from - 1);
     if (refusals->count == 0 || sim->now - refusals->since > REFUSALS_US) {
         refusals->count = 0;
         refusals->since = sim->now;
@@ -175,6 +179,9 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
     flood->count++;
     if (message->type == RAFT_MESSAGE_APPEND || message->type == RAFT_MESSAGE_SNAPSHOT) {
         flood->requests[node->adapter.id - 1]++;
+    }
+    if (message->type == RAFT_MESSAGE_SNAPSHOT) {
+        flood->accepting |= UINT64_C(1) << (node->adapter.id - 1);
     }
     guest->report.idle_messages = MAX(guest->report.idle_messages, flood->count);
 

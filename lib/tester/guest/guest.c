@@ -447,6 +447,16 @@ static void add_proof(const struct raft_guest *guest, const struct raft_live_res
     }
 }
 
+bool raft_guest_has_restarted(const struct raft_guest *guest)
+{
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (guest->list[i].process->lives > 1) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void raft_guest_judge(struct raft_guest *guest)
 {
     static const enum raft_live_check checks[] = {RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_COMPLETENESS,
@@ -457,8 +467,10 @@ void raft_guest_judge(struct raft_guest *guest)
     for (size_t i = 0; !guest->sim->has_forgotten && i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
         if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
-            guest->report.verdict = raft_note_verdict_make(
-                result.text, raft_live_meaning(checks[i]), raft_live_causes(checks[i]));
+            char causes[RAFT_GUEST_TEXT] = "";
+            raft_live_add_causes(checks[i], raft_guest_has_restarted(guest), causes, sizeof causes);
+            guest->report.verdict =
+                raft_note_verdict_make(result.text, raft_live_meaning(checks[i]), causes);
             add_proof(guest, &result);
             raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(checks[i]), result.text);
         }
@@ -600,6 +612,13 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 {
     struct raft_guest_node *node = context;
     measure_timing(node, outgoing, message);
+
+    if (outgoing && message->type == RAFT_MESSAGE_VOTE) {
+        node->told.campaign = node->guest->sim->now;
+    }
+    if (outgoing && message->type == RAFT_MESSAGE_VOTE_REPLY && !message->vote_reply.granted) {
+        node->told.refusal = node->guest->sim->now;
+    }
 
     if (outgoing) {
         node->told.has_sent = true;

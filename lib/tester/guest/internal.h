@@ -65,6 +65,8 @@ struct raft_guest_node {
     raft_term led;           /* .. in this term */
     struct raft_guest_told { /* what this life has reported */
         raft_index applied;  /* the highest index */
+        raft_time campaign;  /* when it last asked for a vote, on the world's clock; 0 = never */
+        raft_time refusal;   /* the same for a vote that it has refused */
         bool has_sent;       /* a message of Raft */
         bool has_led;        /* and has not campaigned since */
         bool has_state;      /* a lab's GetState() has returned the next two */
@@ -104,8 +106,10 @@ struct raft_guest_flood {
     raft_time since;  /* when the count began */
     uint32_t count;
     uint32_t requests[RAFT_NODES_MAX]; /* of them, appends and snapshots by receiver */
-    raft_term term;                    /* the highest in a message */
-    raft_index commit;                 /* the same */
+    uint64_t refusing;  /* the nodes that have refused an append among them, bit id - 1 */
+    uint64_t accepting; /* those that have accepted one, or have got a snapshot */
+    raft_term term;     /* the highest in a message */
+    raft_index commit;  /* the same */
     /* By receiver and previous index: has such an append arrived in this second? */
     bool has_place[RAFT_NODES_MAX][RAFT_GUEST_PLACES];
     struct raft_guest_refusals refusals[RAFT_NODES_MAX];
@@ -193,9 +197,12 @@ const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_l
 const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check);
 raft_index raft_guest_servers_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
 
-/* server/evidence.c, for a lack of progress. The cause is a whole line, or "". */
+/* server/evidence.c, for a lack of progress. The facts are those of standstill.h. */
 void raft_guest_servers_add_evidence(const struct raft_guest *guest, struct raft_json *messages);
-const char *raft_guest_servers_find_cause(const struct raft_guest *guest);
+uint32_t raft_guest_servers_find_facts(const struct raft_guest *guest);
+/* Adds the newest append that this follower has answered, and its reply. */
+void raft_guest_servers_add_exchange(const struct raft_guest *guest, raft_id follower,
+                                     struct raft_json *messages);
 
 /* progress.c */
 /* As raft_facts_stored(), for the facts of this leader. */
@@ -211,6 +218,21 @@ void raft_guest_note_progress(struct raft_guest *guest);
 void raft_guest_excuse_backlog(struct raft_guest *guest);
 /* Counts a message that a node has got. Stops the world at a flood. */
 void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_message *message);
+
+/* Bits of a mask of clues, and whether the run has shown them. */
+struct raft_guest_fact {
+    uint32_t bits;
+    bool is_seen;
+};
+
+static inline uint32_t raft_guest_collect_facts(const struct raft_guest_fact *facts, size_t count)
+{
+    uint32_t mask = 0;
+    for (size_t i = 0; i < count; i++) {
+        mask |= facts[i].is_seen ? facts[i].bits : 0;
+    }
+    return mask;
+}
 
 /* standstill.c */
 /* Appends the likely causes of a lack of progress, one in each line. */
@@ -231,6 +253,7 @@ void raft_guest_crash_if_due(struct raft_guest_node *node);
 
 /* guest.c */
 void raft_guest_observe(struct raft_guest_node *node);
+bool raft_guest_has_restarted(const struct raft_guest *guest); /* Has any node? */
 /* Stops the world if the nodes contradict each other. Call it after a message was judged alone:
  * those verdicts say more. */
 void raft_guest_judge(struct raft_guest *guest);

@@ -1,80 +1,25 @@
 /* SPDX-License-Identifier: MIT
  *
  * Explains a cluster without progress. diagnose() decides which kind of standstill it is. The kind
- * chooses the likely causes, and the node whose stacks are shown.
+ * chooses the node whose stacks are shown, and with further facts the likely causes (standstill.h).
  *
  * sim->clues.suspect is the node that the failed check has named: one that does not catch up, or
  * the target of a flood. A check that only got no answer names none.
  */
+#include "guest/standstill.h"
+
 #include <inttypes.h>
 
 #include "base/text.h"
 #include "guest/internal.h"
 #include "raft/known.h"
-#include "rules/causes.h"
 
 enum { SILENT_TIMEOUTS = 10 }; /* A node that sends nothing for so long seems to hang. */
 
-enum standstill_kind {
-    STANDSTILL_UNANSWERED, /* the leader has a majority, but a request has got no result */
-    STANDSTILL_FLOOD,
-    STANDSTILL_CIRCLE,    /* a flood in which the leader begins its search again and again */
-    STANDSTILL_SHUT_DOWN, /* a node still answers its probe, but has no role any more */
-    STANDSTILL_HANG,      /* a node has fallen silent */
-    STANDSTILL_BLOCKED,   /* the same for a socket server */
-    STANDSTILL_HALF_MADE, /* the same, after a crash in its first start */
-    STANDSTILL_NO_LEADER,
-    STANDSTILL_NO_VOTERS,      /* the same, after a crash in the first start of a socket server */
-    STANDSTILL_NOT_APPLIED,    /* a follower has the entries, and does not apply them */
-    STANDSTILL_NOT_REPLICATED, /* a follower does not get them */
-    STANDSTILL_NOT_REPAIRED,   /* the same, after a change of the leader */
-    STANDSTILL_KINDS
-};
-
-#define NOT_REPLICATED                                                                             \
-    "after a refusal the leader does not lower nextIndex far enough\nthe leader sends no "         \
-    "snapshot when it lacks the entries, or does not continue after it"
-#define NO_TIMER "the thread or timer for elections and heartbeats has exited, or was never started"
-#define BLOCKED                                                                                    \
-    "the node waits for one peer without a time limit, in connect, send or receive: a send "       \
-    "blocks when the peer stops reading\n"                                                         \
-    "a deadlock: a thread waits for a channel, a call or a lock while it holds a lock\n" NO_TIMER
-#define NO_LEADER                                                                                  \
-    "the election timeout is not randomised again, or a refused vote request resets it\n"          \
-    "votes are refused wrongly: votedFor is not cleared in a new term, or the last index or "      \
-    "term is wrong"
-#define UNFINISHED_BOOTSTRAP                                                                       \
-    "a crash has interrupted a node's first start, and it takes the files of that start for a "    \
-    "finished bootstrap, so it knows no members"
-#define REPLACED_ENTRY                                                                             \
-    "has committed an entry that was later replaced: a leader commits an entry of an older term, " \
-    "or takes a follower's last index for its match index"
-
-/* One in each line, the likeliest first. */
-static const char *const causes[STANDSTILL_KINDS] = {
-    [STANDSTILL_UNANSWERED] = "",
-    [STANDSTILL_CIRCLE] =
-        "the leader raises nextIndex again, although the follower has refused the entries",
-    [STANDSTILL_SHUT_DOWN] = "a node has shut down its Raft, because it " REPLACED_ENTRY,
-    [STANDSTILL_FLOOD] =
-        "after a refusal the leader sends again immediately, but nextIndex has not moved\n"
-        "the follower's hint is wrong, such as an array offset after a snapshot\n"
-        "the leader sends a snapshot or entries again, although they were accepted",
-    [STANDSTILL_HANG] = "a deadlock: a thread waits for a channel, a call or a lock while it holds "
-                        "a lock\n" NO_TIMER,
-    [STANDSTILL_BLOCKED] = BLOCKED,
-    [STANDSTILL_HALF_MADE] = UNFINISHED_BOOTSTRAP "\n" BLOCKED,
-    [STANDSTILL_NO_LEADER] = NO_LEADER,
-    [STANDSTILL_NO_VOTERS] = UNFINISHED_BOOTSTRAP "\n" NO_LEADER,
-    [STANDSTILL_NOT_APPLIED] =
-        "a follower does not take its commit index from leaderCommit\na follower does not apply or "
-        "report committed entries, or the thread that applies them is never woken",
-    [STANDSTILL_NOT_REPLICATED] = NOT_REPLICATED,
-    [STANDSTILL_NOT_REPAIRED] = NOT_REPLICATED "\nthe follower " REPLACED_ENTRY,
-};
+enum { RECENT_TIMEOUTS = 20 }; /* An older election does not explain the lack of a leader. */
 
 struct standstill {
-    enum standstill_kind kind;
+    enum raft_standstill_fact kind;
     raft_id stuck; /* the node whose threads may explain it; 0 = the messages do */
 };
 
@@ -205,82 +150,49 @@ static bool has_node_without_role(const struct raft_guest *guest)
     return false;
 }
 
-static enum standstill_kind explain_silence(const struct raft_guest_node *node)
-{
-    if (node->guest->server == NULL) {
-        return STANDSTILL_HANG;
-    }
-
-    return node->crashes.has_cut_first_start ? STANDSTILL_HALF_MADE : STANDSTILL_BLOCKED;
-}
-
-static enum standstill_kind explain_missing_leader(const struct raft_guest *guest)
-{
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && guest->server != NULL; i++) {
-        if (guest->list[i].crashes.has_cut_first_start) {
-            return STANDSTILL_NO_VOTERS;
-        }
-    }
-    return STANDSTILL_NO_LEADER;
-}
-
 static struct standstill diagnose(const struct raft_guest *guest)
 {
-    bool has_new_leader = guest->sim->counts.elections > 1;
-    enum standstill_kind behind =
-        has_new_leader ? STANDSTILL_NOT_REPAIRED : STANDSTILL_NOT_REPLICATED;
-
+    raft_id suspect = guest->sim->clues.suspect;
     if (guest->flood.is_found) {
-        bool has_circled = guest->flood.refusals[guest->sim->clues.suspect - 1].has_circled;
-        return (struct standstill){.kind = has_circled ? STANDSTILL_CIRCLE : STANDSTILL_FLOOD};
+        bool has_circled = guest->flood.refusals[suspect - 1].has_circled;
+        return (struct standstill){.kind = has_circled ? RAFT_STANDSTILL_CIRCLE
+                                                       : RAFT_STANDSTILL_FLOOD};
     }
     if (has_node_without_role(guest)) {
-        return (struct standstill){.kind = STANDSTILL_SHUT_DOWN};
+        return (struct standstill){.kind = RAFT_STANDSTILL_SHUT_DOWN};
     }
 
     /* A node that hangs can also be why there is no leader, or why it stays behind. */
     raft_id silent = find_silent(guest);
     if (silent != 0) {
-        return (struct standstill){.kind = explain_silence(&guest->list[silent - 1]),
-                                   .stuck = silent};
+        return (struct standstill){.kind = RAFT_STANDSTILL_SILENT, .stuck = silent};
     }
 
     raft_id leader = raft_sim_leader(guest->sim);
     if (leader == 0) {
-        return (struct standstill){.kind = explain_missing_leader(guest)};
+        return (struct standstill){.kind = RAFT_STANDSTILL_NO_LEADER};
     }
 
     /* The leader has not answered. One of its threads may hang while another one still sends. */
-    raft_id suspect = guest->sim->clues.suspect;
     if (suspect == 0 && needs_follower(guest, leader)) {
-        return (struct standstill){.kind = behind, .stuck = leader};
+        return (struct standstill){.kind = RAFT_STANDSTILL_BEHIND, .stuck = leader};
     }
     if (suspect == 0) {
-        return (struct standstill){.kind = STANDSTILL_UNANSWERED, .stuck = leader};
+        return (struct standstill){.kind = RAFT_STANDSTILL_UNANSWERED, .stuck = leader};
     }
 
     if (has_entries_to_apply(guest, leader)) {
-        return (struct standstill){.kind = STANDSTILL_NOT_APPLIED, .stuck = suspect};
+        return (struct standstill){.kind = RAFT_STANDSTILL_NOT_APPLIED, .stuck = suspect};
     }
-    return (struct standstill){.kind = behind};
+    return (struct standstill){.kind = RAFT_STANDSTILL_BEHIND};
 }
 
-static void explain_unanswered(const struct raft_guest *guest, raft_id leader, char *text,
-                               size_t bytes)
+/* Returns the follower that stays behind or is flooded; 0 = there is none. */
+static raft_id find_follower(const struct raft_guest *guest)
 {
-    bool may_lack_own_entry =
-        guest->sim->counts.elections > 1 && !guest->list[leader - 1].process->has_committed;
-    if (guest->sim->clues.has_unanswered_read && may_lack_own_entry) {
-        raft_text_append(text, bytes,
-                         "a new leader commits no entry in its term, so a read that waits for "
-                         "its commit index is never answered\n");
-    }
-
-    if (guest->report.transfers > 0) {
-        raft_text_append(text, bytes,
-                         "a leadership transfer that has timed out never ends, so the node refuses "
-                         "requests whenever it leads\n");
-    }
+    raft_id leader = raft_sim_leader(guest->sim);
+    raft_id suspect = guest->sim->clues.suspect;
+    return suspect != 0 || leader == 0 ? suspect : find_behind(guest, leader);
 }
 
 /* etcd sends its snapshots over connections that are not decoded. */
@@ -294,77 +206,93 @@ static bool may_have_snapshot(const struct raft_guest *guest, raft_id id)
            guest->report.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0;
 }
 
-/* May a running node have led, and not campaigned since? A probe can miss both. */
-static bool may_have_idle_former_leader(const struct raft_guest *guest)
+static uint32_t find_follower_facts(const struct raft_guest *guest, raft_id id)
 {
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        const struct raft_guest_node *node = &guest->list[i];
-        if (node->process->node != NULL && (node->told.has_led || guest->nodes.is_probed)) {
+    const struct raft_guest_flood *flood = &guest->flood;
+    bool has_refused_in_flood = flood->is_found && (flood->refusing >> (id - 1) & 1) != 0;
+    const struct raft_guest_fact facts[] = {
+        {RAFT_STANDSTILL_REFUSES, flood->refusals[id - 1].count > 0 || has_refused_in_flood},
+        {RAFT_STANDSTILL_ACCEPTS, (flood->accepting >> (id - 1) & 1) != 0},
+        {RAFT_STANDSTILL_IGNORED_ERROR, guest->list[id - 1].crashes.may_have_ignored_error},
+        {RAFT_STANDSTILL_SNAPSHOT, may_have_snapshot(guest, id)},
+    };
+    return raft_guest_collect_facts(facts, sizeof facts / sizeof facts[0]);
+}
+
+static bool is_recent(const struct raft_sim *sim, raft_time time)
+{
+    return time != 0 && sim->now <= time + RECENT_TIMEOUTS * sim->options.election_timeout;
+}
+
+static uint32_t find_election_facts(const struct raft_guest_node *node)
+{
+    const struct raft_sim *sim = node->guest->sim;
+    bool is_probed = node->guest->nodes.is_probed;
+    bool is_candidate = node->process->facts->role == RAFT_ROLE_CANDIDATE;
+    const struct raft_guest_fact facts[] = {
+        {RAFT_STANDSTILL_CAMPAIGN,
+         is_recent(sim, node->told.campaign) || (is_probed && is_candidate)},
+        {RAFT_STANDSTILL_REFUSED_VOTE, is_recent(sim, node->told.refusal)},
+
+        /* A probe can miss both the leadership and a campaign. */
+        {RAFT_STANDSTILL_FORMER_LEADER,
+         node->told.has_led || (is_probed && sim->counts.elections > 0)},
+    };
+    return raft_guest_collect_facts(facts, sizeof facts / sizeof facts[0]);
+}
+
+/* If a node is silent, only its own first start counts. */
+static bool has_cut_first_start(const struct raft_guest *guest, struct standstill standstill)
+{
+    for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
+        bool counts = standstill.kind != RAFT_STANDSTILL_SILENT || id == standstill.stuck;
+        if (counts && guest->list[id - 1].crashes.has_cut_first_start) {
             return true;
         }
     }
     return false;
 }
 
-/* Returns the follower that does not get its entries; 0 = that is not the standstill. */
-static raft_id find_unserved(const struct raft_guest *guest, enum standstill_kind kind)
+static uint32_t find_run_facts(const struct raft_guest *guest, struct standstill standstill)
 {
-    if (kind != STANDSTILL_NOT_REPLICATED && kind != STANDSTILL_NOT_REPAIRED) {
-        return 0;
-    }
-
-    raft_id suspect = guest->sim->clues.suspect;
-    return suspect != 0 ? suspect : find_behind(guest, raft_sim_leader(guest->sim));
-}
-
-/* Appends the less likely causes of this kind, unless the run has ruled them out. */
-static void add_remaining_causes(const struct raft_guest *guest, enum standstill_kind kind,
-                                 char *text, size_t bytes)
-{
-    /* Each refusal answers an append, so the leader does retry. */
-    raft_id unserved = find_unserved(guest, kind);
-    if (unserved != 0 && !is_refusing(guest, unserved)) {
-        raft_text_append(text, bytes, "\nthe leader does not retry after a message is lost");
-    }
-
-    bool lacks_leader = kind == STANDSTILL_NO_LEADER || kind == STANDSTILL_NO_VOTERS;
-    if (lacks_leader && may_have_idle_former_leader(guest)) {
-        raft_text_append(
-            text, bytes,
-            "\na deposed leader does not restart its election timer, so it never campaigns");
-    }
-
-    bool is_blocked = kind == STANDSTILL_BLOCKED || kind == STANDSTILL_HALF_MADE;
-    if (is_blocked && guest->report.has_dialled) {
-        raft_text_append(text, bytes, "\na connection that has ended is not opened again");
-    }
-
-    if (kind == STANDSTILL_SHUT_DOWN && guest->report.disk_errors > 0) {
-        raft_text_append(text, bytes,
-                         "\na node has shut down its Raft after an error of its storage");
-    }
+    const struct raft_sim *sim = guest->sim;
+    raft_id leader = raft_sim_leader(guest->sim);
+    bool lacks_commit = leader != 0 && !guest->list[leader - 1].process->has_committed;
+    bool has_lossy_links = sim->options.loss_permille > 0 || sim->topology.count > 0;
+    const struct raft_guest_fact facts[] = {
+        {RAFT_STANDSTILL_FAULT, sim->clues.has_fault || has_lossy_links || sim->counts.crashes > 0},
+        {RAFT_STANDSTILL_NEW_LEADER, sim->counts.elections > 1},
+        {RAFT_STANDSTILL_TRANSFER, guest->report.transfers > 0},
+        {RAFT_STANDSTILL_DISK_ERROR, guest->report.disk_errors > 0},
+        {RAFT_STANDSTILL_CUT_FIRST_START, has_cut_first_start(guest, standstill)},
+        {RAFT_STANDSTILL_READ_BEFORE_COMMIT, sim->clues.has_unanswered_read && lacks_commit},
+        {RAFT_STANDSTILL_SERVER, guest->server != NULL},
+        {RAFT_STANDSTILL_DIALS, guest->report.has_dialled},
+        {RAFT_STANDSTILL_UNDECODED, guest->nodes.is_probed},
+    };
+    return raft_guest_collect_facts(facts, sizeof facts / sizeof facts[0]);
 }
 
 void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, size_t bytes)
 {
     const struct standstill standstill = diagnose(guest);
-    raft_id unserved = find_unserved(guest, standstill.kind);
-    if (unserved != 0 && guest->list[unserved - 1].crashes.may_have_ignored_error) {
-        raft_text_append(text, bytes, RAFT_RULES_IGNORED_ERROR "\n");
+    uint32_t facts = standstill.kind | find_run_facts(guest, standstill);
+
+    raft_id follower = find_follower(guest);
+    if (follower != 0) {
+        facts |= find_follower_facts(guest, follower);
+    }
+    if (guest->servers != NULL) {
+        facts |= raft_guest_servers_find_facts(guest);
     }
 
-    if (standstill.kind == STANDSTILL_UNANSWERED) {
-        explain_unanswered(guest, standstill.stuck, text, bytes);
+    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
+        if (guest->list[i].process->node != NULL) {
+            facts |= find_election_facts(&guest->list[i]);
+        }
     }
 
-    if (standstill.kind == STANDSTILL_CIRCLE &&
-        may_have_snapshot(guest, guest->sim->clues.suspect)) {
-        raft_text_append(text, bytes,
-                         "after it installs a snapshot, the follower still compares the previous "
-                         "entry with its stale log, so the leader sends the snapshot again\n");
-    }
-    raft_text_append(text, bytes, "%s", causes[standstill.kind]);
-    add_remaining_causes(guest, standstill.kind, text, bytes);
+    raft_guest_list_standstill_causes(facts, text, bytes);
 }
 
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
@@ -375,16 +303,16 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
     }
 
     raft_id leader = raft_sim_leader(guest->sim);
-    if (leader == 0) {
+    raft_id follower = find_follower(guest);
+    if (follower == 0 || follower == leader) {
         return messages;
     }
 
-    raft_id behind = guest->sim->clues.suspect;
-    if (behind == 0) {
-        behind = find_behind(guest, leader);
+    if (guest->servers != NULL) {
+        raft_guest_servers_add_exchange(guest, follower, messages);
     }
-    if (behind != 0 && behind != leader) {
-        raft_adapter_add_exchange(&guest->list[leader - 1].adapter, behind, messages);
+    if (leader != 0) {
+        raft_adapter_add_exchange(&guest->list[leader - 1].adapter, follower, messages);
     }
     return messages;
 }
@@ -445,9 +373,7 @@ void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes)
     uint32_t stacks = raft_guest_read_stacks(&guest->list[standstill.stuck - 1]);
 
     /* If its only thread still sends, it does not hang. */
-    bool is_silent = standstill.kind == STANDSTILL_HANG || standstill.kind == STANDSTILL_BLOCKED ||
-                     standstill.kind == STANDSTILL_HALF_MADE;
-    if (stacks == 1 && !is_silent) {
+    if (stacks == 1 && standstill.kind != RAFT_STANDSTILL_SILENT) {
         guest->report.stacks[0] = '\0';
     }
 }

@@ -17,6 +17,21 @@ enum { RAFT_RULES_CAUSES_MAX = 3 }; /* in one verdict */
 #define RAFT_RULES_IGNORED_ERROR                                                                   \
     "a node ignores a failed write or sync, and responds as if the data were stored"
 
+/* A usual mistake, with the evidence without which it is not named. The masks have the clues of
+ * the table that contains the row. */
+struct raft_rules_cause {
+    uint32_t needs;     /* all of these */
+    uint32_t needs_one; /* and one of these, if there are any */
+    uint32_t excluded_by;
+    const char *text;
+};
+
+static inline bool raft_rules_cause_fits(const struct raft_rules_cause *cause, uint32_t clues)
+{
+    bool has_one = cause->needs_one == 0 || (clues & cause->needs_one) != 0;
+    return has_one && (cause->needs & ~clues) == 0 && (clues & cause->excluded_by) == 0;
+}
+
 enum raft_rules_clue {
     RAFT_CLUE_RESTART = 1 << 0,
     RAFT_CLUE_SNAPSHOT = 1 << 1,
@@ -64,14 +79,17 @@ enum raft_answer_clue {
     RAFT_ANSWER_BANK = 1 << 16,
     RAFT_ANSWER_SHARED = 1 << 17,   /* other clients can reach it */
     RAFT_ANSWER_EMBEDDED = 1 << 18, /* it is a program on our library */
-    /* What only a story shows, after an election: */
-    RAFT_ANSWER_LOST_ENTRY = 1 << 19,   /* a key that was written once is missing */
-    RAFT_ANSWER_LATE_REPLIES = 1 << 20, /* a deposed leader may have got replies from its term */
-    /* .. or after a restart: */
-    RAFT_ANSWER_DISK_ERROR = 1 << 21 /* the node had kept running after a failed write or sync */
+    /* What only a story shows: */
+    RAFT_ANSWER_LOST_WRITE = 1 << 19,   /* a key that was written once is missing */
+    RAFT_ANSWER_READER_HEARD = 1 << 20, /* the node got a message while the read was open */
+    RAFT_ANSWER_DISK_ERROR =
+        1 << 21, /* a node ran on after a failed write or sync, and restarted */
+    RAFT_ANSWER_UNREPLICATED = 1 << 22, /* a write was confirmed before a majority could have it */
+    RAFT_ANSWER_LACKS_KEY = 1 << 23,    /* the read has found no such key */
+    RAFT_ANSWER_OLD_LEADER_SEEN = 1 << 24 /* it has answered that read from its own state */
 };
 
-/* Appends the causes that fit a mask of these clues, one on each line. */
+/* Appends the causes that fit a mask of these clues, one on each line. There may be none. */
 void raft_rules_answer_causes(uint32_t clues, char *text, size_t bytes);
 
 #endif

@@ -194,6 +194,12 @@ END
   play 10
   assert_line --regexp 'causes: +a write is acknowledged before it is committed'
   refute_output --regexp 'does not go through the log|lease'
+
+  # An isolated node has confirmed this write, so no entry was ever committed.
+  story 3 'elect n1' verify 'isolate n1' 'ask n1 write key=new' 'until answer' 'elect n2 voters=n3' verify
+  play 10
+  assert_line --regexp 'causes: +a write is acknowledged before it is committed: no majority'
+  refute_line --regexp 'causes: .*replaced'
 }
 
 @test "sim: a stale read is blamed on the kind of leader that has answered it" {

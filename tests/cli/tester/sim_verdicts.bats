@@ -77,6 +77,17 @@ play() {
   refute_line --regexp 'causes: .*a connection'
 }
 
+@test "sim: the flood of a socket server is shown in its messages" {
+  local again='self.send(peer, "append_entries", prev_log_index=4711, prev_log_term=1, entries=[], leader_commit=0)'
+  sed "s/^        index = self.match.*/        if not message['success']: return $again\n&/" \
+    "$root/clusters/own/socket_raft.py" > my.py
+  node=(-- "$python" my.py '{host}:{port}' '{peers}')
+  play 12 '3 flood=300' 'elect n1 voters=n2' 'run for 300ms' 'elect n2 voters=n1' heal 'run for 3s'
+  assert_line --regexp '^  message: n2 to n3: .*4711'
+  assert_line --regexp '^  message: n3 to n2: .*success.*false'
+  refute_line --regexp 'causes: .*were accepted'
+}
+
 @test "sim: a stuck follower that the leader needs for a majority has causes" {
   local steps=('elect n1 voters=n2' 'ask n1 write' 'run for 20ms' 'kill n2')
   edit 's/elif "go_on_at" in body:/elif False:/'

@@ -9,20 +9,11 @@
 #include "guest/server/internal.h"
 #include "rules/causes.h"
 
-static bool has_any_restarted(const struct raft_guest *guest)
-{
-    for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        if (guest->list[i].process->lives > 1) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void raft_guest_accuse(struct raft_guest_node *node, const struct raft_traffic_finding *finding,
                        bool is_from_probes)
 {
-    uint32_t clues = finding->clues | (has_any_restarted(node->guest) ? RAFT_CLUE_RESTART : 0);
+    uint32_t clues =
+        finding->clues | (raft_guest_has_restarted(node->guest) ? RAFT_CLUE_RESTART : 0);
     char causes[768] = "";
     if (is_from_probes) {
         raft_text_append(causes, sizeof causes, RAFT_LIVE_PROBE_CAUSE "; ");

@@ -11,7 +11,7 @@
  *     checks.c     compares the nodes, and says what was not checked
  *     replicas.c   compares their state machines
  *     voters.c     says which nodes certainly vote
- *     evidence.c   quotes probes and error responses for a verdict
+ *     evidence.c   quotes probes, error responses and appends for a verdict
  */
 #ifndef RAFT_GUEST_SERVER_INTERNAL_H
 #define RAFT_GUEST_SERVER_INTERNAL_H
@@ -70,6 +70,15 @@ struct raft_guest_error {
     raft_time time;                     /* of the world */
 };
 
+/* The newest appends to a node, as they are quoted; "" = none. */
+struct raft_guest_appends {
+    struct raft_message newest; /* that has arrived */
+    char newest_line[RAFT_TRAFFIC_LINE_BYTES];
+    char request_line[RAFT_TRAFFIC_LINE_BYTES]; /* the newest that it has answered */
+    char reply_line[RAFT_TRAFFIC_LINE_BYTES];
+    bool is_refusal;
+};
+
 /* What a node has as a server. Its `record` lasts, and the rest begins again with each life. */
 struct raft_guest_host {
     struct raft_traffic_record record;
@@ -87,6 +96,7 @@ struct raft_guest_host {
     struct raft_guest_acceptance accepted;
     bool is_installing; /* it has got a snapshot, and has accepted no entry since then */
     struct raft_guest_error error;
+    struct raft_guest_appends exchange;
     struct raft_node messages; /* only a list of observers; see `messages` in sim/guest.h */
     struct raft_node_observer first_observer;
     /* With probes: */
@@ -189,6 +199,11 @@ void raft_guest_servers_progress(const struct raft_guest *guest,
                                  struct raft_sim_progress *progress);
 /* Returns whether the node has applied less than the leader, and is not seen to lack entries. */
 bool raft_guest_lags_in_applying(const struct raft_guest *guest, raft_id id);
+
+/* evidence.c. Takes each message that the node has sent or received. */
+void raft_guest_note_exchange(struct raft_guest_appends *exchange, bool is_sent,
+                              const struct raft_traffic_reading *reading,
+                              const struct raft_traffic_message *message);
 
 /* absent.c. Takes a frame that no node receives. */
 void raft_guest_note_unanswered(struct raft_guest_servers *servers, const struct raft_frame *frame);

@@ -139,8 +139,10 @@ static void take_message(struct raft_traffic_tap *tap, const struct raft_traffic
                          const struct raft_traffic_message *message)
 {
     struct raft_guest_node *node = tap->node->context;
+    bool is_sent = raft_traffic_is_sent(tap, reading);
     note_snapshot(tap, reading, message);
-    if (message->meaning.type == 0 || !raft_traffic_is_sent(tap, reading)) {
+    raft_guest_note_exchange(&raft_guest_host_of(node)->exchange, is_sent, reading, message);
+    if (message->meaning.type == 0 || !is_sent) {
         return;
     }
 
@@ -335,6 +337,7 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
     host->record.node = adapter->id;
     host->commit = 0;
     host->error.text[0] = '\0';
+    host->exchange = (struct raft_guest_appends){.is_refusal = false};
     host->accepted = (struct raft_guest_acceptance){.term = 0};
 
     static const struct raft_traffic_host virtual_time = {

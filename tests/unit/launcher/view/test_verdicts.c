@@ -367,7 +367,11 @@ static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
     assert_int_equal(raft_json_count(raft_json_get(note, "messages")), 6);
     assert_string_equal(raft_json_string_at(raft_json_get(note, "messages"), 0), "yes");
     assert_non_null(strstr(raft_json_string(note, "causes", ""), "prev_log_index"));
-    assert_non_null(strstr(raft_live_causes(RAFT_LIVE_COMPLETENESS), "not stored"));
+    for (int has_restart = 0; has_restart <= 1; has_restart++) {
+        char causes[512] = "";
+        raft_live_add_causes(RAFT_LIVE_COMPLETENESS, has_restart, causes, sizeof causes);
+        assert_int_equal(strstr(causes, "not stored") != NULL, has_restart);
+    }
     raft_json_free(&note);
     note = raft_note_load(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_VOTES);
     assert_string_equal(raft_json_string(note, "rule", ""), "words");

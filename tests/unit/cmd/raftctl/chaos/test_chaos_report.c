@@ -303,7 +303,6 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
     raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_STATE_MACHINE, "wrong", &rule);
     report(10, false);
     expect_output("UNSAFE after 2.5 s: ");
-    expect_output("\n    data files were deleted or changed while a node was running\n");
     expect_output("again: raftctl -c lab chaos --seed 99 --for 60\n");
     chaos.failed_before = 1;
     report(10, false);
@@ -312,17 +311,6 @@ static void a_failure_from_before_the_run_is_not_blamed_on_it(void **state)
     raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_VOTES, "wrong", &rule);
     report(10, false);
     expect_output("UNSAFE (some of this was found before this run): ");
-}
-
-static void three_causes_on_one_line_leave_no_room_for_a_fourth(void **state)
-{
-    (void)state;
-    struct raft_view_rule full = rule;
-    full.causes = "first; second; third";
-    raft_view_checks_accuse(&chaos.checks, fixture.shm, RAFT_LIVE_STATE_MACHINE, "wrong", &full);
-    report(10, false);
-    expect_output("third");
-    expect_part("data files", false);
 }
 
 static void a_pass_names_a_foreign_fault(void **state)
@@ -426,7 +414,6 @@ int main(void)
         TEST(a_pass_claims_only_what_was_checked),
         TEST(a_short_run_is_called_short),
         TEST(a_failure_from_before_the_run_is_not_blamed_on_it),
-        TEST(three_causes_on_one_line_leave_no_room_for_a_fourth),
         TEST(a_pass_names_a_foreign_fault),
         TEST(a_server_without_requests_is_told_what_is_missing),
         TEST(few_answers_prove_no_linearizability),
