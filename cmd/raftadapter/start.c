@@ -11,6 +11,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "process/family.h"
+#include "spec/command.h"
 #include "spec/program.h"
 #include "traced.h"
 
@@ -188,7 +189,9 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
 {
     const char *folder =
         spec->program_folder[0] != 0 ? spec->program_folder : adapter.common.folder;
-    const struct lines_options lines = {.command = spec->program,
+    const struct raft_command_line command =
+        raft_command_of(spec, raft_spec_find(spec, adapter.common.id));
+    const struct lines_options lines = {.command = command.line,
                                         .folder = folder,
                                         .time = adapter.time,
                                         .read_time = adapter_read_time,

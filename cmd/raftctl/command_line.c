@@ -264,6 +264,10 @@ static void join_targets(struct call *call)
 
 static void check_arguments(struct call *call, int argc, char **argv)
 {
+    if ((call->command->flags & COMMAND_PASSES_WORDS) != 0 && call->options.plain > 0) {
+        call->argc = call->options.plain;
+    }
+
     check_count(call);
     join_targets(call);
     if (call->command->check != NULL) {

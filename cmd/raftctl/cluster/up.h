@@ -30,10 +30,11 @@ struct up {
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */
     struct {
-        char flags[RAFT_SPEC_PROGRAM_BYTES]; /* after --, each with a blank before it */
-        bool is_same_server;                 /* as that of the stored cluster */
-        bool keeps_recipe;                   /* The stored one differs from the installed one. */
-        bool keeps_flags;                    /* The stored command has flags that are not given. */
+        char flags[RAFT_SPEC_PROGRAM_BYTES];    /* after --, each with a blank before it */
+        const struct raft_spec_file *installed; /* `file` before up_like_adopt() has replaced it */
+        bool is_same_server;                    /* as that of the stored cluster */
+        bool keeps_recipe;                      /* The stored one differs from the installed one. */
+        bool keeps_flags; /* The stored command has flags that are not given. */
     } like;
 };
 
@@ -47,6 +48,9 @@ bool up_program_differs(const struct up *up, const struct raft_spec *stored, cha
 
 /* For `up --like etcd -- --flag`: makes up->program of the recipe's command and these flags. */
 void up_like_add_flags(struct up *up, char *const *flags, size_t count);
+
+/* Returns whether two commands have the same executable and script, wherever these files are. */
+bool up_runs_same_server(const char *wanted, const char *stored);
 
 /* For --like: if the stored cluster runs the same server, makes its recipe and its command the
  * wanted ones. up_like_report() says what differs from the installed recipe. */

@@ -14,6 +14,7 @@
 
 #include "base/file.h"
 #include "cluster/remove.h"
+#include "cluster/up_commands.h"
 #include "cluster/up_links.h"
 #include "cluster/up_tuning.h"
 #include "common/disk_faults.h"
@@ -140,6 +141,11 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
     }
 
     enum raft_error error = raft_spec_make(&options, spec, message, message_bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    error = up_commands_find(up, spec, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
     }
@@ -364,6 +370,7 @@ bool up_differs(const struct up *up, const struct raft_spec *stored)
     char difference[MESSAGE_BYTES] = "";
     struct raft_spec tuned = *stored;
     return up_tuning_apply(up, &tuned) || up_links_apply(up, &tuned) ||
+           up_commands_apply(up, &tuned) ||
            find_difference(up, stored, difference, sizeof difference);
 }
 
@@ -685,7 +692,15 @@ void up_prepare_data(struct up *up)
         up_links_require(up, &spec);
     }
 
+    bool has_new_commands = up_commands_apply(up, &spec);
+    if (has_new_commands && !up->runs) { /* likewise */
+        up_commands_require(up, &former, &spec);
+    }
+
     refuse_difference(up, &spec);
+    if (has_new_commands && up->runs) {
+        up_commands_require(up, &former, &spec);
+    }
     if (is_retuned) {
         up_tuning_require(up, &former, &spec);
     }
@@ -702,7 +717,7 @@ void up_prepare_data(struct up *up)
     update_write(up, &spec);
 
     /* This is stored last, because the updates above compare the digest of the former file. */
-    if (is_retuned || has_new_links) {
+    if (is_retuned || has_new_links || has_new_commands) {
         store_tuning(up, &spec);
     }
     if (has_new_links) {
@@ -710,6 +725,7 @@ void up_prepare_data(struct up *up)
             call->paths.name, up->path);
     }
     up_tuning_report(up, &spec, is_retuned);
+    up_commands_report(up, &former, &spec);
 
     uint16_t port = (uint16_t)options_number(&call->options, "base-port", 0);
     if (!up->runs) { /* A running cluster may use another run directory: none is made for it. */

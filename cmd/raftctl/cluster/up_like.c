@@ -6,14 +6,9 @@
 #include <string.h>
 
 #include "cluster/cluster_file.h"
+#include "spec/command.h"
 #include "spec/program.h"
 #include "spec/summary.h"
-
-/* Returns where flags are inserted into a command. Those of a JVM must precede its main class. */
-static size_t find_flags_offset(const char *run)
-{
-    return raft_text_starts_with(run, "java ") ? strlen("java") : strlen(run);
-}
 
 void up_like_add_flags(struct up *up, char *const *flags, size_t count)
 {
@@ -21,7 +16,7 @@ void up_like_add_flags(struct up *up, char *const *flags, size_t count)
     char message[256] = "";
     const char *recipe = cluster_file_recipe(call, options_text(&call->options, "like", ""));
     const char *run = cluster_file_read(call, recipe, false)->spec.program;
-    size_t head = find_flags_offset(run);
+    size_t head = raft_command_flags_offset(run);
     (void)snprintf(up->program, sizeof up->program, "%.*s", (int)head, run);
 
     if (raft_spec_program_extend(flags, count, ".", up->program, message, sizeof message) !=
@@ -47,7 +42,7 @@ static void name_server(const char *command, char name[RAFT_SUMMARY_TEXT])
     raft_words_finish(&words);
 }
 
-static bool runs_same_server(const char *wanted, const char *stored)
+bool up_runs_same_server(const char *wanted, const char *stored)
 {
     char wanted_name[RAFT_SUMMARY_TEXT];
     char stored_name[RAFT_SUMMARY_TEXT];
@@ -70,7 +65,7 @@ static bool is_based_on(const char *stored, const char *run)
         return raft_spec_program_is_same(run, stored);
     }
 
-    size_t head = find_flags_offset(run);
+    size_t head = raft_command_flags_offset(run);
     size_t flags_bytes = strlen(stored) - strlen(run);
     return strncmp(stored, run, head) == 0 && stored[head] == ' ' &&
            strcmp(stored + head + flags_bytes, run + head) == 0;
@@ -80,7 +75,7 @@ static bool is_based_on(const char *stored, const char *run)
 static bool has_flags(const char *command, const char *flags)
 {
     size_t bytes = strlen(flags);
-    size_t head = find_flags_offset(command);
+    size_t head = raft_command_flags_offset(command);
     if (command[head] != 0) {
         return strncmp(command + head, flags, bytes) == 0 && command[head + bytes] == ' ';
     }
@@ -100,15 +95,17 @@ void up_like_adopt(struct up *up, const struct raft_spec *stored)
     const char *wanted = up->program[0] != 0 ? up->program : installed->program;
     bool has_same_steps = raft_spec_has_same_recipe(installed, stored);
     if (!has_same_steps && up->file->digest != stored->file &&
-        !runs_same_server(wanted, stored->program)) {
+        !up_runs_same_server(wanted, stored->program)) {
         return;
     }
 
     bool is_current = has_same_steps && (up->file->digest == stored->file ||
                                          is_based_on(stored->program, installed->program));
+    up->like.installed = up->file;
     up->like.is_same_server = true;
     up->like.keeps_recipe = !is_current;
-    up->like.keeps_flags = is_current && !raft_spec_program_is_same(wanted, stored->program);
+    up->like.keeps_flags =
+        is_current && up->program[0] == 0 && !raft_spec_program_is_same(wanted, stored->program);
 
     /* An older recipe's own flags are not known, so only the place of the user's is compared. */
     if (!is_current && up->like.flags[0] != 0 && has_flags(stored->program, up->like.flags)) {
@@ -137,8 +134,8 @@ void up_like_report(const struct up *up)
 
     if (up->like.keeps_flags) {
         call_warn(call,
-                  "cluster %s keeps the flags after -- that it was created with; to delete the "
-                  "data and start over, repeat this command with --fresh --force",
+                  "cluster %s keeps the flags after -- that it was last given; to remove them, "
+                  "stop it and end this command with a bare --",
                   call->paths.name);
     }
 }

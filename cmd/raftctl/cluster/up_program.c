@@ -50,6 +50,11 @@ static bool is_embedded_given(const struct options *options)
     return false;
 }
 
+static bool ends_with_dashes(const struct options *options)
+{
+    return options->has_dashes && options->plain == options->argc;
+}
+
 static void read_words(struct up *up, int words)
 {
     const struct call *call = up->call;
@@ -57,7 +62,8 @@ static void read_words(struct up *up, int words)
     char message[256] = "";
 
     /* In `up --like etcd -- --flag`, the words are added to the program of that recipe. */
-    if (words > 0 && given[0][0] == '-' && options_given(&call->options, "like")) {
+    bool has_flags = words > 0 ? given[0][0] == '-' : ends_with_dashes(&call->options);
+    if (has_flags && options_given(&call->options, "like")) {
         up_like_add_flags(up, given, (size_t)words);
     } else if (raft_spec_program_make(given, (size_t)words, ".", up->program, message,
                                       sizeof message) != RAFT_OK) {

@@ -45,6 +45,7 @@ enum command_flags {
     COMMAND_OWN_NODES = 256,   /* needs raftctl's own nodes: a program of the user cannot do it */
     COMMAND_ASKS_LEADER = 512, /* also for a connected cluster whose leader takes requests */
     COMMAND_CLIENTS = 4096,    /* its targets may name the clients of `exec` */
+    COMMAND_PASSES_WORDS = 16384, /* words after its targets and `--` are for the nodes */
     COMMAND_TARGETS = 128 /* its arguments are targets; the command gets them as one: "n3,n4" */
 };
 

@@ -100,6 +100,15 @@ static void fill_spec(const struct up *up, struct raft_spec *spec)
         fatal(up->call, EXIT_USAGE,
               "there is no program to simulate; put it after --, or in the run field of a recipe");
     }
+    for (uint32_t i = 0; !raft_spec_has_servers(spec) && i < spec->nodes_count; i++) {
+        if (spec->nodes[i].program[0] != 0) {
+            fatal(
+                up->call, EXIT_USAGE,
+                "n%u has its own program, but sim runs the same one on all stdio nodes; use chaos",
+                spec->nodes[i].id);
+        }
+    }
+
     if (up_refuse_names(up, spec) != NULL) {
         fatal(up->call, EXIT_USAGE, "%s", up_refuse_names(up, spec));
     }

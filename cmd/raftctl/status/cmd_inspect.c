@@ -9,6 +9,7 @@
 #include "common/command.h"
 #include "common/print.h"
 #include "control/control.h"
+#include "notes/program.h"
 #include "view/fields.h"
 
 static int run_inspect(struct call *call);
@@ -19,7 +20,8 @@ const struct command command_inspect = {
     .summary = "show all fields of a node",
     .usage = "NODE",
     .details = "Prints everything that is known about a node, including its most recent errors.\n"
-               "The counters include:\n"
+               "For your program or a server, `program` is the file that the node runs, and\n"
+               "`arguments` are those that only this node has. The counters include:\n"
                "  dropped              Messages that were lost.\n"
                "  shaped               Messages that a link fault affected.\n"
                "  self.accepts_failed  Clients that had to wait for a file descriptor.",
@@ -124,6 +126,14 @@ static void print_lines(const struct raft_json *json, bool colour)
     table_print(&table, stdout, colour);
 }
 
+static void add_command(const struct call *call, const struct raft_view_node *node,
+                        struct raft_json *json)
+{
+    const struct raft_note_command note = raft_note_command_read(call->shm, node->slot);
+    raft_json_add_string(json, "program", note.program[0] != 0 ? note.program : NULL);
+    raft_json_add_string(json, "arguments", note.arguments[0] != 0 ? note.arguments : NULL);
+}
+
 static int run_inspect(struct call *call)
 {
     raft_id id = 0;
@@ -135,6 +145,7 @@ static int run_inspect(struct call *call)
     raft_json_add_string(json, "schema", "raftctl.inspect/1");
     raft_json_add_string(json, "cluster", call->view->name);
     raft_fields_add(json, call->view, node, true); /* the extra ones */
+    add_command(call, node, json);
 
     struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
     if (self != NULL) {

@@ -9,6 +9,11 @@ static const struct raft_note_key clock_keys[] = {
     {RAFT_NOTE_KEY(raft_note_clock, real_timer, "real_timer"), .is_optional = true},
     {.name = NULL}};
 
+static const struct raft_note_key command_keys[] = {
+    {RAFT_NOTE_KEY(raft_note_command, program, "program")},
+    {RAFT_NOTE_KEY(raft_note_command, arguments, "arguments")},
+    {.name = NULL}};
+
 static const struct raft_note_key campaign_keys[] = {{"term", .type = RAFT_NOTE_64},
                                                      {.name = NULL}};
 
@@ -55,6 +60,19 @@ struct raft_note_clock raft_note_clock_read(const struct raft_shm *shm, uint32_t
 {
     struct raft_note_clock note = {.is_off = false};
     (void)raft_note_load_keys(shm, RAFT_SHM_NOTE_CLOCK, slot, clock_keys, &note);
+    return note;
+}
+
+void raft_note_command_write(const struct raft_shm *shm, uint32_t slot,
+                             const struct raft_note_command *note)
+{
+    write_note(shm, RAFT_SHM_NOTE_COMMAND, slot, command_keys, note);
+}
+
+struct raft_note_command raft_note_command_read(const struct raft_shm *shm, uint32_t slot)
+{
+    struct raft_note_command note = {.program = ""};
+    (void)raft_note_load_keys(shm, RAFT_SHM_NOTE_COMMAND, slot, command_keys, &note);
     return note;
 }
 

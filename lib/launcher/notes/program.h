@@ -6,6 +6,8 @@
 #ifndef RAFT_NOTES_PROGRAM_H
 #define RAFT_NOTES_PROGRAM_H
 
+#include <limits.h>
+
 #include "live/coverage.h"
 #include "shm/shm.h"
 
@@ -17,6 +19,15 @@ struct raft_note_clock {
 void raft_note_clock_write(const struct raft_shm *shm, uint32_t slot,
                            const struct raft_note_clock *note);
 struct raft_note_clock raft_note_clock_read(const struct raft_shm *shm, uint32_t slot);
+
+/* What the present or last process of a node was started with. */
+struct raft_note_command {
+    char program[PATH_MAX]; /* without symbolic links; "" = unknown */
+    char arguments[1024];   /* the node's own */
+};
+void raft_note_command_write(const struct raft_shm *shm, uint32_t slot,
+                             const struct raft_note_command *note);
+struct raft_note_command raft_note_command_read(const struct raft_shm *shm, uint32_t slot);
 
 /* The last term in which a stdio node has asked for votes. */
 void raft_note_campaign_write(const struct raft_shm *shm, uint32_t slot, raft_term term);

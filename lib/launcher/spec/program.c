@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,14 +21,13 @@
 
 #define NO_SHELL "this command line is not run by a shell (to use ~, $, > or |, write sh -c '...')"
 
-/* Makes the absolute path of a name relative to base_dir; returns whether it is a regular file.
- * Only base_dir and leading ./ and ../ are resolved. Symbolic links in the rest stay: the link of
- * a virtualenv selects its packages, and other links may change before the next start. */
-bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_MAX])
+/* Makes the absolute path of a name relative to base_dir. Only base_dir and leading ./ and ../ are
+ * resolved. Symbolic links in the rest stay: the link of a virtualenv selects its packages, and
+ * other links may change before the next start. */
+static bool make_absolute(const char *base_dir, const char *name, char path[PATH_MAX])
 {
     char dots_path[PATH_MAX];
     char directory[PATH_MAX] = "";
-    struct stat status;
     int dots = 0; /* the bytes of ./ and ../ at its beginning */
     while (strncmp(name + dots, "./", 2) == 0 || strncmp(name + dots, "../", 3) == 0) {
         dots += (int)strcspn(name + dots, "/") + 1;
@@ -40,25 +40,36 @@ bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_
 
     bool has_slash = name[0] == '/' || strcmp(directory, "/") == 0;
     return snprintf(path, PATH_MAX, "%s%s%s", directory, has_slash ? "" : "/", name + dots) <
-               PATH_MAX &&
-           stat(path, &status) == 0 && S_ISREG(status.st_mode);
+           PATH_MAX;
 }
 
-bool raft_spec_program_is_installed(const char *name)
+bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_MAX])
 {
-    const char *folders = getenv("PATH");
-    char path[PATH_MAX];
     struct stat status;
+    return make_absolute(base_dir, name, path) && stat(path, &status) == 0 &&
+           S_ISREG(status.st_mode);
+}
 
-    for (const char *at = folders; at != NULL && *at != 0;) {
+/* A relative or empty entry of PATH begins in base_dir. */
+static bool find_in_path(const char *base_dir, const char *name, char path[PATH_MAX])
+{
+    for (const char *at = getenv("PATH"); at != NULL && *at != 0;) {
+        char candidate[PATH_MAX];
         size_t bytes = strcspn(at, ":");
-        (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
-        if (access(path, X_OK) == 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode)) {
+        raft_text_format(candidate, sizeof candidate, "%.*s%s%s", (int)bytes, at,
+                         bytes > 0 ? "/" : "", name);
+        if (raft_spec_find_file(base_dir, candidate, path) && access(path, X_OK) == 0) {
             return true;
         }
         at += bytes + (at[bytes] == ':' ? 1 : 0);
     }
     return false;
+}
+
+bool raft_spec_program_is_installed(const char *name)
+{
+    char path[PATH_MAX];
+    return find_in_path(".", name, path);
 }
 
 bool raft_spec_program_append(char *line, size_t room, const char *word)
@@ -136,19 +147,12 @@ static const char *advise_on_missing(const char *word)
     return strchr(word, ' ') != NULL ? "; do not quote a program together with its arguments" : "";
 }
 
-/* Looks further for the first word, which must be a program. */
-static enum raft_error find_program(const char *word, struct found_word *found, char *message,
-                                    size_t message_bytes)
+/* Looks further for a program that PATH does not have. */
+static enum raft_error find_outside_path(const char *word, struct found_word *found, char *message,
+                                         size_t message_bytes)
 {
-    /* As in a shell, only a name without a slash is looked up. */
-    bool is_bare = strchr(word, '/') == NULL;
-    if (is_bare && raft_spec_program_is_installed(word)) {
-        found->is_installed = true;
-        return RAFT_OK;
-    }
-
     /* Debian has some servers in a folder that only the PATH of root lists. */
-    if (is_bare && !found->is_file) {
+    if (strchr(word, '/') == NULL && !found->is_file) {
         found->is_file = raft_spec_find_file("/usr/sbin", word, found->path);
     }
 
@@ -165,6 +169,34 @@ static enum raft_error find_program(const char *word, struct found_word *found, 
                               word, advice);
     }
     return RAFT_OK;
+}
+
+/* Only the nodes can look up a program whose name has a placeholder, such as ./etcd{id}. */
+static bool defer_program(const char *word, const char *base_dir, struct found_word *found)
+{
+    if (found->is_file || raft_recipe_find_node_word(word) == NULL) {
+        return false;
+    }
+
+    found->is_file = strchr(word, '/') != NULL && !raft_recipe_begins_with_word(word) &&
+                     make_absolute(base_dir, word, found->path);
+    return true;
+}
+
+enum raft_error raft_spec_program_locate(const char *name, const char *base_dir,
+                                         char path[PATH_MAX], char *message, size_t message_bytes)
+{
+    if (strchr(name, '/') == NULL && find_in_path(base_dir, name, path)) {
+        return RAFT_OK;
+    }
+
+    struct found_word found = {.is_installed = false};
+    found.is_file = raft_spec_find_file(base_dir, name, found.path);
+    enum raft_error error = find_outside_path(name, &found, message, message_bytes);
+    if (error == RAFT_OK) {
+        memcpy(path, found.path, sizeof found.path);
+    }
+    return error;
 }
 
 static bool has_wrong_character(const char *word, const struct found_word *found)
@@ -184,8 +216,13 @@ enum raft_error raft_spec_program_extend(char *const *words, size_t count, const
     for (size_t i = 0; i < count; i++) {
         struct found_word found = {.is_installed = false};
         found.is_file = raft_spec_find_file(base_dir, words[i], found.path);
-        if (line[0] == 0) {
-            enum raft_error error = find_program(words[i], &found, message, message_bytes);
+
+        /* As in a shell, only a name without a slash is looked up. */
+        bool is_program = line[0] == 0;
+        found.is_installed =
+            is_program && strchr(words[i], '/') == NULL && raft_spec_program_is_installed(words[i]);
+        if (is_program && !found.is_installed && !defer_program(words[i], base_dir, &found)) {
+            enum raft_error error = find_outside_path(words[i], &found, message, message_bytes);
             if (error != RAFT_OK) {
                 return error;
             }
@@ -217,27 +254,49 @@ static bool is_same_word(const char *word, const char *stored)
     return strcmp(word, stored) == 0 || (realpath(word, path) != NULL && strcmp(path, stored) == 0);
 }
 
-bool raft_spec_program_is_same(const char *line, const char *stored)
+static size_t count_all(const struct raft_words *words)
 {
-    if (strcmp(line, stored) == 0) {
-        return true;
-    }
+    return words->count;
+}
 
+static size_t count_start(const struct raft_words *words)
+{
+    size_t count = 1;
+    while (count < words->count && words->words[count][0] != '-' &&
+           strchr(words->words[count], '{') == NULL) {
+        count++;
+    }
+    return MIN(count, words->count);
+}
+
+static bool has_same_words(const char *line, const char *stored,
+                           size_t (*count)(const struct raft_words *words))
+{
     const struct raft_words_rules rules = {0};
     struct raft_words words = {0};
     struct raft_words stored_words = {0};
     char message[256];
     bool is_same = raft_words_split(line, &rules, &words, message, sizeof message) &&
                    raft_words_split(stored, &rules, &stored_words, message, sizeof message) &&
-                   words.count == stored_words.count;
+                   count(&words) == count(&stored_words);
 
-    for (size_t i = 0; is_same && i < words.count; i++) {
+    for (size_t i = 0; is_same && i < count(&words); i++) {
         is_same = is_same_word(words.words[i], stored_words.words[i]);
     }
 
     raft_words_finish(&words);
     raft_words_finish(&stored_words);
     return is_same;
+}
+
+bool raft_spec_program_is_same(const char *line, const char *stored)
+{
+    return strcmp(line, stored) == 0 || has_same_words(line, stored, count_all);
+}
+
+bool raft_spec_program_has_same_start(const char *line, const char *stored)
+{
+    return has_same_words(line, stored, count_start);
 }
 
 /* Replaces a word that names one of the recipe's files by {folder}/NAME. When a node starts, the

@@ -16,12 +16,18 @@ bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_
 /* Does PATH have this program? */
 bool raft_spec_program_is_installed(const char *name);
 
+/* Writes the absolute path of a program, which is looked up as raft_spec_program_make() does it. */
+enum raft_error raft_spec_program_locate(const char *name, const char *base_dir,
+                                         char path[PATH_MAX], char *message,
+                                         size_t message_bytes) RAFT_MUST_USE;
+
 /* Appends a word to a line, quoted for base/words.h if necessary. False: there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
 
 /* Joins the words into a line. A word that names a file relative to base_dir gets its absolute
  * path, because each node runs in another folder. A program without a slash is looked up in PATH
- * (then it stays as it is), then in base_dir, then in /usr/sbin.
+ * (then it stays as it is), then in base_dir, then in /usr/sbin. A program with a placeholder such
+ * as {id} is not looked up, because each node has another one.
  * RAFT_NOT_FOUND: there is no such program. RAFT_PERMISSION: it is not executable.
  * RAFT_INVALID: a word has a character that is not allowed. RAFT_TOO_LARGE: the line is too long.
  */
@@ -43,6 +49,10 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
 
 /* Compares a line with a stored one, in which an older version may have resolved symbolic links. */
 bool raft_spec_program_is_same(const char *line, const char *stored);
+
+/* The same for the words before the first option or placeholder, such as a program and its script.
+ */
+bool raft_spec_program_has_same_start(const char *line, const char *stored);
 
 /* Finds the only .proto file in the program's working folder, or beside a file of its command line.
  * False: there is none, or there are several. */

@@ -13,6 +13,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "spec/recipe_placeholders.h"
 #include "spec/spec_reading.h"
 
 /* Parts of table rows. `wanted` is the description in an error message. */
@@ -460,6 +461,41 @@ static void take_member_step(struct raft_fields *fields, const struct raft_tree 
               step == RAFT_RECIPE_LOOKUP ? "value" : "ok");
 }
 
+enum { IN_BACKUP = 1, IN_RESTORE = 2 };
+
+static const struct raft_fields_row tool_rows[] = {
+    {"command", TEXT((raft_recipe_tool, step.target)), .needed = IN_BACKUP | IN_RESTORE,
+     .wanted = "a command of 1 to 1023 bytes" QUOTES,
+     .about = "A command that writes or reads {file}, and exits with 0 if it has succeeded."},
+    {"offline", RAFT_FIELD_BOOL, IN_RESTORE, RAFT_FIELD_MEMBER(raft_recipe_tool, is_offline),
+     .about = "Set to true if the command creates the data of one node in an empty directory."},
+};
+
+/* Reads backup or restore. */
+static void take_tool(struct raft_fields *fields, const struct raft_tree *map)
+{
+    struct raft_recipe *recipe = fields->into;
+    bool is_backup = strcmp(map->key, "backup") == 0;
+    struct raft_recipe_tool *tool = is_backup ? &recipe->backup : &recipe->restore;
+
+    struct raft_fields inner = *fields;
+    inner.into = tool;
+    inner.form = is_backup ? IN_BACKUP : IN_RESTORE;
+    fields->failed = !raft_fields_read(&inner, map, (struct raft_fields_rows)ROWS(tool_rows));
+    if (fields->failed) {
+        return;
+    }
+
+    const struct raft_tree *command = raft_tree_find(map, "command");
+    tool->step.source = RAFT_RECIPE_COMMAND;
+    tool->step.line = map->line;
+    check_command(fields, command);
+    raft_recipe_check_value(fields, command, RAFT_RECIPE_IN_NODE);
+    if (!raft_recipe_placeholder_is_in(command->text, RAFT_WORD_FILE)) {
+        raft_fields_complain(fields, command, "the command does not name the backup; add {file}");
+    }
+}
+
 /* Reads `keep` of the newest step of `setup`. A name becomes the name of a file. */
 static void take_kept(struct raft_fields *fields, const struct raft_tree *map)
 {
@@ -650,6 +686,10 @@ static const struct raft_fields_shape list_shape = ONE_STEP("list", IN_LIST);
 static const struct raft_fields_shape snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
 static const struct raft_fields_shape transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
 static const struct raft_fields_shape member_shape = ONE_STEP("member", IN_MEMBER);
+static const struct raft_fields_shape backup_shape = {RAFT_TYPE_MAP, 0, "backup", ROWS(tool_rows),
+                                                      .form = IN_BACKUP};
+static const struct raft_fields_shape restore_shape = {RAFT_TYPE_MAP, 0, "restore", ROWS(tool_rows),
+                                                       .form = IN_RESTORE};
 static const struct raft_fields_shape tls_shape = {RAFT_TYPE_MAP, 0, "tls", ROWS(tls_rows),
                                                    .form = IN_FILE};
 static const struct raft_fields_shape ports_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
@@ -724,6 +764,12 @@ static const struct raft_fields_row rows[] = {
      .about = "Treat everything that the servers write before up returns as synced."},
     {"env", .take = take_env, .shape = &pairs_shape,
      .about = "Environment variables for the server."},
+    {"fixed", TEXT((raft_recipe, fixed)), .wanted = "flags, such as '--name --data-dir'",
+     .about = "The server's flags that no command may change, separated by spaces."},
+    {"backup", .take = take_tool, .shape = &backup_shape,
+     .about = "The step that saves a node's data in {file}."},
+    {"restore", .take = take_tool, .shape = &restore_shape,
+     .about = "The step that replaces the data with that in {file}."},
     {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_",
      .about = "Environment variables with these prefixes are not passed to the server."},
     {"headers", .take = take_headers, .shape = &pairs_shape,

@@ -153,6 +153,12 @@ struct raft_recipe_pairs {
     } list[RAFT_RECIPE_PAIRS_MAX];
 };
 
+/* The step `backup` or `restore`. It is always a command, which raftctl runs itself. */
+struct raft_recipe_tool {
+    struct raft_recipe_step step;
+    bool is_offline; /* restore: it makes the data of one node, not through a running server */
+};
+
 enum raft_recipe_wire { RAFT_RECIPE_AUTO, RAFT_RECIPE_BYTES, RAFT_RECIPE_ETCD };
 
 /* It is large, and owns no memory. */
@@ -189,6 +195,8 @@ struct raft_recipe {
     bool sync_at_up;
     uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
+    char fixed[RAFT_RECIPE_TEXT_BYTES]; /* flags that must not change, with blanks */
+    struct raft_recipe_tool backup, restore;
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
     struct raft_recipe_step put, get, cas, list;
@@ -301,6 +309,7 @@ struct raft_recipe_words {
     const struct raft_spec_node *to;   /* the new leader, or the member; NULL = `node` */
     const char *to_self; /* its `self`; "" = unknown, NULL = the step is only checked */
     struct raft_span key, value, old; /* of a client; old is what cas expects */
+    const char *file;                 /* of `backup` and `restore`; NULL = {file} is text */
     uint64_t request_number;          /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */
     char (*kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; NULL = they are files */
@@ -317,8 +326,7 @@ bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct ra
                                 char *message, size_t message_bytes);
 
 /* Returns the variables of `env` that the user has not overridden, as bits. */
-uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
-                                      const struct raft_spec *spec);
+uint32_t raft_recipe_select_variables(const struct raft_recipe_words *words);
 /* Adds these variables to the environment of this process. */
 void raft_recipe_set_variables(const struct raft_recipe_words *words);
 /* Returns whether a server does not get this NAME=VALUE of the user's environment. */

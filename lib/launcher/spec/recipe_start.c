@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "spec/command.h"
 #include "spec/paths.h"
 #include "spec/program.h"
 #include "spec/reserve.h"
@@ -40,7 +41,7 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
 static bool uses_shared_folder(const struct raft_recipe_words *words)
 {
     return words->recipe->kept_count > 0 ||
-           strstr(words->spec->program, "{shared_folder}") != NULL ||
+           strstr(raft_command_of(words->spec, words->node).line, "{shared_folder}") != NULL ||
            strstr(words->spec->recipe, "{shared_folder}") != NULL;
 }
 

@@ -56,9 +56,14 @@ bool raft_recipe_is_timing_overridden(const struct raft_spec *spec)
 {
     char why[256];
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_overridden =
-        raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK &&
-        (find_timed(&recipe->env) & ~raft_recipe_select_variables(recipe, spec)) != 0;
+    bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+
+    bool is_overridden = false;
+    for (uint32_t i = 0; is_read && i < spec->nodes_count; i++) {
+        const struct raft_recipe_words words = {recipe, spec, .node = &spec->nodes[i]};
+        is_overridden |= (find_timed(&recipe->env) & ~raft_recipe_select_variables(&words)) != 0;
+    }
+
     free(recipe);
     return is_overridden;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "spec/command.h"
 #include "spec/recipe_placeholders.h"
 
 /* etcd takes each flag also from the environment, which may be that of the user's own etcd. These
@@ -81,16 +82,16 @@ static bool is_shadowed_in_etcd(const char *command, const char *name)
     return has_flag(command, flag) || has_flag(command, "-config-file");
 }
 
-static bool is_overridden(const struct raft_recipe *recipe, const struct raft_spec *spec,
-                          const char *name)
+static bool is_overridden(const struct raft_recipe *recipe, const char *command, const char *name)
 {
     bool is_inherited = getenv(name) != NULL && !raft_recipe_drops_variable(recipe, name);
-    return is_inherited || is_shadowed_in_etcd(spec->program, name);
+    return is_inherited || is_shadowed_in_etcd(command, name);
 }
 
-uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
-                                      const struct raft_spec *spec)
+uint32_t raft_recipe_select_variables(const struct raft_recipe_words *words)
 {
+    const struct raft_recipe *recipe = words->recipe;
+    const struct raft_command_line command = raft_command_of(words->spec, words->node);
     const struct raft_recipe_pairs *env = &recipe->env;
     uint32_t selected = 0;
     uint32_t heartbeats = 0;
@@ -101,7 +102,7 @@ uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
             heartbeats |= 1U << i;
         }
 
-        if (!is_overridden(recipe, spec, env->list[i].name)) {
+        if (!is_overridden(recipe, command.line, env->list[i].name)) {
             selected |= 1U << i;
         } else if (raft_recipe_placeholder_is_in(env->list[i].text, RAFT_WORD_ELECTION_TIMEOUT)) {
             has_own_timeout = true;
@@ -115,7 +116,7 @@ uint32_t raft_recipe_select_variables(const struct raft_recipe *recipe,
 void raft_recipe_set_variables(const struct raft_recipe_words *words)
 {
     const struct raft_recipe_pairs *env = &words->recipe->env;
-    uint32_t selected = raft_recipe_select_variables(words->recipe, words->spec);
+    uint32_t selected = raft_recipe_select_variables(words);
     for (uint32_t i = 0; i < env->count; i++) {
         if ((selected >> i & 1) != 0) {
             char *value = raft_recipe_text(words, env->list[i].text);

@@ -19,6 +19,7 @@
 #include "base/units.h"
 #include "base/words.h"
 #include "serializer/base64.h"
+#include "spec/command.h"
 #include "spec/recipe_bytes.h"
 #include "spec/recipe_nats.h"
 #include "spec/recipe_placeholders.h"
@@ -348,6 +349,8 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         }
         write_request_word(out, words, found->word);
         return true;
+    case RAFT_WORD_OF_TOOL:
+        return words->file != NULL && fputs(words->file, out) >= 0;
     case RAFT_WORD_OF_BYTES:
         return expansion->is_send && raft_recipe_write_hex(out, at);
     case RAFT_WORD_OF_SUCCESSOR:
@@ -466,7 +469,8 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
 {
     *command = (struct raft_words){.count = 0};
     struct expansion expansion = {.words = words};
-    if (!expand_command(&expansion, words->spec->program, command, message, message_bytes)) {
+    const struct raft_command_line own = raft_command_of(words->spec, words->node);
+    if (!expand_command(&expansion, own.line, command, message, message_bytes)) {
         return false;
     }
 

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "spec/command.h"
 #include "spec/paths.h"
 #include "spec/recipe.h"
 #include "spec/timing.h"
@@ -188,7 +189,11 @@ static const char *find_node_problem(const struct raft_spec *spec,
         return "http_port: must differ from the ports for Raft messages";
     }
 
-    const char *problem = find_http_problem(spec, node);
+    const char *problem = raft_command_find_problem(spec, node);
+    if (problem == NULL) {
+        problem = find_http_problem(spec, node);
+    }
+
     for (const struct raft_spec_node *other = spec->nodes; problem == NULL && other < node;
          other++) {
         problem = find_clash(spec->transport, node, other);

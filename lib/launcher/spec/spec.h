@@ -38,6 +38,7 @@ enum raft_spec_member {
 };
 
 enum { RAFT_SPEC_NODE_NAME_MAX = 15, RAFT_SPEC_SERVER_PORTS = 6, RAFT_SPEC_RECIPE_BYTES = 16384 };
+enum { RAFT_SPEC_OWN_BYTES = 512 };
 
 /* Where the server of a recipe listens (recipe.h). */
 struct raft_spec_server {
@@ -53,6 +54,8 @@ struct raft_spec_node {
     struct raft_endpoint http;              /* port 0 = no HTTP */
     char name[RAFT_SPEC_NODE_NAME_MAX + 1]; /* can be used instead of n1; "" = none */
     struct raft_spec_server server;
+    char program[RAFT_SPEC_OWN_BYTES];   /* its own, as a path (command.h); "" = none */
+    char arguments[RAFT_SPEC_OWN_BYTES]; /* its own, as a line for base/words.h; "" = none */
 };
 
 enum { RAFT_HTTP_TOKEN_MAX = 64, RAFT_SPEC_PROGRAM_BYTES = 4096, RAFT_SPEC_FIELDS_BYTES = 512 };

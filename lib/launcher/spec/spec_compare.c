@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "comms/endpoint.h"
+#include "spec/command.h"
 #include "spec/program.h"
 #include "spec/spec_faults.h"
 #include "spec/spec_reading.h"
@@ -151,6 +152,14 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
         hash = hash_text(hash_text(hash, spec->project_links.folder), spec->project_links.names);
     }
 
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *node = &spec->nodes[i];
+        if (raft_command_is_own(node)) {
+            hash = hash_text(raft_hash_u64(hash, node->id), node->program);
+            hash = hash_text(hash, node->arguments);
+        }
+    }
+
     return hash != 0 ? hash : 1; /* 0 means that there is no file. */
 }
 
@@ -251,6 +260,12 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
         if (wanted->name[0] != 0 && strcmp(wanted->name, node->name) != 0) {
             snprintf(text, bytes, "n%u with %s%s, not the name %s", wanted->id,
                      node->name[0] != 0 ? "the name " : "no name", node->name, wanted->name);
+            continue;
+        }
+
+        if ((wanted->program[0] != 0 && strcmp(wanted->program, node->program) != 0) ||
+            (wanted->arguments[0] != 0 && strcmp(wanted->arguments, node->arguments) != 0)) {
+            snprintf(text, bytes, "n%u with a different command line", node->id);
             continue;
         }
 

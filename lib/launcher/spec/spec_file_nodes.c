@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "comms/endpoint.h"
+#include "spec/command.h"
 #include "spec/spec_reading.h"
 
 #define PORT_WANTED  "a port 1..65535"
@@ -129,6 +130,42 @@ static void defer_start(struct raft_fields *fields, const struct raft_tree *valu
     reading->starts[reading->node - reading->file->spec.nodes] = value;
 }
 
+/* Reads `program` or `arguments`, whose files are relative to the cluster file. */
+static void take_command(struct raft_fields *fields, const struct raft_tree *value)
+{
+    static const struct raft_words_rules rules = {.is_folded = true};
+    struct raft_spec_node *node = raft_spec_reading_of(fields)->node;
+    if (value->kind != RAFT_TREE_TEXT) {
+        raft_fields_expect(fields, value, "one string");
+        return;
+    }
+
+    char folder[PATH_MAX];
+    char why[512];
+    struct raft_words words = {.count = 0};
+    raft_spec_find_folder(fields->file, folder);
+
+    bool is_set;
+    if (strcmp(value->key, "program") == 0) {
+        is_set = raft_command_set_program(node, value->text, folder, why, sizeof why) == RAFT_OK;
+    } else {
+        is_set = raft_words_split(value->text, &rules, &words, why, sizeof why) &&
+                 raft_command_set_arguments(node, words.words, words.count, folder, why,
+                                            sizeof why) == RAFT_OK;
+    }
+
+    raft_words_finish(&words);
+    if (!is_set) {
+        raft_fields_complain(fields, value, "%s", why);
+    }
+}
+
+/* Replaces the default check, which refuses unprintable characters: a stored path may have them. */
+static bool has_text(const char *text)
+{
+    return text[0] != 0;
+}
+
 #define NODE(member) RAFT_FIELD_MEMBER(raft_spec_node, member)
 #define SERVER_PORT(i)                                                                             \
     0, 0, NODE(server.ports[i]), 1, UINT16_MAX, .wanted = PORT_WANTED, .names_max = true
@@ -195,6 +232,14 @@ static const struct raft_fields_row rows[] = {
     {"port6", RAFT_FIELD_NUMBER, IN_BOTH, SERVER_PORT(5), .about = "A server's {port6}."},
     {"http", .forms = IN_FILE, .take = take_http, .shape = &http_shape,
      .about = "The HTTP endpoint: a port, ADDRESS:PORT or none."},
+    {"program", .forms = IN_FILE, .take = take_command, .shape = &raft_spec_word_shape,
+     .about = "The executable that this node runs instead of the cluster's."},
+    {"program", RAFT_FIELD_TEXT, IN_STORE, 0, 0, NODE(program), .is_fine = has_text,
+     .wanted = "a path"},
+    {"arguments", .forms = IN_FILE, .take = take_command, .shape = &raft_spec_word_shape,
+     .about = "Further arguments for this node's server, as one string."},
+    {"arguments", RAFT_FIELD_TEXT, IN_STORE, 0, 0, NODE(arguments), .is_fine = has_text,
+     .wanted = "arguments"},
     {"start", .forms = IN_FILE, .take = defer_start, .shape = &raft_start_shape,
      .about = "The initial role, term and log of a built-in node."},
     /* The fields of a start state; they are read when all nodes are known. */

@@ -108,20 +108,43 @@ enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *m
     return RAFT_OK;
 }
 
-enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
-                                size_t message_bytes)
+static bool is_utf8(const char *text)
 {
-    /* Paths may have any bytes, but JSON holds only UTF-8. */
+    struct raft_input_fault fault;
+    return raft_input_decode(&(struct raft_span){text, strlen(text)}, &fault);
+}
+
+/* Paths may have any bytes, but JSON holds only UTF-8. Returns NULL if all texts can be stored. */
+static const char *find_unstorable(const struct raft_spec *spec)
+{
     const char *const texts[] = {spec->program, spec->program_folder, spec->project_links.folder,
                                  spec->project_links.names};
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        struct raft_input_fault fault;
-        if (!raft_input_decode(&(struct raft_span){texts[i], strlen(texts[i])}, &fault)) {
-            return raft_text_fail(message, message_bytes, RAFT_INVALID,
-                                  "cluster settings must be valid UTF-8; rename the file or "
-                                  "directory, or use a wrapper script: %s",
-                                  texts[i]);
+        if (!is_utf8(texts[i])) {
+            return texts[i];
         }
+    }
+
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (!is_utf8(spec->nodes[i].program)) {
+            return spec->nodes[i].program;
+        }
+        if (!is_utf8(spec->nodes[i].arguments)) {
+            return spec->nodes[i].arguments;
+        }
+    }
+    return NULL;
+}
+
+enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
+                                size_t message_bytes)
+{
+    const char *unstorable = find_unstorable(spec);
+    if (unstorable != NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                              "cluster settings must be valid UTF-8; rename the file or "
+                              "directory, or use a wrapper script: %s",
+                              unstorable);
     }
 
     struct raft_json *json = raft_fields_write(raft_spec_fields, IN_STORE, spec);

@@ -124,6 +124,8 @@ static void renew_nodes(struct raft_spec *spec)
         if (former.member == RAFT_SPEC_VOTER) {
             raft_spec_node_init(&spec->nodes[count], former.id, count);
             memcpy(spec->nodes[count].name, former.name, sizeof former.name);
+            memcpy(spec->nodes[count].program, former.program, sizeof former.program);
+            memcpy(spec->nodes[count].arguments, former.arguments, sizeof former.arguments);
             spec->founders[count++] = former.id;
             spec->next_id = former.id + 1;
         }
@@ -179,8 +181,18 @@ static enum raft_error set_quality(struct raft_spec *spec, enum raft_link_qualit
     return RAFT_OK;
 }
 
+/* A variant with another program runs it on all nodes. */
+static void drop_own_commands(struct raft_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        spec->nodes[i].program[0] = spec->nodes[i].arguments[0] = 0;
+    }
+}
+
 static enum raft_error settle_program(struct raft_spec *spec, char *message, size_t message_bytes)
 {
+    drop_own_commands(spec);
+
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     enum raft_error error = raft_recipe_read(spec, "the recipe", recipe, message, message_bytes);
     if (error == RAFT_OK) {
@@ -303,6 +315,7 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
 
 void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *server)
 {
+    drop_own_commands(spec);
     spec->program[0] = 0;
     spec->program_fields[0] = 0;
     spec->program_folder[0] = 0;

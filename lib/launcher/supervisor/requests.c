@@ -17,6 +17,7 @@
 #include "shm/clients.h"
 #include "shm/limits.h"
 #include "supervisor/children.h"
+#include "supervisor/commands.h"
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
@@ -295,6 +296,13 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_FALSE, "nothing was stopped: %s", why);
     }
 
+    if (request->restart || request->goal == RAFT_GOAL_UP) {
+        error = raft_commands_change(supervisor, request, json);
+    }
+    if (error != NULL) {
+        return error;
+    }
+
     request->seq = raft_supervisor_report_command(supervisor, json);
     for (uint32_t i = 0; i < request->count; i++) {
         begin_node(supervisor, request, raft_child_find(supervisor, request->ids[i]));
@@ -319,6 +327,7 @@ static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
     struct raft_json *answer = raft_control_ok(raft_shm_seq(supervisor->shm));
     raft_json_add_string(answer, "cluster", supervisor->spec.name);
     raft_json_add_integer(answer, "pid", getpid());
+    raft_json_add_bool(answer, "sets_commands", true);
     return answer;
 }
 

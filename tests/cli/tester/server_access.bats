@@ -97,9 +97,16 @@ END
   run -1 raftctl put a "$(printf %0600d 1)"
   assert_output --partial 'request is too large'
   run -0 raftctl up 1 -d --like etcd
-  assert_output --partial 'keeps the flags after -- that it was created with; to delete the data and start over, repeat this command with --fresh --force'
+  assert_output --partial 'keeps the flags'
   run -2 raftctl up 1 -d --like etcd -- --max-request-bytes 900
-  assert_output --partial 'has different arguments after --'
+  assert_output --partial 'which keeps the data'
+
+  raftctl down
+  run -2 raftctl up 1 -d --like etcd -- --data-dir other
+  raftctl up 1 -d --like etcd --
+  until_true raftctl put b "$(printf %0600d 1)"
+  assert_equal "$(raftctl get a)" 1
+  raftctl restart n1 -- --election-timeout 700 # etcd refuses a flag together with its variable.
 }
 
 @test "--like resumes a cluster with an older version of its recipe" {

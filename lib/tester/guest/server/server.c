@@ -139,7 +139,7 @@ static void make_environment(const struct raft_recipe_words *words, struct node_
 
     add_default(made, "PYTHONUNBUFFERED", "1"); /* Else its lines reach the probes late. */
 
-    uint32_t selected = raft_recipe_select_variables(words->recipe, words->spec);
+    uint32_t selected = raft_recipe_select_variables(words);
     for (uint32_t i = 0; i < env->count; i++) {
         if ((selected >> i & 1) != 0) {
             char *value = raft_recipe_text(words, env->list[i].text);

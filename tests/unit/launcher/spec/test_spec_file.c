@@ -137,9 +137,9 @@ static const struct {
     {"nodes: [{prot: 1}]", ":2: nodes[0].prot: unknown field; did you mean port?"},
     {"nodes: [{colour: 1}]",
      ":2: nodes[0].colour: unknown field; expected one of id, name, host, port, "
-     "port2, port3, port4, port5, port6, http, start"},
+     "port2, port3, port4, port5, port6, http, program, arguments, start"},
     {"nodes: [7]", ":2: nodes[0]: expected a map of id, name, host, port, port2, port3, port4, "
-                   "port5, port6, http, start, got 7"},
+                   "port5, port6, http, program, arguments, start, got 7"},
     {"nodes: []", ":2: nodes: expected 1 to 63 nodes, got 0"},
     {"nodes: 0", ":2: nodes: expected a number from 1 to 63 or a list of nodes, got 0"},
     {"nodes: 64", ":2: nodes: expected a number from 1 to 63 or a list of nodes, got 64"},
@@ -228,10 +228,10 @@ static const struct {
     {"sxxd: 3", ":2: sxxd: unknown field; did you mean seed?"},
     {"nodes: [{xy: 1}]",
      ":2: nodes[0].xy: unknown field; expected one of id, name, host, port, port2, "
-     "port3, port4, port5, port6, http, start"},
+     "port3, port4, port5, port6, http, program, arguments, start"},
     {"nodes: [{slot: 1}]",
      ":2: nodes[0].slot: unknown field; expected one of id, name, host, port, "
-     "port2, port3, port4, port5, port6, http, start"},
+     "port2, port3, port4, port5, port6, http, program, arguments, start"},
     {"nods: 3", ":2: nods: unknown field; did you mean nodes?"},
     {"anything: 3",
      ":2: anything: unknown field; expected one of name, nodes, app, timing, election_timeout_ms, "

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: MIT */
+/* Composes the command line of a node, finds its program, and guards the fixed flags. */
+#include "spec/command.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "base/text.h"
+#include "spec/program.h"
+
+enum { WHY_BYTES = 256 };
+
+size_t raft_command_flags_offset(const char *line)
+{
+    return raft_text_starts_with(line, "java ") ? strlen("java") : strlen(line);
+}
+
+/* A stored line has only the quotes of raft_spec_program_append(). */
+static size_t measure_first_word(const char *line)
+{
+    bool is_quoted = false;
+    size_t bytes = 0;
+    for (; line[bytes] != 0 && (is_quoted || line[bytes] != ' '); bytes++) {
+        if (line[bytes] == '\'') {
+            is_quoted = !is_quoted;
+        } else if (!is_quoted && line[bytes] == '\\' && line[bytes + 1] != 0) {
+            bytes++;
+        }
+    }
+    return bytes;
+}
+
+struct raft_command_line raft_command_of(const struct raft_spec *spec,
+                                         const struct raft_spec_node *node)
+{
+    struct raft_command_line command = {""};
+    const char *rest = spec->program;
+    if (node->program[0] != 0) {
+        bool fits = raft_spec_program_append(command.line, sizeof command.line, node->program);
+        ASSERT(fits);
+        rest += measure_first_word(rest);
+    }
+
+    const char *tail = MAX(rest, spec->program + raft_command_flags_offset(spec->program));
+    raft_text_append(command.line, sizeof command.line, "%.*s%s%s%s", (int)(tail - rest), rest,
+                     node->arguments[0] != 0 ? " " : "", node->arguments, tail);
+    return command;
+}
+
+enum raft_error raft_command_set_program(struct raft_spec_node *node, const char *name,
+                                         const char *base_dir, char *message, size_t message_bytes)
+{
+    char path[PATH_MAX];
+    enum raft_error error = raft_spec_program_locate(name, base_dir, path, message, message_bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    if (strlen(path) >= sizeof node->program) {
+        return raft_text_fail(message, message_bytes, RAFT_TOO_LARGE,
+                              "the path of a node's program can have at most %zu bytes",
+                              sizeof node->program - 1);
+    }
+
+    memcpy(node->program, path, strlen(path) + 1);
+    return RAFT_OK;
+}
+
+enum raft_error raft_command_set_arguments(struct raft_spec_node *node, char *const *words,
+                                           size_t count, const char *base_dir, char *message,
+                                           size_t message_bytes)
+{
+    /* The first word of a line would be looked up as a program, so a stand-in takes its place. */
+    char line[RAFT_SPEC_PROGRAM_BYTES] = "-";
+    enum raft_error error =
+        raft_spec_program_extend(words, count, base_dir, line, message, message_bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    const char *arguments = count > 0 ? line + strlen("- ") : "";
+    if (strlen(arguments) >= sizeof node->arguments) {
+        return raft_text_fail(message, message_bytes, RAFT_TOO_LARGE,
+                              "the arguments of a node can have at most %zu bytes; use a script",
+                              sizeof node->arguments - 1);
+    }
+
+    if (!raft_recipe_check_words(arguments, RAFT_RECIPE_IN_NODE, message, message_bytes)) {
+        return RAFT_INVALID;
+    }
+
+    memcpy(node->arguments, arguments, strlen(arguments) + 1);
+    return RAFT_OK;
+}
+
+/* Call raft_words_finish() in any case. */
+static bool split_command(const struct raft_spec *spec, const struct raft_spec_node *node,
+                          const char *folder, struct raft_words *command, char *why,
+                          size_t why_bytes)
+{
+    if (!raft_spec_has_recipe(spec)) {
+        return raft_words_split(raft_command_of(spec, node).line, &(struct raft_words_rules){0},
+                                command, why, why_bytes);
+    }
+
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    const struct raft_recipe_words words = {recipe, spec, node, .folder = folder};
+    bool is_split = raft_recipe_read(spec, "recipe", recipe, why, why_bytes) == RAFT_OK &&
+                    raft_recipe_command(&words, command, why, why_bytes);
+    free(recipe);
+    return is_split;
+}
+
+enum raft_error raft_command_find_program(const struct raft_spec *spec,
+                                          const struct raft_spec_node *node, const char *folder,
+                                          char path[PATH_MAX], char *message, size_t message_bytes)
+{
+    const char *working = spec->program_folder[0] != 0 ? spec->program_folder : folder;
+    struct raft_words command = {.count = 0};
+    char found[PATH_MAX];
+
+    enum raft_error error = RAFT_INVALID;
+    if (split_command(spec, node, folder, &command, message, message_bytes)) {
+        const char *name = command.count > 0 ? command.words[0] : "";
+        error = raft_spec_program_locate(name, working, found, message, message_bytes);
+    }
+    raft_words_finish(&command);
+
+    if (error == RAFT_OK && realpath(found, path) == NULL) {
+        return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND, "cannot use %s: %s", found,
+                              strerror(errno));
+    }
+    return error;
+}
+
+static bool lacks_port(const struct raft_spec *spec, const char *line)
+{
+    uint32_t ports = raft_recipe_count_ports(line);
+    return ports > MAX(1, MAX(raft_recipe_count_ports(spec->program),
+                              raft_recipe_count_ports(spec->recipe)));
+}
+
+const char *raft_command_find_problem(const struct raft_spec *spec,
+                                      const struct raft_spec_node *node)
+{
+    if (node->program[0] != 0 && !raft_spec_runs_program(spec)) {
+        return "program: only stdio nodes, embedded nodes and socket servers run a program";
+    }
+
+    if (node->arguments[0] == 0) {
+        return NULL;
+    }
+
+    if (!raft_spec_runs_program(spec) || !raft_spec_has_recipe(spec)) {
+        return "arguments: only socket servers and embedded nodes can have their own";
+    }
+
+    if (lacks_port(spec, node->arguments)) {
+        return "arguments: a node has only the ports that the cluster's command or recipe uses";
+    }
+    return NULL;
+}
+
+/* -- fixed flags --------------------------------------------------------------------------------*/
+
+/* Returns the last value of a flag: "" if it has none, and NULL if the command lacks the flag. As
+ * in Go's flag package, the number of dashes does not matter. */
+static const char *find_value(const struct raft_words *command, const char *flag)
+{
+    const char *name = flag + strspn(flag, "-");
+    const char *value = NULL;
+    for (size_t i = 1; i < command->count; i++) {
+        const char *word = command->words[i];
+        size_t dashes = strspn(word, "-");
+        if (dashes == 0 || !raft_text_starts_with(word + dashes, name)) {
+            continue;
+        }
+
+        const char *end = word + dashes + strlen(name);
+        if (*end == '=') {
+            value = end + 1;
+        } else if (*end == 0) {
+            bool has_value = i + 1 < command->count && command->words[i + 1][0] != '-';
+            value = has_value ? command->words[i + 1] : "";
+        }
+    }
+    return value;
+}
+
+static bool is_conflict(const char *value, const char *other)
+{
+    return value != NULL && other != NULL && strcmp(value, other) != 0;
+}
+
+static bool is_change(const char *value, const char *other)
+{
+    return (value == NULL) != (other == NULL) || is_conflict(value, other);
+}
+
+static struct raft_fixed_flag find_flag(const char *fixed, const char *line, const char *other,
+                                        bool (*differs)(const char *value, const char *other))
+{
+    static const struct raft_words_rules rules = {.is_folded = true};
+    struct raft_words flags;
+    struct raft_words words;
+    struct raft_words other_words;
+    char why[WHY_BYTES];
+
+    /* A line that cannot be split is refused when it is run. */
+    (void)raft_words_split(fixed, &rules, &flags, why, sizeof why);
+    (void)raft_words_split(line, &rules, &words, why, sizeof why);
+    (void)raft_words_split(other, &rules, &other_words, why, sizeof why);
+
+    struct raft_fixed_flag found = {""};
+    for (size_t i = 0; found.name[0] == 0 && i < flags.count; i++) {
+        const char *value = find_value(&words, flags.words[i]);
+        const char *other_value = find_value(&other_words, flags.words[i]);
+        if (differs(value, other_value)) {
+            raft_text_format(found.name, sizeof found.name, "%s", flags.words[i]);
+        }
+    }
+
+    raft_words_finish(&flags);
+    raft_words_finish(&words);
+    raft_words_finish(&other_words);
+    return found;
+}
+
+struct raft_fixed_flag raft_command_find_conflict(const char *fixed, const char *line,
+                                                  const char *other)
+{
+    return find_flag(fixed, line, other, is_conflict);
+}
+
+static void add_fixed_flags(const struct raft_spec *spec, char *flags, size_t bytes)
+{
+    char why[WHY_BYTES];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+        raft_text_append(flags, bytes, " %s", recipe->fixed);
+    }
+    free(recipe);
+}
+
+enum raft_error raft_command_check_change(const struct raft_spec *former,
+                                          const struct raft_spec *wanted, char *message,
+                                          size_t message_bytes)
+{
+    char fixed[2 * RAFT_RECIPE_TEXT_BYTES + 2] = "";
+    add_fixed_flags(former, fixed, sizeof fixed);
+    add_fixed_flags(wanted, fixed, sizeof fixed);
+
+    for (uint32_t i = 0; i < wanted->nodes_count; i++) {
+        const struct raft_spec_node *node = raft_spec_find(former, wanted->nodes[i].id);
+        if (node == NULL) {
+            continue;
+        }
+
+        const struct raft_command_line before = raft_command_of(former, node);
+        const struct raft_command_line after = raft_command_of(wanted, &wanted->nodes[i]);
+        struct raft_fixed_flag flag = find_flag(fixed, before.line, after.line, is_change);
+        if (flag.name[0] != 0) {
+            return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                                  "the recipe marks %s as fixed, because the data of n%u depends "
+                                  "on it; keep that argument as it is",
+                                  flag.name, node->id);
+        }
+    }
+    return RAFT_OK;
+}

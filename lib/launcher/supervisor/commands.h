@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * The command lines of nodes that run a user's program (spec/command.h). The supervisor looks
+ * their programs up itself, because the nodes inherit its PATH and not that of a client.
+ */
+#ifndef RAFT_SUPERVISOR_COMMANDS_H
+#define RAFT_SUPERVISOR_COMMANDS_H
+
+#include "supervisor/supervisor_state.h"
+
+/* For `start` and `restart`: stores the request's "program" and "arguments" for its nodes. Returns
+ * NULL, or an error if that is not allowed or a restarted node would find no program. Nothing has
+ * changed after an error. */
+struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
+                                       const struct raft_client_request *request,
+                                       const struct raft_json *json);
+
+/* Writes the event of a node that has got a process, and notes which file it runs. */
+void raft_commands_report_start(struct raft_supervisor *supervisor, const struct raft_child *child);
+
+#endif
