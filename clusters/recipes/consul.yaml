@@ -14,4 +14,7 @@ probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{value}', ok: '^true$'}
 get: {http: 'GET {port2}/v1/kv/{key}?raw&consistent', value: '(?s)\A(.*)', missing: '404'}
 reads: linearizable
+fixed: -node -node-id -data-dir -datacenter -bind -advertise -server-port -http-port -serf-lan-port
+backup: {command: 'consul snapshot save -stale -http-addr http://{host}:{port2} {file}'}
+restore: {command: 'consul snapshot restore -http-addr http://{host}:{port2} {file}'}
 sync_at_up: true

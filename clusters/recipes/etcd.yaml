@@ -12,6 +12,18 @@ probe: [{file: log, role: '(?:INFO: |"msg":")\w+ became (?:pre-)?(\w+) at', term
 put: {http: 'POST {port2}/v3/kv/put', body: '{"key":"{key64}","value":"{value64}"}', ok: .header.revision}
 get: {http: 'POST {port2}/v3/kv/range', body: '{"key":"{key64}"}', value: '"version":"\d+"(?:, ?"value":"([^"]*)|()(?:\}|, ?"lease"))', base64: true, missing: '^\{"header":\{[^}]*\}\}$'}
 reads: linearizable
+fixed: --name --data-dir --wal-dir --config-file --initial-cluster --initial-cluster-token --initial-advertise-peer-urls
+  --listen-peer-urls --advertise-client-urls --listen-client-urls
+backup: {command: 'env ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2} etcdctl snapshot save {file}'}
+# etcdutl exists since 3.5, and etcdctl has lost its restore in 3.6.
+restore:
+  offline: true
+  command: >-
+    sh -c 'export ETCDCTL_API=3; tool=etcdctl;
+    etcdctl version | grep -q "version: 3\.4\." || ! command -v etcdutl > /dev/null || tool=etcdutl;
+    $tool snapshot restore "$@" ${ETCD_DATA_DIR:+--data-dir "$ETCD_DATA_DIR"} ${ETCD_WAL_DIR:+--wal-dir "$ETCD_WAL_DIR"}'
+    sh {file} --name n{id} --data-dir n{id}.etcd --wal-dir= --initial-cluster {all}
+    --initial-advertise-peer-urls http://{host}:{port}
 cas:
   http: POST {port2}/v3/kv/txn
   body: '{"compare": [{"key": "{key64}", "target": "VALUE", "value": "{old64}"}],

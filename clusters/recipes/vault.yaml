@@ -45,4 +45,18 @@ probe:
 all_vote: true
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{"value": "{value}"}', ok: '204', refused: '307'}
 get: {http: 'GET {port2}/v1/kv/{key}', value: .data.value, missing: '^\{"errors":\[\]\}'}
+fixed: -config -dev
+# The token is read from its file, because every user can see a command line.
+backup:
+  command: >-
+    sh -c 'VAULT_ADDR=$0 VAULT_TOKEN=$(cat "$1") vault operator raft snapshot save "$2"'
+    http://{host}:{port2} {shared_folder}/token {file}
+# Vault responds before it restores. It has finished when a mark that the backup lacks is gone.
+restore:
+  command: >-
+    sh -c 'export VAULT_ADDR="$0" VAULT_TOKEN="$(cat "$1")"; mark=cubbyhole/restore-$$;
+    vault write $mark at=1 > /dev/null || exit;
+    vault operator raft snapshot restore "$2" || { vault delete $mark > /dev/null 2>&1; exit 1; };
+    until vault read $mark 2>&1 | grep -q "^No value found"; do sleep 0.2; done'
+    http://{host}:{port2} {shared_folder}/token {file}
 reads: stale

@@ -7,7 +7,8 @@
  *   1. raftnode recovers the source into restoring.new/ in the cluster's directory.
  *   2. The cluster stops, and restoring.new/ is renamed to restoring/. This commits the restore.
  *   3. The nodes' directories move to before-restore.N/, and the recovered one takes their place.
- * Step 3 can be repeated, and every command that uses the data completes it first.
+ * Step 3 can be repeated, and every command that uses the data completes it first. For a socket
+ * server, step 1 makes a directory for every node (server.h).
  */
 #ifndef RAFTCTL_CLUSTER_BACKUP_H
 #define RAFTCTL_CLUSTER_BACKUP_H
@@ -18,13 +19,21 @@
 #define RESTORE_STAGED    "restoring.new"
 #define RESTORE_COMMITTED "restoring"
 #define RESTORE_KEPT      "before-restore."
+#define RESTORE_SPEC                                                                               \
+    "cluster.json" /* for servers, also in those directories: whose data they have */
 
 extern const struct command command_backup, command_restore;
+
+struct backup_path {
+    char text[PATH_MAX];
+};
+
+struct backup_path backup_join(const char *directory, const char *name);
 
 /* -- the nodes' logs (logs.c) -- */
 
 /* Reads the description of the cluster, and opens it if it runs. Refuses kinds of nodes whose data
- * raftctl cannot read. An error is fatal. */
+ * raftctl cannot reach. An error is fatal. */
 void backup_open_cluster(struct call *call, struct raft_spec *spec);
 
 struct log_end {
@@ -96,7 +105,7 @@ void source_explain_missing_cluster(const struct call *call);
 /* -- the change of the directories (swap.c) -- */
 
 struct swap {
-    raft_id node;         /* gets the recovered log */
+    raft_id node;         /* gets the recovered log; 0 = the nodes are servers */
     char log[PATH_MAX];   /* where to recover it */
     char kept[PATH_MAX];  /* gets the present directories of the nodes */
     uint32_t kept_number; /* follows RESTORE_KEPT */
@@ -113,8 +122,11 @@ void swap_check_space(const struct call *call, const struct swap *swap,
 /* Deletes the staging directory, if there is one. */
 void swap_abandon(const struct call *call);
 
+/* Stores the description of the stopped cluster. An error is fatal. */
+void swap_write_spec(const struct call *call, const struct raft_spec *spec);
+
 /* Commits the restore of the stopped cluster, and moves the directories. An error is fatal. */
-void swap_commit(const struct call *call, const struct swap *swap);
+void swap_commit(const struct call *call);
 
 /* Completes a restore that was interrupted after its commit, if there is one, and says so. An error
  * is fatal. */

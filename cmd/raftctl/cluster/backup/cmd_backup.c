@@ -12,10 +12,16 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/backup/backup.h"
+#include "cluster/backup/server.h"
+#include "cluster/up.h"
 #include "common/arguments.h"
 
 static int run_backup(struct call *call);
+
+static const struct option_row backup_options[] = {
+    TIMEOUT_OPTION("time limit for a server's backup step (default: 5m)"),
+    {.kind = OPTION_END},
+};
 
 const struct command command_backup = {
     .name = "backup",
@@ -32,8 +38,10 @@ const struct command command_backup = {
                "If too many nodes have lost their data to guarantee that, `backup` still writes\n"
                "FILE, but says so and exits with 11.\n"
                "\n"
-               "It requires built-in or embedded nodes. For a deployed cluster, see\n"
-               "`raftctl help hosts`.",
+               "A socket server must be running, and its recipe needs a `backup` step. An\n"
+               "existing FILE is then always kept. Stdio nodes have no backup. For a deployed\n"
+               "cluster, see `raftctl help hosts`.",
+    .options = backup_options,
     .completes = "files",
     .flags = COMMAND_ANY_VERSION,
     .args_min = 1,
@@ -130,19 +138,19 @@ static bool is_stdout(const char *file)
     return strcmp(file, "-") == 0 || (is_pipe && raft_file_is_same(file, "/proc/self/fd/1"));
 }
 
-static void print_backup(const struct call *call, const struct log_end *source, bool is_complete)
+static void print_backup(const struct call *call, raft_id source, bool is_complete)
 {
     const char *file = call->argv[0];
     if (call->json) {
         char node[16];
-        snprintf(node, sizeof node, "n%u", source->node);
+        snprintf(node, sizeof node, "n%u", source);
         struct raft_json *json = new_object("raftctl.backup/1", call->paths.name);
         raft_json_add_string(json, "file", file);
         raft_json_add_string(json, "node", node);
         raft_json_add_bool(json, "complete", is_complete);
         print_object(json);
     } else if (!call->quiet && !is_stdout(file)) {
-        printf("backed up cluster %s from n%u to ", call->paths.name, source->node);
+        printf("backed up cluster %s from n%u to ", call->paths.name, source);
         raft_text_print(stdout, file);
         putchar('\n');
     }
@@ -164,6 +172,22 @@ static int write_backup(const struct call *call, raft_id node)
     return backup_run_raftnode(call, argv, strcmp(file, "-") == 0 ? STDOUT_FILENO : -1);
 }
 
+static int back_up_server(struct call *call, const struct raft_spec *spec)
+{
+    struct up up = {.call = call, .lock = -1};
+    up_lock_data(&up);
+
+    const char *file = is_stdout(call->argv[0]) ? "-" : call->argv[0];
+    const struct server_backup backup = server_backup_write(call, spec, file);
+    print_backup(call, backup.node, backup.is_complete);
+    if (!backup.is_complete) {
+        return complain(call, EXIT_INCONCLUSIVE,
+                        "the backup may lack acknowledged writes, because n%u is not known to lead",
+                        backup.node);
+    }
+    return EXIT_DONE;
+}
+
 static int run_backup(struct call *call)
 {
     static struct raft_spec spec; /* large */
@@ -173,6 +197,9 @@ static int run_backup(struct call *call)
 
     backup_open_cluster(call, &spec);
     swap_resume(call);
+    if (raft_spec_has_servers(&spec)) {
+        return back_up_server(call, &spec);
+    }
 
     struct survey survey = {.usable_voters = 0};
     survey_logs(call, &spec, &survey);
@@ -194,7 +221,7 @@ static int run_backup(struct call *call)
     }
 
     bool is_complete = has_all_writes(call, &survey);
-    print_backup(call, &survey.newest, is_complete);
+    print_backup(call, survey.newest.node, is_complete);
     if (!is_complete) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "the backup may lack acknowledged writes, because the data of %s is "

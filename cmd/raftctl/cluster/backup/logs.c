@@ -26,7 +26,7 @@ void backup_open_cluster(struct call *call, struct raft_spec *spec)
               call->paths.name);
     }
 
-    if (raft_spec_is_foreign(spec)) {
+    if (raft_spec_kind(spec) == RAFT_KIND_STDIO) {
         fatal(call, EXIT_USAGE,
               "cluster %s runs %s, which store their data in their own format; use their tools, or "
               "stop the cluster and copy the directory that raftctl path prints",

@@ -2,8 +2,9 @@
 /* Replaces the nodes' directories with a recovered log, in steps that survive a crash (backup.h).
  *
  * The staging directory contains that log, under the name of its node, and the file `kept` with the
- * number of the directory for the previous data. The log moves out last. So as long as it is there,
- * every node directory of the cluster is a previous one. */
+ * number of the directory for the previous data. For servers, it contains every node's directory.
+ * `kept` is deleted after the previous directories have left, and before the staged ones follow. So
+ * as long as it is there, every node directory of the cluster is a previous one. */
 #include "cluster/backup/backup.h"
 
 #include <errno.h>
@@ -19,13 +20,12 @@
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
 
-struct path {
-    char text[PATH_MAX];
-};
+/* While this file exists, the messages of etcd are not checked. It describes the present data. */
+#define UNCHECKED "unchecked"
 
-static struct path join(const char *directory, const char *name)
+struct backup_path backup_join(const char *directory, const char *name)
 {
-    struct path path;
+    struct backup_path path;
     raft_text_format(path.text, sizeof path.text, "%s/%s", directory, name);
     return path;
 }
@@ -90,7 +90,7 @@ static uint32_t find_next_number(const struct call *call)
 
 void swap_prepare(const struct call *call, raft_id node, struct swap *swap)
 {
-    const struct path staged = join(call->paths.data, RESTORE_STAGED);
+    const struct backup_path staged = backup_join(call->paths.data, RESTORE_STAGED);
     refuse_mount_points(call);
     swap_abandon(call);
 
@@ -103,7 +103,7 @@ void swap_prepare(const struct call *call, raft_id node, struct swap *swap)
     snprintf(number, sizeof number, "%u", swap->kept_number);
     const struct raft_span content = {number, strlen(number)};
     if (mkdir(staged.text, 0700) != 0 ||
-        !raft_file_replace(join(staged.text, "kept").text, content, RAFT_FILE_DURABLE)) {
+        !raft_file_replace(backup_join(staged.text, "kept").text, content, RAFT_FILE_DURABLE)) {
         fatal(call, exit_of_errno(errno), "cannot write in %s: %s", staged.text, strerror(errno));
     }
 }
@@ -125,8 +125,8 @@ void swap_check_space(const struct call *call, const struct swap *swap,
     struct statvfs disk;
 
     /* Some file systems report no size at all. */
-    if (stat(join(swap->log, "data.mdb").text, &log) != 0 || statvfs(swap->log, &disk) != 0 ||
-        disk.f_blocks == 0) {
+    if (stat(backup_join(swap->log, "data.mdb").text, &log) != 0 ||
+        statvfs(swap->log, &disk) != 0 || disk.f_blocks == 0) {
         return;
     }
 
@@ -156,7 +156,7 @@ void swap_check_space(const struct call *call, const struct swap *swap,
 
 void swap_abandon(const struct call *call)
 {
-    must(remove_directory(call, join(call->paths.data, RESTORE_STAGED).text));
+    must(remove_directory(call, backup_join(call->paths.data, RESTORE_STAGED).text));
 }
 
 static _Noreturn void fail_to_move(const struct call *call, const char *verb, const char *path)
@@ -176,7 +176,7 @@ static void mark_empty_nodes(const struct call *call, const char *recovered)
 
     /* This file only improves a message, so an error does not matter. */
     if (spec.nodes_count > 1) {
-        (void)raft_file_replace(join(call->paths.data, RAFT_SUPERVISOR_RECOVERED).text,
+        (void)raft_file_replace(backup_join(call->paths.data, RAFT_SUPERVISOR_RECOVERED).text,
                                 (struct raft_span){recovered, strlen(recovered)}, 0);
     }
 
@@ -189,31 +189,81 @@ static void mark_empty_nodes(const struct call *call, const char *recovered)
     }
 }
 
-static void move_previous_data(const struct call *call, const char *kept, const char *recovered)
+void swap_write_spec(const struct call *call, const struct raft_spec *spec)
+{
+    char path[PATH_MAX];
+    char message[PATH_MAX + 256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+    must_succeed(call, raft_spec_write(path, spec, message, sizeof message), message);
+}
+
+/* For servers: keeps the description of the previous data, and takes what describes the restored
+ * data from the staged one. The settings stay, because `up` may have changed them since. */
+static void renew_spec(const struct call *call, const char *kept, const char *staged)
+{
+    static struct raft_spec spec; /* large */
+    static struct raft_spec restored;
+    char message[PATH_MAX + 256];
+    must(call_spec(call, &spec));
+    must_succeed(call, raft_spec_read(staged, &restored, message, sizeof message), message);
+
+    const struct backup_path previous = backup_join(kept, RESTORE_SPEC);
+    if (access(previous.text, F_OK) != 0) {
+        must_succeed(call, raft_spec_write(previous.text, &spec, message, sizeof message), message);
+    }
+
+    spec.edited = restored.edited;
+    spec.members_index = 0;
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        const struct raft_spec_node *node = raft_spec_find(&restored, spec.nodes[i].id);
+        spec.nodes[i].member = node != NULL ? node->member : RAFT_SPEC_GONE;
+    }
+    swap_write_spec(call, &spec);
+}
+
+/* Moves the directories of the nodes, and the file that belongs to them. */
+static void move_data(const struct call *call, const char *from, const char *to)
+{
+    const struct backup_path unchecked = backup_join(from, UNCHECKED);
+    if (rename(unchecked.text, backup_join(to, UNCHECKED).text) != 0 && errno != ENOENT) {
+        fail_to_move(call, "move", unchecked.text);
+    }
+
+    DIR *directory = opendir(from);
+    if (directory == NULL) {
+        fail_to_move(call, "read", from);
+    }
+
+    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
+        if (rename(backup_join(from, name).text, backup_join(to, name).text) != 0) {
+            fail_to_move(call, "move", backup_join(from, name).text);
+        }
+    }
+
+    if (!sync_directory(to) || !sync_directory(from)) {
+        fail_to_move(call, "sync", to);
+    }
+}
+
+/* `recovered` names one of the staged directories. */
+static void move_previous_data(const struct call *call, const char *committed, const char *kept,
+                               const char *recovered)
 {
     const char *data = call->paths.data;
     if ((mkdir(kept, 0700) != 0 && errno != EEXIST) || !sync_directory(data)) {
         fail_to_move(call, "create", kept);
     }
 
-    DIR *directory = opendir(data);
-    if (directory == NULL) {
-        fail_to_move(call, "read", data);
+    const struct backup_path staged = backup_join(committed, RESTORE_SPEC);
+    if (access(staged.text, F_OK) == 0) {
+        renew_spec(call, kept, staged.text);
+    } else {
+        mark_empty_nodes(call, recovered);
     }
-
-    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
-        if (rename(join(data, name).text, join(kept, name).text) != 0) {
-            fail_to_move(call, "move", join(data, name).text);
-        }
-    }
-
-    mark_empty_nodes(call, recovered);
-    if (!sync_directory(kept) || !sync_directory(data)) {
-        fail_to_move(call, "sync", kept);
-    }
+    move_data(call, data, kept);
 }
 
-/* Returns false if the recovered log has already moved out. */
+/* Returns false if the staged directories have already moved out. */
 static bool find_recovered_log(const char *committed, char name[NAME_MAX + 1])
 {
     DIR *directory = opendir(committed);
@@ -224,37 +274,45 @@ static bool find_recovered_log(const char *committed, char name[NAME_MAX + 1])
     return name[0] != 0;
 }
 
+/* Moves the previous data aside, unless that is done, and writes where it is. */
+static void clear_place(const struct call *call, const char *committed, const char *recovered,
+                        char kept[PATH_MAX])
+{
+    const struct backup_path record = backup_join(committed, "kept");
+    if (access(record.text, F_OK) != 0 && errno == ENOENT) {
+        format_kept(call, find_next_number(call) - 1, kept);
+        return;
+    }
+
+    char text[16];
+    uint64_t number = 0;
+    if (raft_file_read(record.text, text, sizeof text) == 0 || !raft_text_number(text, &number)) {
+        fail_to_move(call, "read", record.text);
+    }
+
+    format_kept(call, number, kept);
+    move_previous_data(call, committed, kept, recovered);
+    if (unlink(record.text) != 0 || !sync_directory(committed)) {
+        fail_to_move(call, "delete", record.text);
+    }
+}
+
 /* Performs what is left of a committed restore. `kept` gets the directory of the previous data, or
  * "" if nothing was left to move. */
 static void complete(const struct call *call, char kept[PATH_MAX])
 {
-    const char *data = call->paths.data;
-    const struct path committed = join(data, RESTORE_COMMITTED);
+    const struct backup_path committed = backup_join(call->paths.data, RESTORE_COMMITTED);
     char name[NAME_MAX + 1];
     kept[0] = 0;
 
     if (find_recovered_log(committed.text, name)) {
-        const struct path record = join(committed.text, "kept");
-        char text[16];
-        uint64_t number = 0;
-        if (raft_file_read(record.text, text, sizeof text) == 0 ||
-            !raft_text_number(text, &number)) {
-            fail_to_move(call, "read", record.text);
-        }
-
-        format_kept(call, number, kept);
-        move_previous_data(call, kept, name);
-        if (rename(join(committed.text, name).text, join(data, name).text) != 0) {
-            fail_to_move(call, "move", join(committed.text, name).text);
-        }
-
-        if (!sync_directory(data) || !sync_directory(committed.text)) {
-            fail_to_move(call, "sync", data);
-        }
+        clear_place(call, committed.text, name, kept);
+        move_data(call, committed.text, call->paths.data);
     }
 
     /* Unlike a recursive removal, this cannot delete a log that was overlooked. */
-    (void)unlink(join(committed.text, "kept").text); /* rmdir() fails if it stays. */
+    (void)unlink(backup_join(committed.text, "kept").text); /* rmdir() fails if it stays. */
+    (void)unlink(backup_join(committed.text, RESTORE_SPEC).text);
     if (rmdir(committed.text) != 0 && errno != ENOENT) {
         fail_to_move(call, "delete", committed.text);
     }
@@ -274,15 +332,16 @@ static int exclude_processes(const struct call *call)
     return lock;
 }
 
-void swap_commit(const struct call *call, const struct swap *swap)
+void swap_commit(const struct call *call)
 {
     const char *data = call->paths.data;
     int lock = exclude_processes(call);
 
-    if (rename(join(data, RESTORE_STAGED).text, join(data, RESTORE_COMMITTED).text) != 0) {
+    if (rename(backup_join(data, RESTORE_STAGED).text, backup_join(data, RESTORE_COMMITTED).text) !=
+        0) {
         fatal(call, exit_of_errno(errno),
               "cannot move %s: %s; the data is unchanged, so start it with: raftctl -c %s up",
-              swap->log, strerror(errno), call->paths.name);
+              backup_join(data, RESTORE_STAGED).text, strerror(errno), call->paths.name);
     }
 
     if (!sync_directory(data)) {
@@ -296,7 +355,7 @@ void swap_commit(const struct call *call, const struct swap *swap)
 
 void swap_resume(const struct call *call)
 {
-    if (access(join(call->paths.data, RESTORE_COMMITTED).text, F_OK) != 0) {
+    if (access(backup_join(call->paths.data, RESTORE_COMMITTED).text, F_OK) != 0) {
         return;
     }
 

@@ -1,0 +1,120 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# backup and restore through the steps of a recipe.
+# bats file_tags=tester,needs:etcd
+load ../cli.bash
+
+setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
+teardown() { cluster_down; }
+
+recipe=$CHECKOUT/clusters/recipes/etcd.yaml
+
+read_colour() { ETCDCTL_API=3 etcdctl --endpoints "$(raftctl port "$1")" get colour --print-value-only; }
+
+# with_steps LINE...: prints etcd's recipe with other steps for backup and restore.
+with_steps() {
+  awk '/^[a-z#]/ { is_kept = !/^(backup|restore):/ } is_kept' "$recipe"
+  printf '%s\n' "$@"
+}
+
+@test "etcd is restored after a majority has lost its disks, and the checks begin anew" {
+  cluster_up 3 --like etcd
+  raftctl put colour blue
+  raftctl backup saved.db
+  assert_equal "$(stat -c %a saved.db)" 600
+  raftctl put colour red
+
+  head -c 5000 saved.db > damaged.db
+  pids=$(raftctl status -o pid)
+  run -5 raftctl restore damaged.db --yes
+  assert_equal "$(raftctl status -o pid)" "$pids"
+
+  raftctl kill n2,n3
+  run -11 raftctl backup doubtful.db
+  rm -r "$(raftctl port n2 --format '{folder}')" "$(raftctl port n3 --format '{folder}')"/*.etcd
+  run raftctl start n3 # This marks the cluster as edited.
+  raftctl restore - --yes < saved.db
+  for node in n1 n2 n3; do assert_equal "$(read_colour $node)" blue; done
+  raftctl kill leader --wait
+  raftctl check
+}
+
+@test "a restore keeps the previous data, which a second restore brings back" {
+  cluster_up 1 --like etcd
+  raftctl put colour blue
+  raftctl backup - > saved.db
+  raftctl put colour red
+  run -5 raftctl restore saved.db < /dev/null
+  previous=$(raftctl restore saved.db --yes -q)
+  assert_equal "$(read_colour n1)" blue
+  raftctl restore "$previous" --yes
+  assert_equal "$(read_colour n1)" red
+
+  cp saved.db first.db
+  raftctl backup saved.db
+  cmp saved.db.former.1 first.db
+}
+
+@test "a backup whose step fails, hangs or writes nothing leaves no file" {
+  with_steps "backup: {command: 'sh $PWD/step {file}'}" > server.yaml
+  cluster_up 1 -f server.yaml
+  mkdir out
+  echo 'echo half > "$1"; echo disk on fire; exit 3' > step
+  run -1 raftctl backup out/saved.db
+  assert_output --partial 'disk on fire'
+  echo 'echo half > "$1"; tail -f /dev/null' > step
+  run -124 raftctl backup out/saved.db --timeout 200ms
+  echo true > step
+  run -1 raftctl backup out/saved.db
+  assert_equal "$(ls -A out)" ''
+
+  run -2 raftctl restore step --yes
+  assert_output --partial 'no restore step'
+}
+
+@test "a restore through the leader first saves the present data" {
+  etcdctl='env ETCDCTL_API=3 etcdctl --endpoints {host}:{port2}'
+  with_steps "backup: {command: 'sh -c \"$etcdctl get colour --print-value-only > {file}\"'}" \
+    "restore: {command: 'sh -c \"grep -qxE ''blue|red'' {file} && xargs $etcdctl put colour < {file}\"'}" > server.yaml
+  cluster_up 1 -f server.yaml
+  raftctl put colour red
+  echo damaged > saved
+  run -5 raftctl restore saved --yes
+  assert_equal "$(read_colour n1)" red
+
+  echo blue > saved
+  previous=$(raftctl restore saved --yes -q)
+  assert_equal "$(read_colour n1)" blue
+  raftctl restore "$previous" --yes
+  assert_equal "$(read_colour n1)" red
+}
+
+@test "a cluster gets the steps with up -f, and refuses a restore that its server would not find" {
+  with_steps | grep -v -e ^fixed -e '^  --listen' > former.yaml
+  cluster_up 1 -f former.yaml
+  raftctl put colour blue
+  run -2 raftctl backup saved.db
+  assert_output --partial 'no backup step'
+  raftctl down
+  raftctl up -d -f "$recipe"
+  raftctl backup saved.db
+  assert_equal "$(read_colour n1)" blue
+
+  raftctl -c other up 1 -d --like etcd -- --data-dir elsewhere
+  run -2 raftctl -c other restore saved.db --yes
+  assert_output --partial --data-dir
+}
+
+# The state is that after the first of two restored directories has moved into place.
+@test "up completes a restore that was interrupted between two nodes" {
+  cluster_up 2 --like etcd
+  raftctl put colour blue
+  raftctl backup saved.db
+  raftctl put colour red
+  raftctl restore saved.db --yes
+  raftctl down
+  data=$(raftctl path)
+  mkdir "$data/restoring" && mv "$data/n2" "$data/restoring" && cp "$data/cluster.json" "$data/restoring"
+  raftctl up -d
+  for node in n1 n2; do assert_equal "$(read_colour $node)" blue; done
+}
