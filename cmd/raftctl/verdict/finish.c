@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/file.h"
 #include "common/cluster_list.h"
 #include "common/self_command.h"
 #include "verdict/keep.h"
@@ -60,17 +61,6 @@ int finish_stop(const struct call *call)
     return self_command_run(call, &(struct self_command){.argv = down});
 }
 
-/* Creates a directory and its missing parents. False: see errno. */
-static bool make_folders(char *path)
-{
-    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        (void)mkdir(path, 0777); /* If this matters, the last one fails too. */
-        *slash = '/';
-    }
-    return mkdir(path, 0777) == 0 || errno == EEXIST;
-}
-
 static int keep_cluster(struct call *call, const struct test_end *end)
 {
     const char *parent = getenv("RAFTCTL_TEST_ARTIFACTS");
@@ -84,7 +74,7 @@ static int keep_cluster(struct call *call, const struct test_end *end)
     }
     append(folder, sizeof folder, "%s/%s/%s", parent, end->name, call->paths.name);
 
-    if (!make_folders(folder)) {
+    if (!raft_file_make_folder(folder, &(struct raft_file_making){.mode = 0777})) {
         fprintf(end->out,
                 "raftctl: cannot save the logs in %s: %s; set RAFTCTL_TEST_ARTIFACTS to a writable "
                 "directory\n",
