@@ -6,6 +6,7 @@
 
 #include "base/words.h"
 #include "faults/line.h"
+#include "faults/split.h"
 
 static const struct bench_verb {
     const struct command *command;
@@ -185,22 +186,33 @@ struct failover_fault failover_fault_as_pause(const struct call *call,
     return failover_fault_read(call, "--by ", line);
 }
 
-const char *failover_fault_find_client(const struct failover_fault *fault,
-                                       const struct raft_fault_clients *clients)
+/* Returns the slots of the clients in a target. Any other word has none. */
+static uint64_t find_clients(const struct raft_view *view, const char *text)
 {
-    static char name[RAFT_FAULT_CLIENT_NAME + 1];
-    static const char separators[] = " ,:>-!'\"";
-    const char *at = fault->name + strlen(fault->command->name);
+    char why[FAILOVER_TEXT];
+    struct raft_target target = {.clients = 0};
+    enum raft_error error = raft_target_parse_end(text, view, NULL, &target, why, sizeof why);
+    return error == RAFT_OK ? target.clients : 0;
+}
 
-    for (at += strspn(at, separators); *at != 0; at += strspn(at, separators)) {
-        size_t bytes = strcspn(at, separators);
-        raft_text_format(name, sizeof name, "%.*s", (int)bytes, at);
-        if (raft_fault_clients_find(clients, name) != 0) {
-            return name;
+uint64_t failover_fault_clients(const struct failover_fault *fault, const struct raft_view *view)
+{
+    static struct raft_link_lists ends;
+    struct parsed parsed;
+    char why[FAILOVER_TEXT];
+    uint64_t clients = 0;
+
+    bool is_parsed = parse(fault, &parsed, why, sizeof why);
+    for (int i = 0; is_parsed && i < parsed.options.argc; i++) {
+        const char *word = parsed.options.argv[i];
+        clients |= find_clients(view, word);
+        if (raft_link_lists_read(&ends, word)) {
+            clients |= find_clients(view, ends.from) | find_clients(view, ends.to);
         }
-        at += bytes;
     }
-    return NULL;
+
+    finish(&parsed);
+    return clients;
 }
 
 void failover_fault_write(const struct failover_fault *fault, raft_id leader,

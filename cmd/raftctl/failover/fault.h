@@ -32,9 +32,8 @@ bool failover_fault_begins(const char *text);
 struct failover_fault failover_fault_as_pause(const struct call *call,
                                               const struct failover_fault *fault);
 
-/* Returns a client of `exec` or `proxy` that the fault names; NULL = none. */
-const char *failover_fault_find_client(const struct failover_fault *fault,
-                                       const struct raft_fault_clients *clients);
+/* Returns the slots of the clients of `exec` and `proxy` that the fault names. */
+uint64_t failover_fault_clients(const struct failover_fault *fault, const struct raft_view *view);
 
 /* Writes the command that injects the fault while this node leads. It prints only its seq. */
 void failover_fault_write(const struct failover_fault *fault, raft_id leader,

@@ -12,13 +12,13 @@
 #include "base/units.h"
 #include "chaos/setup.h"
 #include "failover/election.h"
+#include "failover/outcome.h"
 #include "faults/disks.h"
 
 enum {
     FIRST_WRITE_MS = 2000, /* if all writes fail for so long, and at least two, none will work */
     WRITES_BEFORE = 3,     /* in each round, before the fault */
     SUCCESSES_BEFORE = 2,  /* the same for the user's command */
-    KEPT_TIMEOUTS = 4,     /* A leader that a kill or a cut spares is watched for so long. */
     FIRST_RUN_MS = 10000   /* the least time that it gets for its first run */
 };
 
@@ -164,7 +164,7 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
     const struct failover_repeater *repeater = &run->repeater;
     uint64_t recovered_at = raft_shm_wall(run->call->shm);
     uint64_t limit = run->plan.timeout_ms * NS_PER_MS;
-    uint64_t quarter = (run->plan.timeout_ms - run->plan.keep_ms) * NS_PER_MS / 4;
+    uint64_t watched = (run->plan.timeout_ms - run->plan.keep_ms) * NS_PER_MS;
 
     while (failover_look(run)) {
         uint64_t now = raft_shm_wall(run->call->shm);
@@ -172,7 +172,8 @@ static double measure_outage(struct experiment *run, uint64_t fault_at)
             failover_find_outage(repeater->runs, repeater->count, fault_at, now);
         if (outage.last_seen > recovered_at || now > fault_at + limit) {
             /* A command that only reads may succeed without a leader. */
-            bool works = outage.last_seen > MIN(recovered_at, now - quarter);
+            bool works = outage.last_seen > recovered_at ||
+                         failover_works_to_end(outage.last_seen, now - watched, now);
             return works && outage.longest <= limit ? (double)outage.longest / NS_PER_MS : INFINITY;
         }
     }
@@ -312,23 +313,6 @@ static void show_round(struct experiment *run, const struct failover_round *roun
     failover_show_progress(run, text);
 }
 
-/* Has the old leader served writes up to the end of a round that began at `begun`? */
-static bool have_writes_gone_on(struct experiment *run, const struct failover_election *election,
-                                uint64_t written_at, uint64_t begun, uint64_t now)
-{
-    if (election->leader != 0) {
-        return false;
-    }
-
-    /* After other faults, an answer of another node proves a leader that was not seen. */
-    if (written_at != 0 && !run->subject.by.hits_disk) {
-        return false;
-    }
-
-    uint64_t last_quarter = now - (now - begun) / 4;
-    return failover_writer_last(&run->writer) > last_quarter;
-}
-
 /* Gives the election its new events. False: the round cannot be timed. */
 static bool follow_election(const struct experiment *run, struct failover_election *election,
                             struct raft_shm_cursor *cursor)
@@ -364,29 +348,6 @@ static bool lacks_majority(const struct experiment *run)
     return !raft_reach_can_elect(&reach);
 }
 
-/* Returns whether the old leader has worked until now, and will go on. A slow disk or a bad link
- * may depose it at any time, so for these only the end of the round tells. */
-static bool has_kept_leader(struct experiment *run, const struct failover_election *election,
-                            uint64_t begun, uint64_t now)
-{
-    const struct failover_fault *by = &run->subject.by;
-    if (election->leader != 0 || election->succession.is_out ||
-        election->succession.leader.id != election->hit) {
-        return false;
-    }
-
-    uint64_t watch = KEPT_TIMEOUTS * run->call->view->cluster.election_timeout * 1000;
-    bool is_settled = !by->hits_disk && !by->impairs_links && now > begun + watch;
-    if (!is_settled && !isinf(phase_ms(run, election, now))) {
-        return false;
-    }
-
-    /* A time limit below an election timeout shows nothing. */
-    uint64_t last_quarter = now - (now - begun) / 4;
-    return now > begun + watch / KEPT_TIMEOUTS &&
-           (!run->subject.can_write || failover_writer_last(&run->writer) > last_quarter);
-}
-
 /* Returns when the first write after the failover was acknowledged; 0 = not yet. */
 static uint64_t find_next_write(struct experiment *run, const struct failover_election *election,
                                 uint64_t begun)
@@ -403,6 +364,26 @@ static uint64_t find_next_write(struct experiment *run, const struct failover_el
                                 election->leader == election->hit ? 0 : election->hit);
 }
 
+/* Gathers what decides the end of a round that has begun at this time. */
+static struct failover_sight look_at_round(struct experiment *run,
+                                           const struct failover_election *election, uint64_t begun,
+                                           uint64_t now)
+{
+    const struct raft_succession *succession = &election->succession;
+    return (struct failover_sight){
+        .begun = begun,
+        .now = now,
+        .election_timeout = run->call->view->cluster.election_timeout * 1000,
+        .is_out_of_time = isinf(phase_ms(run, election, now)),
+        .hits_disk = run->subject.by.hits_disk,
+        .impairs_links = run->subject.by.impairs_links,
+        .lacks_majority = lacks_majority(run),
+        .has_new_leader = election->leader != 0,
+        .has_old_leader = !succession->is_out && succession->leader.id == election->hit,
+        .can_write = run->subject.can_write,
+        .last_write = failover_writer_last(&run->writer)};
+}
+
 /* Follows the failover to its end, and adds the round unless it is spoiled. */
 static void measure(struct experiment *run, struct failover_election *election,
                     struct raft_shm_cursor *cursor, bool has_late_roles)
@@ -416,21 +397,25 @@ static void measure(struct experiment *run, struct failover_election *election,
             return;
         }
 
-        if (election->leader == 0 && lacks_majority(run)) {
+        struct failover_sight sight = look_at_round(run, election, begun, now);
+        uint64_t written_at = find_next_write(run, election, begun);
+        sight.has_next_write = written_at != 0;
+
+        enum failover_ending ending = failover_classify(&sight);
+        switch (ending) {
+        case FAILOVER_NOT_ENDED:
+            break;
+        case FAILOVER_ENDS_WITHOUT_MAJORITY:
             add_round(run, election, FAILOVER_NO_MAJORITY);
             return;
-        }
-        if (has_kept_leader(run, election, begun, now)) {
-            add_round(run, election, FAILOVER_LEADER_KEPT)->has_kept_writing =
-                run->subject.can_write;
+        case FAILOVER_ENDS_WITH_OLD_LEADER:
+            add_round(run, election, FAILOVER_LEADER_KEPT)->has_kept_writing = sight.can_write;
             return;
-        }
-
-        uint64_t written_at = find_next_write(run, election, begun);
-        bool is_done = election->leader != 0 && (written_at != 0 || !run->subject.can_write);
-        if (is_done || isinf(phase_ms(run, election, now))) {
-            bool went_on = have_writes_gone_on(run, election, written_at, begun, now);
-            time_round(run, election, (struct writes_seen){written_at, went_on}, has_late_roles);
+        case FAILOVER_ENDS_WRITING:
+        case FAILOVER_ENDS_TIMED:
+            time_round(run, election,
+                       (struct writes_seen){written_at, ending == FAILOVER_ENDS_WRITING},
+                       has_late_roles);
             return;
         }
     }

@@ -63,8 +63,10 @@ static int check_fault(const struct failover_subject *subject)
         disk_faults_require(subject->call);
     }
 
-    const char *client = failover_fault_find_client(&subject->by, &subject->call->view->clients);
-    if (client != NULL) {
+    const struct raft_view *view = subject->call->view;
+    uint64_t clients = failover_fault_clients(&subject->by, view);
+    if (clients != 0) {
+        const char *client = view->clients.names[__builtin_ctzll(clients)];
         return complain(subject->call, EXIT_USAGE,
                         "--by names the client %s, but a round can only hit nodes", client);
     }
