@@ -13,6 +13,7 @@
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 #include "common/node_program.h"
+#include "common/output_file.h"
 #include "common/print.h"
 #include "common/script_child.h"
 #include "course_page.h"
@@ -397,7 +398,7 @@ static void check_lab(struct call *call)
                 options_given(options, "text");
     bool has_number = call->argc > 0;
 
-    report_check_name(call, options_text(options, "page", ""), "");
+    output_check_page(call, page, "");
     if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
         fatal(call, EXIT_USAGE, "usage: lab N [--check | --answers | --text], or lab --page FILE");
     }

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "common/exit_watcher.h"
+#include "common/output_file.h"
 #include "common/run.h"
 #include "notes/run.h"
 #include "record/record_sim.h"
@@ -149,19 +150,6 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     return list;
 }
 
-void report_check_name(const struct call *call, const char *path, const char *others)
-{
-    static const char *const formats[] = {".csv", ".jpg", ".json", ".jsonl", ".md",  ".pdf", ".png",
-                                          ".svg", ".tsv", ".txt",  ".xml",   ".yml", ".yaml"};
-    const char *dot = strrchr(path, '.');
-    for (size_t i = 0; dot != NULL && i < sizeof formats / sizeof formats[0]; i++) {
-        if (strcasecmp(dot, formats[i]) == 0 && strstr(others, formats[i]) == NULL) {
-            fatal(call, EXIT_USAGE, "%s: unsupported report format; use .html%s%s", path,
-                  others[0] != 0 ? " " : "", others);
-        }
-    }
-}
-
 /* Ends the program if the file cannot be written, so that a long watch is not wasted. */
 static void require_writable(const struct call *call, const char *path)
 {
@@ -173,7 +161,7 @@ static void require_writable(const struct call *call, const char *path)
 
 static void check_report(struct call *call)
 {
-    report_check_name(call, call->argv[0], "");
+    output_check_page(call, call->argv[0], "");
 }
 
 static int run_report(struct call *call)

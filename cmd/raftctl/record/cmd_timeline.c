@@ -9,6 +9,7 @@
 
 #include "common/command.h"
 #include "common/csv.h"
+#include "common/output_file.h"
 #include "common/print.h"
 #include "common/run.h"
 #include "record/incident_table.h"
@@ -181,6 +182,7 @@ static void check_timeline(struct call *call)
         fatal(call, EXIT_USAGE,
               "%s: unsupported report format; use .csv, or raftctl report for a page", report);
     }
+    output_check(call, report, OUTPUT_TABLE);
 
     if (options_number(&call->options, "last", 1) == 0) {
         fatal(call, EXIT_USAGE, "--last must be greater than 0, such as 10s or 5m");

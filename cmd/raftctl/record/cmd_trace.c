@@ -14,6 +14,7 @@
 #include "common/command.h"
 #include "common/exit_watcher.h"
 #include "common/explain.h"
+#include "common/output_file.h"
 #include "common/print.h"
 #include "common/run.h"
 #include "gate/gate.h"
@@ -469,6 +470,8 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
 
 static void check_trace(struct call *call)
 {
+    output_check_option(call, "svg", OUTPUT_PICTURE);
+
     if (options_given(&call->options, "election") && options_given(&call->options, "for")) {
         fatal(call, EXIT_USAGE,
               "--for cannot be used with --election, which shows a past election");

@@ -110,10 +110,6 @@ void report_add_record(const struct report *report, struct raft_json *json);
 /* Adds a sample if it is time for one. */
 void report_sample(struct report *report, const struct raft_view *view, uint64_t time);
 
-/* Ends the program if the name of the file asks for another format than HTML or one of `others`,
- * such as ".svg .json". */
-void report_check_name(const struct call *call, const char *path, const char *others);
-
 /* Writes the page; "-" is standard output. checks: [{name, state, text, meaning}], freed here. The
  * title may have any characters. Returns an exit code. */
 int report_save(const struct call *call, struct report *report, const struct raft_view *view,

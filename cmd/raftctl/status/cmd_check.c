@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "common/arguments.h"
 #include "common/exit_watcher.h"
+#include "common/output_file.h"
 #include "common/run.h"
 #include "data/history.h"
 #include "status/check_results.h"
@@ -14,7 +15,7 @@
 /* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
 enum { POLL_MS = 50, FREEZE_TIMEOUT_MS = 10000 };
 
-static void check_history(struct call *call);
+static void check_paths(struct call *call);
 static int run_check(struct call *call);
 
 static const struct option_row check_options[] = {
@@ -63,7 +64,7 @@ const struct command command_check = {
                "  RAFTCTL_HISTORY=history raftctl put colour blue\n"
                "  raftctl check --history history",
     .options = check_options,
-    .check = check_history,
+    .check = check_paths,
     .run = run_check,
 };
 
@@ -151,9 +152,10 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
     return EXIT_VIOLATED;
 }
 
-static void check_history(struct call *call)
+static void check_paths(struct call *call)
 {
     check_file(call, options_text(&call->options, "history", NULL));
+    output_check_option(call, "save", OUTPUT_EVIDENCE);
 }
 
 static int run_check(struct call *call)

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: MIT */
+#include "common/output_file.h"
+
+#include <fnmatch.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#include "base/file.h"
+
+static const struct {
+    const char *name;
+    const char *extension;     /* any file with it may be replaced; NULL = there is none */
+    const char *beginnings[2]; /* of earlier outputs, as patterns for fnmatch() */
+} kinds[] = {
+    [OUTPUT_PAGE] = {"an HTML page",
+                     ".html",
+                     {"<!DOCTYPE html>\n<!-- SPDX-*Content-Security-Policy*",
+                      "<!doctype html>\n<html lang=en>*Content-Security-Policy*"}},
+    [OUTPUT_PICTURE] = {"an SVG picture", ".svg", {"<svg xmlns=*font-family=?sans-serif*"}},
+    [OUTPUT_TABLE] = {"a CSV table", ".csv"},
+    [OUTPUT_FAILOVERS] = {"a result of bench failover",
+                          NULL,
+                          {"{\"schema\":\"raftctl.bench_failover*"}},
+    [OUTPUT_EVIDENCE] = {"the evidence of a check", NULL, {"{\"schema\":\"raftctl.evidence/*"}},
+    [OUTPUT_CHOICES] = {"a choice log", NULL, {"raft-choices *"}},
+    [OUTPUT_TRACE] = {"the trace of a run", NULL, {"\\[????[0-9].[0-9][0-9][0-9]] *", "broken: *"}},
+};
+
+static bool has_extension(const char *path, const char *extension)
+{
+    const char *dot = strrchr(path, '.');
+    return extension != NULL && dot != NULL && strcasecmp(dot, extension) == 0;
+}
+
+static bool is_of_kind(const char *path, enum output_kind kind)
+{
+    /* The name of a symbolic link says nothing about the file that would be replaced. */
+    char real[PATH_MAX];
+    if (realpath(path, real) != NULL && has_extension(real, kinds[kind].extension)) {
+        return true;
+    }
+
+    char beginning[512] = "";
+    (void)raft_file_read(path, beginning, sizeof beginning); /* An empty text matches nothing. */
+    for (size_t i = 0; i < 2 && kinds[kind].beginnings[i] != NULL; i++) {
+        if (fnmatch(kinds[kind].beginnings[i], beginning, 0) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Does a word name this file? "-" is the standard input. */
+static bool names_file(const char *word, const char *path)
+{
+    return raft_file_is_same(strcmp(word, "-") == 0 ? "/dev/stdin" : word, path);
+}
+
+/* A comma may separate two names or belong to one, so each run of items is tried. */
+static bool list_names_file(const char *list, const char *path)
+{
+    for (const char *first = list; first != NULL; first = strchr(first, ',')) {
+        first += strspn(first, ",");
+
+        for (const char *end = first; *end != '\0';) {
+            char name[PATH_MAX];
+            end = strchrnul(end + 1, ',');
+            (void)snprintf(name, sizeof name, "%.*s", (int)(end - first), first);
+            if (names_file(name, path)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool takes_files(const struct option_row *row)
+{
+    return row->completes != NULL &&
+           (strcmp(row->completes, "files") == 0 || strcmp(row->completes, "stories") == 0);
+}
+
+/* Does the command line name the file a second time? The word `path` itself does not count. */
+static bool is_input(const struct call *call, const char *path)
+{
+    for (int i = 0; i < call->argc; i++) {
+        if (call->argv[i] != path && names_file(call->argv[i], path)) {
+            return true;
+        }
+    }
+
+    for (uint32_t i = 0; i < call->options.count; i++) {
+        const struct option_value *value = &call->options.values[i];
+        if (!value->given || value->text == path || !takes_files(value->row)) {
+            continue;
+        }
+
+        bool is_list = value->row->repeated == OPTION_JOINED;
+        if (is_list ? list_names_file(value->text, path) : names_file(value->text, path)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void output_check(const struct call *call, const char *path, enum output_kind kind)
+{
+    /* For pages and pictures, "-" is the standard output. */
+    bool can_print = kind == OUTPUT_PAGE || kind == OUTPUT_PICTURE;
+    if (path == NULL || (can_print && strcmp(path, "-") == 0)) {
+        return;
+    }
+
+    /* Only a regular file has contents to lose. */
+    struct stat about;
+    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || about.st_size == 0) {
+        return;
+    }
+
+    if (is_input(call, path)) {
+        fatal(call, EXIT_REFUSED,
+              "%s is also an input of this command; choose another name for the output", path);
+    }
+
+    if (!is_of_kind(path, kind)) {
+        fatal(call, EXIT_REFUSED,
+              "%s exists and is not %s; choose another name for the output, or delete the file",
+              path, kinds[kind].name);
+    }
+}
+
+void output_check_option(const struct call *call, const char *option, enum output_kind kind)
+{
+    output_check(call, options_text(&call->options, option, NULL), kind);
+}
+
+void output_check_page(const struct call *call, const char *path, const char *others)
+{
+    static const char *const formats[] = {".csv", ".jpg", ".json", ".jsonl", ".md",  ".pdf", ".png",
+                                          ".svg", ".tsv", ".txt",  ".xml",   ".yml", ".yaml"};
+    for (size_t i = 0; path != NULL && i < sizeof formats / sizeof formats[0]; i++) {
+        if (has_extension(path, formats[i])) {
+            fatal(call, EXIT_USAGE, "%s: unsupported report format; use .html%s", path, others);
+        }
+    }
+
+    output_check(call, path, OUTPUT_PAGE);
+}
