@@ -34,6 +34,7 @@ var (
 	self          = flag.String("id", "", "this node's ID")
 	members       = flag.String("members", "", "all nodes, as ID=HOST:PORT,...")
 	httpAddress   = flag.String("http", "", "the HOST:PORT for clients")
+	join          = flag.Bool("join", false, "wait to be added to a cluster, instead of founding one")
 	snapshotEvery = flag.Uint64("snapshot-every", 0,
 		"take a snapshot after this many entries (exposes hashicorp/raft issue 697)")
 	localReads = flag.Bool("local-reads", false,
@@ -144,9 +145,8 @@ func (snapshot) Release() {}
 
 // service handles the requests of clients.
 type service struct {
-	raft    *raft.Raft
-	store   *store
-	servers []raft.Server
+	raft  *raft.Raft
+	store *store
 
 	barrierTerm   atomic.Value // the term of the last completed Barrier
 	transferMutex sync.Mutex
@@ -252,7 +252,13 @@ func (s *service) mayTransfer() bool {
 }
 
 func (s *service) serveTransfer(w http.ResponseWriter, r *http.Request) {
-	target, ok := findServer(s.servers, r.FormValue("to"))
+	configuration := s.raft.GetConfiguration()
+	if err := configuration.Error(); err != nil {
+		respondWithError(w, err)
+		return
+	}
+
+	target, ok := findServer(configuration.Configuration().Servers, r.FormValue("to"))
 	switch {
 	case !ok:
 		http.Error(w, "unknown node", http.StatusBadRequest)
@@ -264,6 +270,41 @@ func (s *service) serveTransfer(w http.ResponseWriter, r *http.Request) {
 		if err := s.raft.LeadershipTransferToServer(target.ID, target.Address).Error(); err != nil {
 			respondWithError(w, err)
 		}
+	}
+}
+
+// serveMembers prints one line for each member, such as "n1 Voter".
+func (s *service) serveMembers(w http.ResponseWriter, _ *http.Request) {
+	configuration := s.raft.GetConfiguration()
+	if err := configuration.Error(); err != nil {
+		respondWithError(w, err)
+		return
+	}
+
+	for _, server := range configuration.Configuration().Servers {
+		fmt.Fprintln(w, server.ID, server.Suffrage)
+	}
+}
+
+// serveChange makes a node a voter, a nonvoter or no member. Each change may be repeated.
+func (s *service) serveChange(w http.ResponseWriter, r *http.Request) {
+	id, address := raft.ServerID(r.FormValue("id")), raft.ServerAddress(r.FormValue("address"))
+
+	var change raft.IndexFuture
+	switch r.URL.Path {
+	case "/members/add":
+		change = s.raft.AddNonvoter(id, address, 0, timeout)
+	case "/members/promote":
+		change = s.raft.AddVoter(id, address, 0, timeout)
+	case "/members/remove":
+		change = s.raft.RemoveServer(id, 0, timeout)
+	default:
+		http.NotFound(w, r)
+		return
+	}
+
+	if err := change.Error(); err != nil {
+		respondWithError(w, err)
 	}
 }
 
@@ -344,14 +385,14 @@ func main() {
 	snapshots, err := raft.NewFileSnapshotStore(".", 2, os.Stderr)
 	check(err)
 
-	if _, err := os.Stat(databaseFile); errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(databaseFile); errors.Is(err, os.ErrNotExist) && !*join {
 		bootstrap(config, snapshots, transport, servers)
 	}
 	syncDirectory()
 	database, err := raftboltdb.NewBoltStore(databaseFile)
 	check(err)
 
-	s := &service{store: &store{state: state{Values: map[string]string{}}}, servers: servers}
+	s := &service{store: &store{state: state{Values: map[string]string{}}}}
 	s.raft, err = raft.NewRaft(config, s.store, database, database, snapshots, transport)
 	check(err)
 
@@ -359,6 +400,8 @@ func main() {
 	http.HandleFunc("/status", s.serveStatus)
 	http.HandleFunc("/snapshot", s.serveSnapshot)
 	http.HandleFunc("/transfer", s.serveTransfer)
+	http.HandleFunc("/members", s.serveMembers)
+	http.HandleFunc("/members/", s.serveChange)
 	log.Fatal(http.ListenAndServe(*httpAddress, nil))
 }
 

@@ -8,7 +8,14 @@ reads: linearizable
 
 # Roles and terms come from the traffic. The state machine reads these two values under one lock,
 # and stores the index in its snapshot. Raft.AppliedIndex would run ahead of the state.
-probe: {http: 'GET {port2}/status', applied: .applied, digest: .digest}
+probe:
+  - {http: 'GET {port2}/status', applied: .applied, digest: .digest}
+  - {http: 'GET {port2}/members', voters: '(\w+) Voter', learners: '(\w+) Nonvoter'}
 
 snapshot: {http: 'POST {port2}/snapshot', ok: '200'}
 transfer: {http: 'POST {port2}/transfer?to=n{to.id}', ok: '200'}
+
+add_args: -join
+add: {http: 'POST {port2}/members/add?id=n{member.id}&address={member.host}:{member.port}', ok: '200', refused: '421'}
+promote: {http: 'POST {port2}/members/promote?id=n{member.id}&address={member.host}:{member.port}', ok: '200', refused: '421'}
+remove: {http: 'POST {port2}/members/remove?id=n{member.id}', ok: '200', refused: '421'}

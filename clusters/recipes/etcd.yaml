@@ -1,6 +1,5 @@
 # etcd 3.4 or later: raftctl up 3 --like etcd; etcdctl --endpoints "$(raftctl port)" endpoint status
-run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls http://{host}:{port} --listen-peer-urls
-  http://{host}:{port} --advertise-client-urls http://{host}:{port2} --listen-client-urls http://{host}:{port2}
+run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls http://{host}:{port} --listen-peer-urls http://{host}:{port} --advertise-client-urls http://{host}:{port2} --listen-client-urls http://{host}:{port2}
 package: apt-get install etcd-server etcd-client
 each: n{id}=http://{host}:{port}
 client: http://{host}:{port2}
@@ -8,8 +7,9 @@ election_timeout_ms: 1000
 env: {ETCD_ELECTION_TIMEOUT: '{election_timeout_ms}', ETCD_HEARTBEAT_INTERVAL: '{heartbeat_ms}'}
 wire: etcd
 probe: [{file: log, role: '(?:INFO: |"msg":")\w+ became (?:pre-)?(\w+) at', term: '(?:INFO: |"msg":")\w+ became \S+ at term (\d+)'},
-  {http: 'POST {port2}/v3/maintenance/status', body: '{}', self: .header.member_id, leader: .leader, commit: .raftIndex, unhealthy: 'alarm:\w+'}]
-put: {http: 'POST {port2}/v3/kv/put', body: '{"key":"{key64}","value":"{value64}"}', ok: .header.revision}
+  {http: 'POST {port2}/v3/maintenance/status', body: '{}', cluster: .header.cluster_id, self: .header.member_id, leader: .leader, commit: .raftIndex, unhealthy: 'alarm:\w+'},
+  {http: 'POST {port2}/v3/cluster/member/list', body: '{}', voters: '"peerURLs":\["([^"]+)(?![^}]*"isLearner": ?true)', learners: '"peerURLs":\["([^"]+)(?=[^}]*"isLearner": ?true)'}]
+put: {http: 'POST {port2}/v3/kv/put', body: '{"key":"{key64}","value":"{value64}"}', ok: .header.revision, refused: not supported for learner}
 get: {http: 'POST {port2}/v3/kv/range', body: '{"key":"{key64}"}', value: '"version":"\d+"(?:, ?"value":"([^"]*)|()(?:\}|, ?"lease"))', base64: true, missing: '^\{"header":\{[^}]*\}\}$'}
 reads: linearizable
 fixed: --name --data-dir --wal-dir --config-file --initial-cluster --initial-cluster-token --initial-advertise-peer-urls
@@ -30,6 +30,18 @@ cas:
     "success": [{"request_put": {"key": "{key64}", "value": "{value64}"}}],
     "failure": [{"request_range": {"key": "{key64}"}}]}'
   ok: .succeeded
+  refused: not supported for learner
   differs: .responses.0.response_range.count
   missing: '"response_range":\{"header":\{[^}]*\}\}'
 transfer: {http: 'POST {port2}/v3/maintenance/transfer-leadership', body: '{"targetID":"{to.self}"}', ok: '^\{(?:\}|"header")'}
+add_args: --initial-cluster-state existing
+# etcd refuses most changes until its members have been connected for 5 s.
+add: {http: 'POST {port2}/v3/cluster/member/add', body: '{"peerURLs":["http://{member.host}:{member.port}"],"isLearner":true}',
+  ok: .member.ID, refused: 'unhealthy cluster|not enough started|no leader|URLs already exists', error: 'too many learner[^"]*'}
+lookup: {http: 'POST {port2}/v3/cluster/member/list', body: '{}', value: '"ID":"(\d+)"[^}]*//{member.host}:{member.port}"'}
+promote: {http: 'POST {port2}/v3/cluster/member/promote', body: '{"ID":"{member.self}"}', ok: .header,
+  refused: 'can only promote|not enough started|no leader|not leader'}
+remove: {http: 'POST {port2}/v3/cluster/member/remove', body: '{"ID":"{member.self}"}', ok: .header,
+  refused: 'unhealthy cluster|not enough started|no leader|member not found'}
+# A removed etcd runs for up to a second, and panics if its status is requested then.
+removed: '(?s)the member has been permanently removed|removed member.*panic: failed to find local ID'

@@ -41,7 +41,8 @@ setup:
 after_start: {http: 'PUT {port2}/v1/sys/unseal', body: '{"key": "{setup.key}"}', ok: '200'}
 probe:
   - {http: 'GET {port2}/v1/sys/leader', leader: .leader_address, commit: .raft_committed_index, applied: .raft_applied_index, unhealthy: 'Vault is sealed'}
-  - {http: 'GET {port2}/v1/sys/storage/raft/configuration', voters: '"node_id":"(\w+)"[^{}]*"voter":true'}
+  - {http: 'GET {port2}/v1/sys/storage/raft/configuration', voters: '"node_id":"(\w+)"[^{}]*"voter":true',
+    learners: '"node_id":"(\w+)"[^{}]*"voter":false'}
 all_vote: true
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{"value": "{value}"}', ok: '204', refused: '307'}
 get: {http: 'GET {port2}/v1/kv/{key}', value: .data.value, missing: '^\{"errors":\[\]\}'}
@@ -60,3 +61,5 @@ restore:
     until vault read $mark 2>&1 | grep -q "^No value found"; do sleep 0.2; done'
     http://{host}:{port2} {shared_folder}/token {file}
 reads: stale
+auto_join: true
+remove: {http: 'POST {port2}/v1/sys/storage/raft/remove-peer', body: '{"server_id": "n{member.id}"}', ok: '204', refused: '307'}

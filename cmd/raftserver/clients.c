@@ -156,6 +156,14 @@ static void take_outcome(void *context, enum raft_reply_status status, raft_inde
 static bool may_ask(const struct kv_request *request, struct raft_probe_answer *answer,
                     char why[TEXT_BYTES])
 {
+    const char *split =
+        split_awaits_comparison() ? "it has not shown its cluster yet" : split_find_cause();
+    if (split != NULL) {
+        (void)snprintf(why, TEXT_BYTES, "the request was not sent to n%u: %s", adapter.common.id,
+                       split);
+        return false;
+    }
+
     raft_id other = members_find_other_founding();
     const char *doubt = identity_find_doubt(answer);
     if (doubt == NULL) {
@@ -205,7 +213,12 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
     struct raft_kv_command kv;
     char why[TEXT_BYTES] = "";
 
-    wanted->is_read = raft_kv_decode(command, &kv) && kv.op == RAFT_KV_GET;
+    bool is_order = !raft_kv_decode(command, &kv);
+    if (is_order) { /* It may name a node that was added a moment ago. */
+        nodes_refresh();
+    }
+
+    wanted->is_read = !is_order && kv.op == RAFT_KV_GET;
     if (!raft_probe_admit(&probes.caller, command, take_outcome, wanted)) {
         return;
     }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * This process stands for one server in the status table. This file finds the members of the
- * server's cluster. There are three sources: GET /members of a raftnode, etcd (members_etcd.c), and
- * the rule `voters` of the recipe (voters.c).
+ * server's cluster. There are two sources: GET /members of a raftnode, and the rule `voters` of the
+ * recipe (voters.c).
  *
  * A raftnode on another host is connected: its process here only asks it for its state. Each
  * process publishes a "note" in the status table. The notes of all connected raftnodes
@@ -22,6 +22,7 @@
 #include "probes.h"
 #include "raft/config.h"
 #include "shm/cause.h"
+#include "traffic.h"
 
 static bool is_asking;               /* a GET /members is under way */
 static bool has_other_founding;      /* when the last note was written */
@@ -91,6 +92,13 @@ static void check_redirects(void)
     }
 }
 
+static void set_members(const struct raft_config *config, raft_index index, bool is_committed)
+{
+    last_read.config = *config;
+    last_read.config_index = index;
+    last_read.config_committed = is_committed;
+}
+
 /* Stores and publishes the members in an answer to GET /members, unless it is malformed. */
 static void handle_members_answer(void *context, struct raft_probe_answer *answer)
 {
@@ -120,7 +128,7 @@ static void handle_members_answer(void *context, struct raft_probe_answer *answe
         probes.members = raft_json_take(json, "members");
         probes.has_one_port = has_one_port;
         probes_write_note(); /* first: the supervisor reads it when the members change */
-        members_set(&config, (raft_index)raft_json_integer(json, "index", 0),
+        set_members(&config, (raft_index)raft_json_integer(json, "index", 0),
                     raft_json_bool(json, "committed", false));
     }
 
@@ -133,15 +141,13 @@ void members_ask(void)
     static const struct raft_recipe_step step = {RAFT_RECIPE_HTTP, .target = "GET {port}/members"};
     char why[256];
     voters_report();
+    traffic_follow_members();
 
     if (probes.recipe.has_rest) {
         is_asking =
             is_asking ||
             raft_probe_call(&probes.caller, &step, NULL,
                             (struct raft_probe_request){.done = handle_members_answer}, why);
-    } else if (probes.recipe.is_etcd && !probes.has_wire_facts &&
-               !raft_spec_is_connected(&server.parts->spec)) {
-        members_ask_etcd(); /* As long as messages give the state, no member has changed. */
     }
 }
 
@@ -157,19 +163,13 @@ const char *members_cause(bool has_answered)
     return "";
 }
 
-void members_set(const struct raft_config *config, raft_index index, bool is_committed)
-{
-    last_read.config = *config;
-    last_read.config_index = index;
-    last_read.config_committed = is_committed;
-}
-
 /* Also compares the foundings, and keeps the result for members_status(). */
 void members_add_to_note(struct raft_note_probed *note)
 {
     has_other_founding = members_find_other_founding() != 0;
     raft_text_format(note->founding, sizeof note->founding, "%s", probes.founding);
-    note->needed = voters_count_needed();
+    voters_add_to_note(note);
+    split_add_to_note(note);
     note->has_one_port = probes.has_one_port;
 
     for (size_t i = 0; i < raft_json_count(probes.members) && i < RAFT_NODES_MAX; i++) {
@@ -226,17 +226,6 @@ raft_id members_find_other_founding(void)
 void members_status(struct raft_node_status *status)
 {
     struct raft_status *core = &status->core;
-    const struct raft_spec *spec = &server.parts->spec;
-
-    /* For etcd, removes the initial members that have left. Flags 0 remove a member. */
-    for (uint32_t i = probes.recipe.is_etcd ? core->config.count : 0; i-- > 0;) {
-        raft_id id = core->config.members[i].id;
-        const struct raft_spec_node *node = raft_spec_find(spec, id);
-        if (node == NULL || node->member == RAFT_SPEC_GONE) {
-            (void)raft_config_set(&core->config, id, 0);
-        }
-    }
-
     voters_status(status);
     if (has_other_founding) {
         status->unknown |= RAFT_SHM_OTHER_FOUNDING;
@@ -247,4 +236,6 @@ void members_status(struct raft_node_status *status)
         core->config_index = last_read.config_index;
         core->config_committed = last_read.config_committed;
     }
+
+    split_hide_state(status);
 }

@@ -132,12 +132,12 @@ bool server_read_output(char *why, size_t why_bytes)
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
 
-    server.is_removed =
-        has_ended && signal == 0 && (members_is_removed(code) || (code == 0 && voters_has_left()));
+    server.is_removed = has_ended && signal == 0 &&
+                        (voters_was_removed(adapter_errors()) || (code == 0 && voters_has_left()));
     if (server.is_removed) {
         (void)snprintf(why, why_bytes, "%s",
-                       probes.recipe.is_etcd
-                           ? "etcd has ended because it was removed from the cluster; "
+                       voters_are_stored()
+                           ? "it has ended because it was removed from the cluster; "
                              "it cannot be started again"
                            : "it is no voter, and has ended without an error");
     } else if (has_ended) {
@@ -209,9 +209,14 @@ static struct raft_node *create(void *context, const struct raft_node_options *o
                                 const struct raft_node_ports *ports)
 {
     (void)context;
-    adapter.common.options = *options;
+    struct raft_node_options present = *options; /* Its configuration has the founders. */
+    if (!raft_spec_is_connected(&server.parts->spec)) {
+        present.config = nodes_list_members();
+    }
+
+    adapter.common.options = present;
     adapter.common.comms = ports->comms;
-    wire_create(options, ports);
+    wire_create(&present, ports);
     return &adapter.common.base;
 }
 
@@ -355,12 +360,15 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
         traffic_status(status);
         probes_hide_unprepared(status);
         probes_add_applied(status);
+        status->core.config = voters_list_members();
+        split_hide_state(status);
         return;
     }
 
     probes_status(status);
     hide_lower_commit(status);
     wire_status(status);
+    split_hide_state(status);
 }
 
 /* A signal asks the node to end. Returns true if that is put off: the program is a leader of etcd,

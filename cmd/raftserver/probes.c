@@ -19,6 +19,7 @@
 #include "notes/checked.h"
 #include "notes/verdict.h"
 #include "probe/marker.h"
+#include "raft/config.h"
 #include "raft/known.h"
 #include "shm/cause.h"
 #include "traffic.h"
@@ -105,6 +106,13 @@ void probes_status(struct raft_node_status *status)
     }
 }
 
+uint64_t probes_find_read_time(enum raft_recipe_rule rule)
+{
+    uint32_t index = raft_probe_find(reading, rule);
+    bool is_file = probes.recipe.probes[index].source == RAFT_RECIPE_FILE;
+    return is_file ? raft_clock_ms() : runs[index].read_ms;
+}
+
 void probes_add_applied(struct raft_node_status *status)
 {
     raft_index applied = 0;
@@ -127,9 +135,12 @@ static void tell_applied(void)
     static bool was_set_up;
     struct raft_node_status now = {.unknown = RAFT_KNOWN_ALL};
     probes_add_applied(&now);
+    now.core.config = voters_list_members();
+    split_hide_state(&now);
+
     bool shows_role_anew = probes.recipe.setup.count > 0 && probes.is_set_up != was_set_up;
     if (now.applied == poller.told.applied && now.unknown == poller.told.unknown &&
-        !shows_role_anew) {
+        raft_config_equals(&now.core.config, &poller.told.core.config) && !shows_role_anew) {
         return;
     }
     was_set_up = probes.is_set_up;
@@ -361,13 +372,15 @@ void probes_note_unanswered(uint16_t port)
     }
 }
 
-/* Learns from all notes how each node names itself (`self`), and whether `setup` has succeeded. */
+/* Learns from all notes how each node names itself (`self`), to which cluster it belongs, and
+ * whether `setup` has succeeded. */
 static void read_notes(void)
 {
     const struct raft_spec *spec = reading->spec;
     bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    bool is_needed = has_self || !probes.is_set_up || split_is_possible();
 
-    for (uint32_t i = 0; i < spec->nodes_count && (has_self || !probes.is_set_up); i++) {
+    for (uint32_t i = 0; i < spec->nodes_count && is_needed; i++) {
         struct raft_note_probed note;
         (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note);
         if (note.has_self) {
@@ -375,7 +388,10 @@ static void read_notes(void)
                            (int)sizeof reading->selves[i] - 1, note.self);
         }
         probes.is_set_up |= note.is_set_up;
+        split_take_note(spec->nodes[i].slot, &note);
     }
+
+    split_compare();
 
     if (probes.is_set_up && probes.recipe.setup.count > 0) {
         (void)raft_probe_mark_setup(adapter.common.folder, true); /* The next call tries again. */
@@ -527,6 +543,8 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     uint32_t index = (uint32_t)(run - runs);
     uint64_t now = raft_clock_ms();
 
+    nodes_refresh(); /* The answer may name a new node. */
+
     const char *why_wrong = identity_check(index, answer);
     if (why_wrong != NULL) {
         (void)raft_probe_quote(&probes.caller, answer->text.bytes, run->answer, sizeof run->answer);
@@ -550,8 +568,9 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     update_ailment(answer->failure == NULL);
     replicas_compare();
 
-    /* A new failure and a rare answer are published at once. */
-    if (is_new_failure || run->due_ms >= now + WIRE_MS) {
+    /* A new failure and a rare answer are published at once, and so is one that clients await. */
+    if (is_new_failure || (answer->failure == NULL && split_awaits_comparison()) ||
+        run->due_ms >= now + WIRE_MS) {
         noted_ms = 0;
     }
 
@@ -593,8 +612,9 @@ void probes_poll(void)
         probes.has_wire_facts && poller.told.core.leader != 0 ? 2 * WIRE_MS : NOTE_MS;
     if (now >= noted_ms + interval_ms) {
         noted_ms = now;
-        probes_write_note();
+        nodes_refresh();
         read_notes();
+        probes_write_note();
         raft_probe_run_setup(&probes.caller, are_all_up(reading->spec), now);
         members_ask();
         stale_check(&poller.told);

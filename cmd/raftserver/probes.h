@@ -53,6 +53,9 @@ static inline uint32_t probes_find_role(void)
     return index != RAFT_RECIPE_STEPS_MAX ? index : 0;
 }
 
+/* Returns when the request began that gave the present value of a rule, as raft_clock_ms(). */
+uint64_t probes_find_read_time(enum raft_recipe_rule rule);
+
 /* Publishes what the probes have read. */
 void probes_write_note(void);
 /* Tells the safety checks what they cannot compare, although the fields may be known. */
@@ -81,7 +84,6 @@ void members_ask(void);
 /* Returns a warning if the voters are not all known, or if the members know another HTTP address of
  * this raftnode, which has answered. "" = none. */
 const char *members_cause(bool has_answered);
-void members_set(const struct raft_config *config, raft_index index, bool is_committed);
 void members_add_to_note(struct raft_note_probed *note);
 /* Returns a node that answers with another founding, or 0. Such nodes are ignored if none of them
  * leads, and a majority of all nodes has this node's founding. */
@@ -91,26 +93,45 @@ void members_status(struct raft_node_status *status);
 
 /* -- voters.c: for a server that runs here ----------------------------------------------------- */
 
+void voters_open(void);
 /* Sets the configuration that the rule `voters` has read, or marks it as unknown. */
 void voters_status(struct raft_node_status *status);
-/* Returns how many nodes of that configuration make a majority for sure, if this node leads; 0 =
- * the rule is not used. */
-uint32_t voters_count_needed(void);
+/* Returns the members that the rule has read, or else those of cluster.json. */
+struct raft_config voters_list_members(void);
+/* Whether a removal is final, so that cluster.json has the members while no list is shown. */
+bool voters_are_stored(void);
+/* Whether no node is known to have joined, left or lost its vote. */
+bool voters_are_founders(void);
+void voters_add_to_note(struct raft_note_probed *note);
 /* Returns why the voters that the server shows give no quorum; NULL = they do, or it shows none. */
 const char *voters_find_doubt(void);
+/* Whether the last output of the server matches the field `removed`. */
+bool voters_was_removed(const char *output);
 /* Whether the rule shows that this node is no voter, here or at the leader. */
 bool voters_has_left(void);
 /* Writes an event if the voters have changed. At first all nodes count as voters. */
 void voters_report(void);
 
-/* -- members_etcd.c ---------------------------------------------------------------------------- */
+/* -- nodes.c ----------------------------------------------------------------------------------- */
 
-void members_open_etcd(void);
-void members_ask_etcd(void);
-/* Whether etcd has ended with this exit code because it is no member. */
-bool members_is_removed(int code);
-/* Whether etcd has voters that are no nodes of this cluster. */
-bool members_has_others(void);
+void nodes_open(const struct node_options *options, struct parts *parts);
+/* Reads the nodes again if cluster.json has changed. Pointers to nodes become invalid. */
+void nodes_refresh(void);
+/* Returns the voters and learners of cluster.json. */
+struct raft_config nodes_list_members(void);
+
+/* -- split.c: for a server that runs here ------------------------------------------------------ */
+
+/* Whether the recipe can show a split. If so, pass the note of each node, and then compare. */
+bool split_is_possible(void);
+void split_take_note(uint32_t slot, const struct raft_note_probed *note);
+void split_compare(void);
+/* Whether clients must wait until it is known to which cluster the server belongs. */
+bool split_awaits_comparison(void);
+/* Returns why this server is not part of the cluster; NULL = it is, as far as is known. */
+const char *split_find_cause(void);
+void split_add_to_note(struct raft_note_probed *note);
+void split_hide_state(struct raft_node_status *status);
 
 /* -- watch.c: for any node that runs elsewhere ------------------------------------------------- */
 

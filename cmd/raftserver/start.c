@@ -254,8 +254,9 @@ enum raft_error start_server(const struct node_options *options, struct parts *p
     server.ready = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(server.ready >= 0);
 
+    nodes_open(options, parts);
     enum raft_error error = probes_open(parts);
-    members_open_etcd();
+    voters_open();
 
     if (error != RAFT_OK || raft_spec_is_connected(&parts->spec)) {
         return error;

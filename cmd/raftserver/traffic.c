@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "grpc/steps.h"
 #include "probes.h"
+#include "raft/config.h"
 #include "traffic/tap.h"
 #include "traffic_note.h"
 
@@ -237,10 +238,36 @@ bool traffic_is_awaited(void)
            raft_relay_count_ports(server.relay) > 0;
 }
 
+/* A node may send messages before it is known as a member. */
+static struct raft_config list_senders(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    struct raft_config senders = {.count = 0};
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        (void)raft_config_set(&senders, spec->nodes[i].id, RAFT_MEMBER_VOTER); /* All fit. */
+    }
+    return senders;
+}
+
+void traffic_follow_members(void)
+{
+    if (traffic.node.state == NULL) {
+        return;
+    }
+
+    const struct raft_config senders = list_senders();
+    raft_traffic_set_nodes(traffic.node.state, &senders);
+
+    /* A probe shows a change of the voters later than the messages do. */
+    if (!probes.recipe.reads_traffic || !voters_are_founders()) {
+        raft_traffic_witness_doubt_voters(traffic.node.witness);
+    }
+}
+
 void traffic_start(void)
 {
     struct raft_facts_options options = {.self = adapter.common.id,
-                                         .config = adapter.common.options.config,
+                                         .config = list_senders(),
                                          .election_timeout =
                                              adapter.common.options.core.election_timeout};
     if (probes.recipe.reads_traffic) {
@@ -253,9 +280,7 @@ void traffic_start(void)
 
     traffic.node.state = raft_traffic_state_create(&options);
     traffic.node.witness = traffic_note_create_witness(traffic.node.state);
-    if (!probes.recipe.reads_traffic) {
-        raft_traffic_witness_doubt_voters(traffic.node.witness);
-    }
+    traffic_follow_members();
     if (traffic.has_missed) {
         raft_traffic_miss(traffic.node.state);
     }

@@ -19,6 +19,8 @@ bool traffic_is_awaited(void);
 /* For the table of the kind. They have no effect without traffic_open(). */
 void traffic_start(void);
 void traffic_stop(void);
+/* Call it when the nodes or the voters may have changed. */
+void traffic_follow_members(void);
 /* Whether messages have come since the last call that the status table should show at once. */
 bool traffic_has_news(void);
 void traffic_status(struct raft_node_status *status);

@@ -7,15 +7,18 @@
  *   source->voters.count   the number of names; 0 = the server shows no list at present
  *   source->voters.nodes   those of them that are nodes of this cluster
  *
- * Any other name is an "outside voter". If `source` is NULL, the rule is not used, and
- * members_has_others() tells whether etcd has outside voters.
+ * Any other name is an "outside voter". If `source` is NULL, the rule is not used.
  *
- * The list has no log index. So the supervisor does not store it, and a node that has left can join
- * again.
+ * The list is also published in the node's note, from which the supervisor updates cluster.json
+ * (supervisor/server_members.h). If the recipe has the field `removed`, no node can leave and
+ * return. The voters are then "stored": cluster.json stands in for a list that is missing.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "probes.h"
 #include "raft/config.h"
@@ -28,23 +31,54 @@
  * servers show their voters only while they lead. */
 static bool had_outside_leader;
 
-/* Returns NULL if the recipe has no rule `voters`, for etcd, and for a server on another host. */
+/* With stored voters: the last list had outside voters. A marker file keeps this over a restart,
+ * after which a server may show no list until it has a quorum. */
+static bool had_outside_list;
+static char marker_path[PATH_MAX + 32];
+
+/* Returns NULL if the recipe has no rule `voters`, and for a server on another host. */
 static const struct raft_probe_source *find_voters_probe(void)
 {
     uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
-    bool is_used = index != RAFT_RECIPE_STEPS_MAX && !probes.recipe.is_etcd &&
-                   !raft_spec_is_connected(&server.parts->spec);
+    bool is_used = index != RAFT_RECIPE_STEPS_MAX && !raft_spec_is_connected(&server.parts->spec);
     return is_used ? &probes.reading.sources[index] : NULL;
 }
 
-/* Without a list, only an outside leader proves that there are some. */
+bool voters_are_stored(void)
+{
+    return probes.recipe.removed[0] != 0 && find_voters_probe() != NULL;
+}
+
+void voters_open(void)
+{
+    raft_text_format(marker_path, sizeof marker_path, "%s/.raftctl-others", adapter.common.folder);
+    had_outside_list = voters_are_stored() && access(marker_path, F_OK) == 0;
+}
+
+/* Without a list, only an outside leader or an earlier list proves that there are some. */
 static bool has_outside_voters(const struct raft_probe_source *source)
 {
     if (source == NULL) {
-        return members_has_others();
+        return false;
     }
-    return source->voters.count > 0 ? source->voters.count != source->voters.nodes.count
-                                    : had_outside_leader;
+    if (source->voters.count > 0) {
+        return source->voters.count != source->voters.nodes.count;
+    }
+    return voters_are_stored() ? had_outside_list : had_outside_leader;
+}
+
+static void update_marker(const struct raft_probe_source *source)
+{
+    if (!voters_are_stored() || has_outside_voters(source) == had_outside_list) {
+        return;
+    }
+
+    had_outside_list = !had_outside_list;
+    if (had_outside_list) { /* After an error, the next list corrects it. */
+        (void)raft_file_replace(marker_path, (struct raft_span){"", 0}, 0);
+    } else {
+        (void)unlink(marker_path);
+    }
 }
 
 /* Returns whether this node leads but is not in its own list of voters. That is true for a moment
@@ -73,23 +107,50 @@ void voters_status(struct raft_node_status *status)
 
     if (source != NULL && source->voters.nodes.count > 0 &&
         !leads_without_vote(source, core->role)) {
-        core->config = source->voters.nodes;
-    } else if (source != NULL) {
+        core->config = source->voters.members;
+    } else if (source != NULL && !voters_are_stored()) {
         status->unknown |= RAFT_SHM_NO_VOTERS;
     }
 }
 
-uint32_t voters_count_needed(void)
+struct raft_config voters_list_members(void)
+{
+    const struct raft_probe_source *source = find_voters_probe();
+    bool has_list = source != NULL && source->voters.nodes.count > 0;
+    return has_list ? source->voters.members : nodes_list_members();
+}
+
+bool voters_are_founders(void)
+{
+    const struct raft_spec *spec = &server.parts->spec;
+    const struct raft_config members = voters_list_members();
+    for (uint32_t i = 0; i < spec->founders_count; i++) {
+        if (raft_config_flags(&members, spec->founders[i]) != RAFT_MEMBER_VOTER) {
+            return false;
+        }
+    }
+    return spec->nodes_count == spec->founders_count;
+}
+
+void voters_add_to_note(struct raft_note_probed *note)
 {
     const struct raft_probe_source *source = find_voters_probe();
     if (source == NULL) {
-        return 0;
+        return;
     }
 
     const struct raft_probe_voters *voters = &source->voters;
     bool is_listed = raft_config_flags(&voters->nodes, adapter.common.id) != 0;
     /* A list without this node may be incomplete. Then only all nodes are a sure majority. */
-    return is_listed ? voters->count / 2 + 1 : server.parts->spec.nodes_count;
+    note->needed = is_listed ? voters->count / 2 + 1 : server.parts->spec.nodes_count;
+    note->is_removal_final = voters_are_stored();
+
+    /* After an error the source keeps its former list, which may be old. */
+    if (!source->has_failed && !source->is_error) {
+        note->listed = voters->members;
+        note->listed_ms = probes_find_read_time(RAFT_RECIPE_VOTERS);
+        note->has_outside_voters = has_outside_voters(source);
+    }
 }
 
 const char *voters_find_doubt(void)
@@ -97,9 +158,9 @@ const char *voters_find_doubt(void)
     static char text[RAFT_SHM_CAUSE_TEXT];
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_node_status status = {.unknown = 0};
-    if (source == NULL) {
-        return members_has_others()
-                   ? "etcd has a voter that raftctl does not run, so its quorum is not known"
+    if (source == NULL || voters_are_stored()) {
+        return has_outside_voters(source)
+                   ? "it lists a voter that raftctl does not run, so its quorum is not known"
                    : NULL;
     }
 
@@ -114,11 +175,26 @@ const char *voters_find_doubt(void)
     return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : NULL;
 }
 
+bool voters_was_removed(const char *output)
+{
+    char why[256];
+    if (!voters_are_stored()) {
+        return false;
+    }
+
+    struct raft_probe_field *rule = raft_probe_field_make(probes.recipe.removed, why, sizeof why);
+    struct raft_probe_text text = {.bytes = {output, strlen(output)}};
+    bool matches = raft_probe_field_holds(rule, &text);
+    raft_probe_field_free(&rule);
+    raft_json_free(&text.json);
+    return matches;
+}
+
 bool voters_has_left(void)
 {
     static struct raft_view view;
     const struct raft_probe_source *source = find_voters_probe();
-    if (source == NULL) {
+    if (source == NULL || voters_are_stored()) {
         return false;
     }
 
@@ -127,7 +203,8 @@ bool voters_has_left(void)
     bool is_missing_here = source->voters.count > 0 &&
                            raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
     return is_missing_here ||
-           (view.leader != 0 && raft_config_flags(&view.config, adapter.common.id) == 0);
+           (view.leader != 0 &&
+            raft_config_flags(&view.config, adapter.common.id) != RAFT_MEMBER_VOTER);
 }
 
 /* Also updates had_outside_leader. Reports nothing while the voters are uncertain: a name may still
@@ -139,17 +216,20 @@ void voters_report(void)
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_config nodes = {.count = 0}; /* in the same form as `reported` */
 
-    bool has_list = source != NULL && source->voters.count > 0;
-    had_outside_leader = source != NULL && !has_list &&
+    update_marker(source);
+
+    /* The supervisor reports the changes of stored voters. */
+    bool is_own_list = source != NULL && !voters_are_stored();
+    bool has_list = is_own_list && source->voters.count > 0;
+    had_outside_leader = is_own_list && !has_list &&
                          (had_outside_leader || raft_probe_other_leader(&probes.reading) != NULL);
 
     bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_outside_leader;
-    if (source != NULL && is_uncertain) {
+    if (is_own_list && is_uncertain) {
         return;
     }
 
-    if (source != NULL &&
-        !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {
+    if (is_own_list && !raft_config_equals(&source->voters.nodes, &adapter.common.options.config)) {
         nodes = source->voters.nodes;
     }
 

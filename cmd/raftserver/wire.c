@@ -383,7 +383,7 @@ const struct raft_relay_decoder *wire_open(void)
     static const struct raft_relay_decoder decoder = {
         .open = open_link, .sent = take_sent, .received = take_received, .close = close_link};
     wire.id = (uint64_t)adapter.common.request_id; /* The ids differ from earlier ones. */
-    probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.nodes_count > 1;
+    probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.founders_count > 1;
     return probes.recipe.is_etcd ? &decoder : NULL;
 }
 
@@ -486,6 +486,10 @@ void wire_poll(void)
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
         wire.looked_ms = now;
         (void)check_rules_apply();
+    }
+
+    if (split_find_cause() != NULL) {
+        stop_rules("its nodes belong to different clusters");
     }
 
     bool is_read =

@@ -7,14 +7,18 @@
  * the commit and updates cluster.json, the process and the status table.
  * The requests to the supervisor are "add" (start a node), "touch" (record the command), "settle"
  * (wait for a state) and "expel" (remove a node that is in no configuration): see control.h.
+ *
+ * The leader of socket servers gets the steps of their recipe instead (member_server.h).
  */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/remove.h"
+#include "base/text.h"
 #include "cluster/connected.h"
 #include "cluster/member_change.h"
+#include "cluster/member_server.h"
 #include "common/arguments.h"
 #include "raft/config.h"
 
@@ -52,6 +56,9 @@ const struct command command_member = {
                "On a cluster that you have attached with `raftctl connect`, the subcommands\n"
                "`add` and `move` take the arguments `NODE HOST:PORT [HTTP]`, where HTTP is the\n"
                "node's client address. The node must already be running.\n"
+               "\n"
+               "For socket servers, all subcommands but `demote` run the recipe's steps, and\n"
+               "`replace` removes the old node first. Repeat an interrupted change to finish it.\n"
                "\n"
                "The leader makes one change at a time. A change is refused with exit code 5 if\n"
                "it would leave no quorum, or if the node does not respond at the given address.\n"
@@ -136,6 +143,15 @@ static int delete_files(struct call *call, raft_id id)
     return EXIT_DONE;
 }
 
+/* Removes a new node that no leader has accepted, and its files. */
+static void undo_add(struct call *call, raft_id id)
+{
+    struct member_run undo = {.call = call, .deadline = member_deadline(GRACE_MS)};
+    if (remove_unconfigured(&undo, id) == EXIT_DONE) {
+        (void)delete_files(call, id); /* Both print their own errors. */
+    }
+}
+
 /* Starts a node and adds it as "learner", or as "joining": a learner that votes once it has caught
  * up. Removes it and its files if no leader accepts that. Returns its id, or ends the program. */
 static raft_id start_and_add(struct member_run *run, const char *as)
@@ -163,10 +179,7 @@ static raft_id start_and_add(struct member_run *run, const char *as)
             "remove n%u",
             id, id);
     } else {
-        struct member_run undo = {.call = call, .deadline = member_deadline(GRACE_MS)};
-        if (remove_unconfigured(&undo, id) == EXIT_DONE) {
-            (void)delete_files(call, id); /* Both print their own errors. */
-        }
+        undo_add(call, id);
     }
 
     end_program(code);
@@ -299,19 +312,184 @@ static void run_replace(struct member_run *run)
     print_changed(run, added, what);
 }
 
+/* -- socket servers ---------------------------------------------------------------------------- */
+
+static struct member_change make_change(const struct member_run *run, raft_id id, const char *as)
+{
+    return (struct member_change){
+        .call = run->call, .deadline = run->deadline, .count = 1, .goals = {{id, as}}};
+}
+
+static enum raft_spec_member find_stored(const struct call *call, raft_id id)
+{
+    static struct raft_spec spec;
+    must(call_spec(call, &spec));
+    const struct raft_spec_node *node = raft_spec_find(&spec, id);
+    return node != NULL ? node->member : RAFT_SPEC_GONE;
+}
+
+static bool is_unfinished(const struct call *call, raft_id id)
+{
+    enum raft_spec_member member = find_stored(call, id);
+    return member == RAFT_SPEC_NEW || member == RAFT_SPEC_JOINING;
+}
+
+/* Returns the node that an interrupted command was adding; 0 = none. */
+static raft_id find_unfinished(const struct member_run *run)
+{
+    const struct raft_view *view = run->call->view;
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (view->nodes[i].id != run->node && is_unfinished(run->call, view->nodes[i].id)) {
+            return view->nodes[i].id;
+        }
+    }
+    return 0;
+}
+
+/* Begins to add a node. cluster.json has it before the servers hear of it, so that the next command
+ * can continue with it. */
+static struct member_change begin_server_add(struct member_run *run)
+{
+    raft_id id = find_unfinished(run);
+    must(send_step(run, make_request(run->call, id != 0 ? "touch" : "add", id), &run->answer));
+
+    struct member_change change =
+        make_change(run, id != 0 ? id : (raft_id)raft_json_integer(run->answer, "id", 0), "voter");
+    if (id != 0) {
+        say(run->call, "continuing with n%u, which an earlier command began to add", id);
+        change.is_taken = true;
+    }
+    return change;
+}
+
+/* As must(), for a step while a node is being added. */
+static void must_add(const struct member_change *change, int code)
+{
+    raft_id id = change->goals[0].id;
+    if (code == EXIT_DONE) {
+        return;
+    }
+
+    if (change->is_taken) {
+        say(change->call,
+            "to finish adding n%u, repeat this command; to give up, run: raftctl member remove n%u",
+            id, id);
+    } else {
+        undo_add(change->call, id);
+    }
+    end_program(code);
+}
+
+static void finish_server_add(struct member_run *run, struct member_change *change, bool is_learner)
+{
+    must_add(change, member_server_admit(change));
+    if (!is_learner) {
+        must_add(change, member_server_promote(change));
+    }
+    must_add(change, await_state(run, change->goals[0].id, is_learner ? "learner" : "voter"));
+}
+
+static void run_server_add(struct member_run *run)
+{
+    bool is_learner = options_given(&run->call->options, "learner");
+    member_server_require(run->call, RAFT_RECIPE_ADD);
+    if (is_learner) {
+        member_server_require(run->call, RAFT_RECIPE_PROMOTE);
+    }
+
+    struct member_change change = begin_server_add(run);
+    finish_server_add(run, &change, is_learner);
+    print_changed(run, change.goals[0].id, is_learner ? "added as a learner" : "added as a voter");
+}
+
+static void run_server_promote(struct member_run *run)
+{
+    struct member_change change = make_change(run, run->node, "voter");
+    member_server_require(run->call, RAFT_RECIPE_PROMOTE);
+    must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
+
+    if (is_unfinished(run->call, run->node)) {
+        must(member_server_admit(&change));
+    }
+    must(member_server_promote(&change));
+    must(await_state(run, run->node, "voter"));
+    print_changed(run, run->node, "is a voter");
+}
+
+static int remove_server(struct member_run *run, struct member_change *removal)
+{
+    int code = member_server_remove(removal);
+    if (code == EXIT_DONE) {
+        code = remove_unconfigured(run, run->node);
+    }
+    return code == EXIT_DONE ? wipe(run->call, run->node) : code;
+}
+
+static void run_server_remove(struct member_run *run)
+{
+    struct member_change removal = make_change(run, run->node, "none");
+    member_server_require(run->call, RAFT_RECIPE_REMOVE);
+    confirm_wipe(run);
+
+    must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
+    must(remove_server(run, &removal));
+    print_changed(run, run->node, "removed");
+}
+
+/* A server may refuse a new member while a voter is dead, so the old one is removed first. */
+static void run_server_replace(struct member_run *run)
+{
+    struct call *call = run->call;
+    member_server_require(call, RAFT_RECIPE_REMOVE);
+    member_server_require(call, RAFT_RECIPE_ADD);
+
+    enum raft_spec_member stored = find_stored(call, run->node);
+    if (stored != RAFT_SPEC_VOTER && (stored != RAFT_SPEC_GONE || find_unfinished(run) == 0)) {
+        fatal(call, EXIT_FALSE, "n%u is not a voter; use member remove and member add instead",
+              run->node);
+    }
+    confirm_wipe(run);
+
+    struct member_change removal = make_change(run, run->node, "none");
+    struct member_change addition = begin_server_add(run);
+    bool is_last_voter = stored == RAFT_SPEC_VOTER && call->view->voters == 1;
+    if (is_last_voter) {
+        finish_server_add(run, &addition, false);
+    }
+
+    int code = remove_server(run, &removal);
+    addition.is_taken |= removal.is_taken || code == EXIT_DONE;
+    if (is_last_voter) {
+        must_replace(run, addition.goals[0].id, code);
+    } else {
+        must_add(&addition, code);
+        finish_server_add(run, &addition, false);
+    }
+
+    char what[48];
+    snprintf(what, sizeof what, "replaces n%u", run->node);
+    print_changed(run, addition.goals[0].id, what);
+}
+
+/* -- the subcommands --------------------------------------------------------------------------- */
+
 static const struct local_verb {
     const char *name;
     bool takes_node;
     bool works_stopped;
     const char *options; /* those that only some verbs take */
     void (*run)(struct member_run *run);
+    void (*run_servers)(struct member_run *run); /* NULL = no step can do it */
 } verbs[] = {
-    {"ls", .works_stopped = true, .options = "", .run = run_list},
-    {"add", .options = "learner force", .run = run_add},
-    {"remove", .takes_node = true, .options = "wipe force", .run = run_remove},
-    {"promote", .takes_node = true, .options = "force", .run = run_promote},
+    {"ls", .works_stopped = true, .options = "", .run = run_list, .run_servers = run_list},
+    {"add", .options = "learner force", .run = run_add, .run_servers = run_server_add},
+    {"remove", .takes_node = true, .options = "wipe force", .run = run_remove,
+     .run_servers = run_server_remove},
+    {"promote", .takes_node = true, .options = "force", .run = run_promote,
+     .run_servers = run_server_promote},
     {"demote", .takes_node = true, .options = "force", .run = run_demote},
-    {"replace", .takes_node = true, .options = "wipe force", .run = run_replace},
+    {"replace", .takes_node = true, .options = "wipe force", .run = run_replace,
+     .run_servers = run_server_replace},
     {"move", .takes_node = true, .options = "force", .run = NULL}, /* on other hosts only */
 };
 
@@ -362,6 +540,32 @@ static void check_local_arguments(const struct call *call, const struct local_ve
     }
 }
 
+static void run_server_verb(struct member_run *run, const struct local_verb *verb)
+{
+    struct call *call = run->call;
+    if (verb->run_servers == NULL) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s runs socket servers, but member %s requires built-in nodes",
+              call->paths.name, verb->name);
+    }
+
+    if (!verb->works_stopped) {
+        member_server_lock(call, run->deadline);
+    }
+
+    /* An interrupted command may have removed the node already. */
+    raft_id named = verb->takes_node ? raft_text_node(call->argv[1]) : 0;
+    bool is_resumed = verb->run == run_replace && named != 0 &&
+                      raft_view_find(call->view, named) == NULL && find_unfinished(run) > named;
+    if (is_resumed) {
+        run->node = named;
+    } else if (verb->takes_node) {
+        must(call_node(call, call->argv[1], &run->node));
+    }
+
+    verb->run_servers(run);
+}
+
 static int run_local_verb(struct call *call, const struct local_verb *verb, uint64_t timeout)
 {
     check_local_arguments(call, verb);
@@ -371,11 +575,15 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
     }
 
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
-    if (verb->takes_node) {
-        must(call_node(call, call->argv[1], &run.node));
+    if (call->view != NULL && raft_view_has_servers(call->view)) {
+        run_server_verb(&run, verb);
+    } else {
+        if (verb->takes_node) {
+            must(call_node(call, call->argv[1], &run.node));
+        }
+        verb->run(&run);
     }
 
-    verb->run(&run);
     raft_json_free(&run.answer);
     return EXIT_DONE;
 }
@@ -402,9 +610,27 @@ static void check_member(struct call *call)
     }
 }
 
+/* For socket servers that run here, each subcommand checks for its own step. */
+static void admit_servers(struct call *call)
+{
+    static struct raft_spec spec;
+    static struct command for_servers;
+    char path[PATH_MAX];
+    char why[256];
+    raft_paths_spec(&call->paths, path, sizeof path);
+
+    if (raft_spec_read(path, &spec, why, sizeof why) == RAFT_OK &&
+        raft_spec_kind(&spec) == RAFT_KIND_SERVER) {
+        for_servers = command_member;
+        for_servers.flags &= ~(unsigned)COMMAND_OWN_NODES;
+        call->command = &for_servers;
+    }
+}
+
 static int run_member(struct call *call)
 {
     const struct local_verb *verb = find_verb(call->argv[0]);
+    admit_servers(call);
 
     if (call_exists(call) && !verb->works_stopped) {
         must(call_open(call, true));

@@ -194,7 +194,15 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
     return code;
 }
 
-static int report_timeout(const struct member_change *change, const char *why)
+int member_change_check_quorum(const struct member_change *change)
+{
+    /* Only a built-in leader is sure to refuse the removal of the last voter. */
+    struct raft_config after;
+    bool is_last = find_voters(change, &after) && raft_config_count(&after, RAFT_MEMBER_VOTER) == 0;
+    return is_last || leaves_no_quorum(change) ? refuse_for_quorum(change) : EXIT_DONE;
+}
+
+int member_change_report_timeout(const struct member_change *change, const char *why)
 {
     const struct call *call = change->call;
     if (change->is_taken) {
@@ -231,7 +239,7 @@ int member_change_run(struct member_change *change)
         }
 
         if (raft_clock_ns() >= change->deadline) {
-            return report_timeout(change, why);
+            return member_change_report_timeout(change, why);
         }
 
         /* A change that a leader may have taken can still be committed, so it must not be reported

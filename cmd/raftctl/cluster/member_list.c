@@ -17,8 +17,21 @@ static const char *name_member(const struct call *call, const struct raft_spec_n
 {
     const struct raft_view_node *node =
         call->view != NULL ? raft_view_find(call->view, stored->id) : NULL;
-    return node != NULL && node->member != 0 ? raft_view_member_name(node->member)
-                                             : raft_spec_member_name(stored->member);
+    if (node == NULL) {
+        return raft_spec_member_name(stored->member);
+    }
+
+    /* A server does not know that its learner is to become a voter, and may have let a member
+     * leave. */
+    bool is_server = raft_view_kind(call->view) == RAFT_KIND_SERVER;
+    if (is_server && stored->member == RAFT_SPEC_JOINING && !raft_view_is_voter(node)) {
+        return raft_spec_member_name(stored->member);
+    }
+
+    bool has_left =
+        is_server && stored->member != RAFT_SPEC_NEW && stored->member != RAFT_SPEC_GONE;
+    return node->member != 0 || has_left ? raft_view_member_name(node->member)
+                                         : raft_spec_member_name(stored->member);
 }
 
 static const char *name_process(const struct call *call, const struct raft_spec *spec, raft_id id)
@@ -53,7 +66,8 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
         raft_json_add_integer(row, "slot", node->slot);
 
         raft_endpoint_text(&node->endpoint, endpoint, sizeof endpoint);
-        bool is_tcp = spec->transport == RAFT_TRANSPORT_TCP;
+        bool is_tcp =
+            spec->transport == RAFT_TRANSPORT_TCP || raft_spec_kind(spec) == RAFT_KIND_SERVER;
         bool is_connected = raft_spec_is_connected(spec);
         if (is_connected) {
             raft_json_add_string(row, "http", endpoint);
@@ -69,9 +83,19 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
 static void print_headline(const struct call *call, const struct raft_spec *spec)
 {
     const struct raft_view *view = call->view;
+    if (view == NULL && raft_spec_kind(spec) == RAFT_KIND_SERVER) {
+        printf("%s: not running\n", spec->name);
+        return;
+    }
+
     if (view == NULL) {
         printf("%s: not %s, members as of entry %" PRIu64 "\n", spec->name,
                raft_spec_is_connected(spec) ? "watched" : "running", spec->members_index);
+        return;
+    }
+
+    if (raft_view_has_unknown_voters(view)) {
+        printf("%s: the voters are not known\n", spec->name);
         return;
     }
 
@@ -122,6 +146,8 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
     if (raft_spec_is_connected(spec)) {
         transport = "HTTP";
+    } else if (raft_spec_has_servers(spec)) {
+        transport = "ADDRESS";
     }
 
     table_begin(&table,
@@ -141,8 +167,8 @@ void member_list(struct call *call)
     struct raft_spec spec;
     must(call_spec(call, &spec));
 
-    /* For nodes on other hosts (`connect`), shows their HTTP address as the endpoint. */
-    for (uint32_t i = 0; raft_spec_is_connected(&spec) && i < spec.nodes_count; i++) {
+    /* The endpoint of a server, or of a node on another host, is raftctl's own. */
+    for (uint32_t i = 0; raft_spec_has_servers(&spec) && i < spec.nodes_count; i++) {
         struct raft_spec_node *node = &spec.nodes[i];
         memcpy(node->endpoint.host, node->server.host, sizeof node->server.host);
         node->endpoint.port = node->server.ports[0];

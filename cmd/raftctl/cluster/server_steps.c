@@ -95,12 +95,12 @@ static bool names_successor(struct call *call)
 }
 
 /* A server shows no logs to compare, so any running voter may do. A known follower is preferred. */
-static raft_id choose_successor(const struct raft_view *view)
+raft_id server_steps_choose_successor(const struct raft_view *view)
 {
     raft_id chosen = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (node->id == view->leader || node->member == 0 || !raft_view_is_up(node)) {
+        if (node->id == view->leader || !raft_view_is_voter(node) || !raft_view_is_up(node)) {
             continue;
         }
 
@@ -124,7 +124,7 @@ void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms)
     }
 
     if (to == 0) {
-        to = choose_successor(call->view);
+        to = server_steps_choose_successor(call->view);
     }
     if (to == 0) {
         fatal(call, EXIT_FALSE, "no other node is up, so the transfer was not started");

@@ -11,6 +11,9 @@
 /* Asks this node for a snapshot, and prints the result. */
 void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms);
 
+/* Returns a running voter that does not lead; 0 = there is none. */
+raft_id server_steps_choose_successor(const struct raft_view *view);
+
 /* Asks the leader to hand over to `to`, or to any follower if that is 0. Sets call->answer. */
 void server_steps_transfer(struct call *call, raft_id to, uint32_t timeout_ms);
 

@@ -23,12 +23,19 @@
 
 enum { ANSWER_MS = 10000, START_MS = 30000, HANDSHAKE_HOPS = 4 };
 
-/* Finds the nodes that are down. */
-static struct raft_target find_down(const struct raft_view *view)
+/* Finds the nodes that are down, except new servers: only `member add` starts those. */
+static struct raft_target find_down(const struct call *call)
 {
+    static struct raft_spec spec;
+    const struct raft_view *view = call->view;
     struct raft_target down = {.count = 0};
+    bool has_servers = raft_view_has_servers(view) && call_spec(call, &spec) == EXIT_DONE;
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (raft_view_is_down(&view->nodes[i])) {
+        const struct raft_spec_node *stored =
+            has_servers ? raft_spec_find(&spec, view->nodes[i].id) : NULL;
+        bool is_new = stored != NULL && stored->member == RAFT_SPEC_NEW;
+        if (raft_view_is_down(&view->nodes[i]) && !is_new) {
             down.ids[down.count++] = view->nodes[i].id;
         }
     }
@@ -46,7 +53,7 @@ static const char *ask_why(struct call *call, const struct raft_target *down)
 
 int up_explain_nodes(struct call *call)
 {
-    struct raft_target down = find_down(call->view);
+    struct raft_target down = find_down(call);
     if (down.count == 0) {
         return EXIT_DONE;
     }
@@ -366,7 +373,7 @@ static bool may_await_recovery(const struct call *call, const struct raft_target
 /* Starts the nodes that are down in a cluster that runs. Returns the seq of the newest event. */
 static uint64_t start_missing(struct call *call)
 {
-    struct raft_target down = find_down(call->view);
+    struct raft_target down = find_down(call);
     uint64_t seq = call->view->seq;
     if (down.count == 0) {
         say(call, "cluster %s is already running", call->paths.name);

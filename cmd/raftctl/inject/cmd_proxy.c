@@ -40,7 +40,8 @@ const struct command command_proxy = {
                "`raftctl help testing`.\n"
                "\n"
                "The addresses survive node restarts. While a node is down, connections to it are\n"
-               "reset. Connections from users other than you and root are refused.\n"
+               "reset. Connections from users other than you and root are refused. Without\n"
+               "targets, the proxy prints its addresses again whenever a node is added.\n"
                "\n"
                "Examples:\n"
                "  read -r servers < <(raftctl proxy app)  # returns when the proxy is ready\n"
@@ -108,8 +109,37 @@ static void forward_node(const struct call *call, struct raft_relay *relay,
     raft_text_format(server->host, sizeof server->host, "127.0.0.1");
 }
 
+/* Forwards the nodes that have joined since the last line of addresses, and prints another line. */
+static void follow_members(struct call *call, struct raft_relay *relay, struct addresses *addresses)
+{
+    static struct raft_spec stored;
+    const struct raft_view *view = call->view;
+    struct raft_spec *spec = &addresses->spec;
+    if (view->nodes_count == 0 || view->nodes[view->nodes_count - 1].id < spec->next_id) {
+        return;
+    }
+
+    stored = *spec;
+    find_addresses(call, addresses);
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        const struct raft_spec_node *forwarded = raft_spec_find(&stored, spec->nodes[i].id);
+        if (forwarded != NULL) {
+            spec->nodes[i].server = forwarded->server;
+        } else {
+            forward_node(call, relay, addresses, &spec->nodes[i]);
+        }
+    }
+
+    /* A script may have read only the first line, and closed the pipe. */
+    (void)signal(SIGPIPE, SIG_IGN);
+    addresses_print(call, addresses);
+    (void)fflush(stdout);
+    clearerr(stdout);
+}
+
 /* Runs the relay until a signal arrives or the cluster is down. */
-static void serve(struct call *call, struct raft_relay *relay, int signals)
+static void serve(struct call *call, struct raft_relay *relay, struct addresses *addresses,
+                  int signals)
 {
     enum { RELAY, SIGNALS, COUNT };
     struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
@@ -126,6 +156,10 @@ static void serve(struct call *call, struct raft_relay *relay, int signals)
             say(call, "cluster %s has stopped, so the proxy for %s is exiting", call->paths.name,
                 call->argv[0]);
             return;
+        }
+
+        if (call->argc == 1) { /* It has no targets, so it serves all nodes. */
+            follow_members(call, relay, addresses);
         }
 
         (void)poll(ready, COUNT, CHECK_MS); /* After an error the loop tries again. */
@@ -169,7 +203,7 @@ static int run_proxy(struct call *call)
         fatal(call, exit_of_errno(errno), "cannot print the addresses: %s", strerror(errno));
     }
 
-    serve(call, relay, signals);
+    serve(call, relay, &addresses, signals);
     raft_relay_close(&relay);
     raft_file_close(&signals);
     return EXIT_DONE;

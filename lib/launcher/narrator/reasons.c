@@ -153,6 +153,13 @@ static bool explain_probes(const struct raft_view *view, struct raft_reason *rea
 /* For servers and for programs of users, whose leader may not be visible. */
 static bool explain_unknown(const struct present *present, struct raft_reason *reason)
 {
+    if (present->view->health == RAFT_HEALTH_SPLIT) {
+        reason->kind = RAFT_REASON_NODES;
+        SAY("The nodes belong to different clusters.");
+        MORE("See raftctl help servers.");
+        return true;
+    }
+
     if (present->view->health != RAFT_HEALTH_UNKNOWN) {
         return false;
     }

@@ -6,8 +6,9 @@
 
 #include "base/text.h"
 #include "notes/note_keys.h"
+#include "raft/config.h"
 
-/* Beside these, the note has "probes", "self", "unanswered" and "http". */
+/* Beside these, the note has "probes", "self", "unanswered", "http" and "listed". */
 static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, read_ms, "read_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, is_set_up, "set_up")},
@@ -29,6 +30,9 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, founding, "founding")},
     {RAFT_NOTE_KEY(raft_note_probed, needed, "needed")},
     {RAFT_NOTE_KEY(raft_note_probed, has_one_port, "has_one_port")},
+    {RAFT_NOTE_KEY(raft_note_probed, listed_ms, "listed_ms"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, has_outside_voters, "outside_voters"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, is_removal_final, "removal_is_final"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, led, "led")},
     {RAFT_NOTE_KEY(raft_note_probed, from_ms, "from_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, until_ms, "until_ms")},
@@ -78,6 +82,28 @@ void raft_note_probe_decode(const struct raft_json *json, struct raft_note_probe
     }
 }
 
+/* The list is an object such as {"n1": true, "n4": false}, which says whether each member votes. */
+static void encode_list(const struct raft_config *listed, struct raft_json *note)
+{
+    struct raft_json *json = listed->count > 0 ? raft_json_add_object(note, "listed") : NULL;
+    for (uint32_t i = 0; i < listed->count; i++) {
+        char name[16];
+        raft_text_format(name, sizeof name, "n%u", listed->members[i].id);
+        raft_json_add_bool(json, name, listed->members[i].flags == RAFT_MEMBER_VOTER);
+    }
+}
+
+static void decode_list(const struct raft_json *note, struct raft_config *listed)
+{
+    const struct raft_json *json = raft_json_get(note, "listed");
+    const char *name;
+    for (size_t i = 0; i < RAFT_NODES_MAX && (name = raft_json_key(json, i)) != NULL; i++) {
+        bool votes = raft_json_bool(json, name, false);
+        (void)raft_config_set(listed, raft_text_node(name),
+                              votes ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER); /* All fit. */
+    }
+}
+
 void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
                             const struct raft_note_probed *note)
 {
@@ -103,6 +129,7 @@ void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
         raft_json_add_string(http, name, note->members[i].http);
     }
 
+    encode_list(&note->listed, json);
     (void)raft_note_store(shm, RAFT_SHM_NOTE_PROBED, slot, json);
 }
 
@@ -137,6 +164,7 @@ bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot, struct raf
         }
     }
 
+    decode_list(json, &note->listed);
     raft_json_free(&json);
     return exists;
 }

@@ -76,6 +76,12 @@ struct raft_note_probed {
         char http[280];
     } members[RAFT_NODES_MAX]; /* those with an HTTP address */
 
+    /* The list of a server that runs here (cmd/raftserver/voters.c). */
+    struct raft_config listed; /* the voters and learners that are nodes; count 0 = there is none */
+    uint64_t listed_ms;        /* raft_clock_ms() when the request for it began */
+    bool has_outside_voters;   /* it has voters that match no node */
+    bool is_removal_final;     /* the recipe has the field `removed` */
+
     /* The last period in which a connected node led (cmd/raftserver/watch.c). */
     raft_term led;
     uint64_t from_ms;

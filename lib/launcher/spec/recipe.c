@@ -900,8 +900,7 @@ uint32_t raft_recipe_lacks(const struct raft_spec *spec)
         if (recipe->has_rest) {
             abilities |= RAFT_CAN_ASK_LEADER;
         }
-        if (recipe->has_rest || recipe->is_etcd ||
-            raft_recipe_has_rule(recipe, RAFT_RECIPE_VOTERS)) {
+        if (recipe->has_rest || raft_recipe_has_rule(recipe, RAFT_RECIPE_VOTERS)) {
             abilities |= RAFT_CAN_SHOW_VOTERS;
         }
     }

@@ -25,18 +25,21 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_FALSE, "%s", message);
     }
 
-    request->goal = RAFT_GOAL_UP;
+    bool is_started = !raft_members_awaits_admission(supervisor, request->ids[0]);
+    request->goal = is_started ? RAFT_GOAL_UP : RAFT_GOAL_NONE;
     request->is_add = true;
     return NULL;
 }
 
 /* Removes a node that the leader does not know as a member. If cluster.json still lists it as a
- * member, the file is out of date, and a poll of the members will remove the node. */
+ * member, the file is out of date, and a poll of the members will remove the node. The list of a
+ * socket server may never do that, because the node could join again. */
 static struct raft_json *expel(struct raft_supervisor *supervisor, raft_id id)
 {
     enum raft_spec_member member = raft_members_find(supervisor, id);
     char message[PATH_MAX + 64];
-    if (member != RAFT_SPEC_NEW && member != RAFT_SPEC_GONE) {
+    bool is_listed = member != RAFT_SPEC_NEW && member != RAFT_SPEC_GONE;
+    if (is_listed && raft_spec_kind(&supervisor->spec) != RAFT_KIND_SERVER) {
         raft_members_expect(supervisor);
     } else if (raft_members_remove(supervisor, id, message, sizeof message) != RAFT_OK) {
         return raft_control_error(EXIT_FALSE, "%s", message);

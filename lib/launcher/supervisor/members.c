@@ -10,11 +10,12 @@
  * The index normally only rises. It may fall after a "restore": the nodes run on a backup, so their
  * log is shorter than before.
  *
+ * Socket servers that run here show no such index; server_members.h reads their members.
+ *
  * In a connected cluster (`raftctl connect`) the members run on other hosts. Each child is then a
  * "watcher": a process that probes one host. A host is "silent" if it does not answer.
  */
 #include "supervisor/members.h"
-#include "spec/recipe.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -33,6 +34,7 @@
 #include "supervisor/children.h"
 #include "supervisor/ports.h"
 #include "supervisor/requests.h"
+#include "supervisor/server_members.h"
 #include "view/checks.h"
 
 enum {
@@ -40,6 +42,16 @@ enum {
     SLOW_POLL_MS = 1000, /* poll interval while a change is possible or under way */
     EXPECT_MS = 60000    /* how long after a request or a start a change is possible */
 };
+
+static bool runs_servers(const struct raft_supervisor *supervisor)
+{
+    return raft_spec_kind(&supervisor->spec) == RAFT_KIND_SERVER;
+}
+
+bool raft_members_awaits_admission(const struct raft_supervisor *supervisor, raft_id id)
+{
+    return runs_servers(supervisor) && raft_members_find(supervisor, id) == RAFT_SPEC_NEW;
+}
 
 void raft_members_expect(struct raft_supervisor *supervisor)
 {
@@ -148,7 +160,13 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 
     raft_members_announce(supervisor);
     raft_members_expect(supervisor);
-    raft_child_start(supervisor, child);
+
+    if (raft_members_awaits_admission(supervisor, child->id)) {
+        /* The note in this slot has the name of a former node. */
+        raft_note_probed_write(supervisor->shm, child->slot, &(struct raft_note_probed){0});
+    } else {
+        raft_child_start(supervisor, child);
+    }
     return RAFT_OK;
 }
 
@@ -209,6 +227,23 @@ static void watch_hosts(struct raft_supervisor *supervisor, uint32_t slot,
 
 /* -- removing ----------------------------------------------------------------------------------*/
 
+static const uint32_t member_flags[RAFT_SPEC_MEMBER_KINDS] = {
+    [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
+    [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
+    [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
+
+/* Writes the event for a node whose kind of membership has changed. */
+static void report_change(struct raft_supervisor *supervisor, raft_id id, enum raft_spec_member was)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_CLUSTER,
+        .node = id,
+        .data = {.change = RAFT_SHM_CHANGE_MEMBER,
+                 .member_was = member_flags[was],
+                 .member_now = member_flags[raft_members_find(supervisor, id)]}};
+    raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
+}
+
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes)
 {
@@ -217,8 +252,12 @@ enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id 
         return RAFT_OK;
     }
 
+    enum raft_spec_member was = raft_members_find(supervisor, id);
     spec.nodes[raft_spec_find(&spec, id) - spec.nodes].member = RAFT_SPEC_GONE;
     enum raft_error error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
+    if (error == RAFT_OK && was != RAFT_SPEC_NEW) {
+        report_change(supervisor, id, was);
+    }
     if (error == RAFT_OK) {
         supervisor->next_members_poll = 0;
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .node = id};
@@ -390,11 +429,6 @@ static enum raft_spec_member member_of(uint32_t flags)
     return (flags & RAFT_MEMBER_JOINING) != 0 ? RAFT_SPEC_JOINING : RAFT_SPEC_LEARNER;
 }
 
-static const uint32_t member_flags[RAFT_SPEC_MEMBER_KINDS] = {
-    [RAFT_SPEC_VOTER] = RAFT_MEMBER_VOTER,
-    [RAFT_SPEC_LEARNER] = RAFT_MEMBER_LEARNER,
-    [RAFT_SPEC_JOINING] = RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING};
-
 void raft_members_report_begin(struct raft_supervisor *supervisor, const char *text)
 {
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
@@ -409,72 +443,65 @@ void raft_members_report_begin(struct raft_supervisor *supervisor, const char *t
     raft_supervisor_report(supervisor, &event, "%s", text);
 }
 
-/* Writes an event for each node whose kind of membership differs from that in `former`. */
-static void report_changes(struct raft_supervisor *supervisor, const struct raft_spec *former)
-{
-    for (uint32_t i = 0; i < former->nodes_count; i++) {
-        enum raft_spec_member was = former->nodes[i].member;
-        enum raft_spec_member now = supervisor->spec.nodes[i].member;
-        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                             .node = former->nodes[i].id,
-                                             .data = {.change = RAFT_SHM_CHANGE_MEMBER,
-                                                      .member_was = member_flags[was],
-                                                      .member_now = member_flags[now]}};
-        if (now != was) {
-            raft_shm_event_write(supervisor->shm, RAFT_SHM_RING_SUPERVISOR, &event);
-        }
-    }
-}
-
-void raft_members_copy(struct raft_supervisor *supervisor)
+/* Sets the members of `spec` from the newest committed configuration. False: none is newer. */
+static bool read_committed(struct raft_supervisor *supervisor, struct raft_spec *spec)
 {
     struct raft_config config;
     raft_index index = 0;
     uint32_t slot = 0;
     if (!find_committed(supervisor, &config, &index, &slot)) {
-        return;
+        return false;
     }
 
-    bool is_changed = index != supervisor->spec.members_index;
     if (raft_spec_is_connected(&supervisor->spec)) {
-        watch_hosts(supervisor, slot, &config, is_changed);
+        watch_hosts(supervisor, slot, &config, index != supervisor->spec.members_index);
     }
 
-    const struct raft_spec former = supervisor->spec;
-    struct raft_spec spec = former;
-    spec.members_index = index;
-    for (uint32_t i = 0; i < spec.nodes_count; i++) {
-        struct raft_spec_node *node = &spec.nodes[i];
+    *spec = supervisor->spec;
+    spec->members_index = index;
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        struct raft_spec_node *node = &spec->nodes[i];
         uint32_t flags = raft_config_flags(&config, node->id);
         if (flags != 0) {
             node->member = member_of(flags);
         } else if (node->member != RAFT_SPEC_NEW) {
             node->member = RAFT_SPEC_GONE;
         }
-        is_changed |= node->member != former.nodes[i].member;
+    }
+    return true;
+}
+
+void raft_members_copy(struct raft_supervisor *supervisor)
+{
+    struct raft_spec spec = supervisor->spec;
+    if (runs_servers(supervisor)) {
+        raft_server_members_read(supervisor, &spec);
+    } else if (!read_committed(supervisor, &spec)) {
+        return;
     }
 
-    if (is_changed && raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
-        report_changes(supervisor, &former);
+    enum raft_spec_member former[RAFT_NODES_MAX];
+    bool is_changed = spec.members_index != supervisor->spec.members_index;
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        former[i] = supervisor->spec.nodes[i].member;
+        is_changed |= spec.nodes[i].member != former[i];
+    }
+
+    if (!is_changed || raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < spec.nodes_count; i++) {
+        if (spec.nodes[i].member != former[i]) {
+            report_change(supervisor, spec.nodes[i].id, former[i]);
+        }
     }
 }
 
 void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
 {
-    raft_members_copy(supervisor); /* Else the next poll may copy an older list with this node. */
-
-    const struct raft_spec former = supervisor->spec;
-    uint32_t others = 0;
-    for (uint32_t i = 0; i < former.nodes_count; i++) {
-        if (former.nodes[i].id != id && former.nodes[i].member != RAFT_SPEC_GONE) {
-            others++;
-        }
-    }
-
-    /* Servers other than etcd can join again, so they stay. A cluster file needs one node. */
-    if (others > 0 && raft_recipe_is_etcd(&former) &&
-        raft_members_remove(supervisor, id, NULL, 0) == RAFT_OK) {
-        report_changes(supervisor, &former);
+    if (raft_members_find(supervisor, id) != RAFT_SPEC_GONE) {
+        raft_members_expect(supervisor);
     }
 }
 
@@ -499,9 +526,9 @@ static bool is_expected(const struct raft_supervisor *supervisor, uint64_t now)
         }
     }
 
-    /* The members of a connected cluster can change at any time, without a request to us. */
+    /* The members of servers can change at any time, without a request to us. */
     return now < supervisor->expects_change_until || is_awaited(supervisor) ||
-           raft_spec_is_connected(&supervisor->spec);
+           raft_spec_has_servers(&supervisor->spec);
 }
 
 void raft_members_poll(struct raft_supervisor *supervisor, uint64_t now)

@@ -12,7 +12,7 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* Makes a node with the next id and starts it. It is not a member yet. */
+/* Makes a node with the next id, and starts it unless it awaits admission. It is no member yet. */
 enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
                                  size_t message_bytes) RAFT_MUST_USE;
 
@@ -20,7 +20,10 @@ enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
                                     size_t message_bytes) RAFT_MUST_USE;
 
-/* The same for a member that has ended because the others have removed it. */
+/* Whether this is a new socket server. `raftctl member` starts it when the others expect it. */
+bool raft_members_awaits_admission(const struct raft_supervisor *supervisor, raft_id id);
+
+/* Call it when a server has ended because the others have removed it. */
 void raft_members_leave(struct raft_supervisor *supervisor, raft_id id);
 
 /* Polls for changes for a while, because one is expected. */

@@ -108,7 +108,9 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     }
 
     for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
-        raft_child_start(&supervisor, &supervisor.children[i]);
+        if (!raft_members_awaits_admission(&supervisor, supervisor.children[i].id)) {
+            raft_child_start(&supervisor, &supervisor.children[i]);
+        }
     }
     if (is_newly_frozen) { /* The event follows the starts, so that its readers know the nodes. */
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_FREEZE,

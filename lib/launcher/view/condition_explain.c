@@ -127,6 +127,11 @@ static void print_converged(const struct raft_condition_term *term, const struct
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     fputs("leader ", file);
     print_leader(view, file);
+    if (view->health == RAFT_HEALTH_SPLIT) {
+        fputs("; the nodes belong to different clusters", file);
+        return;
+    }
+
     if (leader == NULL) {
         return;
     }

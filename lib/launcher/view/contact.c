@@ -64,7 +64,7 @@ static bool has_majority_up(const struct raft_view *view, const struct raft_conf
             members_up++;
         }
 
-        if (is_up && (flags & half) != 0) {
+        if (is_up && (flags & half) != 0 && !raft_view_is_split_off(view, node)) {
             up += !raft_view_lacks_vote(node);
             if (raft_view_lacks_vote(node) && node->node.waiting == RAFT_SHM_WAITS_AS_COPY) {
                 copies++;

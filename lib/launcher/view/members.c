@@ -176,6 +176,12 @@ bool raft_view_knows_voters(const struct raft_view *view)
            (!raft_view_is_connected(view) || raft_view_can(view, RAFT_CAN_ASK_LEADER));
 }
 
+bool raft_view_is_split_off(const struct raft_view *view, const struct raft_view_node *node)
+{
+    return raft_view_kind(view) == RAFT_KIND_SERVER && raft_view_is_up(node) &&
+           raft_view_is_current(node) && (node->node.unknown & RAFT_SHM_OTHER_FOUNDING) != 0;
+}
+
 bool raft_view_expects_vote(const struct raft_view *view, const struct raft_view_node *node)
 {
     bool gets_vote = raft_view_is_polled(node) && (node->node.unknown & RAFT_SHM_ALL_VOTE) != 0;

@@ -206,7 +206,7 @@ const char *raft_health_name(enum raft_health health)
         [RAFT_HEALTH_HEALTHY] = "healthy",   [RAFT_HEALTH_DEGRADED] = "degraded",
         [RAFT_HEALTH_DIVERGED] = "diverged", [RAFT_HEALTH_NO_LEADER] = "no_leader",
         [RAFT_HEALTH_UNKNOWN] = "unknown",   [RAFT_HEALTH_NO_QUORUM] = "no_quorum",
-        [RAFT_HEALTH_DOWN] = "down"};
+        [RAFT_HEALTH_SPLIT] = "split",       [RAFT_HEALTH_DOWN] = "down"};
     return names[health];
 }
 
@@ -630,6 +630,12 @@ static enum raft_health judge_health(const struct raft_view *view)
     if (alive == 0) {
         return RAFT_HEALTH_DOWN;
     }
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        if (raft_view_is_split_off(view, &view->nodes[i])) {
+            return RAFT_HEALTH_SPLIT;
+        }
+    }
+
     if (!view->has_quorum) {
         return RAFT_HEALTH_NO_QUORUM;
     }

@@ -53,6 +53,7 @@ enum raft_health {
     RAFT_HEALTH_HEALTHY,   /* leader, all up, no faults */
     RAFT_HEALTH_DEGRADED,  /* leader, but something is down, paused, cut or behind */
     RAFT_HEALTH_DIVERGED,  /* leader, but two nodes applied the same entries and have other data */
+    RAFT_HEALTH_SPLIT,     /* a server that runs here belongs to another cluster */
     RAFT_HEALTH_NO_LEADER, /* a majority is up, but there is no leader */
     RAFT_HEALTH_UNKNOWN,   /* a majority is up, and a node whose role is unknown may lead */
     RAFT_HEALTH_NO_QUORUM, /* no majority is up */
@@ -133,6 +134,9 @@ bool raft_view_is_voter(const struct raft_view_node *node);
 
 /* Does this node run with a new data folder that has no vote yet? It counts for no quorum. */
 bool raft_view_lacks_vote(const struct raft_view_node *node);
+
+/* Does this server run here, but belong to another cluster? It counts for no quorum. */
+bool raft_view_is_split_off(const struct raft_view *view, const struct raft_view_node *node);
 
 /* Does this server run with `all_vote`, and is it not known to have its vote yet? */
 bool raft_view_expects_vote(const struct raft_view *view, const struct raft_view_node *node);

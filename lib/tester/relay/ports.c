@@ -166,6 +166,19 @@ static int rank_claim(const struct raft_relay *relay, uint32_t slot,
     return keeps_ports ? rank : NO_RANK;
 }
 
+/* A node may have joined since the relay was opened. */
+static uint32_t count_slots(const struct raft_relay *relay)
+{
+    struct raft_shm_service service;
+    uint32_t count = relay->options.slots_count;
+    for (uint32_t slot = count; count > 0 && slot < RAFT_NODES_MAX; slot++) {
+        if (raft_shm_service_read(relay->options.shm, slot, &service) && service.id != 0) {
+            count = slot + 1;
+        }
+    }
+    return count;
+}
+
 static struct raft_relay_target find_best_claim(const struct raft_relay *relay,
                                                 const struct raft_shm_port *port, raft_id ignored,
                                                 bool includes_down)
@@ -173,7 +186,8 @@ static struct raft_relay_target find_best_claim(const struct raft_relay *relay,
     struct raft_relay_target target = {.port = *port};
     struct raft_shm_claim best = {.node = 0};
     int best_rank = NO_RANK;
-    for (uint32_t slot = 0; slot < relay->options.slots_count; slot++) {
+    uint32_t slots_count = count_slots(relay);
+    for (uint32_t slot = 0; slot < slots_count; slot++) {
         struct raft_shm_claim claim = {.made = 1}; /* made 0 ends the claims of a slot */
         for (uint32_t place = 0; claim.made != 0; place++) {
             claim = raft_shm_claim_read_at(relay->options.shm, slot, port, place);

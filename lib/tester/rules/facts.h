@@ -40,6 +40,8 @@ struct raft_facts_options {
 };
 
 struct raft_facts *raft_facts_create(const struct raft_facts_options *options);
+/* Replaces options.config, and keeps what is known of the nodes that stay. */
+void raft_facts_set_nodes(struct raft_facts *facts, const struct raft_config *nodes);
 void raft_facts_destroy(struct raft_facts **facts); /* NULL is allowed */
 
 /* What the program must still know after a restart. */

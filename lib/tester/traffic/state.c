@@ -654,6 +654,11 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
 }
 
 /* The facts get it only for the rules: the node may come back with a lower term, and show that. */
+void raft_traffic_set_nodes(struct raft_traffic_state *state, const struct raft_config *nodes)
+{
+    raft_facts_set_nodes(state->facts, nodes);
+}
+
 void raft_traffic_recall(struct raft_traffic_state *state,
                          const struct raft_program_promise *promise)
 {

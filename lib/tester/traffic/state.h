@@ -36,6 +36,9 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
                                                     const struct raft_traffic_reading *reading,
                                                     struct raft_traffic_route route, raft_time now);
 
+/* Sets the nodes whose messages count, after one has joined or left. */
+void raft_traffic_set_nodes(struct raft_traffic_state *state, const struct raft_config *nodes);
+
 /* Gives a new state what the former processes of the node have promised. */
 void raft_traffic_recall(struct raft_traffic_state *state,
                          const struct raft_program_promise *promise);

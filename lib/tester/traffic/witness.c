@@ -347,7 +347,7 @@ static void report_missing_votes(struct raft_traffic_witness *witness, raft_term
     report(witness, &finding);
 }
 
-/* A cluster may begin with one voter, which needs no election, and add the others later. */
+/* A single voter wins without a request. A cluster may begin with one, or shrink to one. */
 static bool may_have_had_majority(const struct raft_traffic_witness *witness, raft_term term)
 {
     const struct own_campaign *campaign = &witness->campaign;
@@ -355,7 +355,7 @@ static bool may_have_had_majority(const struct raft_traffic_witness *witness, ra
         return false;
     }
     if (campaign->term != term) {
-        return campaign->asked == 0;
+        return true;
     }
 
     uint32_t voters = 1 + (uint32_t)__builtin_popcountll(campaign->asked);

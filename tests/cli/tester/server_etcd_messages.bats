@@ -77,7 +77,7 @@ up_with_failing_etcd() {
   raftctl kill n1
   echo 'the member has been permanently removed' > log
   run raftctl start n1
-  raftctl wait event "n1 process exit 0: .*etcd has ended because" --after 0
+  raftctl wait event "n1 process exit 0: .*it has ended because" --after 0
   run raftctl status
   assert_line --index 0 --partial '0/1 up'
   run -0 raftctl port
@@ -88,7 +88,7 @@ up_with_failing_etcd() {
   must_put colour blue
   # etcd refuses for the first 5 s.
   until [[ $(etcdctl --endpoints "$(raftctl port)" member add x4 --peer-urls http://127.0.0.1:0 2>&1) =~ added\ to|already\ exists ]]; do poll_pause; done
-  until [[ $(raftctl status 2>&1) == *'n1, n2, n3: etcd has a voter that raftctl does not run'* ]]; do poll_pause; done
+  until [[ $(raftctl status 2>&1) == *'n1, n2, n3: it lists a voter that raftctl does not run'* ]]; do poll_pause; done
   raftctl kill all
   raftctl start n1 n2 # They are no quorum, so they do not list their members.
   run -11 raftctl assert quorum
@@ -248,6 +248,6 @@ up_with_failing_etcd() {
   run raftctl status --json
   assert_output --partial '"config":{"index":null,"committed":null,'
   raftctl down
-  run -2 raftctl member ls
-  assert_output --partial "runs socket servers"
+  run -0 raftctl member ls
+  assert_line --regexp '^n3 +voter +down'
 }

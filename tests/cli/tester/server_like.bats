@@ -88,7 +88,7 @@ logged_timing() {
 @test "status shows an alarm of etcd until it is disarmed" {
   cluster_up 1 --like etcd -- --quota-backend-bytes 100000
   until ! raftctl put large "$(printf '%050000d' 0)" -t 5; do :; done
-  wait_for 'event n1 cluster .*unhealthy: alarm:NOSPACE'
+  wait_for 'event n1 cluster .*unhealthy: alarm:NOSPACE' --after 0
   run raftctl status
   assert_output --regexp 'degraded.*unhealthy: alarm:NOSPACE'
 

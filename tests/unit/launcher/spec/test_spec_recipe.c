@@ -553,7 +553,7 @@ static void the_keys_of_a_recipe_give_abilities(void **state)
         {"run: env\nwire: bytes", RUNS},
         {"run: env", RUNS | RAFT_CAN_SHOW_AT_ONCE},
         {"run: env\nudp: true", RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_LOSE},
-        {"run: env\nwire: etcd", RUNS | RAFT_CAN_LOSE | RAFT_CAN_SHOW_ROLE | RAFT_CAN_SHOW_VOTERS},
+        {"run: env\nwire: etcd", RUNS | RAFT_CAN_LOSE | RAFT_CAN_SHOW_ROLE},
         {"run: env\nprobe: {tcp: 80, applied: x, digest: x}", RUNS | RAFT_CAN_SHOW_AT_ONCE},
         {"run: env\nprobe: {tcp: 80, voters: x}",
          RUNS | RAFT_CAN_SHOW_AT_ONCE | RAFT_CAN_SHOW_VOTERS},

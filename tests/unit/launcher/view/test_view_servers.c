@@ -234,7 +234,7 @@ static void servers_may_disagree_about_the_voters(void **state)
     expect(LOCAL, "C3 C3 C3dx", "unknown. The leader is unknown: no probe shows it. (more)");
     expect(LOCAL, "C3v C3dv C3dv", "no_leader. 1 of 3 nodes are up, and the quorum is not known.");
     expect(LOCAL, "L3 C3v C3v", "no_leader, n11 is stale. No leader is known.");
-    expect(LOCAL, "L3f F3 F3", "unknown. The nodes hold data from different foundings. (more)");
+    expect(LOCAL, "L3f F3 F3", "split. The nodes belong to different clusters. (more)");
     expect(VOTERS_ASSUMED, "L3 C3 C3",
            "no_leader, n11 is stale. n11 claims to lead, but no majority is seen to follow it "
            "if all nodes vote.");

@@ -21,6 +21,7 @@
 enum { NODES = 3 };
 
 /* A step is "1>2 MESSAGE;". "1-2" is lost on its way, "1 restarts;" and "1 misses;" have none.
+ * After "1 shrinks;" its voters are not known.
  * "1=2" travels on the one connection between the two, which the lower node has opened. */
 #define ASK(term, last, more)                                                                      \
     " {'type':'request_vote','term':" #term ",'last_log_index':" #last ",'last_log_term':0" more   \
@@ -137,6 +138,8 @@ static void play(const char *steps)
             start(node);
         } else if (strcmp(step + 1, " misses") == 0) {
             raft_traffic_miss(node->state);
+        } else if (strcmp(step + 1, " shrinks") == 0) {
+            raft_traffic_witness_doubt_voters(node->witness);
         } else {
             pass((struct raft_traffic_route){(raft_id)(step[0] - '0'), (raft_id)(step[2] - '0'),
                                              now},
@@ -230,6 +233,9 @@ static void a_leader_lacks_its_votes(void **state)
         {WINS(1, 2, 5, 0) "1>2" BEAT(6),
          "n1 sends an append in term 6, but it last asked for votes in term 5 (n1 to n2,n1 to "
          "n2,) a former leader"},
+        /* The last voter wins without a request, but one that asks needs the votes. */
+        {WINS(1, 2, 5, 0) "1 shrinks;" "1>2" BEAT(6), ""},
+        {"1 shrinks;" ASKS "1>2" BEAT(5), "n1 leads term 5 with 1 vote"},
         /* It has led term 5, learns of term 6 from a reply, and then gets another vote. */
         {ASKS "2>1" VOTE(5, true) "1>2" BEAT(5) "2>1" ACK(6, false) "3>1" VOTE(5, true)
          "1>2" BEAT(6),

@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: MIT */
+/* A step travels to a node as an order (spec/recipe_order.h), and its list returns in a note. */
+#include "cluster/member_server.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+
+#include "app/kv.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "base/units.h"
+#include "cluster/server_steps.h"
+#include "data/ask.h"
+#include "notes/probed.h"
+#include "raft/config.h"
+#include "spec/recipe_order.h"
+
+enum { POLL_MS = 50 };
+enum { STEP_MS = 5000 }; /* After that, the step is sent again, perhaps to a new leader. */
+enum { STARTS_MAX = 3 }; /* A joiner may ask a member that does not know of it yet, and exit. */
+enum { PENDING = -1 };   /* in place of an exit code */
+
+enum outcome {
+    STEP_DONE,
+    STEP_REFUSED, /* it had no effect, and may succeed later */
+    STEP_UNKNOWN,
+    STEP_MISSING, /* `lookup` has found no such member */
+    STEP_FAILED   /* it would fail again */
+};
+
+/* The work towards one state of one node. */
+struct member_attempt {
+    struct member_change *change;
+    enum raft_recipe_member_step step;
+    raft_id id;
+    uint64_t since_ms;  /* a list that was requested earlier does not count */
+    bool has_succeeded; /* a leader has confirmed the step */
+    bool has_prepared;  /* the node has got the steps that precede its removal */
+    uint32_t starts;    /* of the node's process */
+    char text[512];     /* the result of the last step, or why it has none */
+};
+
+static const struct raft_recipe *read_recipe(struct call *call)
+{
+    static struct raft_recipe recipe;
+    static struct raft_spec spec;
+    char why[512];
+    if (spec.nodes_count == 0) {
+        must(call_spec(call, &spec));
+        must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
+    }
+    return &recipe;
+}
+
+static bool has_step(struct call *call, enum raft_recipe_member_step step)
+{
+    return read_recipe(call)->members[step].source != RAFT_RECIPE_NONE;
+}
+
+void member_server_require(struct call *call, enum raft_recipe_member_step step)
+{
+    if (!has_step(call, step) && !(step == RAFT_RECIPE_ADD && read_recipe(call)->auto_join)) {
+        fatal(call, EXIT_USAGE,
+              "cluster %s runs socket servers, and its recipe has no %s step (see raftctl help "
+              "recipes)",
+              call->paths.name, raft_recipe_member_step_name(step));
+    }
+}
+
+void member_server_lock(struct call *call, uint64_t deadline)
+{
+    char path[PATH_MAX];
+    raft_paths_table(&call->paths, path, sizeof path);
+
+    /* Nothing else locks the status table, and it lasts as long as the run. */
+    int lock = open(path, O_RDONLY | O_CLOEXEC);
+    if (lock < 0) {
+        fatal(call, exit_of_errno(errno), "cannot open %s: %s", path, strerror(errno));
+    }
+
+    while (flock(lock, LOCK_EX | LOCK_NB) != 0) {
+        if (raft_clock_ns() >= deadline) {
+            fatal(call, EXIT_TIMEOUT,
+                  "the change was not made, because another command is changing the members");
+        }
+        (void)poll(NULL, 0, POLL_MS);
+    }
+    call_refresh(call);
+}
+
+/* -- steps ------------------------------------------------------------------------------------- */
+
+static enum outcome read_outcome(const struct raft_client_answer *answer,
+                                 struct member_attempt *attempt)
+{
+    const uint8_t *result = answer->result.data;
+    if (answer->outcome != RAFT_CLIENT_OK || answer->result.bytes == 0) {
+        const char *why = answer->said[0] != '\0' ? answer->said : answer->why;
+        raft_text_format(attempt->text, sizeof attempt->text, "%s", why);
+        return answer->outcome == RAFT_CLIENT_UNKNOWN ? STEP_UNKNOWN : STEP_REFUSED;
+    }
+
+    raft_text_escape((struct raft_span){result + 1, answer->result.bytes - 1}, attempt->text,
+                     sizeof attempt->text);
+    if (result[0] == RAFT_KV_OK) {
+        return STEP_DONE;
+    }
+    return result[0] == RAFT_KV_NOT_FOUND ? STEP_MISSING : STEP_FAILED;
+}
+
+static enum outcome send_order(struct member_attempt *attempt, raft_id to,
+                               struct raft_recipe_order order)
+{
+    const struct raft_client_target target = {
+        .only = to, .timeout_ms = MIN(member_left_ms(attempt->change->deadline), STEP_MS)};
+    struct raft_client *client = NULL;
+    struct raft_client_answer answer;
+    uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
+
+    must(ask_open_client(attempt->change->call, NULL, &client));
+    ask_send(client, raft_recipe_order_encode(order, bytes), RAFT_READ_NOT, &target, &answer);
+    enum outcome outcome = read_outcome(&answer, attempt);
+    raft_client_close(&client);
+
+    attempt->since_ms = raft_clock_ms();
+    return outcome;
+}
+
+static struct raft_recipe_order make_order(const struct member_attempt *attempt,
+                                           enum raft_recipe_member_step step)
+{
+    return (struct raft_recipe_order){
+        .step = RAFT_RECIPE_ORDER_MEMBER, .to = attempt->id, .member_step = step};
+}
+
+/* Sends the step of the attempt to the leader, after `lookup` if the member may have an id. */
+static enum outcome send_step(struct member_attempt *attempt)
+{
+    struct call *call = attempt->change->call;
+    struct raft_recipe_order order = make_order(attempt, attempt->step);
+
+    if (attempt->step != RAFT_RECIPE_ADD && has_step(call, RAFT_RECIPE_LOOKUP)) {
+        enum outcome outcome =
+            send_order(attempt, call->view->leader, make_order(attempt, RAFT_RECIPE_LOOKUP));
+        if (outcome != STEP_DONE) {
+            return outcome == STEP_UNKNOWN ? STEP_REFUSED : outcome;
+        }
+        raft_text_format(order.self, sizeof order.self, "%s", attempt->text);
+    }
+
+    return send_order(attempt, call->view->leader, order);
+}
+
+/* A leader hands over before its removal, as a built-in one does, and a running node gets the step
+ * `leave`. The removal does not depend on either. Returns whether a step was sent. */
+static bool prepare_removal(struct member_attempt *attempt)
+{
+    struct call *call = attempt->change->call;
+    const struct raft_view_node *node = raft_view_find(call->view, attempt->id);
+    if (attempt->step != RAFT_RECIPE_REMOVE || attempt->has_prepared) {
+        return false;
+    }
+    attempt->has_prepared = true;
+
+    raft_id successor = server_steps_choose_successor(call->view);
+    bool hands_over = attempt->id == call->view->leader && successor != 0 &&
+                      read_recipe(call)->transfer.source != RAFT_RECIPE_NONE;
+    if (hands_over) {
+        const struct raft_recipe_order order = {RAFT_RECIPE_ORDER_TRANSFER, .to = successor};
+        (void)send_order(attempt, attempt->id, order);
+    }
+
+    bool leaves = raft_view_is_up(node) && has_step(call, RAFT_RECIPE_LEAVE);
+    if (leaves) {
+        enum outcome outcome =
+            send_order(attempt, attempt->id, make_order(attempt, RAFT_RECIPE_LEAVE));
+        attempt->change->is_taken |= outcome == STEP_DONE || outcome == STEP_UNKNOWN;
+    }
+    return hands_over || leaves;
+}
+
+/* -- the leader's list ------------------------------------------------------------------------- */
+
+static bool read_list(const struct member_attempt *attempt, struct raft_note_probed *note)
+{
+    const struct call *call = attempt->change->call;
+    const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
+    return leader != NULL && raft_note_probed_read(call->shm, leader->slot, note) &&
+           note->listed.count > 0 && note->listed_ms >= attempt->since_ms;
+}
+
+static bool is_reached(const struct member_attempt *attempt, const struct raft_note_probed *note)
+{
+    uint32_t flags = raft_config_flags(&note->listed, attempt->id);
+    if (attempt->step == RAFT_RECIPE_ADD) {
+        return flags != 0;
+    }
+    if (attempt->step == RAFT_RECIPE_PROMOTE) {
+        return flags == RAFT_MEMBER_VOTER;
+    }
+
+    /* A name that matches no node may be that of a dead one, which cannot tell its name. */
+    return flags == 0 && (!note->has_outside_voters || attempt->has_succeeded);
+}
+
+/* Returns an exit code, or PENDING. */
+static int take_outcome(struct member_attempt *attempt, enum outcome outcome)
+{
+    struct member_change *change = attempt->change;
+    const char *name = raft_recipe_member_step_name(attempt->step);
+    change->is_taken |= outcome == STEP_DONE || outcome == STEP_UNKNOWN;
+    attempt->has_succeeded |= outcome == STEP_DONE || outcome == STEP_MISSING;
+
+    /* A list may show a change before it is committed. If that fails, the leader steps down. */
+    if (outcome == STEP_UNKNOWN) {
+        attempt->since_ms += change->call->view->cluster.election_timeout / US_PER_MS;
+    }
+
+    if (outcome == STEP_DONE || outcome == STEP_MISSING) {
+        raft_text_format(attempt->text, sizeof attempt->text,
+                         "the leader's list and the response to the %s step disagree", name);
+    }
+
+    call_refresh(change->call);
+    if (outcome == STEP_FAILED && raft_view_find(change->call->view, attempt->id) != NULL) {
+        return complain(change->call, EXIT_FALSE, "the %s step failed: %s", name, attempt->text);
+    }
+    return PENDING;
+}
+
+/* -- the node's process ------------------------------------------------------------------------ */
+
+/* Starts a new node that has never run, or has exited with an error. One that a user has killed or
+ * stopped stays down. Returns an exit code, or PENDING. */
+static int keep_running(struct member_attempt *attempt)
+{
+    struct call *call = attempt->change->call;
+    const struct raft_view_node *node = raft_view_find(call->view, attempt->id);
+    bool has_failed = node->service.exit_code > 0 && !node->service.exit_asked;
+    if (!raft_view_is_down(node) || (attempt->starts > 0 && !has_failed)) {
+        return PENDING;
+    }
+
+    if (attempt->starts++ == STARTS_MAX) {
+        return complain(call, EXIT_FALSE, "n%u did not start: %s (see raftctl logs n%u)", node->id,
+                        node->service.failure, node->id);
+    }
+
+    struct raft_json *request = request_new(call, "start");
+    request_add_nodes(request, &(struct raft_target){.count = 1, .ids = {attempt->id}});
+    (void)try_supervisor(call, request, member_left_ms(attempt->change->deadline));
+    call_refresh(call); /* The node's record shows the result. */
+    return PENDING;
+}
+
+/* -- changes ----------------------------------------------------------------------------------- */
+
+/* Takes the next step towards the state. Returns an exit code, or PENDING. */
+static int advance(struct member_attempt *attempt, bool starts_node)
+{
+    struct member_change *change = attempt->change;
+    struct call *call = change->call;
+    struct raft_note_probed note;
+    bool is_removal = attempt->step == RAFT_RECIPE_REMOVE;
+
+    if (raft_view_find(call->view, attempt->id) == NULL) {
+        return is_removal
+                   ? EXIT_DONE
+                   : complain(call, EXIT_FALSE, "n%u was removed from the cluster", attempt->id);
+    }
+
+    int code = starts_node ? keep_running(attempt) : PENDING;
+    if (code == PENDING && is_removal && !change->is_taken) {
+        code = member_change_check_quorum(change) == EXIT_DONE ? PENDING : EXIT_REFUSED;
+    }
+    if (code != PENDING || !read_list(attempt, &note)) {
+        return code;
+    }
+
+    if (is_reached(attempt, &note)) {
+        return EXIT_DONE;
+    }
+    if (!has_step(call, attempt->step)) {
+        raft_text_format(attempt->text, sizeof attempt->text, "the leader has not accepted n%u",
+                         attempt->id);
+        return PENDING;
+    }
+
+    return prepare_removal(attempt) ? PENDING : take_outcome(attempt, send_step(attempt));
+}
+
+static int reach(struct member_change *change, enum raft_recipe_member_step step, bool starts_node)
+{
+    struct member_attempt attempt = {change, step, change->goals[0].id, .since_ms = raft_clock_ms(),
+                                     .text = "the leader shows no list of its members"};
+    for (;;) {
+        call_refresh(change->call);
+        int code = advance(&attempt, starts_node);
+        if (code != PENDING) {
+            return code;
+        }
+
+        if (raft_clock_ns() >= change->deadline) {
+            if (change->is_taken) {
+                say(change->call, "%s", attempt.text);
+            }
+            return member_change_report_timeout(change, attempt.text);
+        }
+        (void)poll(NULL, 0, POLL_MS); /* A probe's list causes no event. */
+    }
+}
+
+int member_server_admit(struct member_change *change)
+{
+    /* A server that is told of a new member first may refuse the node until then. */
+    if (has_step(change->call, RAFT_RECIPE_ADD)) {
+        int code = reach(change, RAFT_RECIPE_ADD, false);
+        if (code != EXIT_DONE) {
+            return code;
+        }
+    }
+
+    change->is_taken = true;
+    return reach(change, RAFT_RECIPE_ADD, true);
+}
+
+int member_server_promote(struct member_change *change)
+{
+    return reach(change, RAFT_RECIPE_PROMOTE, change->is_taken);
+}
+
+int member_server_remove(struct member_change *change)
+{
+    struct call *call = change->call;
+    const struct raft_view_node *node = raft_view_find(call->view, change->goals[0].id);
+
+    /* This gives up the cluster that raftctl has started, in favour of the one that still runs. */
+    bool is_abandoned = options_given(&call->options, "force") && call->view->leader == 0 &&
+                        call->view->health == RAFT_HEALTH_SPLIT && node != NULL &&
+                        raft_view_is_down(node);
+    return is_abandoned ? EXIT_DONE : reach(change, RAFT_RECIPE_REMOVE, false);
+}

@@ -1,0 +1,149 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# `member` on socket servers, and nodes that belong to another cluster. etcdctl is the witness.
+# bats file_tags=tester,needs:etcd
+
+load ../cli.bash
+
+setup() {
+  cluster_home
+  cd "$BATS_TEST_TMPDIR" || return
+  export ETCDCTL_API=3
+}
+teardown() {
+  raftctl kill up &> /dev/null || true # A leader that is stopped alone waits 7 s for a successor.
+  cluster_down
+}
+
+# Prints "NAME=IS_LEARNER" for each member that etcd lists.
+etcd_members() {
+  etcdctl --endpoints "$(raftctl port leader)" member list | awk -F ', ' '{ print $3 "=" $6 }' | sort | xargs
+}
+own_members() { raftctl member ls | awk 'NR > 2 { print $1 "=" $2 }' | tr -d , | xargs; }
+
+@test "etcd: a learner joins the proxy and the faults, is promoted, and a leader is removed" {
+  require_pidfd_getfd
+  cluster_up 2 --like etcd
+  must_put colour blue
+  "$RAFTCTL_BIN" proxy app > addresses 3>&- &
+  proxy=$!
+  until [[ -s addresses ]]; do poll_pause; done
+
+  raftctl member add --learner
+  assert_equal "$(etcd_members)" 'n1=false n2=false n3=true'
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=learner'
+  run -1 raftctl member add
+  assert_output --partial 'too many learner'
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=learner'
+
+  raftctl member promote n3
+  raftctl wait healthy converged
+  assert_equal "$(etcdctl --endpoints "$(tail -n 1 addresses | cut -d , -f 3)" get colour --print-value-only)" blue
+  raftctl partition n3
+  run ! etcdctl --endpoints "$(raftctl port n3)" --command-timeout 500ms get colour
+  raftctl heal
+
+  old=$(leader)
+  raftctl member remove "$old"
+  run -0 etcd_members
+  assert_output --regexp '^n.=false n.=false$'
+  refute_output --partial "$old"
+  raftctl check | grep -E '^election_safety +ok'
+  slay "$proxy"
+}
+
+@test "etcd: a replacement of a lost disk continues after kill -9 of the command and down" {
+  cluster_up 3 --like etcd
+  must_put colour blue
+  raftctl kill n3
+  rm -r "$(raftctl port n3 --format '{folder}')/n3.etcd"
+  run -5 raftctl member remove n2
+  assert_output --partial 'quorum'
+
+  "$RAFTCTL_BIN" member replace n3 --wipe --yes 3>&- &
+  command=$!
+  raftctl wait event 'n3 has left' --after 0 -t 60
+  slay "$command"
+  raftctl kill up
+  raftctl down
+  raftctl up -d
+
+  run -0 raftctl member replace n3 --wipe --yes
+  assert_output --partial 'n4 replaces n3'
+  assert_equal "$(etcd_members)" 'n1=false n2=false n4=false'
+  raftctl wait healthy converged
+  assert_equal "$(etcdctl --endpoints "$(raftctl port n4)" get colour --print-value-only)" blue
+}
+
+@test "etcd: a node that is restored alone is split off, and evicts nobody" {
+  cluster_up 3 --like etcd
+  must_put colour blue
+  etcdctl --endpoints "$(raftctl port leader)" snapshot save backup.db
+  must_put colour red
+  folder=$(raftctl port n3 --format '{folder}') url=$(raftctl port n3 --format 'http://{host}:{port}')
+  raftctl kill n3
+  rm -r "$folder/n3.etcd"
+  etcdctl snapshot restore backup.db --name n3 --data-dir "$folder/n3.etcd" --initial-cluster "n3=$url" \
+    --initial-advertise-peer-urls "$url"
+  raftctl start n3
+
+  until [[ $(raftctl status 2>&1) == *split*'n3: it belongs to a different cluster'* ]]; do poll_pause; done
+  run -1 raftctl assert healthy
+  run -1 raftctl assert converged
+  assert_equal "$(raftctl get colour)" red
+
+  # Without the others, it still does not pass for the cluster.
+  raftctl kill n1 n2
+  run -1 raftctl assert leader
+  run -6 raftctl get colour -t 1
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter'
+}
+
+# Starts three servers whose probe reads the file that has their name.
+up_with_files() {
+  cat > recipe.yaml << END
+run: python3 -S -m http.server -b 127.0.0.1 {port}
+probe: {command: 'cat $PWD/n{id}', role: .role, voters: .voters}
+removed: I was removed
+$1
+END
+  show n1 leader 1,2,3
+  show n2 follower 1,2,3
+  show n3 follower 1,2,3
+  cluster_up 3 -f recipe.yaml
+}
+show() { echo "{\"role\": \"$2\", \"voters\": [$3]}" > next && mv next "$1"; }
+
+@test "a node leaves only when a majority with the leader omits it" {
+  up_with_files
+  raftctl kill n3
+  show n3 leader 3
+  raftctl start n3
+  until [[ $(raftctl status 2>&1) == *split*'n3: it leads a cluster of its own'* ]]; do poll_pause; done
+
+  show n1 leader 1,2
+  until [[ $(raftctl status --json) == *'"voters":2,'* ]]; do poll_pause; done
+  run -124 raftctl wait event 'has left' --after 0 -t 1.5
+
+  show n2 follower 1,2
+  raftctl wait event 'n3 has left' --after 0
+  assert_equal "$(own_members)" 'n1=voter n2=voter'
+}
+
+@test "a missing step is named, and a refused change is undone" {
+  up_with_files "add: {command: 'cat $PWD/response', ok: yes, refused: later}"
+  for change in 'remove:remove n1' 'remove:replace n1' 'promote:promote n1' 'promote:add --learner'; do
+    # shellcheck disable=SC2086 # words
+    run -2 raftctl member ${change#*:}
+    assert_output --partial "no ${change%:*} step"
+  done
+
+  echo later > response
+  run -124 raftctl member add -t 1.5
+  assert_output --partial later
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter'
+
+  echo perhaps > response
+  run -7 raftctl member add -t 1.5
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter n5=new'
+}
