@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: MIT
 # replays [COUNT [SEED]]
-#     compares the dashboard's replays with trace --election in random sequences (30) of faults; needs tmux
+#     compares the dashboard's replays of elections, writes and repairs with trace, in random sequences (30); needs tmux
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"

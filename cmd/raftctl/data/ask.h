@@ -13,9 +13,11 @@
 #include "client/client.h"
 #include "common/command.h"
 #include "data/client_id.h"
+#include "narrator/watch.h"
 
 /* The options of commands that change data, and of those that also read. */
 extern const struct option_row ask_change_options[];
+extern const struct option_row ask_put_options[];  /* with --trace */
 extern const struct option_row ask_call_options[]; /* with --raw */
 extern const struct option_row ask_read_options[];
 extern const struct option_row ask_value_options[]; /* with --raw */
@@ -27,6 +29,7 @@ struct asking {
     struct client_id id;
     enum raft_read_kind kind;
     bool is_never_false; /* A refusal may end with EXIT_FALSE: it tells nothing about the data. */
+    struct raft_watch *watch;         /* for --trace; NULL = the steps are not printed */
     struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 

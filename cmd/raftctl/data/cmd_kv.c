@@ -10,10 +10,12 @@
 #include "common/print.h"
 #include "data/ask.h"
 #include "data/list_keys.h"
+#include "data/write_trace.h"
 
 enum { ENCODING_BYTES = 64 }; /* reserved in a command for all but its key and values */
 
 static void check_key(struct call *call);
+static void check_put(struct call *call);
 static int run_kv(struct call *call);
 static void check_get(struct call *call);
 static int run_get(struct call *call);
@@ -36,12 +38,13 @@ const struct command command_put = {
                "\n"
                "Examples:\n"
                "  raftctl put colour blue\n"
-               "  raftctl put colour green --via n2  # contact n2 first",
-    .options = ask_change_options,
+               "  raftctl put colour green --via n2  # contact n2 first\n"
+               "  raftctl put colour red --trace     # show how it is committed",
+    .options = ask_put_options,
     .app = "kv",
     .args_min = 2,
     .args_max = 2,
-    .check = check_key,
+    .check = check_put,
     .run = run_kv,
 };
 
@@ -231,6 +234,16 @@ static void check_key(struct call *call)
     ask_check_nodes(call);
 }
 
+static void check_put(struct call *call)
+{
+    if (options_given(&call->options, "trace") && (call->json || call->quiet)) {
+        fatal(call, EXIT_USAGE,
+              "--trace prints sentences, so it cannot be used with --json or --quiet; for the "
+              "messages as JSON, use raftctl trace --json");
+    }
+    check_key(call);
+}
+
 static int run_kv(struct call *call)
 {
     static char bytes[RAFT_KV_COMMAND_BYTES_MAX];
@@ -246,6 +259,12 @@ static int run_kv(struct call *call)
     }
 
     asking.is_never_false = command.op == RAFT_KV_PUT; /* It has no result such as "no key". */
+
+    struct raft_watch watch;
+    if (command.op == RAFT_KV_PUT && options_given(&call->options, "trace")) {
+        write_trace_begin(call, &watch);
+        asking.watch = &watch;
+    }
 
     struct raft_span encoded = {bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
     ask(call, &asking, encoded, &answer);

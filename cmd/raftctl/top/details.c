@@ -6,6 +6,26 @@
 
 #include <sys/param.h>
 
+enum raft_entry_type top_details_type(const struct top_details *details, struct raft_last entry)
+{
+    for (uint64_t i = 0; i < details->others_count && i < TOP_OTHER_ENTRIES; i++) {
+        const struct top_other_entry *other = &details->others[i];
+        if (other->name.index == entry.index && other->name.term == entry.term) {
+            return other->type;
+        }
+    }
+    return RAFT_ENTRY_COMMAND;
+}
+
+void top_details_add_type(struct top_details *details, struct raft_last entry,
+                          enum raft_entry_type type)
+{
+    if (top_details_type(details, entry) != type) {
+        details->others[details->others_count++ % TOP_OTHER_ENTRIES] =
+            (struct top_other_entry){entry, type};
+    }
+}
+
 raft_index top_details_end(const struct top_details *details, const struct raft_view *view)
 {
     raft_index end = 0;

@@ -27,7 +27,7 @@ enum {
 };
 
 /* What can be requested from a node. */
-enum fetch { FETCH_LOG, FETCH_HELD, FETCH_COUNT };
+enum fetch { FETCH_LOG, FETCH_HELD, FETCH_TYPES, FETCH_COUNT };
 
 /* The open request to one node, and its last answers. */
 struct remote {
@@ -43,6 +43,9 @@ struct remote {
     struct raft_runs runs;               /* newest answer */
     struct raft_runs known;              /* the log when all of its terms were last known */
     raft_index known_commit;             /* the node's commit index at that time */
+    struct raft_last
+        typed; /* the last term and the configuration's index, when types were requested */
+    struct raft_json *types; /* owned: an answer that the model has not got yet */
     uint32_t held_count;
     uint32_t held_more;   /* messages that do not fit into `held` */
     uint64_t held_others; /* writes, and requests of clients */
@@ -75,6 +78,7 @@ void top_fetcher_destroy(struct top_fetcher **fetcher)
     for (uint32_t i = 0; *fetcher != NULL && i < RAFT_NODES_MAX; i++) {
         close_request(&(*fetcher)->remotes[i]);
         free((*fetcher)->remotes[i].answer);
+        raft_json_free(&(*fetcher)->remotes[i].types);
     }
     free(*fetcher);
     *fetcher = NULL;
@@ -164,6 +168,30 @@ static void read_log(struct top_fetcher *fetcher, const struct raft_view *view,
     }
 }
 
+/* A no-op comes with a new term, and a member list with a new configuration. So the newest entries
+ * are requested only then, and not after each write. */
+static void read_types(struct top_fetcher *fetcher, const struct raft_view *view,
+                       const struct raft_view_node *node, struct top_details *details)
+{
+    struct remote *remote = &fetcher->remotes[node->slot];
+    const struct raft_json *list = raft_json_get(remote->types, "entries");
+    for (size_t i = 0; i < raft_json_count(list); i++) {
+        const struct raft_json *row = raft_json_at(list, i);
+        const struct raft_last entry = {(raft_index)raft_json_integer(row, "index", 0),
+                                        (raft_term)raft_json_integer(row, "term", 0)};
+        bool is_config =
+            strcmp(raft_json_string(row, "type", ""), raft_entry_type_name(RAFT_ENTRY_CONFIG)) == 0;
+        top_details_add_type(details, entry, is_config ? RAFT_ENTRY_CONFIG : RAFT_ENTRY_NOOP);
+    }
+    raft_json_free(&remote->types);
+
+    bool has_news = remote->typed.term != node->node.last_term ||
+                    remote->typed.index != node->node.config_index;
+    if (has_news && node->node.last > 0 && raft_is_native(node->node.unknown)) {
+        fetch(fetcher, remote, view, FETCH_TYPES);
+    }
+}
+
 void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs,
                       struct top_model *model)
 {
@@ -176,6 +204,7 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
         if (remote->id != node->id) {
             close_request(remote);
             free(remote->answer);
+            raft_json_free(&remote->types);
             *remote = (struct remote){.id = node->id, .fd = -1};
         }
 
@@ -187,6 +216,7 @@ void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs
             fetch(fetcher, remote, view, FETCH_HELD);
         }
         read_log(fetcher, view, node, &model->details.logs[node->slot]);
+        read_types(fetcher, view, node, &model->details);
     }
 
     collect_held(fetcher, view, &model->details);
@@ -202,16 +232,23 @@ static void fetch(struct top_fetcher *fetcher, struct remote *remote, const stru
     /* In a frozen cluster each step is shown at once. */
     bool has_news = remote->requested_seq[what] != view->seq && view->frozen;
     has_news |= what == FETCH_LOG && remote->requested_term != node->node.last_term;
+    has_news |= what == FETCH_TYPES;
     bool is_due = has_news || now_ms >= remote->requested_ms[what] + REPEAT_MS;
     char path[PATH_MAX];
     if (remote->fd >= 0 || !is_due || !raft_view_is_up(node)) {
         return;
     }
 
+    static const char *const verbs[] = {
+        [FETCH_LOG] = "terms", [FETCH_HELD] = "held", [FETCH_TYPES] = "log"};
     struct raft_json *request = raft_json_object();
-    raft_json_add_string(request, "verb", what == FETCH_LOG ? "terms" : "held");
+    raft_json_add_string(request, "verb", verbs[what]);
     if (what == FETCH_LOG) {
         remote->requested_term = node->node.last_term;
+    } else if (what == FETCH_TYPES) {
+        raft_json_add_integer(request, "first", -TOP_OTHER_ENTRIES);
+        raft_json_add_bool(request, "commands", false);
+        remote->typed = (struct raft_last){node->node.config_index, node->node.last_term};
     }
 
     raft_paths_node_socket(fetcher->paths, remote->id, path, sizeof path);
@@ -296,8 +333,12 @@ static void store_answer(struct remote *remote)
         raft_json_bool(answer, "ok", false)) {
         if (remote->what == FETCH_LOG) {
             raft_runs_read(&remote->runs, answer);
-        } else {
+        } else if (remote->what == FETCH_HELD) {
             store_held(remote, answer);
+        } else {
+            raft_json_free(&remote->types);
+            remote->types = answer;
+            answer = NULL;
         }
     }
 

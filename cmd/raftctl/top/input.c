@@ -267,17 +267,18 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
     snprintf(model->notice, sizeof model->notice, "%s", notice);
 }
 
-/* Enlarges the Votes pane if the ring needs that. Returns false if even that is too small. */
-static bool reveal_ring(struct top_model *model)
+/* Enlarges the Votes pane if it needs that to show this. Returns false if even that is too small.
+ */
+static bool reveal_ring(struct top_model *model, enum top_replay_content content)
 {
     enum top_pane enlarged = model->enlarged;
     model->shown_term = 0;
     model->mode = TOP_MODE_NODES;
     keep_only_enlarged(model, TOP_PANE_VOTES);
-    if (!top_replay_is_open(model)) {
+    if (top_replay_content(model) != content) {
         model->enlarged = TOP_PANE_VOTES;
     }
-    if (top_replay_is_open(model)) {
+    if (top_replay_content(model) == content) {
         return true;
     }
 
@@ -286,31 +287,47 @@ static bool reveal_ring(struct top_model *model)
     return false;
 }
 
-/* Plays the replay or one of its steps. In a frozen cluster, shows the held messages instead. */
+static const char *explain_missing_replay(const struct top_model *model)
+{
+    if (model->view.nodes_count > TOP_RING_NODES_MAX) {
+        return "no replay: the ring has no room for so many nodes (e: the votes)";
+    }
+    if (model->replay.kind == RAFT_SCRIPT_WRITE) {
+        return "no replay: the recorded messages do not show the last write";
+    }
+    return "no replay: the messages of the last election are not recorded (e: the votes)";
+}
+
+/* Plays the replay or one of its steps. If messages are held, `a` shows those instead. */
 static void open_replay(struct top_model *model, uint32_t key)
 {
-    if (key == 'a' && top_model_is_frozen(model) && !model->simulated) {
-        model->held_ring.is_shown = true;
-        model->held_ring.is_shown = reveal_ring(model);
+    struct top_replay *replay = &model->replay;
+    if (model->shown_term != 0) {
+        replay->kind = RAFT_SCRIPT_ELECTION;
+    }
+
+    bool has_held = model->details.held_count > 0 && model->shown_term == 0;
+    bool wants_present =
+        top_model_is_frozen(model) && !model->simulated && (has_held || !top_replay_exists(model));
+    if (key == 'a' && wants_present) {
+        replay->state = TOP_REPLAY_ENDED;
+        (void)reveal_ring(model, TOP_SHOWS_PRESENT); /* It sets the notice. */
         return;
     }
 
     if (!top_replay_exists(model)) {
-        snprintf(model->notice, sizeof model->notice, "%s",
-                 top_model_is_frozen(model) && !model->simulated
-                     ? "there is no replay while time is frozen (a: the held messages, f: thaw)"
-                     : "no replay is available for the last election (e: the votes)");
+        snprintf(model->notice, sizeof model->notice, "%s", explain_missing_replay(model));
         return;
     }
 
     if (key == 'a') {
-        top_replay_start(&model->replay);
+        top_replay_start(replay);
     } else {
-        top_replay_step(&model->replay, key == '>');
+        top_replay_step(replay, key == '>');
     }
 
-    if (!reveal_ring(model)) {
-        model->replay.state = TOP_REPLAY_ENDED;
+    if (!reveal_ring(model, TOP_SHOWS_REPLAY)) {
+        replay->state = TOP_REPLAY_ENDED;
     }
 }
 
@@ -324,6 +341,17 @@ static bool acts_on_tags(const struct top_key *key)
 {
     return key->act == TOP_ACT_FREEZE || key->act == TOP_ACT_STEP ||
            (needs_node(key) && !key->ignores_tags);
+}
+
+/* A write is replayed, and so is the repair after a key that lets a node return. */
+static void choose_replay(const struct top_model *model, const struct top_key *key,
+                          struct top_request *request)
+{
+    bool lets_return = key->act == TOP_ACT_HEAL || key->act == TOP_ACT_START ||
+                       key->act == TOP_ACT_UNDO ||
+                       (key->act != TOP_ACT_FREEZE && top_request_reversal(model, key) != NULL);
+    request->is_replayed = lets_return || key->act == TOP_ACT_WRITE;
+    request->replay_kind = lets_return ? RAFT_SCRIPT_REPAIR : RAFT_SCRIPT_WRITE;
 }
 
 static void run_action(struct top_model *model, const struct top_key *key, uint32_t pressed,
@@ -392,6 +420,7 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_COPY:
     case TOP_ACT_DETACH:
         top_request_key(model, key, request);
+        choose_replay(model, key, request);
         return;
     case TOP_ACT_CUT:
         open_cut(model);
@@ -416,7 +445,6 @@ static void press_escape(struct top_model *model, struct top_request *request)
     bool ends_replay = top_replay_is_open(model);
     if (ends_replay) {
         model->replay.state = TOP_REPLAY_ENDED;
-        model->held_ring.is_shown = false;
     }
 
     if (ends_replay || model->enlarged != TOP_PANE_NODES) {

@@ -12,6 +12,7 @@
 #include "top/scenes.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
+enum { RING_HEIGHT = 40 }; /* A wide screen of this height always shows the ring. */
 enum { HUGE = 180 }; /* Half of this width is enough for the logs with the links, or the checks. */
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
 
@@ -162,6 +163,34 @@ static void add_events(const struct top_model *model, int width, int bottom,
     }
 }
 
+/* Gives the votes the rows that the ring needs: first those beside the events, and then those of
+ * the logs, which replace the roles. The roles go beside the nodes. */
+static void make_room_for_ring(const struct top_model *model, int width, int bottom,
+                               struct top_layout *layout)
+{
+    struct top_box *boxes = layout->boxes;
+    struct top_box *votes = &boxes[TOP_PANE_VOTES];
+    int wanted = top_replay_rows_good(model, measure_right(width)) + TOP_BORDER_ROWS;
+    if (!top_replay_has_ring(model) || votes->rows >= wanted) {
+        return;
+    }
+
+    if (votes->rows == 0) {
+        split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_right(width));
+    }
+    boxes[TOP_PANE_EVENTS].width = votes->x;
+    boxes[TOP_PANE_CHECKS].rows = 0;
+    votes->rows = bottom - votes->y;
+
+    struct top_box *logs = &boxes[TOP_PANE_LOGS];
+    if (votes->rows < wanted && logs->x == votes->x && logs->y + logs->rows == votes->y) {
+        votes->y = logs->y;
+        votes->rows += logs->rows;
+        *logs = boxes[TOP_PANE_ROLES];
+        split_pane(layout, TOP_PANE_NODES, TOP_PANE_ROLES, width / 4);
+    }
+}
+
 static int count_rows_with_clients(const struct top_model *model)
 {
     return count_node_rows(model) + (model->view.clients.slots != 0 ? 1 : 0);
@@ -291,13 +320,10 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
                          struct top_layout *layout)
 {
     int wanted = count_node_rows(model);
-    if (pane == TOP_PANE_VOTES) {
+    if (pane == TOP_PANE_VOTES && top_replay_wants_ring(model)) {
+        wanted = top_replay_rows_min(model, width) + TOP_BORDER_ROWS;
+    } else if (pane == TOP_PANE_VOTES) {
         wanted = top_pane_votes_rows(model, width, false);
-    }
-
-    /* The nodes also give way to the ring of a replay. */
-    if (pane == TOP_PANE_VOTES && top_replay_wants_pane(model)) {
-        wanted = MAX(wanted, top_replay_rows_min(model, width) + TOP_BORDER_ROWS);
     }
 
     int node_rows = count_rows_with_clients(model);
@@ -307,11 +333,14 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
     add_pane(layout, pane, width, bottom - layout->end);
 }
 
-static void add_main(const struct top_model *model, int width, int bottom,
+static void add_main(const struct top_model *model, int width, int height, int bottom,
                      struct top_layout *layout)
 {
     const struct top_layout empty = *layout;
     add_fixed_places(model, width, bottom, layout);
+    if (width >= WIDE && height >= RING_HEIGHT) {
+        make_room_for_ring(model, width, bottom, layout);
+    }
     if (shows_messages(model)) {
         place_messages(model, layout);
     }
@@ -367,7 +396,7 @@ void top_layout_make(const struct top_model *model, int width, int height,
         int bottom = height - (model->simulated ? 3 : 2) - top_scenes_rows(model, width, height);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
         layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
-        add_main(model, width, bottom, layout);
+        add_main(model, width, height, bottom, layout);
     } else if (model->mode == TOP_MODE_HELD) {
         add_pane(layout, TOP_PANE_MESSAGES, width, height);
     }

@@ -65,6 +65,7 @@ static void begin_run(struct top_live *live, struct top_model *model)
     raft_view_checks_finish(&live->checks);
     raft_view_checks_init(&live->checks);
     top_tap_close(&live->tap);
+    top_loader_forget(&live->loader);
     top_fetcher_destroy(&live->fetcher);
     live->fetcher = top_fetcher_create(live->table.paths);
 
@@ -92,7 +93,7 @@ static void follow_use(struct top_live *live, struct top_model *model)
     top_actions_destroy(&live->clients);
     live->clients = top_actions_create(name);
     live->is_frozen = false;
-    live->loader = (struct top_loader){.has_looked = false};
+    live->loader.has_looked = false;
     model->waiting[0] = '\0';
     top_model_switch(model, name);
 }
@@ -203,6 +204,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     if (!read_table(live, model)) {
         char spec[PATH_MAX];
         raft_paths_spec(live->table.paths, spec, sizeof spec);
+        top_loader_forget(&live->loader);
         top_model_vanish(model, followed_table_time(&live->table));
         model->is_deleted = access(spec, F_OK) != 0;
         return;
@@ -344,6 +346,9 @@ static bool work(void *context, struct top_outcome *outcome)
         return false;
     }
 
+    if (outcome->has_ended) {
+        top_loader_note_end(&live->loader, outcome);
+    }
     live->has_news = true;
     return true;
 }
@@ -388,6 +393,15 @@ enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **
     return followed_table_open(&opened->table, &opened->paths, message, message_bytes);
 }
 
+void top_live_watch(struct top_live *live, const struct top_needs *needs, struct top_model *model,
+                    enum raft_script_kind kind, const char *line)
+{
+    read_cluster(live, needs, model); /* The replay begins with the present logs. */
+    if (!model->gone) {
+        top_loader_watch(&live->loader, &live->paths, model, kind, line);
+    }
+}
+
 const struct raft_paths *top_live_paths(const struct top_live *live)
 {
     return &live->paths;
@@ -411,6 +425,7 @@ void top_live_close(struct top_live **live)
     top_actions_destroy(&closed->load);
     top_fetcher_destroy(&closed->fetcher);
     top_tap_close(&closed->tap);
+    top_loader_forget(&closed->loader);
     followed_table_close(&closed->table);
     raft_view_checks_finish(&closed->checks);
     free(closed);

@@ -165,7 +165,7 @@ void top_model_update(struct top_model *model, uint64_t real)
     if (top_model_is_frozen(model) && !model->simulated) {
         top_held_ring_update(&model->held_ring, &model->view, &model->details);
     } else {
-        model->held_ring = (struct top_held_ring){.is_shown = false};
+        model->held_ring = (struct top_held_ring){.travel_ms = 0};
     }
 
     select_held(model);
@@ -211,8 +211,7 @@ void top_model_forget(struct top_model *model)
 {
     raft_timeline_free(&model->timeline);
     raft_elections_free(&model->elections);
-    top_script_free(&model->replay.script);
-    model->replay.state = TOP_REPLAY_ENDED;
+    top_replay_free(&model->replay);
     memset(&model->rates, 0, sizeof model->rates);
     top_eventlog_finish(&model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);

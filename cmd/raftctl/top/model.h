@@ -20,7 +20,7 @@
 #include "top/pane_table.h"
 #include "top/paper.h"
 #include "top/rates.h"
-#include "top/replay/held.h"
+#include "top/replay/present.h"
 #include "top/replay/replay.h"
 #include "top/usage.h"
 #include "view/view.h"

@@ -26,7 +26,11 @@ enum mark {
     MARK_SNAPSHOT,
     MARK_COMMITTED,
     MARK_UNCOMMITTED,
-    MARK_CONFLICT
+    MARK_CONFLICT,
+    MARK_NOOP, /* The last four are only for single entries. */
+    MARK_NOOP_UNCOMMITTED,
+    MARK_MEMBERS,
+    MARK_MEMBERS_UNCOMMITTED
 };
 
 static const struct {
@@ -34,9 +38,16 @@ static const struct {
     const char *utf8;
     const char *meaning;
 } marks[] = {
-    [MARK_UNKNOWN] = {"-", "-", "unknown"},         [MARK_LEFT_OUT] = {":", "…", "not shown"},
-    [MARK_SNAPSHOT] = {"=", "═", "in snapshot"},    [MARK_COMMITTED] = {"#", "■", "committed"},
-    [MARK_UNCOMMITTED] = {"o", "□", "uncommitted"}, [MARK_CONFLICT] = {"*", "*", "conflicting"},
+    [MARK_UNKNOWN] = {"-", "-", "unknown"},
+    [MARK_LEFT_OUT] = {":", "…", "not shown"},
+    [MARK_SNAPSHOT] = {"=", "═", "in snapshot"},
+    [MARK_COMMITTED] = {"#", "■", "committed"},
+    [MARK_UNCOMMITTED] = {"o", "□", "uncommitted"},
+    [MARK_CONFLICT] = {"*", "*", "conflicting"},
+    [MARK_NOOP] = {"N", "●", "no-op"},
+    [MARK_NOOP_UNCOMMITTED] = {"n", "○", "uncommitted no-op"},
+    [MARK_MEMBERS] = {"M", "◆", "members"},
+    [MARK_MEMBERS_UNCOMMITTED] = {"m", "◇", "uncommitted members"},
 };
 
 struct log_column {
@@ -139,15 +150,33 @@ static raft_index choose_first_entry(const struct top_model *model, int room)
     return first;
 }
 
+static struct log_column describe_entry(const struct top_model *model, const struct log_row *row,
+                                        raft_index index)
+{
+    struct log_column entry = describe_column(row, index, index);
+    enum raft_entry_type type =
+        top_details_type(&model->details, (struct raft_last){index, entry.term});
+    if (type == RAFT_ENTRY_COMMAND) {
+        return entry;
+    }
+
+    if (entry.mark == MARK_COMMITTED) {
+        entry.mark = type == RAFT_ENTRY_NOOP ? MARK_NOOP : MARK_MEMBERS;
+    } else if (entry.mark == MARK_UNCOMMITTED) {
+        entry.mark = type == RAFT_ENTRY_NOOP ? MARK_NOOP_UNCOMMITTED : MARK_MEMBERS_UNCOMMITTED;
+    }
+    return entry;
+}
+
 /* Returns the mask of the marks that it has drawn, like draw_bar() and draw_row(). */
-static uint32_t draw_entries(const struct raft_view *view, const struct log_row *row,
+static uint32_t draw_entries(const struct top_model *model, const struct log_row *row,
                              raft_index first, struct top_pen *pen)
 {
-    int width = measure_label(view);
+    int width = measure_label(&model->view);
     uint32_t drawn = 0;
 
     for (raft_index index = first; index - 1 < row->runs->last; index++) {
-        const struct log_column entry = describe_column(row, index, index);
+        const struct log_column entry = describe_entry(model, row, index);
         char label[24] = "";
         if (entry.term != 0) {
             snprintf(label, sizeof label, "t%" PRIu64, entry.term);
@@ -353,7 +382,7 @@ static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
     } else if (log->runs.count == 0) {
         top_pen_format(pen, TOP_DIM, "ends at index %" PRIu64, log->runs.last);
     } else if (plan->first_entry != 0) {
-        drawn = draw_entries(&model->view, &row, plan->first_entry, pen);
+        drawn = draw_entries(model, &row, plan->first_entry, pen);
     } else {
         struct log_column columns[TOP_FRAME_WIDTH_MAX];
         drawn = draw_bar(columns, list_columns(&plan->scale, &row, columns), pen);
@@ -370,10 +399,13 @@ static uint32_t draw_row(const struct top_model *model, const struct plan *plan,
 /* Explains as many of the drawn marks as fit, the unusual ones first. */
 static void draw_legend(struct top_frame *frame, const struct top_box *box, uint32_t drawn)
 {
-    static const enum mark order[] = {MARK_CONFLICT,    MARK_SNAPSHOT, MARK_COMMITTED,
-                                      MARK_UNCOMMITTED, MARK_UNKNOWN,  MARK_LEFT_OUT};
+    static const enum mark order[] = {MARK_CONFLICT,  MARK_SNAPSHOT,
+                                      MARK_COMMITTED, MARK_UNCOMMITTED,
+                                      MARK_MEMBERS,   MARK_MEMBERS_UNCOMMITTED,
+                                      MARK_NOOP,      MARK_NOOP_UNCOMMITTED,
+                                      MARK_UNKNOWN,   MARK_LEFT_OUT};
 
-    char text[160] = "";
+    char text[256] = "";
     for (size_t i = 0; i < sizeof order / sizeof order[0]; i++) {
         if ((drawn >> order[i] & 1) != 0) {
             raft_text_append(text, sizeof text, "%s %s, ", choose_sign(frame, order[i]),

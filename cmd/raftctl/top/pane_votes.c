@@ -246,6 +246,10 @@ static const char *name_keys(const struct top_model *model)
 void top_pane_votes(const struct top_model *model, struct top_frame *frame,
                     const struct top_box *box)
 {
+    if (top_replay_draw(model, frame, box)) {
+        return;
+    }
+
     struct raft_round round;
     find_round(model, &round);
 
@@ -261,21 +265,9 @@ void top_pane_votes(const struct top_model *model, struct top_frame *frame,
     }
     top_pane_border(frame, box, title, is_chosen);
 
-    int ring_rows = top_replay_rows(model, box);
-    if (ring_rows > 0) {
-        top_replay_draw(model, frame, box, ring_rows);
-    }
-
-    int first = ring_rows > 0 ? ring_rows + 1 : 0;
-    struct top_flow flow =
-        top_flow_at(top_pane_row(frame, box, first), box->rows - TOP_BORDER_ROWS - first);
+    struct top_flow flow = top_flow_at(top_pane_row(frame, box, 0), box->rows - TOP_BORDER_ROWS);
     write_essentials(model, &round, &flow);
     write_background(model, &round, &flow);
-
-    /* An open replay has written its own border. */
-    if (ring_rows > 0 && top_replay_wants_pane(model)) {
-        return;
-    }
 
     if (round.count > 0 && model->mode != TOP_MODE_MORE) {
         top_pane_note(frame, box, false, name_keys(model));

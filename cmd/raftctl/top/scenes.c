@@ -11,17 +11,24 @@ static const struct {
     const char *name;
     const char *lines[LINES];
 } scenes[] = {
-    {"split vote", {"Press f and K. Type :campaign followers; step --all", "Then press e."}},
+    {"split vote",
+     {"Press f and K. Type :campaign followers; step --all",
+      "Then press a for the messages, or e for the votes."}},
     {"stale candidate",
      {"Select a follower. Press i, w, f, i and v. Type :step --all",
       "Then press e. With --paper, its log is the only reason."}},
     {"two leaders",
      {"Select the leader and press p. Wait for a new leader.",
       "Press f and p. With --paper, just press i on the leader."}},
-    {"diverged log", {"Select the leader. Press f, i, w and f, and watch the logs."}},
-    {"lagging follower", {"Select a follower. Press i, and W to start writing."}},
+    {"diverged log",
+     {"Select the leader. Press f, i, w and f, and watch the logs.",
+      "After the election, press H, and a to replay the repair."}},
+    {"lagging follower",
+     {"Select a follower. Press i, and W to start writing.",
+      "Press W and H, and a to replay how it catches up."}},
     {"snapshot",
-     {"Select a follower. Press X and w.", "Type :snapshot leader --keep 0   Then press s."}},
+     {"Select a follower. Press X and w.",
+      "Type :snapshot leader --keep 0   Then press s, and a."}},
 };
 
 enum { SCENES = sizeof scenes / sizeof scenes[0] };

@@ -283,6 +283,9 @@ static void press_key(struct top *top, uint32_t key)
     case TOP_WANT_NOTHING:
         return;
     case TOP_WANT_RUN:
+        if (request.is_replayed && top->live) {
+            top_live_watch(top->live, &top->needs, &top->model, request.replay_kind, request.text);
+        }
         run_line(top, request.text, request.is_beside);
         return;
     case TOP_WANT_CANCEL:
@@ -417,8 +420,13 @@ static bool play_replay(struct top *top, uint64_t now_ms)
 {
     struct top_replay *replay = &top->model.replay;
     struct top_held_ring *held = &top->model.held_ring;
-    bool is_running = held->is_shown ? held->travel_ms > 0 : top_replay_is_running(replay);
-    if (!is_running || !top_replay_is_open(&top->model)) {
+    enum top_replay_content content = TOP_SHOWS_NO_RING;
+    if (held->travel_ms > 0 || top_replay_is_running(replay)) {
+        content = top_replay_content(&top->model);
+    }
+
+    bool moves_held = content == TOP_SHOWS_PRESENT && held->travel_ms > 0;
+    if (!moves_held && (content != TOP_SHOWS_REPLAY || !top_replay_is_running(replay))) {
         top->played_ms = 0;
         return false;
     }
@@ -433,7 +441,7 @@ static bool play_replay(struct top *top, uint64_t now_ms)
     }
 
     top->played_ms = now_ms;
-    if (held->is_shown) {
+    if (moves_held) {
         held->travel_ms -= MIN(passed_ms, held->travel_ms);
         return true;
     }

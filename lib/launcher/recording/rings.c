@@ -146,7 +146,7 @@ void raft_recording_ring_record(struct raft_recording *recording,
     } else if (record->kind == RAFT_SHM_LOG) {
         record_log(recording, record);
         update_late(recording, node, change);
-    } else {
+    } else if (record->kind != RAFT_SHM_COMMITTED) { /* A change of the log follows. */
         record_message(recording, record);
     }
 }

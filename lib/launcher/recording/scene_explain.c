@@ -8,6 +8,7 @@
 
 #include "base/bits.h"
 #include "base/text.h"
+#include "narrator/sentences.h"
 #include "recording/scene.h"
 #include "shm/reach.h"
 
@@ -66,20 +67,11 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
 {
     raft_term low = raft_terms_at(log, first);
     raft_term high = raft_terms_at(log, last);
-    (void)snprintf(text, RAFT_SCENE_ENTRIES,
-                   first < last ? "entries %" PRIu64 " to %" PRIu64 : "entry %" PRIu64, first,
-                   last);
-
-    if (low != 0 && high != 0) {
-        raft_index before_high = raft_terms_find(log, last, high - 1); /* last of an older term */
-        bool are_two = raft_terms_at(log, before_high) == low;
-        if (low == high) {
-            raft_text_append(text, RAFT_SCENE_ENTRIES, " of term %" PRIu64, low);
-        } else {
-            raft_text_append(text, RAFT_SCENE_ENTRIES, " of terms %" PRIu64 " %s %" PRIu64, low,
-                             are_two ? "and" : "to", high);
-        }
-    }
+    raft_index before_high =
+        high != 0 ? raft_terms_find(log, last, high - 1) : 0; /* of an older term */
+    const struct raft_said_entries entries = {first, last, low, high,
+                                              raft_terms_at(log, before_high) == low};
+    (void)snprintf(text, RAFT_SCENE_ENTRIES, "%s", raft_name_entries(entries).text);
     return text;
 }
 

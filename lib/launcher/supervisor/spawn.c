@@ -285,6 +285,11 @@ void raft_spawn_result_fail(const char *verb, const char *text)
     }
 }
 
+void raft_spawn_result_confirm(struct raft_spawn_write write)
+{
+    write_result(&write, sizeof write, offsetof(struct raft_spawn_result, write));
+}
+
 void raft_spawn_result_warn(const char *text)
 {
     const off_t first = sizeof(struct raft_spawn_result); /* The warnings follow the result. */

@@ -77,6 +77,11 @@ struct raft_spawn_result {
     bool is_mistake; /* it has failed because of how its command line is written */
     /* Its first error, "kill: no node n9". Only raft_spawn_result_fail() sets it. */
     char error[200];
+    struct raft_spawn_write {
+        uint64_t index; /* of its entry; 0 = unknown, and so is the term */
+        uint64_t term;
+        uint32_t node; /* that has confirmed it; 0 = none has */
+    } write;           /* of a client. Only raft_spawn_result_confirm() sets it. */
 };
 
 /* The parent opens a file and passes it as `kept`. A child that has this file writes its result to
@@ -84,6 +89,7 @@ struct raft_spawn_result {
 int raft_spawn_result_open(void);
 void raft_spawn_result_write(struct raft_spawn_result result);
 void raft_spawn_result_fail(const char *verb, const char *text); /* verb may be NULL */
+void raft_spawn_result_confirm(struct raft_spawn_write write);
 struct raft_spawn_result raft_spawn_result_take(int file);
 
 /* The child adds a remark to that file. The parent reads them as lines, before the result. */

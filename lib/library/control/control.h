@@ -41,7 +41,8 @@
  * Node. While it is parked, it refuses transfer, snapshot and change with exit 5.
  *   ping; inspect -> its state, and self (lib/library/server/answers.c)
  *   log {first, last: -1 = from the end} -> first, last, commit, durable (of the whole log),
- *       entries: [{index, term, type, bytes, op, key, text}], more: cut at 1000 entries
+ *       entries: [{index, term, type, bytes, op, key, text}], more: cut at 1000 entries.
+ *       With commands: false, it lists only the other entries.
  *   terms -> last, runs: [{first, term}], the newest runs of equal terms, in ascending order
  *   campaign {text} -> already: it leads. Answered at once; if the node is parked, like step.
  *   transfer {to: an id or 0, text} -> to. Answered when the transfer is over.

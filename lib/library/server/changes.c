@@ -11,6 +11,7 @@
  */
 #include <sys/param.h>
 
+#include "raft/config.h"
 #include "raft/known.h"
 #include "server/internal.h"
 #include "shm/messages.h"
@@ -122,6 +123,29 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
         server->changes.has_unwritten = true;
         write_if_allowed(server);
     }
+}
+
+/* Records the moment of a leader's commit among its messages. Only a leader counts copies. */
+static void note_trace(void *context, enum raft_trace_code code, raft_id peer, uint64_t index,
+                       uint64_t copies)
+{
+    struct raft_server *server = context;
+    (void)peer;
+    if (code != RAFT_TRACE_COMMITTED || copies == 0) {
+        return;
+    }
+    if (!raft_shm_messages_wanted(server->options.shm) &&
+        (server->changes.has_unwritten || !take_quota(server))) {
+        return;
+    }
+
+    struct raft_node_status status;
+    raft_node_status(server->node, &status);
+    uint32_t flags = raft_config_flags(&status.core.config, status.core.id);
+    bool is_voter = (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
+    const struct raft_shm_commit commit = {index, (uint32_t)copies,
+                                           is_voter && status.core.durable >= index};
+    raft_shm_commit_write(server->options.shm, server->options.slot, status.core.id, commit);
 }
 
 /* -- messages -----------------------------------------------------------------------------------*/
@@ -237,6 +261,7 @@ void raft_server_changes_start(struct raft_server *server)
                                                     .truncated = note_truncated,
                                                     .installed = note_installed,
                                                     .commit = note_commit,
+                                                    .trace = note_trace,
                                                     .message = note_message};
     raft_node_observe(server->node, &changes->observer);
 }

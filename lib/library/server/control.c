@@ -32,8 +32,9 @@ struct pending {
     /* terms */
     struct raft_run_search *search; /* owned; NULL = none */
     /* log */
-    raft_index next;           /* the next entry to add to the answer */
-    raft_index last;           /* the last one that was requested */
+    raft_index next; /* the next entry to add to the answer */
+    raft_index last; /* the last one that was requested */
+    bool omits_commands;
     struct raft_json *answer;  /* so far */
     struct raft_json *entries; /* its list */
     /* transfer */
@@ -203,6 +204,10 @@ static void add_entries(const struct raft_node *node, struct pending *pending,
                         const struct raft_entry *entries, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
+        if (pending->omits_commands && entries[i].type == RAFT_ENTRY_COMMAND) {
+            continue;
+        }
+
         struct raft_span command = raft_node_payload(node, &entries[i]);
         raft_json_add(pending->entries, NULL, raft_server_render_entry(&entries[i], command));
     }
@@ -251,6 +256,7 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     /* A longer range is cut, and "more" tells the client to ask for the rest. */
     bool has_more = last >= first && last - first >= LOG_ENTRIES_MAX;
     pending->next = first;
+    pending->omits_commands = !raft_json_bool(request, "commands", true);
     pending->last = has_more ? first + LOG_ENTRIES_MAX - 1 : last;
 
     pending->answer = raft_control_ok(raft_shm_seq(server->options.shm));

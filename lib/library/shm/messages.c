@@ -2,15 +2,22 @@
 /* Records each node's messages and log changes in its ring in the status table, without locks.
  * Records are numbered from 1. The "head" of a ring is the number of its newest record. */
 #include "base/assert.h"
+#include "base/units.h"
 #include "shm/layout.h"
-
-#define WANTED_NS UINT64_C(1000000000) /* how long a reader's request for all messages lasts */
 
 void raft_shm_messages_want(struct raft_shm *shm)
 {
+    raft_shm_messages_want_for(shm, 1000);
+}
+
+/* It does not shorten the request of another reader. */
+void raft_shm_messages_want_for(struct raft_shm *shm, uint32_t ms)
+{
     ASSERT(shm->writable);
-    atomic_store_explicit(&shm->table->messages_until, raft_shm_boottime() + WANTED_NS,
-                          memory_order_relaxed);
+    uint64_t until = raft_shm_boottime() + (uint64_t)ms * NS_PER_MS;
+    if (until > atomic_load_explicit(&shm->table->messages_until, memory_order_relaxed)) {
+        atomic_store_explicit(&shm->table->messages_until, until, memory_order_relaxed);
+    }
 }
 
 bool raft_shm_messages_wanted(const struct raft_shm *shm)
@@ -60,6 +67,14 @@ void raft_shm_log_change_write(struct raft_shm *shm, uint32_t slot, raft_id id,
 {
     struct raft_shm_message record = {.kind = kind, .node = id};
     record.change = *change;
+    write_record(shm, slot, &record);
+}
+
+void raft_shm_commit_write(struct raft_shm *shm, uint32_t slot, raft_id id,
+                           struct raft_shm_commit commit)
+{
+    struct raft_shm_message record = {.kind = RAFT_SHM_COMMITTED, .node = id};
+    record.commit = commit;
     write_record(shm, slot, &record);
 }
 

@@ -17,9 +17,17 @@ enum { RAFT_SHM_MESSAGES = 1024 }; /* in each ring */
 enum raft_shm_message_kind {
     RAFT_SHM_RECEIVED,
     RAFT_SHM_SENT,
-    RAFT_SHM_LOG,    /* change */
-    RAFT_SHM_LOADED, /* change: what the disk has at the start of the node; only the last entry */
-    RAFT_SHM_KEPT    /* change: before that, each run of equal terms among the newest entries */
+    RAFT_SHM_LOG,      /* change */
+    RAFT_SHM_LOADED,   /* change: what the disk has at the start of the node; only the last entry */
+    RAFT_SHM_KEPT,     /* change: before that, each run of equal terms among the newest entries */
+    RAFT_SHM_COMMITTED /* commit */
+};
+
+/* A leader has counted the copies of an entry, and commits it. */
+struct raft_shm_commit {
+    raft_index index;
+    uint32_t copies;   /* on the disks of voters */
+    bool has_own_copy; /* the leader's is one of them */
 };
 
 /* The entries from first to last are of this term; they replace what was there from first on. With
@@ -45,6 +53,7 @@ struct raft_shm_message {
     union {
         struct raft_message message; /* without the entries' data */
         struct raft_shm_log_change change;
+        struct raft_shm_commit commit;
     };
 };
 
@@ -56,8 +65,9 @@ static inline bool raft_shm_is_same_message(const struct raft_message *a,
            a->term == b->term;
 }
 
-/* Asks the nodes to write messages for the next second. */
+/* Asks the nodes to write all messages for the next second, or for so many milliseconds. */
 void raft_shm_messages_want(struct raft_shm *shm);
+void raft_shm_messages_want_for(struct raft_shm *shm, uint32_t ms);
 bool raft_shm_messages_wanted(const struct raft_shm *shm);
 
 /* Written by the node in this slot. */
@@ -67,6 +77,9 @@ void raft_shm_message_write(struct raft_shm *shm, uint32_t slot, bool is_outgoin
 void raft_shm_log_change_write(struct raft_shm *shm, uint32_t slot, raft_id id,
                                enum raft_shm_message_kind kind,
                                const struct raft_shm_log_change *change);
+
+void raft_shm_commit_write(struct raft_shm *shm, uint32_t slot, raft_id id,
+                           struct raft_shm_commit commit);
 
 /* Reading positions in all rings. */
 struct raft_shm_messages_cursor {

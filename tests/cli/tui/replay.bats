@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# The dashboard of a running cluster replays a change of leader.
+# The dashboard of a running cluster replays a change of leader, a write and a repair.
 # bats file_tags=cmd
 
 load screen
@@ -20,7 +20,7 @@ teardown() {
 }
 
 # The terminal's whole output is searched, because a busy machine may miss a picture on the screen.
-@test "a new leader is replayed without a key, and then the grid returns" {
+@test "a new leader is replayed without a key, and then the present returns" {
   "$raftctl" up 5 -d
   screen_open 120 40 "$quoted top"
   screen_until 'a: replay'
@@ -29,13 +29,56 @@ teardown() {
   "$raftctl" kill leader --wait --timeout 60
   until grep -qa 'replay of a' "$BATS_TEST_TMPDIR/all"; do screen_wait_output; done
   screen_until 'a: replay'
-  screen_until 'won 3/5'
 
   screen_keys Left
   screen_until 'leader 3/5'
   screen_until 'elected by n., n. and n.'
   screen_keys Escape
-  screen_until 'won 3/5'
+  screen_until 'V Now'
+}
+
+# Shows the last step of the replay with this title, once it has started by itself.
+show_last_step() {
+  screen_until "$1"
+  screen_keys Escape
+  screen_until 'V Now'
+  screen_keys Left
+  screen_until "$1.* step ([0-9]+) of \\1 "
+}
+
+@test "w replays its write, and H the repair of a diverged log" {
+  "$raftctl" up 3 -d --paper
+  "$raftctl" rate 0.02 # A stalled machine causes no election.
+  "$raftctl" wait leader converged --timeout 60
+  old=$("$raftctl" status leader -o id)
+  screen_open 200 50 "$quoted top"
+  screen_until 'V Now'
+
+  "$raftctl" partition isolate "$old"
+  screen_keys w
+  show_last_step 'Replay of a write that waits'
+  screen_until 'stored 1 of 3'
+  screen_until ' cut off '
+  screen_keys Escape
+
+  "$raftctl" rate 1
+  "$raftctl" wait leader "leader!=$old" --timeout 60
+  show_last_step 'Replay of a write ─'
+  screen_until 'The write is committed'
+
+  screen_keys H
+  show_last_step 'Replay of a repair'
+  screen_until 'deleted +t[0-9]+\*'
+  screen_until "$old .*t[0-9]+\\+"
+}
+
+@test "the Logs pane tells a no-op and a change of members from a write" {
+  "$raftctl" up 1 -d
+  "$raftctl" put colour blue
+  "$raftctl" member add
+  screen_open 120 40 "$quoted top"
+  screen_until 'n1 +t1● t1■ t1◆'
+  screen_until '◆ members, ● no-op'
 }
 
 @test "slow motion is named on leaving the dashboard, and by commands that time out" {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Draws a replay into the Votes pane. A wide pane lists the steps so far beside the ring, and a
- * narrow one describes the present step below it.
+ * Draws the present or a replay into the Votes pane. A wide pane lists the steps so far beside the
+ * ring, and a narrow one describes the present step below it.
  */
 #include "top/replay/pane.h"
 
@@ -10,99 +10,91 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "top/panes.h"
+#include "top/replay/picture.h"
 #include "top/words.h"
 
 enum { BESIDE_WIDTH_MIN = 74, LIST_WIDTH_MAX = 60, LIST_GAP = 2, NUMBER_WIDTH = 3 };
-enum { CAPTION_ROWS_MIN = 2, CAPTION_ROWS = 3 }; /* below the ring */
-enum { SPARE_ROWS = 2, RING_ROWS_MAX = 21 };     /* of a ring above the grid, beyond its minimum */
+enum { CAPTION_ROWS_MIN = 2, CAPTION_ROWS_GOOD = 3, CAPTION_ROWS_MAX = 6 }; /* below the picture */
+enum { RING_ROWS_MAX = 25 };
 
 static int measure_width(const struct top_box *box)
 {
     return box->width - 2 * TOP_PANE_MARGIN;
 }
 
-int top_replay_rows_min(const struct top_model *model, int width)
+static bool has_list_beside(int width)
 {
-    int rows = top_ring_rows_min(MAX(model->replay.script.nodes_count, model->view.nodes_count));
-    return width - 2 * TOP_PANE_MARGIN >= BESIDE_WIDTH_MIN ? rows : rows + CAPTION_ROWS_MIN;
+    return width - 2 * TOP_PANE_MARGIN >= BESIDE_WIDTH_MIN;
+}
+
+bool top_replay_has_ring(const struct top_model *model)
+{
+    uint32_t count = model->view.nodes_count;
+    return !model->simulated && count > 0 && count <= TOP_RING_NODES_MAX;
 }
 
 bool top_replay_exists(const struct top_model *model)
 {
-    return model->replay.script.steps_count > 0 && !top_model_is_frozen(model);
+    const struct raft_script *script = top_replay_script(&model->replay);
+    return script->steps_count > 0 && script->nodes_count <= TOP_RING_NODES_MAX;
 }
 
-static bool fits(const struct top_model *model, const struct top_box *box)
+static bool has_not_ended(const struct top_model *model)
 {
-    return measure_width(box) >= TOP_RING_WIDTH_MIN &&
-           box->rows - TOP_BORDER_ROWS >= top_replay_rows_min(model, box->width);
+    return top_replay_exists(model) && model->replay.state != TOP_REPLAY_ENDED;
 }
 
-static bool wants_held(const struct top_model *model)
+int top_replay_rows_min(const struct top_model *model, int width)
 {
-    return model->held_ring.is_shown && model->shown_term == 0 &&
-           model->view.nodes_count <= TOP_RING_NODES_MAX;
+    if (!has_not_ended(model)) {
+        return top_ring_rows_min(model->view.nodes_count);
+    }
+
+    int rows = top_picture_rows_min(&model->replay);
+    return has_list_beside(width) ? rows : rows + CAPTION_ROWS_MIN;
 }
 
-bool top_replay_wants_pane(const struct top_model *model)
+int top_replay_rows_good(const struct top_model *model, int width)
 {
-    bool has_not_ended = top_replay_exists(model) && model->replay.state != TOP_REPLAY_ENDED;
-    return has_not_ended || wants_held(model);
+    int rows = top_ring_rows_min(model->view.nodes_count);
+    return has_list_beside(width) ? rows : rows + CAPTION_ROWS_GOOD;
 }
 
-bool top_replay_is_open(const struct top_model *model)
+bool top_replay_wants_ring(const struct top_model *model)
 {
-    if (!top_replay_wants_pane(model) || top_model_has_page(model)) {
-        return false;
+    return top_replay_has_ring(model) && model->shown_term == 0 && model->mode != TOP_MODE_MORE;
+}
+
+static enum top_replay_content choose_content(const struct top_model *model,
+                                              const struct top_box *box)
+{
+    int rows = box->rows - TOP_BORDER_ROWS;
+    if (!top_replay_wants_ring(model) || measure_width(box) < TOP_RING_WIDTH_MIN) {
+        return TOP_SHOWS_NO_RING;
+    }
+    if (has_not_ended(model) && rows >= top_replay_rows_min(model, box->width)) {
+        return TOP_SHOWS_REPLAY;
+    }
+    return rows >= top_ring_rows_min(model->view.nodes_count) ? TOP_SHOWS_PRESENT
+                                                              : TOP_SHOWS_NO_RING;
+}
+
+enum top_replay_content top_replay_content(const struct top_model *model)
+{
+    if (top_model_has_page(model)) {
+        return TOP_SHOWS_NO_RING;
     }
 
     struct top_layout layout;
     top_layout_make(model, model->screen_width, model->screen_height, &layout);
-    return top_replay_rows(model, &layout.boxes[TOP_PANE_VOTES]) > 0;
-}
-
-/* Returns the rows of a ring that shares the pane with the grid of its term; 0 = it does not. */
-static int measure_shared(const struct top_model *model, const struct top_box *box)
-{
-    raft_term term = model->shown_term != 0 ? model->shown_term : top_model_newest_election(model);
-    int least = top_replay_rows_min(model, box->width) + SPARE_ROWS;
-    int room = box->rows - 1; /* A blank row separates them. */
-    if (term != model->replay.script.term || room - TOP_BORDER_ROWS <= least) {
-        return 0;
-    }
-
-    /* A user who has chosen the election wants to read all of its explanation. */
-    int with_background = room - top_pane_votes_rows(model, box->width, true);
-    if (with_background >= least) {
-        return MIN(with_background, RING_ROWS_MAX);
-    }
-    if (model->shown_term != 0) {
-        return 0;
-    }
-    return room - top_pane_votes_rows(model, box->width, false) >= least ? least : 0;
-}
-
-int top_replay_rows(const struct top_model *model, const struct top_box *box)
-{
-    if (model->mode == TOP_MODE_MORE || !fits(model, box)) {
-        return 0;
-    }
-    if (wants_held(model)) {
-        return box->rows - TOP_BORDER_ROWS;
-    }
-    if (!top_replay_exists(model)) {
-        return 0;
-    }
-
-    int rows = measure_shared(model, box);
-    bool is_open = model->replay.state != TOP_REPLAY_ENDED && model->shown_term == 0;
-    return rows == 0 && is_open ? box->rows - TOP_BORDER_ROWS : rows;
+    return choose_content(model, &layout.boxes[TOP_PANE_VOTES]);
 }
 
 /* -- sentences --------------------------------------------------------------------------------- */
 
-static int count_rows(struct top_pen pen, const struct top_script_step *step)
+static int count_rows(struct top_pen pen, const struct raft_script_step *step)
 {
     struct top_frame nowhere = {.cells = NULL};
     pen.frame = &nowhere;
@@ -115,18 +107,17 @@ static int count_rows(struct top_pen pen, const struct top_script_step *step)
 }
 
 /* All steps get the same rows, so that the ring stands still. */
-static int measure_captions(const struct top_script *script, struct top_pen pen)
+static int measure_captions(const struct raft_script *script, struct top_pen pen)
 {
+    int rows = CAPTION_ROWS_MIN;
     for (uint32_t i = 0; i < script->steps_count; i++) {
-        if (count_rows(pen, &script->steps[i]) > CAPTION_ROWS_MIN) {
-            return CAPTION_ROWS;
-        }
+        rows = MAX(rows, count_rows(pen, &script->steps[i]));
     }
-    return CAPTION_ROWS_MIN;
+    return MIN(rows, CAPTION_ROWS_MAX);
 }
 
 /* If both do not fit, the result replaces the text. */
-static void draw_caption(const struct top_script_step *step, bool has_arrived, struct top_pen pen,
+static void draw_caption(const struct raft_script_step *step, bool has_arrived, struct top_pen pen,
                          int rows)
 {
     bool shows_result = has_arrived && step->result[0] != '\0';
@@ -140,12 +131,12 @@ static void draw_caption(const struct top_script_step *step, bool has_arrived, s
 /* Lists the present step, and above it as many earlier ones as fit. */
 static void draw_list(const struct top_replay *replay, struct top_pen pen, int rows)
 {
-    const struct top_script_step *steps = replay->script.steps;
+    const struct raft_script_step *steps = top_replay_script(replay)->steps;
     double share = 0;
     uint32_t present = top_replay_position(replay, &share);
     int end = pen.y + rows;
     struct top_pen text = pen;
-    text.x += NUMBER_WIDTH + (replay->script.steps_count > 99 ? 1 : 0);
+    text.x += NUMBER_WIDTH + (top_replay_script(replay)->steps_count > 99 ? 1 : 0);
 
     uint32_t first = present;
     int used = count_rows(text, &steps[present]);
@@ -174,12 +165,20 @@ static void draw_list(const struct top_replay *replay, struct top_pen pen, int r
 static void draw_title(const struct top_model *model, struct top_frame *frame,
                        const struct top_box *box, uint32_t step)
 {
-    const struct top_script *script = &model->replay.script;
+    const struct raft_script *script = top_replay_script(&model->replay);
     char time[TOP_WORDS_TIME];
     char text[TOP_TITLE_BYTES];
-    snprintf(text, sizeof text, "Votes: replay of a %s %s",
-             top_words_failover(model, script->duration_us, script->is_approximate, time),
-             script->is_failover ? "failover" : "election");
+    if (model->replay.kind == RAFT_SCRIPT_WRITE) {
+        snprintf(text, sizeof text, "Replay of a write%s", script->is_open ? " that waits" : "");
+    } else if (model->replay.kind == RAFT_SCRIPT_REPAIR) {
+        snprintf(text, sizeof text, "Replay of a repair");
+    } else if (script->is_open) {
+        snprintf(text, sizeof text, "Votes: replay of the election so far");
+    } else {
+        snprintf(text, sizeof text, "Votes: replay of a %s %s",
+                 top_words_failover(model, script->duration_us, script->is_approximate, time),
+                 script->is_failover ? "failover" : "election");
+    }
     top_pane_border(frame, box, text, true);
 
     snprintf(text, sizeof text, "step %u of %u", step + 1, script->steps_count);
@@ -195,71 +194,104 @@ static void draw_footer(struct top_frame *frame, const struct top_box *box, cons
     if (legend[0] != '\0') {
         top_pen_format(&pen, TOP_PLAIN, " %s ", legend);
     }
-    top_pane_note(frame, box, true, keys);
+    if (keys[0] != '\0') {
+        top_pane_note(frame, box, true, keys);
+    }
 }
 
 /* -- the whole pane ---------------------------------------------------------------------------- */
 
-static void draw_held(const struct top_model *model, struct top_frame *frame,
-                      const struct top_box *box, int rows)
+/* Centres a ring in a pane that is higher than it needs. Returns its rows. */
+static int limit_rows(struct top_pen *pen, int rows)
 {
-    struct top_ring ring;
-    char text[TOP_TITLE_BYTES];
-    top_held_ring_picture(&model->held_ring, &model->view, &model->details, &ring);
-    top_pane_border(frame, box, "Votes: held messages", true);
-
-    if (model->details.held_more > 0 || ring.arrows_count == TOP_RING_ARROWS_MAX) {
-        top_pane_note(frame, box, false, "not all are drawn");
-    }
-
-    top_ring_draw(&ring, top_pane_row(frame, box, 0), rows, text, sizeof text);
-    draw_footer(frame, box, text, ".: step  Esc: end");
+    int used = MIN(rows, MIN(RING_ROWS_MAX, MAX((pen->end - pen->x) / 3, 13)));
+    pen->y += (rows - used) / 2;
+    return used;
 }
 
-void top_replay_draw(const struct top_model *model, struct top_frame *frame,
-                     const struct top_box *box, int rows)
+static void draw_present(const struct top_model *model, struct top_frame *frame,
+                         const struct top_box *box)
 {
-    if (wants_held(model)) {
-        draw_held(model, frame, box, rows);
-        return;
+    bool is_frozen = top_model_is_frozen(model);
+    struct top_ring ring;
+    top_present_picture(is_frozen ? &model->held_ring : NULL, &model->view, &model->details, &ring);
+
+    bool has_held = is_frozen && model->details.held_count > 0;
+    top_pane_border(frame, box, has_held ? "Now, with the held messages" : "Now", false);
+    if (has_held && (model->details.held_more > 0 || ring.arrows_count == TOP_RING_ARROWS_MAX)) {
+        top_pane_note(frame, box, false, "not all are drawn");
+    } else if (top_replay_exists(model) && !has_held) {
+        top_pane_note(frame, box, false, "a: replay  e: votes");
+    } else if (model->elections.count > 0) {
+        top_pane_note(frame, box, false, "e: votes");
     }
 
+    char legend[TOP_TITLE_BYTES];
+    struct top_pen pen = top_pane_row(frame, box, 0);
+    int rows = limit_rows(&pen, box->rows - TOP_BORDER_ROWS);
+    top_ring_draw(&ring, pen, rows, legend, sizeof legend);
+
+    bool has_index = false;
+    for (uint32_t i = 0; i < ring.nodes_count; i++) {
+        has_index |= ring.nodes[i].note[0] != '\0';
+    }
+
+    char marks[TOP_TITLE_BYTES] = "";
+    if (ring.arrows_count > 0 && ring.arrows[0].is_lost) {
+        raft_text_join(marks, sizeof marks, "  ", "%s cut link", frame->utf8 ? "×" : "x");
+    }
+    if (has_index) {
+        raft_text_join(marks, sizeof marks, "  ", "# last index");
+    }
+    draw_footer(frame, box, legend, marks);
+}
+
+static void draw_replay(const struct top_model *model, struct top_frame *frame,
+                        const struct top_box *box)
+{
     const struct top_replay *replay = &model->replay;
-    struct top_ring ring;
+    const struct raft_script *script = top_replay_script(replay);
     double share = 0;
     uint32_t step = top_replay_position(replay, &share);
-    top_script_picture(&replay->script, step, share, &ring);
+    draw_title(model, frame, box, step);
 
-    bool is_open = replay->state != TOP_REPLAY_ENDED;
-    if (is_open) {
-        draw_title(model, frame, box, step);
-    }
-
+    int rows = box->rows - TOP_BORDER_ROWS;
     struct top_pen pen = top_pane_row(frame, box, 0);
     struct top_pen text = pen;
-    if (measure_width(box) >= BESIDE_WIDTH_MIN) {
+    if (has_list_beside(box->width)) {
         text.x = pen.end - MIN(LIST_WIDTH_MAX, measure_width(box) * 9 / 20);
         text.x = MAX(text.x, pen.x + TOP_RING_WIDTH_MIN + 3 * LIST_GAP);
         pen.end = text.x - LIST_GAP;
         draw_list(replay, text, rows);
     } else {
-        int caption_rows = MIN(measure_captions(&replay->script, text),
-                               rows - top_ring_rows_min(ring.nodes_count));
+        int caption_rows = MIN(measure_captions(script, text), rows - top_picture_rows_min(replay));
+        if (replay->kind == RAFT_SCRIPT_REPAIR) { /* Its picture does not grow. */
+            caption_rows = MAX(caption_rows, rows - top_picture_rows_min(replay) - 1);
+        }
         rows -= caption_rows;
         text.y += rows;
-        draw_caption(&replay->script.steps[step], share >= 1, text, caption_rows);
-    }
-
-    raft_term term = replay->script.steps[step].term;
-    struct top_pen corner = pen;
-    if (term != 0) {
-        const char *before = replay->script.steps[step].is_before_term ? "before " : "";
-        top_pen_format(&corner, TOP_BOLD, "%sterm %" PRIu64, before, term);
+        draw_caption(&script->steps[step], share >= 1, text, caption_rows);
     }
 
     char legend[TOP_TITLE_BYTES];
-    top_ring_draw(&ring, pen, rows, legend, sizeof legend);
-    if (is_open) {
+    rows = limit_rows(&pen, rows);
+    top_picture_draw(replay, pen, rows, legend, sizeof legend);
+
+    if (script->is_incomplete) {
+        draw_footer(frame, box, "some messages were not recorded", legend);
+    } else {
         draw_footer(frame, box, legend, "a: again  < >: step  Esc: end");
     }
+}
+
+bool top_replay_draw(const struct top_model *model, struct top_frame *frame,
+                     const struct top_box *box)
+{
+    enum top_replay_content content = choose_content(model, box);
+    if (content == TOP_SHOWS_PRESENT) {
+        draw_present(model, frame, box);
+    } else if (content == TOP_SHOWS_REPLAY) {
+        draw_replay(model, frame, box);
+    }
+    return content != TOP_SHOWS_NO_RING;
 }

@@ -2,32 +2,41 @@
  *
  * Decides whether the Votes pane shows the ring, and draws it with its sentences.
  *
- * If the ring and the grid both fit, the ring is above the grid, and its last picture stays.
- * Otherwise the ring takes the whole pane, but only while the replay is open. In a frozen cluster
- * it shows the held messages (held.h), if the user asks for them.
+ * The ring shows the present (present.h), unless a replay is open. The pane has the grid of an
+ * election instead if the user has chosen one, in a simulation, and where the ring has no room.
  */
 #ifndef RAFTCTL_TOP_REPLAY_PANE_H
 #define RAFTCTL_TOP_REPLAY_PANE_H
 
 #include "top/layout.h"
 
+/* Can this cluster be drawn as a ring? */
+bool top_replay_has_ring(const struct top_model *model);
+
 /* Is there a replay that the user could watch now? */
 bool top_replay_exists(const struct top_model *model);
 
-/* Returns the rows that the replay needs inside a pane of this width. */
+/* Returns the rows that the ring or the open replay needs inside a pane of this width. */
 int top_replay_rows_min(const struct top_model *model, int width);
 
-/* Is there a replay that has not ended, or has the user asked for the held messages? */
-bool top_replay_wants_pane(const struct top_model *model);
+/* Returns the rows with which a pane of this width can show any replay. */
+int top_replay_rows_good(const struct top_model *model, int width);
 
-/* The same, and that ring is on the screen. */
-bool top_replay_is_open(const struct top_model *model);
+/* Would the pane show the ring, if it were large enough? */
+bool top_replay_wants_ring(const struct top_model *model);
 
-/* Returns how many rows of the pane the ring takes, from the top; 0 = it is not shown. */
-int top_replay_rows(const struct top_model *model, const struct top_box *box);
+enum top_replay_content { TOP_SHOWS_NO_RING, TOP_SHOWS_PRESENT, TOP_SHOWS_REPLAY };
 
-/* Draws the pane's border, and the ring into so many rows. */
-void top_replay_draw(const struct top_model *model, struct top_frame *frame,
-                     const struct top_box *box, int rows);
+/* Returns what is on the screen. */
+enum top_replay_content top_replay_content(const struct top_model *model);
+
+static inline bool top_replay_is_open(const struct top_model *model)
+{
+    return top_replay_content(model) == TOP_SHOWS_REPLAY;
+}
+
+/* Draws the pane with its border. Returns false if it does not show the ring. */
+bool top_replay_draw(const struct top_model *model, struct top_frame *frame,
+                     const struct top_box *box);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The replay of the last change of leader: its script (script.h), and how far it has been played.
+ * The newest script of each kind (narrator/script.h), and how far the chosen one has been played.
  *
  * A new script waits until the Votes pane has room for it, and then plays once. Its time passes
  * only while it is on the screen. It has no I/O and reads no clock: the main loop passes the time.
@@ -8,21 +8,30 @@
 #ifndef RAFTCTL_TOP_REPLAY_H
 #define RAFTCTL_TOP_REPLAY_H
 
-#include "top/replay/script.h"
+#include "narrator/script.h"
 
 enum top_replay_state {
-    TOP_REPLAY_ENDED,   /* the last picture stays if it has room beside the grid */
+    TOP_REPLAY_ENDED,   /* the pane shows the present */
     TOP_REPLAY_PLAYING, /* until its end */
     TOP_REPLAY_STEPPING /* only the present step plays */
 };
 
 /* All 0 is no replay. */
 struct top_replay {
-    struct top_script script;
+    struct raft_script scripts[RAFT_SCRIPT_KINDS];
+    enum raft_script_kind kind; /* the chosen one */
     enum top_replay_state state;
     uint32_t step;
     uint64_t step_ms; /* since the beginning of that step */
 };
+
+static inline const struct raft_script *top_replay_script(const struct top_replay *replay)
+{
+    return &replay->scripts[replay->kind];
+}
+
+/* Frees the scripts, and leaves no replay. */
+void top_replay_free(struct top_replay *replay);
 
 /* Plays from the beginning. */
 void top_replay_start(struct top_replay *replay);

@@ -12,7 +12,7 @@
 
 #include "base/text.h"
 
-enum { STATUS_WIDTH = 14, BRAILLE = 0x2800 };
+enum { STATUS_WIDTH = 14, PAIR_WIDTH_MAX = 56, BRAILLE = 0x2800 };
 
 #define CELL_ASPECT 2.0 /* height of a cell by its width */
 #define STRETCH_MAX 5.5 /* horizontal radius in columns by the vertical radius in rows */
@@ -28,7 +28,7 @@ struct canvas {
     const struct top_ring *ring;
     struct top_pen pen; /* the upper left corner */
     int rows;
-    struct point places[TOP_RING_NODES_MAX];
+    struct point places[TOP_RING_CLIENT + 1];
 };
 
 /* The part of the line between two nodes that the nodes do not cover. */
@@ -37,6 +37,18 @@ struct ring_path {
     struct point to;
     int samples; /* enough to meet every Braille dot */
 };
+
+uint8_t top_ring_style(uint8_t tone)
+{
+    static const uint8_t styles[RAFT_TONE_RIVAL + RAFT_TONE_RIVALS] = {
+        [RAFT_TONE_PLAIN] = TOP_PLAIN,       [RAFT_TONE_FAINT] = TOP_DIM,
+        [RAFT_TONE_GOOD] = TOP_GREEN,        [RAFT_TONE_BAD] = TOP_RED,
+        [RAFT_TONE_PAUSED] = TOP_MAGENTA,    [RAFT_TONE_DATA] = TOP_CYAN,
+        [RAFT_TONE_RIVAL] = TOP_YELLOW,      [RAFT_TONE_RIVAL + 1] = TOP_BLUE,
+        [RAFT_TONE_RIVAL + 2] = TOP_MAGENTA, [RAFT_TONE_RIVAL + 3] = TOP_CYAN};
+    uint8_t style = styles[tone & ~RAFT_TONE_STRONG];
+    return (tone & RAFT_TONE_STRONG) != 0 ? style | TOP_BOLD : style;
+}
 
 void top_ring_add(struct top_ring *ring, struct top_ring_arrow arrow)
 {
@@ -50,7 +62,7 @@ int top_ring_rows_min(uint32_t nodes_count)
     if (nodes_count <= 3) {
         return 7;
     }
-    return MAX(9, (int)nodes_count + 1);
+    return nodes_count <= 9 ? 9 : (int)nodes_count + 1;
 }
 
 /* Returns NULL outside of the canvas. */
@@ -88,31 +100,66 @@ static void write_centred(const struct canvas *canvas, struct point middle, uint
 /* -- nodes ------------------------------------------------------------------------------------- */
 
 /* The first and the last row are left for the statuses. */
-static void draw_nodes(struct canvas *canvas)
+static void place_nodes(struct canvas *canvas)
 {
     uint32_t count = canvas->ring->nodes_count;
-    double turn = 2 * M_PI / count;
-    double lowest = cos(turn * floor(count / 2.0));
-    double widest = count > 2 ? sin(turn * round(count / 4.0)) : 1;
-
     int width = canvas->pen.end - canvas->pen.x;
+    double middle = canvas->pen.x + floor(width / 2.0) + 0.5;
+    double top = canvas->pen.y + 1.5;
+
+    if (canvas->ring->is_pair) {
+        double radius = floor(MIN(width - STATUS_WIDTH, PAIR_WIDTH_MAX) / 2.0);
+        canvas->places[0] = (struct point){middle - radius, top};
+        canvas->places[1] = (struct point){middle + radius, top};
+        return;
+    }
+
+    double turn = 2 * M_PI / count;
+    double lowest = count > 1 ? cos(turn * floor(count / 2.0)) : -1;
+    double widest = count > 2 ? sin(turn * round(count / 4.0)) : 1;
     double radius_y = (canvas->rows - 3) / (1 - lowest);
     double radius_x = fmin((width - STATUS_WIDTH) / 2.0 / widest, STRETCH_MAX * radius_y);
 
     for (uint32_t i = 0; i < count; i++) {
-        const struct top_ring_node *node = &canvas->ring->nodes[i];
-        struct point *place = &canvas->places[i];
-        place->x = canvas->pen.x + floor(width / 2.0) + round(radius_x * sin(turn * i)) + 0.5;
-        place->y = canvas->pen.y + 1 + round(radius_y * (1 - cos(turn * i))) + 0.5;
+        canvas->places[i] = (struct point){middle + round(radius_x * sin(turn * i)),
+                                           top + round(radius_y * (1 - cos(turn * i)))};
+    }
 
-        /* The brackets outline a node where reverse video is not shown, as in a copy. */
-        char name[24];
-        snprintf(name, sizeof name, canvas->pen.frame->utf8 ? " n%u " : "[n%u]", node->id);
-        write_centred(canvas, *place, node->style | TOP_REVERSE, name);
+    /* Two nodes are above each other, so the middle has no room for the client's arrows. */
+    double aside = count <= 2 ? floor(radius_x) : 0;
+    canvas->places[TOP_RING_CLIENT] = (struct point){middle - aside, top + round(radius_y)};
+}
 
-        bool is_upper = cos(turn * i) > 0.4;
-        const struct point status = {place->x, place->y + (is_upper ? -1 : 1)};
-        write_centred(canvas, status, node->status_style, node->status);
+/* The brackets outline a node where reverse video is not shown, as in a copy. */
+static void draw_name(const struct canvas *canvas, struct point place, uint8_t style,
+                      const char *name, const char *note)
+{
+    struct top_pen pen = canvas->pen;
+    pen.x = find_left(canvas, place, (int)(strlen(name) + 2 + strlen(note)));
+    pen.y = (int)floor(place.y);
+    top_pen_format(&pen, style | TOP_REVERSE, pen.frame->utf8 ? " %s " : "[%s]", name);
+    top_pen_text(&pen, TOP_BOLD, note);
+}
+
+static void draw_nodes(const struct canvas *canvas)
+{
+    const struct top_ring *ring = canvas->ring;
+    for (uint32_t i = 0; i < ring->nodes_count; i++) {
+        const struct top_ring_node *node = &ring->nodes[i];
+        struct point place = canvas->places[i];
+        char name[16];
+        snprintf(name, sizeof name, "n%u", node->id);
+        draw_name(canvas, place, node->style, name, node->note);
+
+        bool is_upper = ring->is_pair || cos(2 * M_PI * i / ring->nodes_count) > 0.4;
+        place.y += is_upper ? -1 : 1;
+        write_centred(canvas, place, node->status_style, node->status);
+    }
+
+    for (uint32_t i = 0; i < ring->arrows_count; i++) {
+        if (ring->arrows[i].from == TOP_RING_CLIENT || ring->arrows[i].to == TOP_RING_CLIENT) {
+            draw_name(canvas, canvas->places[TOP_RING_CLIENT], TOP_YELLOW, "client", "");
+        }
     }
 }
 
@@ -197,9 +244,9 @@ static double draw_head(const struct canvas *canvas, const struct top_ring_arrow
     for (int i = (int)(arrow->share * path->samples); i >= 0; i--) {
         double share = (double)i / path->samples;
         if (is_free(canvas, find_point(path, share))) {
-            *find_cell(canvas, find_point(path, share)) =
-                (struct top_cell){.rune = choose_head(arrow, path, canvas->pen.frame->utf8),
-                                  .style = arrow->is_lost ? TOP_RED | TOP_BOLD : arrow->style};
+            *find_cell(canvas, find_point(path, share)) = (struct top_cell){
+                .rune = choose_head(arrow, path, canvas->pen.frame->utf8),
+                .style = arrow->is_lost ? TOP_RED | TOP_BOLD : top_ring_style(arrow->look.tone)};
             return share;
         }
     }
@@ -225,7 +272,7 @@ static bool write_label(const struct canvas *canvas, const struct top_ring_arrow
                         const struct ring_path *path, const char *text, int aside)
 {
     enum { TRIES = 24 };
-    double usual = arrow->share * (arrow->is_answer ? 0.4 : 0.55);
+    double usual = arrow->share * (arrow->look.is_answer ? 0.4 : 0.55);
     for (int i = 0; i < TRIES; i++) {
         double distance = ceil(i / 2.0) / TRIES;
         double share = i % 2 == 0 ? usual - distance : usual + distance;
@@ -233,7 +280,7 @@ static bool write_label(const struct canvas *canvas, const struct top_ring_arrow
         at.x += aside;
 
         if (share >= 0 && share <= arrow->share && has_room(canvas, at, (int)strlen(text))) {
-            write_centred(canvas, at, arrow->style, text);
+            write_centred(canvas, at, top_ring_style(arrow->look.tone), text);
             return true;
         }
     }
@@ -245,7 +292,7 @@ static bool write_mark(const struct canvas *canvas, const struct top_ring_arrow 
                        const struct ring_path *path)
 {
     static const int asides[] = {0, 1, -1, 2, -2};
-    const char text[] = {arrow->mark, '\0'};
+    const char text[] = {arrow->look.mark, '\0'};
     for (size_t i = 0; i < sizeof asides / sizeof asides[0]; i++) {
         if (write_label(canvas, arrow, path, text, asides[i])) {
             return true;
@@ -275,17 +322,21 @@ static void draw_line(const struct canvas *canvas, const struct top_ring_arrow *
 
         uint32_t dot = dots[(int)(fmod(at.x, 1) * 2)][(int)(fmod(at.y, 1) * 4)];
         cell->rune = utf8 ? (has_dots ? cell->rune : BRAILLE) | dot : '.';
-        cell->style = arrow->style;
+        cell->style = top_ring_style(arrow->look.tone);
     }
 }
 
 static void draw_label(const struct canvas *canvas, const struct top_ring_arrow *arrow,
                        const struct ring_path *path, char *legend, size_t legend_bytes)
 {
+    if (arrow->look.label[0] == '\0') {
+        return;
+    }
+
     /* With more arrows than this, words would hide the lines. */
     const struct top_ring *ring = canvas->ring;
     bool is_crowded = (int)ring->arrows_count > canvas->rows;
-    if (!is_crowded && write_label(canvas, arrow, path, arrow->label, 0)) {
+    if (!is_crowded && write_label(canvas, arrow, path, arrow->look.label, 0)) {
         return;
     }
 
@@ -294,8 +345,8 @@ static void draw_label(const struct canvas *canvas, const struct top_ring_arrow 
         return;
     }
 
-    char entry[32];
-    snprintf(entry, sizeof entry, "%c %s", arrow->mark, arrow->label);
+    char entry[RAFT_SCRIPT_LABEL + 2];
+    snprintf(entry, sizeof entry, "%c %s", arrow->look.mark, arrow->look.label);
     if (write_mark(canvas, arrow, path) && strstr(legend, entry) == NULL) {
         raft_text_join(legend, legend_bytes, "  ", "%s", entry);
     }
@@ -310,6 +361,7 @@ void top_ring_draw(const struct top_ring *ring, struct top_pen pen, int rows, ch
     uint32_t count = ring->arrows_count;
     legend[0] = '\0';
 
+    place_nodes(&canvas);
     draw_nodes(&canvas);
     for (uint32_t i = 0; i < count; i++) {
         paths[i] = find_path(&canvas, &ring->arrows[i]);
@@ -322,6 +374,6 @@ void top_ring_draw(const struct top_ring *ring, struct top_pen pen, int rows, ch
         draw_label(&canvas, &ring->arrows[i], &paths[i], legend, legend_bytes);
     }
     for (uint32_t i = 0; i < count; i++) {
-        draw_line(&canvas, &ring->arrows[i], &paths[i], ends[i]);
+        draw_line(&canvas, &ring->arrows[i], &paths[i], ring->arrows[i].is_link ? 1 : ends[i]);
     }
 }

@@ -9,6 +9,7 @@
 #define RAFT_RECORDING_SENTENCES_DESCRIBE_H
 
 #include "base/text.h"
+#include "narrator/sentences.h"
 #include "recording/internal.h"
 
 typedef void raft_describe_function(const struct raft_recording *recording,
@@ -27,6 +28,15 @@ raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_
 /* SAY appends to the sentence, WHY to the reason after it. Both need a variable `out`. */
 #define SAY(...) raft_text_append(out->text, sizeof out->text, __VA_ARGS__)
 #define WHY(...) raft_text_append(out->why.text, sizeof out->why.text, __VA_ARGS__)
+
+/* The same two texts, for the sentences of narrator/sentences.h. */
+#define SAID   RAFT_SPEECH(out->text)
+#define REASON RAFT_SPEECH(out->why.text)
+
+static inline struct raft_subject raft_describe_subject(const struct raft_scene_group *group)
+{
+    return (struct raft_subject){group->names, group->count == 1};
+}
 
 /* Returns the nodes of all facts of the step. */
 struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording);

@@ -50,17 +50,9 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     struct raft_scene_group group = raft_describe_nodes(recording);
-    const char *verb_ending = group.count == 1 ? "s" : "";
-
-    SAY("%s ", group.names);
-    if (fact->cause == RAFT_FACT_TIMER) {
-        SAY("time%s out and ", verb_ending);
-    }
-    if (fact->is_pre) {
-        SAY("ask%s for pre-votes.", verb_ending);
-    } else {
-        SAY("begin%s an election for term %" PRIu64 ".", verb_ending, fact->term);
-    }
+    const struct raft_said_request request = {fact->is_pre, fact->cause == RAFT_FACT_TIMER,
+                                              fact->term};
+    raft_say_request(SAID, raft_describe_subject(&group), request);
 
     if (fact->cause == RAFT_FACT_TIMER && recording->facts.count == 1) {
         explain_timer(recording, out);
@@ -76,15 +68,10 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
         WHY("A majority has said yes in the pre-vote. ");
     }
 
-    if (fact->is_pre) {
-        WHY("A pre-vote asks whether the others would vote. It does not start a new term.");
-        return;
-    }
-
-    WHY("A candidate votes for itself and asks the others with RequestVote.");
+    raft_say_why_request(REASON, fact->is_pre);
 
     /* The number of votes is sure only with one set of voters that the candidate uses too. */
-    if (!recording->past.hides_majorities && !fact->has_other_members) {
+    if (!fact->is_pre && !recording->past.hides_majorities && !fact->has_other_members) {
         WHY(" It needs %u of %u votes.", raft_scene_quorum(&recording->past),
             raft_scene_voters(&recording->past));
     }
@@ -117,43 +104,18 @@ static void compare_logs(const struct raft_fact *fact, const struct raft_scene_n
 /* Adds nothing for a user's program, which reports no reason for a refusal. */
 static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *out)
 {
-    const char *who = is_one ? "It has" : "They have";
-    switch ((enum raft_vote_reason)(fact->refusal - 1)) {
-    case RAFT_VOTE_REASON_TERM:
-        WHY("%s a later term than the request.", who);
-        break;
-    case RAFT_VOTE_REASON_VOTED:
-        if (fact->voted_for != 0) {
-            WHY(is_one && fact->voted_for == fact->node ? "%s voted for itself."
-                                                        : "%s voted for n%u.",
-                who, fact->voted_for);
-            WHY(" A node has one vote in each term.");
-        } else if (fact->is_pre) {
-            WHY("%s already voted in the term of the request.", who);
-        }
-        break;
-    case RAFT_VOTE_REASON_LOG:
-        WHY("%s a log that is more up-to-date.", who);
-        break;
-    case RAFT_VOTE_REASON_LEADER:
-        WHY("%s heard from a leader recently (or may have), and %s no other leader for now.", who,
-            is_one ? "elects" : "elect");
-        break;
-    case RAFT_VOTE_REASON_REPAIRING:
-        WHY("%s lost entries that n%u may lack.", who, fact->peer);
-        break;
+    bool is_voted = is_refused_for(fact, RAFT_VOTE_REASON_VOTED);
+    if (is_voted && fact->voted_for == 0 && !fact->is_pre) {
+        return;
     }
-}
 
-static const char *choose_verb(const struct raft_fact *answer, bool is_one)
-{
-    if (answer->is_pre) {
-        return answer->refusal == 0 ? "would vote" : "would not vote";
-    }
-    if (answer->refusal == 0) {
-        return is_one ? "votes" : "vote";
-    }
-    return is_one ? "refuses to vote" : "refuse to vote";
+    const struct raft_said_refusal refusal = {.reason = (enum raft_vote_reason)(fact->refusal - 1),
+                                              .candidate = fact->peer,
+                                              .is_pre = fact->is_pre,
+                                              .voted_for = is_voted ? fact->voted_for : 0,
+                                              .is_own_vote =
+                                                  is_one && fact->voted_for == fact->node};
+    raft_say_why_refused(REASON, is_one, refusal);
 }
 
 /* Gives the reason that the voters have reported, if they have refused. */
@@ -224,13 +186,10 @@ void raft_describe_answer(const struct raft_recording *recording, struct raft_de
     struct raft_scene_group voters = raft_describe_nodes(recording);
     bool is_vote = fact->refusal == 0 && !fact->is_pre;
 
-    SAY("%s %s for n%u", voters.names, choose_verb(fact, voters.count == 1), fact->peer);
-
     /* A refusal does not name its term, and a pre-vote begins none. */
-    if (is_vote && fact->term != 0) {
-        SAY(" in term %" PRIu64, fact->term);
-    }
-    SAY(".");
+    const struct raft_said_answer answer = {fact->peer, fact->is_pre, fact->refusal == 0,
+                                            is_vote ? fact->term : 0};
+    raft_say_answer(SAID, raft_describe_subject(&voters), answer);
 
     explain_answer(recording, voters.count == 1, out);
     if (is_vote) {

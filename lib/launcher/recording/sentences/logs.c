@@ -53,17 +53,11 @@ void raft_describe_write(const struct raft_recording *recording, struct raft_des
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
 
     bool is_empty = fact->entry_type == 1 + RAFT_ENTRY_NOOP; /* 0 = the type is not known */
-    bool is_one = fact->first == fact->last;
-    const char *content = "";
-    if (is_one && is_empty) {
-        content = ", which is empty";
-    } else if (is_one && fact->entry_type == 1 + RAFT_ENTRY_CONFIG) {
-        content = ", which is a member list";
-    }
+    bool has_type = fact->first == fact->last && fact->entry_type != 0;
 
-    SAY("%sn%u appends %s%s.",
-        fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "", fact->node,
-        raft_scene_entries(&node->log, fact->first, fact->last, text), content);
+    SAY("%s", fact->entry_type == 1 + RAFT_ENTRY_COMMAND ? "A client writes: " : "");
+    raft_say_append(SAID, fact->node, raft_scene_entries(&node->log, fact->first, fact->last, text),
+                    has_type ? (enum raft_entry_type)(fact->entry_type - 1) : 0);
 
     WHY("AppendEntries carries new entries to the followers. ");
     if (is_empty && !raft_scene_explain_conflict(&recording->past, node, &out->why)) {
@@ -82,8 +76,7 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *leader = find_leader(recording, node);
     struct raft_scene_group group = raft_describe_nodes(recording);
 
-    SAY("%s reject%s AppendEntries from n%u.", group.names, group.count == 1 ? "s" : "",
-        fact->peer);
+    raft_say_reject(SAID, raft_describe_subject(&group), fact->peer);
 
     /* The term of the missing entry is known only from the log of the sender. */
     if (leader == NULL || leader->id != fact->peer) {
@@ -93,10 +86,9 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
 
     out->why.focus = (struct raft_scene_focus){.index = fact->first,
                                                .term = raft_terms_at(&leader->log, fact->first)};
-    WHY("A follower must have the entry before the new ones: %s. %s it, so n%u must try an "
-        "earlier entry.",
-        raft_scene_entries(&leader->log, fact->first, fact->first, text),
-        group.count == 1 ? "This follower lacks" : "These followers lack", fact->peer);
+    raft_say_why_rejected(REASON, group.count == 1,
+                          raft_scene_entries(&leader->log, fact->first, fact->first, text),
+                          fact->peer);
 }
 
 void raft_describe_delete(const struct raft_recording *recording, struct raft_describe *out)
@@ -107,28 +99,24 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     raft_term leader_term = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
 
-    SAY("n%u deletes %s.", fact->node, fact->text);
+    raft_say_delete(SAID, fact->node, fact->text);
     out->why.focus = (struct raft_scene_focus){fact->first, fact->term, .is_doomed = true};
 
     /* The loss of a committed entry breaks Raft's guarantee, so no usual reason is given for it. */
     if (fact->was_committed == RAFT_SCENE_YES) {
         out->why.claim = RAFT_CLAIM_COMMITTED;
-        WHY("Entry %" PRIu64 " was committed. Raft must never delete such an entry.", fact->first);
+        raft_say_committed_deleted(REASON, fact->first);
         return;
     }
 
     if (leader_term != 0 && leader_term != fact->term) {
-        WHY("The leader has entry %" PRIu64 " of term %" PRIu64 " instead. ", fact->first,
-            leader_term);
+        raft_say_why_deleted(REASON, fact->first, leader_term);
     }
 
     if (fact->was_committed == RAFT_SCENE_NO) {
         out->why.claim = RAFT_CLAIM_UNCOMMITTED;
         bool had_majority = fact->copies >= raft_scene_quorum(&recording->past);
-        const char *subject = is_one ? "The deleted entry was" : "The deleted entries were";
-        WHY("%s never committed, so no client was told that %s safe.",
-            had_majority ? "A majority had stored the deleted entry, but it was" : subject,
-            is_one || had_majority ? "it is" : "they are");
+        raft_say_never_committed(REASON, is_one, had_majority);
     }
 }
 
@@ -181,8 +169,8 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
             info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0;
     }
 
-    SAY("%s %s%s %s.", group.names, may_be_in_memory ? "append" : "store",
-        group.count == 1 ? "s" : "", raft_scene_entries(&node->log, fact->first, last, text));
+    raft_say_store(SAID, raft_describe_subject(&group),
+                   raft_scene_entries(&node->log, fact->first, last, text), !may_be_in_memory);
     say_further(recording, last, out);
 
     /* Copies are counted only if the follower has the same entries as the leader. */
@@ -212,8 +200,8 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
         return;
     }
 
-    SAY("n%u commits its log up to %s.", fact->node,
-        raft_scene_entries(&leader->log, fact->last, fact->last, text));
+    raft_say_commit(SAID, fact->node,
+                    raft_scene_entries(&leader->log, fact->last, fact->last, text));
 
     /* The reason is the commit rule (Raft paper 5.4.2). It is given only if the scene shows all
      * that it claims: the leader's log, an entry of its term, and copies on a single majority. */
@@ -232,9 +220,8 @@ void raft_describe_commit(const struct raft_recording *recording, struct raft_de
 void raft_describe_learn(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
-    SAY("%s %s%s that the log is committed up to entry %" PRIu64 ".", group.names,
-        may_be_from_disk(recording) ? "know" : "learn", group.count == 1 ? "s" : "",
-        find_lowest_last(recording));
+    raft_say_learn(SAID, raft_describe_subject(&group), find_lowest_last(recording),
+                   may_be_from_disk(recording));
     say_further(recording, find_lowest_last(recording), out);
     if (!raft_scene_knows(raft_scene_find(&recording->past, recording->facts.list[0].node),
                           RAFT_KNOWN_LOG | RAFT_KNOWN_ROLE | RAFT_KNOWN_TIMER)) {
@@ -247,9 +234,8 @@ void raft_describe_learn(const struct raft_recording *recording, struct raft_des
 void raft_describe_snapshot(const struct raft_recording *recording, struct raft_describe *out)
 {
     struct raft_scene_group group = raft_describe_nodes(recording);
-    SAY("%s get%s a snapshot of everything up to entry %" PRIu64 ".", group.names,
-        group.count == 1 ? "s" : "", find_lowest_last(recording));
-    WHY("A leader sends InstallSnapshot if it no longer has the entries that a follower needs.");
+    raft_say_snapshot(SAID, raft_describe_subject(&group), find_lowest_last(recording));
+    raft_say_why_snapshot(REASON);
 }
 
 /* Describes many entries as one step. The sentence may have begun with "According to ..". */

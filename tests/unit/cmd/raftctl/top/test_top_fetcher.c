@@ -62,6 +62,9 @@ static void open_nodes(struct raft_json *(*answer)(void *, uint32_t, const struc
     standing = 1000;
     tf_begin(NODES);
     tf_node(1)->node.last = tf_node(2)->node.last = 0; /* An empty log is not requested. */
+
+    /* Only a node with raftctl's own Raft is also asked for the types of its entries. */
+    tf_node(1)->node.unknown = tf_node(2)->node.unknown = RAFT_KNOWN_INVARIANTS;
     fetcher = top_fetcher_create(&paths);
 }
 

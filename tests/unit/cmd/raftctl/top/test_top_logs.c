@@ -45,6 +45,18 @@ static const char *draw_row(int width, raft_id id)
     return text;
 }
 
+static void an_entry_that_is_no_write_has_its_own_mark(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    set_log(3, (struct raft_run[]){{1, 6}, {3, 7}, {0}}, 5);
+    set_log(1, (struct raft_run[]){{1, 6}, {0}}, 2);
+    top_details_add_type(&tf_model.details, (struct raft_last){2, 5}, RAFT_ENTRY_CONFIG);
+    top_details_add_type(&tf_model.details, (struct raft_last){3, 7}, RAFT_ENTRY_NOOP);
+    top_details_add_type(&tf_model.details, (struct raft_last){5, 7}, RAFT_ENTRY_CONFIG);
+    assert_non_null(strstr(draw_row(80, 3), "t6# t6# t7N t7# t7m"));
+}
+
 static void a_conflict_is_marked_and_counted_while_time_runs(void **state)
 {
     (void)state;
@@ -232,6 +244,7 @@ static void the_header_says_who_lags_and_why(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_entry_that_is_no_write_has_its_own_mark),
         cmocka_unit_test(a_conflict_is_marked_and_counted_while_time_runs),
         cmocka_unit_test(an_entry_has_one_colour_on_all_nodes),
         cmocka_unit_test(neighbouring_terms_never_share_a_colour),

@@ -3,6 +3,7 @@
  * The replay of an election: which messages it draws and in which order, where it fits, and its
  * keys. `bin/soak replays` compares it with the traces of real clusters.
  */
+#include "narrator/election.h"
 #include "top/replay/pane.h"
 #include "unit/cmd/raftctl/top/top_fixture.h"
 
@@ -11,6 +12,7 @@ enum { VOTE, PRE_VOTE };
 static struct raft_message_flow flows[256];
 static size_t flows_count;
 static uint64_t order;
+static struct raft_script *const script = &tf_model.replay.scripts[RAFT_SCRIPT_ELECTION];
 
 static void trace(raft_id id, enum raft_trace_code code, raft_id peer, uint64_t first,
                   uint64_t second)
@@ -119,10 +121,14 @@ static void begin(uint32_t nodes)
 
 static void load(void)
 {
-    const struct top_script_record record = {&tf_model.view, &tf_model.timeline,
-                                             &tf_model.elections, flows_count, flows};
+    const struct raft_election_record record = {raft_timeline_election(&tf_model.timeline),
+                                                &tf_model.view,
+                                                &tf_model.timeline,
+                                                &tf_model.elections,
+                                                flows_count,
+                                                flows};
     tf_update();
-    top_script_make(&tf_model.replay.script, &record);
+    raft_election_narrate(script, &record);
     top_replay_start(&tf_model.replay);
 }
 
@@ -180,7 +186,7 @@ static void compare_steps(const char *name, int width, int height)
     box.y = 0;
 
     tf_model.replay.state = TOP_REPLAY_ENDED;
-    for (uint32_t step = 0; step < tf_model.replay.script.steps_count; step++) {
+    for (uint32_t step = 0; step < script->steps_count; step++) {
         top_replay_step(&tf_model.replay, true);
         top_replay_advance(&tf_model.replay, 1000);
         top_frame_reset(&tf_frame, box.width, box.rows);
@@ -199,9 +205,8 @@ static void a_plain_election_shows_each_act_in_turn(void **state)
     compare_steps("top_replay_plain", 120, 40);
 }
 
-static void a_split_vote_shows_all_its_terms(void **state)
+static void split_the_vote(void)
 {
-    (void)state;
     begin(5);
     time_out(2, 8, VOTE);
     time_out(5, 8, VOTE);
@@ -214,13 +219,18 @@ static void a_split_vote_shows_all_its_terms(void **state)
     for (size_t i = 0; i < 6; i++) {
         count(answers[i], 2);
     }
+}
 
+static void a_split_vote_shows_all_its_terms(void **state)
+{
+    (void)state;
+    split_the_vote();
     time_out(1, 9, VOTE);
     win(9);
     compare_steps("top_replay_split", 120, 40);
 }
 
-static void rivals_that_pass_their_pre_votes_share_a_sentence(void **state)
+static void each_step_shows_one_candidate(void **state)
 {
     (void)state;
     begin(5);
@@ -236,15 +246,40 @@ static void rivals_that_pass_their_pre_votes_share_a_sentence(void **state)
     time_out(1, 9, VOTE);
     win(9);
 
-    assert_string_equal(tf_model.replay.script.steps[3].result,
-                        "n1 and n5 each have a majority of pre-votes.");
+    /* n1 is at place 0, and n5 at place 4. */
+    assert_string_equal(script->steps[4].result, "With 3 of 5 pre-votes, n1 may begin term 8.");
+    assert_string_equal(script->steps[5].result, "With 3 of 5 pre-votes, n5 may begin term 8.");
+    for (size_t i = 1; i < script->arrows_count; i++) {
+        const struct raft_script_arrow *one = &script->arrows[i - 1];
+        const struct raft_script_arrow *other = &script->arrows[i];
+        if (one->step == other->step) {
+            assert_int_equal(one->look.is_answer ? one->to : one->from,
+                             other->look.is_answer ? other->to : other->from);
+        }
+    }
+}
+
+static void a_frozen_split_vote_is_replayed_before_anybody_wins(void **state)
+{
+    (void)state;
+    split_the_vote();
+    load();
+    tf_model.view.frozen = true;
+    tf_model.replay.state = TOP_REPLAY_ENDED;
+    free(tf_draw(120, 40));
+
+    tf_type("a");
+    tf_expect(120, 40, "replay of the election so far", true);
+    tf_model.replay.state = TOP_REPLAY_ENDED;
+    tf_type("<");
+    tf_expect(120, 40, "Split vote in term 8: n2 has 2, n5 has 2", true);
 }
 
 static void repeated_requests_and_attempts_are_drawn_once(void **state)
 {
     (void)state;
     elect_plainly();
-    size_t messages = tf_model.replay.script.messages_count;
+    size_t messages = script->arrows_count;
 
     begin(5);
     time_out(1, 8, PRE_VOTE);
@@ -252,8 +287,8 @@ static void repeated_requests_and_attempts_are_drawn_once(void **state)
     pass_pre_vote();
     ask(1, 8, VOTE);
     win(8);
-    assert_int_equal(tf_model.replay.script.messages_count, messages);
-    assert_int_equal(tf_model.replay.script.steps_count, 8);
+    assert_int_equal(script->arrows_count, messages);
+    assert_int_equal(script->steps_count, 8);
 }
 
 /* n5 gets the pre-vote only after the request for its vote, although all times are equal. */
@@ -266,24 +301,30 @@ static void a_node_receives_in_its_own_order(void **state)
     arrive(&flows[3]);
     load();
 
-    const struct top_script_message *messages = tf_model.replay.script.messages;
-    assert_true(messages[3].is_pre && messages[3].to == 4);
-    assert_int_equal(messages[3].leaves, 2);
-    assert_int_equal(messages[3].ends, 6); /* with the append, which n5 has received before */
+    /* It leaves in step 2, and arrives with the append, which n5 has received before. */
+    uint32_t steps = 0;
+    for (size_t i = 0; i < script->arrows_count; i++) {
+        const struct raft_script_arrow *arrow = &script->arrows[i];
+        if (arrow->to == 4 && strcmp(arrow->look.label, "pre-vote?") == 0) {
+            steps |= 1U << arrow->step;
+            assert_int_equal(arrow->fate == RAFT_SCRIPT_ARRIVES, arrow->step == 6);
+        }
+    }
+    assert_int_equal(steps, 0x7c);
 }
 
-static void a_win_without_its_recorded_votes_keeps_the_grid(void **state)
+static void a_win_without_its_recorded_votes_has_no_replay(void **state)
 {
     (void)state;
     elect_plainly();
     find_last(2, 1)->received = 0;
     load();
-    tf_expect(120, 40, "n1 won.", true);
+    tf_expect(120, 40, "V Now", true);
     tf_type("a");
-    assert_non_null(strstr(tf_model.notice, "no replay"));
+    assert_non_null(strstr(tf_model.notice, "not recorded"));
 }
 
-static void it_plays_once_in_five_seconds_and_the_grid_returns(void **state)
+static void it_plays_once_in_five_seconds_and_the_present_returns(void **state)
 {
     (void)state;
     elect_plainly();
@@ -295,25 +336,44 @@ static void it_plays_once_in_five_seconds_and_the_grid_returns(void **state)
         top_replay_advance(&tf_model.replay, 10);
     }
     assert_in_range(ms, 4500, 6000);
+    tf_expect(120, 40, "V Now", true);
+    tf_expect(120, 40, "n1 won.", false);
+    tf_type("e");
     tf_expect(120, 40, "n1   yes   yes   down   yes   yes, late   won 3/5", true);
-    tf_expect(120, 40, "[n1]", false);
 }
 
-static void the_last_picture_stays_if_it_fits_above_the_grid(void **state)
+static void the_ring_shows_the_present_and_not_the_last_election(void **state)
 {
     (void)state;
     elect_plainly();
     tf_checks();
     tf_model.replay.state = TOP_REPLAY_ENDED;
+    tf_follow(3, 1, 8, 48000);
+    tf_node(2)->process = RAFT_SHM_PROCESS_PAUSED;
+    tf_cut(1, 4, 1);
+    tf_update();
     tf_golden("top_200x50_replayed", 200, 50);
+    tf_expect(200, 50, "[n3] #48000", true);
 
-    /* An older election, and a pre-vote beside the living leader, have only their grids. */
-    tf_type("eE");
+    tf_type("e");
     tf_expect(200, 50, "[n1]", false);
-    expect_nothing(TOP_KEY_ESCAPE);
-    tf_expect(200, 50, "[n1]", true);
-    time_out(2, 9, PRE_VOTE);
-    tf_expect(200, 50, "[n1]", false);
+    tf_expect(200, 50, "Votes in term 8", true);
+}
+
+static void a_large_terminal_shows_the_ring_of_any_size_without_a_key(void **state)
+{
+    (void)state;
+    for (uint32_t nodes = 1; nodes <= TOP_RING_NODES_MAX; nodes++) {
+        tf_begin(nodes);
+        tf_update();
+        for (int size = 0; size < 200; size += 7) {
+            for (raft_id id = 1; id <= nodes; id++) {
+                char name[32];
+                snprintf(name, sizeof name, "[n%u] #4821", id);
+                tf_expect(120 + size % 83, 40 + size % 23, name, true);
+            }
+        }
+    }
 }
 
 static void keys_enlarge_the_pane_step_and_end(void **state)
@@ -342,10 +402,9 @@ static void a_frozen_cluster_shows_its_held_messages_on_request(void **state)
     elect_plainly();
     tf_freeze();
     tf_update();
-    tf_expect(120, 40, "n1 won.", true);
 
     tf_type("a");
-    tf_expect(120, 40, "Votes: held messages", true);
+    tf_expect(120, 40, "Now, with the held messages", true);
     tf_expect(120, 40, "append", false); /* The messages are only just leaving. */
     tf_model.held_ring.travel_ms = 0;
     tf_expect(120, 40, "append", true);
@@ -369,6 +428,7 @@ static void a_voter_that_wakes_after_the_win_changes_nothing(void **state)
         arrive(answer(find_last(1, 5), grants == 1));
         tf_follow(5, 1, 8, 48213);
         tf_update();
+        tf_type("e");
         tf_expect(120, 40, "n1   yes   yes   down   yes   paused   won 3/5", true);
     }
 }
@@ -398,12 +458,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_plain_election_shows_each_act_in_turn),
         cmocka_unit_test(a_split_vote_shows_all_its_terms),
-        cmocka_unit_test(rivals_that_pass_their_pre_votes_share_a_sentence),
+        cmocka_unit_test(each_step_shows_one_candidate),
         cmocka_unit_test(repeated_requests_and_attempts_are_drawn_once),
         cmocka_unit_test(a_node_receives_in_its_own_order),
-        cmocka_unit_test(a_win_without_its_recorded_votes_keeps_the_grid),
-        cmocka_unit_test(it_plays_once_in_five_seconds_and_the_grid_returns),
-        cmocka_unit_test(the_last_picture_stays_if_it_fits_above_the_grid),
+        cmocka_unit_test(a_win_without_its_recorded_votes_has_no_replay),
+        cmocka_unit_test(it_plays_once_in_five_seconds_and_the_present_returns),
+        cmocka_unit_test(the_ring_shows_the_present_and_not_the_last_election),
+        cmocka_unit_test(a_large_terminal_shows_the_ring_of_any_size_without_a_key),
+        cmocka_unit_test(a_frozen_split_vote_is_replayed_before_anybody_wins),
         cmocka_unit_test(keys_enlarge_the_pane_step_and_end),
         cmocka_unit_test(a_frozen_cluster_shows_its_held_messages_on_request),
         cmocka_unit_test(a_voter_that_wakes_after_the_win_changes_nothing),

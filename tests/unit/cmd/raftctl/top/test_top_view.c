@@ -429,7 +429,7 @@ static void test_split_vote(void **state)
         tf_trace(id, RAFT_TRACE_VOTE_DENIED, 4 - id, 8);
     }
     tf_update();
-    expect_shown(140, 40, "no: voted n3");
+    tf_expect_votes(140, 40, "no: voted n3", true);
     expect_shown(140, 40, "no: voted n1");
     expect_shown(140, 40, "Split vote");
 }

@@ -24,7 +24,7 @@ static void a_lost_election_is_explained_at_most_one_key_away(void **state)
 {
     (void)state;
     lose_election(5);
-    tf_expect(160, 48, "n2 refused n1: n1's log is less up-to-date", true);
+    tf_expect_votes(160, 48, "n2 refused n1: n1's log is less up-to-date", true);
     tf_expect(80, 24, "e votes", true);
     expect_nothing('e');
     tf_compare("top_80x24_election", tf_draw(80, 24));
@@ -71,7 +71,7 @@ static void a_voter_that_was_down_stays_so_in_its_election(void **state)
              1, "up");
     tf_follow(2, 3, 7, 48213);
     tf_update();
-    tf_expect(120, 36, "n1   yes   down   no reply ", true);
+    tf_expect_votes(120, 36, "n1   yes   down   no reply ", true);
 }
 
 static void many_voters_get_signs_and_a_legend(void **state)
@@ -96,7 +96,7 @@ static void keys_step_through_the_elections_of_the_run(void **state)
     tf_trace(2, RAFT_TRACE_ELECTION_STARTED, 0, 11);
     tf_expect(160, 48, "Votes in term 8", true);
     expect_nothing(TOP_KEY_ESCAPE);
-    tf_expect(160, 48, "Votes in term 11", true);
+    tf_expect_votes(160, 48, "Votes in term 11", true);
     tf_expect(80, 24, "Votes in", false);
 }
 
@@ -198,7 +198,7 @@ static void each_round_of_pre_votes_has_its_own_trigger(void **state)
     tf_trace(1, RAFT_TRACE_TIMEOUT, 0, 1444);
     tf_trace(1, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
     tf_update();
-    tf_expect(160, 48, "1444", true);
+    tf_expect_votes(160, 48, "1444", true);
 }
 
 static void a_long_note_does_not_hide_the_timer(void **state)
@@ -226,7 +226,7 @@ static void refuse_a_pre_vote(void)
                                                .is_pre = 1}},
              1, "refused");
     tf_update();
-    tf_expect(160, 48, "The term has not begun", true);
+    tf_expect_votes(160, 48, "The term has not begun", true);
     tf_trace(1, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_LEADER);
 }
 
@@ -234,12 +234,12 @@ static void a_pre_vote_that_has_ended_is_shown_as_past(void **state)
 {
     (void)state;
     refuse_a_pre_vote();
-    tf_expect(160, 48, "Past pre-votes for term 8", true);
-    tf_expect(160, 48, "has not begun", false);
-    tf_expect(160, 48, "is a leader itself", true);
+    tf_expect_votes(160, 48, "Past pre-votes for term 8", true);
+    tf_expect_votes(160, 48, "has not begun", false);
+    tf_expect_votes(160, 48, "is a leader itself", true);
 
     tf_kill(3);
-    tf_expect(160, 48, "was the leader at that time", true);
+    tf_expect_votes(160, 48, "was the leader at that time", true);
 }
 
 static void an_election_leaves_out_an_earlier_pre_vote_for_its_term(void **state)
@@ -248,11 +248,11 @@ static void an_election_leaves_out_an_earlier_pre_vote_for_its_term(void **state
     refuse_a_pre_vote();
     tf_kill(3);
     tf_trace(5, RAFT_TRACE_PRE_VOTE_STARTED, 0, 8);
-    tf_expect(160, 48, "n3 refused n1", false);
+    tf_expect_votes(160, 48, "n3 refused n1", false);
 
     tf_trace(5, RAFT_TRACE_ELECTION_STARTED, 0, 8);
-    tf_expect(160, 48, "Votes in term 8", true);
-    tf_expect(160, 48, "n3 refused n1", false);
+    tf_expect_votes(160, 48, "Votes in term 8", true);
+    tf_expect_votes(160, 48, "n3 refused n1", false);
 }
 
 static void a_won_election_leaves_out_a_candidate_that_had_given_up(void **state)
@@ -265,8 +265,8 @@ static void a_won_election_leaves_out_a_candidate_that_had_given_up(void **state
     tf_trace(5, RAFT_TRACE_ELECTION_STARTED, 0, 8);
     tf_trace(5, RAFT_TRACE_WON, 0, 3);
     tf_update();
-    tf_expect(160, 48, "n5 won", true);
-    tf_expect(160, 48, "lost 1", false);
+    tf_expect_votes(160, 48, "n5 won", true);
+    tf_expect_votes(160, 48, "lost 1", false);
 }
 
 int main(void)

@@ -292,6 +292,7 @@ static void test_pre_votes_are_not_votes(void **state)
     ask(1, true, 2, 2);
     ask(2, true, 1, 1);
     tf_update();
+    tf_type("e");
     char *screen = tf_draw(200, 60);
     assert_non_null(strstr(screen, "Pre-votes for term 8"));
     assert_non_null(strstr(screen, " of 5 pre-votes"));
@@ -308,11 +309,7 @@ static void test_pre_votes_are_not_votes(void **state)
 static void expect_on_screen(const char *words)
 {
     tf_update();
-    char *screen = tf_draw(200, 60);
-    if (strstr(screen, words) == NULL) {
-        fail_msg("\"%s\" is missing in\n%s", words, screen);
-    }
-    free(screen);
+    tf_expect_votes(200, 60, words, true);
 }
 
 static void test_candidacies_that_have_ended(void **state)

@@ -411,6 +411,14 @@ static inline void tf_expect(int width, int height, const char *words, bool is_s
     free(text);
 }
 
+/* The same while the newest election is chosen with the key e. */
+static inline void tf_expect_votes(int width, int height, const char *words, bool is_shown)
+{
+    tf_type("e");
+    tf_expect(width, height, words, is_shown);
+    tf_model.shown_term = 0;
+}
+
 /* Compares the result of tf_draw() with golden/NAME.txt, and frees it. */
 static inline void tf_compare(const char *name, char *drawn)
 {

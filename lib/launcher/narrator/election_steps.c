@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Walks through the steps of a script, follows the state of each node, and writes the statuses and
+ * Walks through the steps of a plan, follows the state of each node, and writes the statuses and
  * the sentences. A "round" is the pre-votes or the votes of one campaign.
  */
 #include <inttypes.h>
@@ -8,38 +8,40 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/assert.h"
 #include "base/text.h"
-#include "top/replay/script.h"
+#include "narrator/election_plan.h"
+#include "narrator/reasons.h"
 
-#define SAY(...)    raft_text_join(story->step->text, RAFT_REASONS_TEXT, " ", __VA_ARGS__)
-#define RESULT(...) raft_text_join(story->step->result, RAFT_REASONS_TEXT, " ", __VA_ARGS__)
+#define TEXT        RAFT_SPEECH(story->step->text)
+#define SAY(...)    raft_say(TEXT, __VA_ARGS__)
+#define RESULT(...) raft_say(RAFT_SPEECH(story->step->result), __VA_ARGS__)
 
 enum role { FOLLOWER, LEARNER, TIMED_OUT, PRE_CANDIDATE, CANDIDATE, LEADER, CUT_OFF, DOWN, PAUSED };
 
 struct actor {
     enum role role;
-    raft_term term;                             /* 0 = not known */
-    const struct top_script_campaign *campaign; /* its own last one; NULL = none */
-    const struct top_script_campaign *chosen;   /* that it has voted for; NULL = none */
-    uint32_t votes;                             /* in its present round */
-    uint32_t counted;                           /* the others whose votes are among those */
-    uint32_t awaited;                           /* votes that it will still count in that round */
+    raft_term term;                            /* 0 = not known */
+    const struct raft_plan_campaign *campaign; /* its own last one; NULL = none */
+    const struct raft_plan_campaign *chosen;   /* that it has voted for; NULL = none */
+    uint32_t votes;                            /* in its present round */
+    uint32_t counted;                          /* the others whose votes are among those */
+    uint32_t awaited;                          /* votes that it will still count in that round */
 };
 
 struct story {
-    struct top_script *script;
-    const struct top_script_record *record;
-    struct actor actors[TOP_RING_NODES_MAX]; /* by place */
-    uint32_t number;                         /* of the step */
-    struct top_script_step *step;
+    struct raft_plan *plan;
+    const struct raft_script *script;
+    const struct raft_election_record *record;
+    struct actor actors[RAFT_PLAN_NODES_MAX]; /* by place */
+    uint32_t number;                          /* of the step */
+    struct raft_script_step *step;
     raft_term begun; /* the highest term that a candidate has reached */
 };
 
 static struct raft_nodes_text name_nodes(const struct story *story, uint32_t mask)
 {
-    const struct top_script *script = story->script;
-    return raft_text_nodes(script->ids, script->nodes_count, mask, RAFT_NODES_SENTENCE);
+    const struct raft_plan *plan = story->plan;
+    return raft_text_nodes(plan->ids, plan->nodes_count, mask, RAFT_NODES_SENTENCE);
 }
 
 static bool is_one(uint32_t mask)
@@ -59,35 +61,35 @@ static const char *write_count(const struct actor *actor, const char *joint, cha
 
 /* -- statuses ---------------------------------------------------------------------------------- */
 
-static struct top_ring_node describe_actor(const struct story *story, uint32_t place)
+static struct raft_script_node describe_actor(const struct story *story, uint32_t place)
 {
     static const struct {
         const char *name;
-        uint8_t style;
+        uint8_t tone;
     } roles[] = {
-        [FOLLOWER] = {"follower", TOP_PLAIN},  [LEARNER] = {"no vote", TOP_PLAIN},
-        [TIMED_OUT] = {"timeout!", TOP_BOLD},  [PRE_CANDIDATE] = {"pre-vote", TOP_BOLD},
-        [CANDIDATE] = {"candidate", TOP_BOLD}, [LEADER] = {"leader", TOP_GREEN | TOP_BOLD},
-        [CUT_OFF] = {"cut off", TOP_RED},      [DOWN] = {"down", TOP_RED},
-        [PAUSED] = {"paused", TOP_MAGENTA},
+        [FOLLOWER] = {"follower", RAFT_TONE_PLAIN},
+        [LEARNER] = {"no vote", RAFT_TONE_PLAIN},
+        [TIMED_OUT] = {"timeout!", RAFT_TONE_STRONG},
+        [PRE_CANDIDATE] = {"pre-vote", RAFT_TONE_STRONG},
+        [CANDIDATE] = {"candidate", RAFT_TONE_STRONG},
+        [LEADER] = {"leader", RAFT_TONE_GOOD | RAFT_TONE_STRONG},
+        [CUT_OFF] = {"cut off", RAFT_TONE_BAD},
+        [DOWN] = {"down", RAFT_TONE_BAD},
+        [PAUSED] = {"paused", RAFT_TONE_PAUSED},
     };
 
     const struct actor *actor = &story->actors[place];
-    uint8_t style = roles[actor->role].style;
+    uint8_t tone = roles[actor->role].tone;
     if (actor->role >= TIMED_OUT && actor->role <= CANDIDATE) {
-        style |= actor->campaign->colour;
+        tone |= actor->campaign->tone;
     }
 
-    /* Followers are grey, so that the candidates stand out. */
-    struct top_ring_node node = {.id = story->script->ids[place],
-                                 .style = style != TOP_PLAIN ? style : TOP_DIM,
-                                 .status_style = style};
-    snprintf(node.status, sizeof node.status, "%s", roles[actor->role].name);
+    struct raft_script_node node = raft_script_status(tone, "%s", roles[actor->role].name);
 
     /* A vote has the colour of its candidate. */
     if (actor->role == FOLLOWER && actor->chosen != NULL) {
         bool has_won = story->actors[actor->chosen->place].role == LEADER;
-        node.status_style = has_won ? TOP_GREEN : actor->chosen->colour;
+        node.status_tone = has_won ? RAFT_TONE_GOOD : actor->chosen->tone;
         snprintf(node.status, sizeof node.status, "voted n%u", actor->chosen->candidacy.id);
     }
 
@@ -98,7 +100,7 @@ static struct top_ring_node describe_actor(const struct story *story, uint32_t p
     /* The count of an earlier term would look like one of this term. */
     const struct raft_candidacy *own = &actor->campaign->candidacy;
     if (actor->role == CANDIDATE && own->term < story->step->term && !own->is_elected) {
-        node.status_style = actor->campaign->colour;
+        node.status_tone = actor->campaign->tone;
         snprintf(node.status, sizeof node.status, "lost term %u", (unsigned)own->term);
         return node;
     }
@@ -113,9 +115,9 @@ static struct top_ring_node describe_actor(const struct story *story, uint32_t p
     return node;
 }
 
-static void describe_actors(const struct story *story, struct top_ring_node nodes[])
+static void describe_actors(const struct story *story, struct raft_script_node nodes[])
 {
-    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+    for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
         nodes[place] = describe_actor(story, place);
     }
 }
@@ -123,14 +125,14 @@ static void describe_actors(const struct story *story, struct top_ring_node node
 /* Sets who runs, as it was when a candidate asked. */
 static void take_absent(struct story *story, const struct raft_candidacy *candidacy)
 {
-    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+    for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
         struct actor *actor = &story->actors[place];
         if (actor->role == DOWN || actor->role == PAUSED) {
             actor->role = FOLLOWER;
         }
 
         for (uint32_t i = 0; i < candidacy->absent_count; i++) {
-            if (candidacy->absent[i].id == story->script->ids[place]) {
+            if (candidacy->absent[i].id == story->plan->ids[place]) {
                 actor->role = candidacy->absent[i].is_paused ? PAUSED : DOWN;
             }
         }
@@ -160,12 +162,12 @@ static void tell_loss(struct story *story, const struct raft_elected *former, st
 
 static void tell_beginning(struct story *story)
 {
-    const struct top_script *script = story->script;
-    const struct raft_candidacy *first = &script->campaigns[0].candidacy;
+    const struct raft_plan *plan = story->plan;
+    const struct raft_candidacy *first = &plan->campaigns[0].candidacy;
     struct actor removed = {.role = LEADER};
     struct actor *former = &removed;
 
-    for (uint32_t place = 0; place < script->nodes_count; place++) {
+    for (uint32_t place = 0; place < plan->nodes_count; place++) {
         const struct raft_view_node *node = &story->record->view->nodes[place];
         story->actors[place].role = raft_view_is_voter(node) ? FOLLOWER : LEARNER;
         if (node->id == first->former.id) {
@@ -211,13 +213,13 @@ static void tell_trigger(struct story *story, const struct raft_candidacy *candi
 
 static void tell_timers(struct story *story)
 {
-    const struct top_script *script = story->script;
+    const struct raft_plan *plan = story->plan;
     const struct raft_candidacy *last = NULL;
     uint32_t expired = 0;
     bool are_timeouts = true;
 
-    for (size_t i = 0; i < script->campaigns_count; i++) {
-        const struct top_script_campaign *campaign = &script->campaigns[i];
+    for (size_t i = 0; i < plan->campaigns_count; i++) {
+        const struct raft_plan_campaign *campaign = &plan->campaigns[i];
         if (campaign->timer_step == story->number) {
             last = &campaign->candidacy;
             expired |= 1U << campaign->place;
@@ -233,8 +235,7 @@ static void tell_timers(struct story *story)
 
     /* A vote of an earlier term would look like one of this term. */
     story->step->term = MAX(story->step->term, last->term);
-    for (struct actor *actor = story->actors; actor < story->actors + script->nodes_count;
-         actor++) {
+    for (struct actor *actor = story->actors; actor < story->actors + plan->nodes_count; actor++) {
         if (actor->chosen != NULL && actor->chosen->candidacy.term < last->term) {
             actor->chosen = NULL;
         }
@@ -250,40 +251,40 @@ static void tell_timers(struct story *story)
 }
 
 static const struct raft_answered *find_answer(const struct story *story,
-                                               const struct top_script_message *message)
+                                               const struct raft_plan_message *message)
 {
-    const struct top_script *script = story->script;
-    return raft_elections_answer(&script->campaigns[message->campaign].candidacy,
-                                 script->ids[message->from], message->is_pre);
+    const struct raft_plan *plan = story->plan;
+    return raft_elections_answer(&plan->campaigns[message->campaign].candidacy,
+                                 plan->ids[message->from], message->is_pre);
 }
 
-static bool is_counted(const struct story *story, const struct top_script_message *message)
+static bool is_counted(const struct story *story, const struct raft_plan_message *message)
 {
     const struct raft_answered *answer = find_answer(story, message);
-    return message->kind == TOP_SCRIPT_YES && message->fate == TOP_SCRIPT_ARRIVES &&
+    return message->kind == RAFT_PLAN_YES && message->fate == RAFT_SCRIPT_ARRIVES &&
            answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
 }
 
-static bool is_in_round(const struct story *story, const struct top_script_message *message)
+static bool is_in_round(const struct story *story, const struct raft_plan_message *message)
 {
-    const struct top_script_campaign *campaign = &story->script->campaigns[message->campaign];
+    const struct raft_plan_campaign *campaign = &story->plan->campaigns[message->campaign];
     const struct actor *actor = &story->actors[campaign->place];
     return actor->campaign == campaign &&
            actor->role == (message->is_pre ? PRE_CANDIDATE : CANDIDATE);
 }
 
-static void begin_round(struct story *story, const struct top_script_message *request)
+static void begin_round(struct story *story, const struct raft_plan_message *request)
 {
-    const struct top_script *script = story->script;
-    const struct top_script_campaign *campaign = &script->campaigns[request->campaign];
+    const struct raft_plan *plan = story->plan;
+    const struct raft_plan_campaign *campaign = &plan->campaigns[request->campaign];
     struct actor *actor = &story->actors[request->from];
     *actor = (struct actor){.role = request->is_pre ? PRE_CANDIDATE : CANDIDATE,
                             .term = request->is_pre ? request->term - 1 : request->term,
                             .campaign = campaign};
     story->begun = MAX(story->begun, actor->term);
 
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
         if (is_in_round(story, message) && message->to == request->from &&
             is_counted(story, message)) {
             actor->awaited++;
@@ -298,11 +299,11 @@ static void begin_round(struct story *story, const struct top_script_message *re
 
 static void tell_requests(struct story *story, bool is_pre)
 {
-    const struct top_script *script = story->script;
+    const struct raft_plan *plan = story->plan;
     uint32_t askers = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (message->leaves != story->number || message->kind != TOP_SCRIPT_REQUEST ||
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->leaves != story->number || message->kind != RAFT_PLAN_REQUEST ||
             message->is_pre != is_pre) {
             continue;
         }
@@ -317,18 +318,13 @@ static void tell_requests(struct story *story, bool is_pre)
     }
 
     struct raft_nodes_text names = name_nodes(story, askers);
-    if (is_pre && is_one(askers)) {
-        SAY("%s first asks who would vote for it (pre-vote).", names.text);
-    } else if (is_pre) {
-        SAY("%s first ask who would vote for them (pre-vote).", names.text);
-    } else if (is_one(askers)) {
-        SAY("%s votes for itself and asks the others for their votes.", names.text);
-    } else {
-        SAY("%s each vote for themselves and ask for votes.", names.text);
-    }
+    const struct raft_said_request request = {.is_pre = is_pre,
+                                              .term = story->actors[__builtin_ctz(askers)].term};
+    raft_say_request(TEXT, (struct raft_subject){names.text, is_one(askers)}, request);
+    raft_say_why_request(TEXT, is_pre);
 }
 
-static void take_sent_answer(struct story *story, const struct top_script_message *message)
+static void take_sent_answer(struct story *story, const struct raft_plan_message *message)
 {
     struct actor *actor = &story->actors[message->from];
     bool has_woken = actor->role == DOWN || actor->role == PAUSED;
@@ -337,27 +333,28 @@ static void take_sent_answer(struct story *story, const struct top_script_messag
     if (has_woken || has_new_term) {
         *actor = (struct actor){.role = FOLLOWER, .term = has_new_term ? message->term : 0};
     }
-    if (!message->is_pre && message->kind == TOP_SCRIPT_YES) {
-        actor->chosen = &story->script->campaigns[message->campaign];
+    if (!message->is_pre && message->kind == RAFT_PLAN_YES) {
+        actor->chosen = &story->plan->campaigns[message->campaign];
     }
 }
 
 static void tell_grants(struct story *story, uint32_t campaign, bool is_pre)
 {
-    const struct top_script *script = story->script;
+    const struct raft_plan *plan = story->plan;
     uint32_t voters = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (message->leaves == story->number && message->kind == TOP_SCRIPT_YES &&
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->leaves == story->number && message->kind == RAFT_PLAN_YES &&
             message->campaign == campaign && message->is_pre == is_pre) {
             voters |= 1U << message->from;
         }
     }
 
-    const char *verb = is_one(voters) ? "votes" : "vote";
     if (voters != 0) {
-        SAY("%s %s for n%u.", name_nodes(story, voters).text, is_pre ? "would vote" : verb,
-            script->campaigns[campaign].candidacy.id);
+        const struct raft_nodes_text names = name_nodes(story, voters);
+        const struct raft_said_answer answer = {plan->campaigns[campaign].candidacy.id, is_pre,
+                                                true, 0};
+        raft_say_answer(TEXT, (struct raft_subject){names.text, is_one(voters)}, answer);
     }
 }
 
@@ -367,11 +364,11 @@ enum { NO_REASON = RAFT_VOTE_REASON_REPAIRING + 1, REASONS };
 static uint32_t find_refusers(const struct story *story, uint32_t candidate, int reason,
                               bool is_pre)
 {
-    const struct top_script *script = story->script;
+    const struct raft_plan *plan = story->plan;
     uint32_t refusers = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (message->leaves != story->number || message->kind != TOP_SCRIPT_NO ||
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->leaves != story->number || message->kind != RAFT_PLAN_NO ||
             message->to != candidate || message->is_pre != is_pre) {
             continue;
         }
@@ -387,52 +384,38 @@ static uint32_t find_refusers(const struct story *story, uint32_t candidate, int
 
 static void tell_refusals(struct story *story, int reason, bool is_pre)
 {
-    static const char *const reasons[REASONS] = {
-        [RAFT_VOTE_REASON_TERM] = ": the candidate's term is too old",
-        [RAFT_VOTE_REASON_VOTED] = ": already voted in this term",
-        [RAFT_VOTE_REASON_LOG] = ": the candidate's log is behind",
-        [RAFT_VOTE_REASON_LEADER] = ": there still seems to be a leader",
-        [RAFT_VOTE_REASON_REPAIRING] = ": the voter's log is under repair",
-        [NO_REASON] = ""};
-
-    char clauses[RAFT_REASONS_TEXT] = "";
-    uint32_t candidates = 0;
-    uint32_t all = 0;
-    for (uint32_t place = 0; place < story->script->nodes_count; place++) {
+    for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
         uint32_t refusers = find_refusers(story, place, reason, is_pre);
         if (refusers == 0) {
             continue;
         }
 
-        const char *verb = is_one(refusers) ? "refuses" : "refuse";
-        raft_text_join(clauses, sizeof clauses, "; ", "%s %s n%u", name_nodes(story, refusers).text,
-                       is_pre ? "would refuse" : verb, story->script->ids[place]);
-        candidates++;
-        all |= refusers;
-    }
-
-    /* More than two clauses would push the result out of the caption. */
-    if (candidates > 2) {
-        SAY("No from %s%s.", name_nodes(story, all).text, reasons[reason]);
-    } else if (candidates > 0) {
-        SAY("%s%s.", clauses, reasons[reason]);
+        const struct raft_nodes_text names = name_nodes(story, refusers);
+        const struct raft_said_answer answer = {story->plan->ids[place], is_pre, false, 0};
+        raft_say_answer(TEXT, (struct raft_subject){names.text, is_one(refusers)}, answer);
+        if (reason != NO_REASON) {
+            const struct raft_said_refusal refusal = {.reason = (enum raft_vote_reason)reason,
+                                                      .candidate = answer.candidate,
+                                                      .is_pre = is_pre};
+            raft_say_why_refused(TEXT, is_one(refusers), refusal);
+        }
     }
 }
 
 /* Tells the answers that leave in this step. The refusals are grouped by their reasons. */
 static void tell_answers(struct story *story)
 {
-    const struct top_script *script = story->script;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        bool is_answer = message->kind == TOP_SCRIPT_YES || message->kind == TOP_SCRIPT_NO;
+    const struct raft_plan *plan = story->plan;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        bool is_answer = message->kind == RAFT_PLAN_YES || message->kind == RAFT_PLAN_NO;
         if (message->leaves == story->number && is_answer) {
             take_sent_answer(story, message);
         }
     }
 
-    for (uint32_t i = 0; i < script->campaigns_count; i++) {
-        if (script->campaigns[i].timer_step < story->number) {
+    for (uint32_t i = 0; i < plan->campaigns_count; i++) {
+        if (plan->campaigns[i].timer_step < story->number) {
             tell_grants(story, i, true);
             tell_grants(story, i, false);
         }
@@ -446,11 +429,11 @@ static void tell_answers(struct story *story)
 
 static void tell_appends(struct story *story)
 {
-    const struct top_script *script = story->script;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (message->leaves == story->number && message->kind == TOP_SCRIPT_APPEND) {
-            SAY("n%u's first append tells the others that it leads.", script->ids[message->from]);
+    const struct raft_plan *plan = story->plan;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->leaves == story->number && message->kind == RAFT_PLAN_APPEND) {
+            SAY("n%u's first append tells the others that it leads.", plan->ids[message->from]);
             return;
         }
     }
@@ -469,7 +452,7 @@ static void tell_win(struct story *story, const struct actor *actor)
 }
 
 /* Returns whether the vote completes a majority of pre-votes. */
-static bool count_vote(struct story *story, const struct top_script_message *message)
+static bool count_vote(struct story *story, const struct raft_plan_message *message)
 {
     struct actor *actor = &story->actors[message->to];
     const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
@@ -489,11 +472,6 @@ static bool count_vote(struct story *story, const struct top_script_message *mes
 
 static void tell_passed(struct story *story, uint32_t passed)
 {
-    if (!is_one(passed)) {
-        RESULT("%s each have a majority of pre-votes.", name_nodes(story, passed).text);
-        return;
-    }
-
     const struct actor *actor = &story->actors[__builtin_ctz(passed)];
     const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
     char count[32];
@@ -501,19 +479,19 @@ static void tell_passed(struct story *story, uint32_t passed)
            candidacy->id, candidacy->term);
 }
 
-static bool is_late(const struct story *story, const struct top_script_message *message)
+static bool is_late(const struct story *story, const struct raft_plan_message *message)
 {
-    if (message->kind == TOP_SCRIPT_YES) {
+    if (message->kind == RAFT_PLAN_YES) {
         return !is_counted(story, message);
     }
 
     /* A candidate reports only the refusals that reach it in time, but not all of those. */
     const struct raft_answered *answer = find_answer(story, message);
     bool is_reported = answer != NULL && answer->has_arrived;
-    return message->kind == TOP_SCRIPT_NO && !is_reported && !is_in_round(story, message);
+    return message->kind == RAFT_PLAN_NO && !is_reported && !is_in_round(story, message);
 }
 
-static void take_append(struct story *story, const struct top_script_message *message)
+static void take_append(struct story *story, const struct raft_plan_message *message)
 {
     struct actor *actor = &story->actors[message->to];
     if (actor->role != LEARNER && actor->term <= message->term) {
@@ -524,21 +502,21 @@ static void take_append(struct story *story, const struct top_script_message *me
 
 static void tell_arrivals(struct story *story)
 {
-    struct top_script *script = story->script;
+    struct raft_plan *plan = story->plan;
     uint32_t late = 0;
     uint32_t passed = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        struct top_script_message *message = &script->messages[i];
-        if (message->ends != story->number || message->fate != TOP_SCRIPT_ARRIVES) {
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        struct raft_plan_message *message = &plan->messages[i];
+        if (message->ends != story->number || message->fate != RAFT_SCRIPT_ARRIVES) {
             continue;
         }
 
         message->is_late = is_late(story, message);
         if (message->is_late) {
             late |= 1U << message->from;
-        } else if (message->kind == TOP_SCRIPT_APPEND) {
+        } else if (message->kind == RAFT_PLAN_APPEND) {
             take_append(story, message);
-        } else if (message->kind == TOP_SCRIPT_YES && is_in_round(story, message)) {
+        } else if (message->kind == RAFT_PLAN_YES && is_in_round(story, message)) {
             passed |= count_vote(story, message) ? 1U << message->to : 0;
         }
     }
@@ -547,18 +525,19 @@ static void tell_arrivals(struct story *story)
         tell_passed(story, passed);
     }
     if (late != 0) {
-        RESULT("%s %s too late to count.", name_nodes(story, late).text,
-               is_one(late) ? "is" : "are");
+        RESULT(is_one(late) ? "The answer of %s comes too late."
+                            : "The answers of %s come too late.",
+               name_nodes(story, late).text);
     }
 }
 
 /* Returns the last step in which a request or an answer of this term's votes leaves. */
-static uint32_t find_last_step(const struct top_script *script, raft_term term)
+static uint32_t find_last_step(const struct raft_plan *plan, raft_term term)
 {
     uint32_t last = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (!message->is_pre && script->campaigns[message->campaign].candidacy.term == term) {
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (!message->is_pre && plan->campaigns[message->campaign].candidacy.term == term) {
             last = MAX(last, message->leaves);
         }
     }
@@ -569,7 +548,11 @@ static uint32_t find_last_step(const struct top_script *script, raft_term term)
 static void tell_failure(struct story *story)
 {
     raft_term term = story->step->term;
-    if (term >= story->script->term || find_last_step(story->script, term) != story->number) {
+    bool is_past = term < story->plan->campaigns[story->plan->campaigns_count - 1].candidacy.term;
+    if (story->plan->term != 0) {
+        is_past = term < story->plan->term;
+    }
+    if (!is_past || find_last_step(story->plan, term) != story->number) {
         return;
     }
 
@@ -589,21 +572,33 @@ static void tell_failure(struct story *story)
 
 /* -- the last step ----------------------------------------------------------------------------- */
 
+/* Nobody has won so far. */
+static void tell_open_end(struct story *story)
+{
+    struct raft_round round;
+    char text[RAFT_SCRIPT_TEXT];
+    raft_elections_round(story->record->elections, story->step->term, story->record->view->voters,
+                         &round);
+    raft_reasons_round(story->record->elections, &round, text, sizeof text);
+    SAY("%s", text);
+    RESULT("Nobody has won so far.");
+}
+
 static void tell_end(struct story *story)
 {
-    const struct top_script *script = story->script;
-    const struct top_script_campaign *winner = &script->campaigns[script->winner];
+    const struct raft_plan *plan = story->plan;
+    const struct raft_plan_campaign *winner = &plan->campaigns[plan->winner];
     uint32_t counted = 0;
     uint32_t late = 0;
-    for (size_t i = 0; i < script->messages_count; i++) {
-        const struct top_script_message *message = &script->messages[i];
-        if (message->campaign != script->winner || message->is_pre) {
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->campaign != plan->winner || message->is_pre) {
             continue;
         }
 
         if (is_counted(story, message)) {
             counted |= 1U << message->from;
-        } else if (message->is_late && message->kind == TOP_SCRIPT_YES) {
+        } else if (message->is_late && message->kind == RAFT_PLAN_YES) {
             late |= 1U << message->from;
         }
     }
@@ -615,27 +610,27 @@ static void tell_end(struct story *story)
 
     char count[32];
     const struct actor won = {.campaign = winner, .votes = votes};
-    SAY("n%u leads term %" PRIu64 ", elected by %s: %s votes.", winner->candidacy.id, script->term,
+    SAY("n%u leads term %" PRIu64 ", elected by %s: %s votes.", winner->candidacy.id, plan->term,
         name_nodes(story, counted).text, write_count(&won, " of ", count));
     if (late != 0) {
         SAY("The vote%s of %s came after the win.", is_one(late) ? "" : "s",
             name_nodes(story, late).text);
     }
 
-    story->step->term = script->term;
+    story->step->term = plan->term;
     describe_actors(story, story->step->before);
     describe_actors(story, story->step->after);
 }
 
-void top_script_narrate(struct top_script *script, const struct top_script_record *record)
+void raft_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
+                       struct raft_script *script)
 {
-    script->steps = raft_calloc(script->steps_count, sizeof *script->steps);
-    struct story story = {.script = script, .record = record, .step = script->steps};
+    struct story story = {
+        .plan = plan, .script = script, .record = record, .step = raft_script_add_step(script)};
     tell_beginning(&story);
 
-    for (story.number = 1; story.number + 1 < script->steps_count; story.number++) {
-        story.step = &script->steps[story.number];
-        story.step->term = script->steps[story.number - 1].term;
+    for (story.number = 1; story.number + 1 < plan->steps_count; story.number++) {
+        story.step = raft_script_add_step(script);
 
         tell_timers(&story);
         tell_requests(&story, true);
@@ -648,8 +643,16 @@ void top_script_narrate(struct top_script *script, const struct top_script_recor
         tell_arrivals(&story);
         tell_failure(&story);
         describe_actors(&story, story.step->after);
+
+        if (story.step->text[0] == '\0' && story.step->result[0] == '\0') {
+            raft_say(RAFT_SPEECH(story.step->text), "A delayed message arrives.");
+        }
     }
 
-    story.step = &script->steps[script->steps_count - 1];
-    tell_end(&story);
+    story.step = raft_script_add_step(script);
+    if (plan->term != 0) {
+        tell_end(&story);
+    } else {
+        tell_open_end(&story);
+    }
 }
