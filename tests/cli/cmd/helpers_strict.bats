@@ -84,13 +84,17 @@ END
 @test "a crash in the last statement of a test counts, although the supervisor has not seen it yet" {
   write_tests my.bats << 'END'
 teardown() { cluster_down; }
+# Waits until the review has mapped the cluster's table, or has gone on to `down`.
+await_review() {
+  until pgrep -f '^raftctl (review end|-q down)' | xargs -I PID grep -ls "$RAFTCTL_HOME" /proc/PID/maps | grep -q .; do :; done
+}
 ATtest "late" {
   cluster_up 1
   supervisor=$(supervisor_pid) node=$(node_pid n1)
   kill -STOP "$supervisor"
   kill -ABRT "$node"
   until [[ $(ps -o state= "$node") == Z ]]; do :; done
-  (sleep 0.5; kill -CONT "$supervisor") 3>&- &
+  (await_review; kill -CONT "$supervisor") 3>&- &
 }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
