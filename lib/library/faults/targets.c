@@ -287,6 +287,10 @@ const char *raft_target_explain_empty(const struct raft_target_set *set)
         [RAFT_TARGET_LEARNERS] = "there are no learners",
         [RAFT_TARGET_MINORITY] = "the minority is empty"};
 
+    /* All roles may be known, and several nodes claim to lead. */
+    if (set->problem == RAFT_TARGET_NO_ROLES && set->wrong.word == RAFT_TARGET_LEADER) {
+        return "it is not known which node is the leader";
+    }
     if (set->problem == RAFT_TARGET_NO_ROLES) {
         return "the roles are not known";
     }

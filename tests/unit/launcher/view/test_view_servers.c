@@ -356,6 +356,8 @@ static void a_condition_is_unknown_if_a_probe_leaves_it_open(void **state)
     expect_condition(LOCAL, "L3 ? F3", "last n11>0", "? last n11>0: n11 up, last entry -");
     expect_condition(LOCAL, "? ? ?", "up followers",
                      "? up followers: the roles are not known in cluster demo");
+    expect_condition(LOCAL, "L L L", "up leader",
+                     "? up leader: it is not known which node is the leader in cluster demo");
     expect_condition(LOCAL, "C3:123 C3:12 C3:123", "quorum",
                      "? quorum: not known: the nodes report different voters");
     expect_condition(
