@@ -10,7 +10,7 @@ files: {c.json: '{"disable_update_check": true, "retry_interval": "1s", "autopil
 client: http://{host}:{port2}
 tuning: 'unless you override it, the recipe sets raft_multiplier to 1 instead of 5, which shortens the timeouts of Consul'
 election_timeout_ms: 1000
-probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats.raft.term, commit: .Stats.raft.commit_index, leader: .Stats.consul.leader_addr, self: .Config.NodeID, voters: 'Suffrage:Voter ID:(\S+)'}
+probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats.raft.term, commit: .Stats.raft.commit_index, leader: .Stats.consul.leader_addr, self: .Config.NodeID, voters: 'Suffrage:Voter ID:(\S+)', learners: 'Suffrage:Nonvoter ID:(\S+)'}
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{value}', ok: '^true$'}
 get: {http: 'GET {port2}/v1/kv/{key}?raw&consistent', value: '(?s)\A(.*)', missing: '404'}
 reads: linearizable
@@ -18,3 +18,8 @@ fixed: -node -node-id -data-dir -datacenter -bind -advertise -server-port -http-
 backup: {command: 'consul snapshot save -stale -http-addr http://{host}:{port2} {file}'}
 restore: {command: 'consul snapshot restore -http-addr http://{host}:{port2} {file}'}
 sync_at_up: true
+all_vote: true
+auto_join: true
+# A running server would dispute that it has left, so it is asked to leave first.
+leave: {http: 'PUT {port2}/v1/agent/leave', ok: '200'}
+remove: {http: 'PUT {port2}/v1/agent/force-leave/n{member.id}', ok: '200'}
