@@ -18,6 +18,7 @@
 #include "notes/probed.h"
 #include "raft/config.h"
 #include "spec/recipe_order.h"
+#include "view/contact.h"
 
 enum { POLL_MS = 50 };
 enum { STEP_MS = 5000 }; /* After that, the step is sent again, perhaps to a new leader. */
@@ -257,6 +258,20 @@ static int keep_running(struct member_attempt *attempt)
     return PENDING;
 }
 
+/* A list has a new member even if its server has failed to join. Returns EXIT_DONE or PENDING. */
+static int await_following(struct member_attempt *attempt)
+{
+    const struct raft_view *view = attempt->change->call->view;
+    if (attempt->id == view->leader ||
+        raft_view_follows(raft_view_find(view, view->leader), raft_view_find(view, attempt->id))) {
+        return EXIT_DONE;
+    }
+
+    raft_text_format(attempt->text, sizeof attempt->text,
+                     "n%u is a member, but does not follow the leader", attempt->id);
+    return PENDING;
+}
+
 /* -- changes ----------------------------------------------------------------------------------- */
 
 /* Takes the next step towards the state. Returns an exit code, or PENDING. */
@@ -282,7 +297,7 @@ static int advance(struct member_attempt *attempt, bool starts_node)
     }
 
     if (is_reached(attempt, &note)) {
-        return EXIT_DONE;
+        return starts_node ? await_following(attempt) : EXIT_DONE;
     }
     if (!has_step(call, attempt->step)) {
         raft_text_format(attempt->text, sizeof attempt->text, "the leader has not accepted n%u",

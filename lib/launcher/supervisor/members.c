@@ -498,13 +498,6 @@ void raft_members_copy(struct raft_supervisor *supervisor)
     }
 }
 
-void raft_members_leave(struct raft_supervisor *supervisor, raft_id id)
-{
-    if (raft_members_find(supervisor, id) != RAFT_SPEC_GONE) {
-        raft_members_expect(supervisor);
-    }
-}
-
 /* Does a client wait for a change? */
 static bool is_awaited(const struct raft_supervisor *supervisor)
 {

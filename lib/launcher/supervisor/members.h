@@ -23,9 +23,6 @@ enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id 
 /* Whether this is a new socket server. `raftctl member` starts it when the others expect it. */
 bool raft_members_awaits_admission(const struct raft_supervisor *supervisor, raft_id id);
 
-/* Call it when a server has ended because the others have removed it. */
-void raft_members_leave(struct raft_supervisor *supervisor, raft_id id);
-
 /* Polls for changes for a while, because one is expected. */
 void raft_members_expect(struct raft_supervisor *supervisor);
 

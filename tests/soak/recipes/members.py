@@ -15,6 +15,7 @@ import sys
 import threading
 import time
 from collections import Counter
+from pathlib import Path
 
 RAFTCTL, FOLDER = sys.argv[1:3]
 OPERATIONS_PER_SEQUENCE = 4
@@ -37,6 +38,19 @@ def etcdctl(*words):
 
 def members():
     return {member["id"]: member["member"] for member in json.loads(ctl("member", "ls", "--json"))["members"]}
+
+
+def find_supervisor():
+    """It is the process of this home that has the argument `supervise`."""
+    home = f"RAFTCTL_HOME={os.environ['RAFTCTL_HOME']}".encode()
+    for process in Path("/proc").glob("[0-9]*"):
+        try:
+            if b"supervise" in (process / "cmdline").read_bytes().split(b"\0") \
+                    and home in (process / "environ").read_bytes().split(b"\0"):
+                return int(process.name)
+        except OSError:
+            pass
+    raise AssertionError("no supervisor runs")
 
 
 def settle():
@@ -100,7 +114,7 @@ class Sequence:
         elif trouble == "command":
             command.kill()
         elif trouble == "supervisor":
-            os.kill(status["supervisor"]["pid"], signal.SIGKILL)
+            os.kill(find_supervisor(), signal.SIGKILL)
 
         said = command.communicate()[0]
         assert command.returncode == 0 or trouble in ("command", "supervisor"), f"member {words} with {trouble}: {said}"
@@ -170,7 +184,9 @@ class Sequence:
         return self.random.choice(choices)
 
     def compare_members(self):
-        listed = {member.get("name"): "learner" if member.get("isLearner") else "voter"
+        """Compares by address, because etcd has no name for a member until that has announced itself."""
+        nodes = dict(pair.split("=") for pair in ctl("port", "--format", "http://{host}:{port}=n{id}").split(","))
+        listed = {nodes.get(member["peerURLs"][0]): "learner" if member.get("isLearner") else "voter"
                   for member in etcdctl("member", "list")["members"]}
         assert members() == listed, f"raftctl has {members()}, and etcd has {listed}"
 
