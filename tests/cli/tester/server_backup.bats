@@ -40,11 +40,16 @@ with_steps() {
 }
 
 @test "a restore keeps the previous data, which a second restore brings back" {
-  cluster_up 1 --like etcd
+  { cat "$recipe" && echo "setup: {command: 'mkdir -v $PWD/once', ok: created}"; } > server.yaml # It succeeds only once.
+  cluster_up 1 -f server.yaml
   raftctl put colour blue
   raftctl backup - > saved.db
   raftctl put colour red
   run -5 raftctl restore saved.db < /dev/null
+  mkdir newer && cp "$(type -P true)" newer/etcd
+  PATH=$PWD/newer:$PATH run -5 raftctl restore saved.db --yes
+  assert_output --partial newer/etcd
+
   previous=$(raftctl restore saved.db --yes -q)
   assert_equal "$(read_colour n1)" blue
   raftctl restore "$previous" --yes

@@ -45,7 +45,7 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
 
 /* -- server_restore.c -- */
 
-/* Refuses a recipe without the steps, and a source that cannot be read. */
+/* Refuses a recipe without the steps, a source that cannot be read, and a changed program. */
 void server_restore_check(const struct call *call, const struct raft_spec *spec);
 
 /* Does all that precedes the stop of the cluster. The caller holds the lock of `up`. */

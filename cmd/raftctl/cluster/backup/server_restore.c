@@ -12,6 +12,8 @@
 #include "base/quote.h"
 #include "common/child.h"
 #include "common/waiting.h"
+#include "notes/program.h"
+#include "probe/marker.h"
 #include "spec/command.h"
 
 enum { MESSAGE_BYTES = PATH_MAX + 256, LEADER_TIMEOUTS = 20 };
@@ -40,11 +42,44 @@ static bool is_directory(const char *path)
     return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
+/* The nodes start again with the PATH of this command, which need not be that of `up`. */
+static void refuse_other_program(const struct call *call, const struct raft_spec *spec,
+                                 const struct raft_spec_node *node)
+{
+    char folder[PATH_MAX];
+    char program[PATH_MAX];
+    char why[MESSAGE_BYTES];
+    raft_paths_node_data(&call->paths, node->id, folder, sizeof folder);
+    if (raft_command_find_program(spec, node, folder, program, why, sizeof why) != RAFT_OK) {
+        fatal(call, EXIT_REFUSED, "n%u could not start again: %s", node->id, why);
+    }
+
+    const struct raft_view_node *shown =
+        call->shm != NULL ? raft_view_find(call->view, node->id) : NULL;
+    if (shown == NULL || !raft_view_is_up(shown)) {
+        return;
+    }
+
+    const struct raft_note_command note = raft_note_command_read(call->shm, node->slot);
+    if (note.program[0] != 0 && strcmp(note.program, program) != 0) {
+        fatal(call, EXIT_REFUSED,
+              "n%u runs %s, but would start again with %s; use the PATH that up had, or choose "
+              "with: raftctl restart n%u --program PATH",
+              node->id, note.program, program, node->id);
+    }
+}
+
 void server_restore_check(const struct call *call, const struct raft_spec *spec)
 {
     const struct raft_recipe *recipe = server_require_step(call, spec, "restore");
     if (!recipe->restore.is_offline) {
         (void)server_require_step(call, spec, "backup"); /* It keeps the previous data. */
+    }
+
+    for (uint32_t i = 0; i < spec->nodes_count; i++) {
+        if (spec->nodes[i].member != RAFT_SPEC_GONE) {
+            refuse_other_program(call, spec, &spec->nodes[i]);
+        }
     }
 
     const char *given = call->argv[0];
@@ -168,6 +203,11 @@ static void stage_nodes(const struct call *call, const struct raft_spec *restore
         }
         if (code != EXIT_DONE) {
             give_up(call, code == EXIT_FALSE ? EXIT_REFUSED : code);
+        }
+
+        /* The backup contains what `setup` has stored, and a second run of it may be refused. */
+        if (recipe->setup.count > 0 && !raft_probe_mark_setup(folder.text, true)) {
+            fail_at(call, "write in", folder.text);
         }
     }
 

@@ -31,8 +31,9 @@ const struct raft_recipe *server_require_step(const struct call *call, const str
         strcmp(name, "backup") == 0 ? &recipe.backup : &recipe.restore;
     if (tool->step.source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
-              "the recipe of cluster %s has no %s step; add one (see raftctl help recipes), then "
-              "run raftctl down and raftctl up -f FILE, which keep the data",
+              "the recipe of cluster %s has no %s step; run raftctl down, and then raftctl up -f "
+              "with a recipe that has one, which keeps the data (raftctl config --like NAME prints "
+              "the path of a bundled recipe)",
               call->paths.name, name);
     }
     return &recipe;
@@ -95,6 +96,9 @@ static void read_last_line(int output, char *line, size_t bytes)
 
     const char *previous = memrchr(tail, '\n', last);
     const char *first = previous != NULL ? previous + 1 : tail;
+    while (first < tail + last && (*first == ' ' || *first == '\t')) {
+        first++;
+    }
     raft_text_escape((struct raft_span){first, (size_t)(tail + last - first)}, line, bytes);
 }
 
