@@ -33,7 +33,7 @@ install(DIRECTORY clusters/embed/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/libra
 install(DIRECTORY clusters DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples
     FILES_MATCHING PATTERN "*.yaml" PATTERN "*.json" PATTERN "*.py" PATTERN "*.go" PATTERN "go.mod" PATTERN "*.sh"
     REGEX "/clusters/(embed|exercises|recipes|testing)$" EXCLUDE)
-install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing/example.bats
+install(FILES clusters/testing/app.bats clusters/testing/app.py clusters/testing/example.bats clusters/testing/operations.bats
     DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/testing)
 install(FILES clusters/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters)
 install(FILES clusters/course/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/clusters/course)
