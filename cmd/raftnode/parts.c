@@ -20,7 +20,6 @@
 #include "log/directory.h"
 #include "server/writes.h"
 #include "spec/founders.h"
-#include "spec/recipe.h"
 #include "spec/spec_file.h"
 
 enum { SNAPSHOT_KEEP_DEFAULT = 1024 };
@@ -398,7 +397,7 @@ void fill_settings(const struct node_options *options, struct parts *parts)
                                .stores = raft_spec_stores(spec),
                                .incarnation = options->incarnation,
                                .seed = raft_hash_u64(seed, options->incarnation),
-                               .election_timeout = raft_recipe_election_timeout(spec),
+                               .election_timeout = spec->election_timeout,
                                .election_timeout_max = spec->election_timeout_max,
                                .heartbeat_interval = spec->heartbeat_interval,
                                .pre_vote = spec->pre_vote,

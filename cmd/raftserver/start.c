@@ -208,6 +208,9 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     (void)setenv("PYTHONUNBUFFERED", "1", 0); /* Else its lines reach the log late. */
     (void)setenv("TERM", "dumb", 1);          /* Its terminal is only a log. */
     drop_variables();
+
+    /* Afterwards the recipe's variables would look like the user's, which override the timing. */
+    parts->spec.election_timeout = raft_recipe_election_timeout(&parts->spec);
     raft_recipe_set_variables(words);
 
     lines_block_sigterm();
