@@ -536,7 +536,7 @@ void raft_election_narrate(struct raft_script *script, const struct raft_electio
     if (find_winner(&plan, record)) {
         schedule(&plan);
         measure(script, record);
-        raft_plan_narrate(&plan, record, script);
+        raft_election_plan_narrate(&plan, record, script);
         add_arrows(&plan, script);
     }
 

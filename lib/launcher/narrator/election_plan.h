@@ -55,7 +55,7 @@ struct raft_plan {
 };
 
 /* Adds the steps to the script, and finds the late answers. */
-void raft_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
-                       struct raft_script *script);
+void raft_election_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
+                                struct raft_script *script);
 
 #endif

@@ -622,8 +622,8 @@ static void tell_end(struct story *story)
     describe_actors(story, story->step->after);
 }
 
-void raft_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
-                       struct raft_script *script)
+void raft_election_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
+                                struct raft_script *script)
 {
     struct story story = {
         .plan = plan, .script = script, .record = record, .step = raft_script_add_step(script)};

@@ -18,7 +18,7 @@
 
 enum exchange_kind { REJECTED, ENTRIES, SNAPSHOT };
 
-struct exchange {
+struct repair_exchange {
     enum exchange_kind kind;
     uint32_t count;                        /* of requests */
     struct raft_message first;             /* request */
@@ -42,7 +42,7 @@ struct repair {
     bool is_done;
     size_t count;
     size_t room;
-    struct exchange *exchanges; /* owned */
+    struct repair_exchange *exchanges; /* owned */
 
     /* As far as the steps have got. */
     bool has_deleted;
@@ -76,16 +76,17 @@ static const struct raft_shm_message *find_rejection(const struct repair *repair
 }
 
 /* Counts a request in the last exchange, or begins a new one. */
-static struct exchange *add_request(struct repair *repair, enum exchange_kind kind,
-                                    const struct raft_message *request)
+static struct repair_exchange *add_request(struct repair *repair, enum exchange_kind kind,
+                                           const struct raft_message *request)
 {
     if (repair->count == 0 || repair->exchanges[repair->count - 1].kind != kind) {
         repair->exchanges = raft_array_reserve(repair->exchanges, &repair->room, repair->count + 1,
                                                sizeof *repair->exchanges);
-        repair->exchanges[repair->count++] = (struct exchange){.kind = kind, .first = *request};
+        repair->exchanges[repair->count++] =
+            (struct repair_exchange){.kind = kind, .first = *request};
     }
 
-    struct exchange *exchange = &repair->exchanges[repair->count - 1];
+    struct repair_exchange *exchange = &repair->exchanges[repair->count - 1];
     exchange->count++;
     exchange->last = *request;
     return exchange;
@@ -110,7 +111,7 @@ static void take_request(struct repair *repair, const struct raft_shm_message *r
             repair->target = MAX(repair->target, append->prev_index);
         }
     } else if (append->count > 0 && append->prev_index < repair->target) {
-        struct exchange *exchange = add_request(repair, ENTRIES, request);
+        struct repair_exchange *exchange = add_request(repair, ENTRIES, request);
         exchange->end = MAX(exchange->end, append->prev_index + append->count);
     }
 }
@@ -120,7 +121,7 @@ static void take_confirmation(struct repair *repair, const struct raft_shm_messa
 {
     raft_index index = record->message.append_reply.index;
     for (size_t i = 0; i < repair->count; i++) {
-        struct exchange *exchange = &repair->exchanges[i];
+        struct repair_exchange *exchange = &repair->exchanges[i];
         bool is_confirmed = exchange->answer != NULL &&
                             exchange->answer->message.append_reply.index >= exchange->end;
         if (exchange->kind != REJECTED && !is_confirmed && index >= exchange->end) {
@@ -128,7 +129,8 @@ static void take_confirmation(struct repair *repair, const struct raft_shm_messa
         }
     }
 
-    const struct exchange *last = repair->count > 0 ? &repair->exchanges[repair->count - 1] : NULL;
+    const struct repair_exchange *last =
+        repair->count > 0 ? &repair->exchanges[repair->count - 1] : NULL;
     repair->is_done = index >= repair->target && (last == NULL || index >= last->end);
 }
 
@@ -153,7 +155,7 @@ static void take_change(struct repair *repair, const struct raft_shm_log_change 
     }
 
     /* A record that only reports the commit index begins after the end of the log. */
-    struct exchange *exchange = &repair->exchanges[repair->count - 1];
+    struct repair_exchange *exchange = &repair->exchanges[repair->count - 1];
     bool is_truncation = change->last < change->first && change->first <= repair->log.last;
     if (repair->has_deleted || exchange->kind == REJECTED) {
         return;
@@ -197,7 +199,7 @@ static bool was_repaired(const struct repair *repair)
 {
     bool was_absent = (repair->watch->absent >> repair->follower->slot & 1) != 0;
     for (size_t i = 0; i < repair->count; i++) {
-        const struct exchange *exchange = &repair->exchanges[i];
+        const struct repair_exchange *exchange = &repair->exchanges[i];
         if (was_absent || exchange->kind != ENTRIES || exchange->deletes) {
             return true;
         }
@@ -304,8 +306,8 @@ static struct raft_entries_text name_range(const struct raft_runs *log, raft_ind
             changes++;
         }
     }
-    return raft_name_entries((struct raft_said_entries){first, last, raft_runs_term(log, first),
-                                                        raft_runs_term(log, last), changes == 1});
+    return raft_say_entries((struct raft_said_entries){first, last, raft_runs_term(log, first),
+                                                       raft_runs_term(log, last), changes == 1});
 }
 
 /* Names the entry that an append must follow. */
@@ -313,7 +315,7 @@ static struct raft_entries_text name_previous(const struct raft_message *request
 {
     const struct raft_append *append = &request->append;
     raft_term term = append->prev_term != RAFT_UNREAD ? append->prev_term : 0;
-    return raft_name_entries(
+    return raft_say_entries(
         (struct raft_said_entries){append->prev_index, append->prev_index, term, term, false});
 }
 
@@ -338,7 +340,7 @@ static void add_count(struct raft_script_look *look, uint32_t count)
 }
 
 static void send_answer(const struct repair *repair, const struct raft_script_step *step,
-                        const struct exchange *exchange, struct raft_script_look look)
+                        const struct repair_exchange *exchange, struct raft_script_look look)
 {
     bool arrives = raft_watch_arrival(repair->watch, exchange->answer) != NULL;
     raft_script_send(repair->script, step->follower, step->leader,
@@ -361,7 +363,7 @@ static void tell_beginning(const struct repair *repair)
     }
 }
 
-static void tell_rejection(const struct repair *repair, const struct exchange *exchange)
+static void tell_rejection(const struct repair *repair, const struct repair_exchange *exchange)
 {
     raft_index first = exchange->first.append.prev_index;
     raft_index last = exchange->last.append.prev_index;
@@ -434,7 +436,7 @@ static void tell_deletion(struct repair *repair)
 }
 
 static void send_confirmation(const struct repair *repair, struct raft_script_step *step,
-                              const struct exchange *exchange)
+                              const struct repair_exchange *exchange)
 {
     raft_index index = exchange->answer->message.append_reply.index;
     struct raft_script_look look = {.mark = 'S', .tone = RAFT_TONE_GOOD | RAFT_TONE_STRONG};
@@ -443,7 +445,7 @@ static void send_confirmation(const struct repair *repair, struct raft_script_st
     raft_say(RESULT, "It confirms that the logs match up to entry %" PRIu64 ".", index);
 }
 
-static void tell_entries(struct repair *repair, const struct exchange *exchange)
+static void tell_entries(struct repair *repair, const struct repair_exchange *exchange)
 {
     raft_index first = exchange->first.append.prev_index + 1;
     const struct raft_entries_text entries = name_range(repair->leader_log, first, exchange->end);
@@ -484,7 +486,7 @@ static void tell_entries(struct repair *repair, const struct exchange *exchange)
     send_confirmation(repair, step, exchange);
 }
 
-static void tell_snapshot(struct repair *repair, const struct exchange *exchange)
+static void tell_snapshot(struct repair *repair, const struct repair_exchange *exchange)
 {
     struct raft_script_look look = {.mark = 'P', .tone = RAFT_TONE_PAUSED | RAFT_TONE_STRONG};
     raft_text_format(look.label, sizeof look.label, "snapshot %" PRIu64, exchange->end);
@@ -537,7 +539,7 @@ static void tell_repair(struct repair *repair)
 {
     tell_beginning(repair);
     for (size_t i = 0; i < repair->count; i++) {
-        const struct exchange *exchange = &repair->exchanges[i];
+        const struct repair_exchange *exchange = &repair->exchanges[i];
         if (exchange->kind == REJECTED) {
             tell_rejection(repair, exchange);
         } else if (exchange->kind == ENTRIES) {

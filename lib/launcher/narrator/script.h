@@ -11,7 +11,7 @@
 #ifndef RAFT_NARRATOR_SCRIPT_H
 #define RAFT_NARRATOR_SCRIPT_H
 
-#include "narrator/sentences.h"
+#include "narrator/say.h"
 #include "view/view.h"
 
 enum raft_script_kind {

@@ -17,7 +17,7 @@
 enum { LEADING = RAFT_TONE_GOOD | RAFT_TONE_STRONG };
 
 /* The first record of each kind about one follower; NULL = there is none. */
-struct copy {
+struct entry_copy {
     const struct raft_shm_message *sent; /* an append with the entry */
     const struct raft_shm_message *received;
     const struct raft_shm_message *ack_sent;
@@ -36,8 +36,8 @@ struct write {
     raft_term term;
     const struct raft_shm_message *commit; /* the leader's first record that shows it */
     bool is_leader_counted;                /* its own copy is on its disk, and it is a voter */
-    uint64_t stored;                    /* the voters with a copy, as far as the steps have got */
-    struct copy copies[RAFT_NODES_MAX]; /* by place */
+    uint64_t stored; /* the voters with a copy, as far as the steps have got */
+    struct entry_copy copies[RAFT_NODES_MAX]; /* by place */
 };
 
 static uint64_t bit(uint32_t place)
@@ -58,7 +58,7 @@ static struct raft_nodes_text name_nodes(const struct write *write, uint64_t mas
 
 static struct raft_entries_text name_entry(const struct write *write)
 {
-    return raft_name_entries(
+    return raft_say_entries(
         (struct raft_said_entries){write->index, write->index, write->term, write->term, false});
 }
 
@@ -156,7 +156,7 @@ static void take_message(struct write *write, const struct raft_shm_message *rec
         return;
     }
 
-    struct copy *copy = &write->copies[peer - write->view->nodes];
+    struct entry_copy *copy = &write->copies[peer - write->view->nodes];
     bool is_sent = record->kind == RAFT_SHM_SENT;
     if (is_ack(write, message) && message->to == write->leader) {
         keep_first(is_sent ? &copy->ack_sent : &copy->ack_received, record);
@@ -357,7 +357,7 @@ static void tell_append(struct write *write)
     uint64_t receivers = 0;
     uint64_t lost = 0;
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
-        const struct copy *copy = &write->copies[place];
+        const struct entry_copy *copy = &write->copies[place];
         if (copy->sent == NULL && copy->received == NULL) {
             write->script->is_incomplete |= copy->ack_received != NULL;
             continue;
@@ -392,7 +392,7 @@ static void tell_repetition(struct write *write, uint64_t followers)
 {
     uint64_t repeated = 0;
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
-        const struct copy *copy = &write->copies[place];
+        const struct entry_copy *copy = &write->copies[place];
         if ((followers & bit(place)) != 0 && copy->sent != NULL && copy->received != NULL &&
             raft_watch_arrival(write->watch, copy->sent) == NULL) {
             repeated |= bit(place);
@@ -421,11 +421,11 @@ static struct raft_script_step *add_acks(struct write *write, uint64_t followers
     const struct raft_nodes_text names = name_nodes(write, followers);
     const struct raft_subject subject = {names.text, count_bits(followers) == 1};
     const struct raft_said_entries entry = {.first = write->index, .last = write->index};
-    raft_say_store(TEXT, subject, raft_name_entries(entry).text, true);
+    raft_say_store(TEXT, subject, raft_say_entries(entry).text, true);
 
     for (uint64_t left = followers; left != 0; left &= left - 1) {
         uint32_t place = (uint32_t)__builtin_ctzll(left);
-        const struct copy *copy = &write->copies[place];
+        const struct entry_copy *copy = &write->copies[place];
         step->before[place] = raft_script_status(RAFT_TONE_DATA, "has a copy");
         step->after[place] = step->before[place];
 
@@ -459,7 +459,7 @@ static uint64_t tell_acks(struct write *write)
     uint64_t early = 0;
     uint64_t others = 0;
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
-        const struct copy *copy = &write->copies[place];
+        const struct entry_copy *copy = &write->copies[place];
         if (is_in_time(write, place)) {
             early |= bit(place);
         } else if (copy->ack_sent != NULL || copy->ack_received != NULL) {
@@ -546,7 +546,7 @@ static void tell_late_acks(struct write *write, uint64_t followers)
     }
 }
 
-static bool has_learned(const struct copy *copy)
+static bool has_learned(const struct entry_copy *copy)
 {
     return copy->learned != NULL && (copy->ack_sent != NULL || copy->ack_received != NULL);
 }
@@ -673,7 +673,7 @@ static bool is_settled(const struct write *write)
 {
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
         const struct raft_view_node *node = &write->view->nodes[place];
-        const struct copy *copy = &write->copies[place];
+        const struct entry_copy *copy = &write->copies[place];
         bool can_answer = place != write->place && node->member != 0 &&
                           raft_watch_absence(write->view, node, write->leader) == RAFT_PRESENT;
         if (can_answer && (copy->learned == NULL || copy->ack_received == NULL)) {

@@ -8,7 +8,7 @@
 
 #include "base/bits.h"
 #include "base/text.h"
-#include "narrator/sentences.h"
+#include "narrator/say.h"
 #include "recording/scene.h"
 #include "shm/reach.h"
 
@@ -71,7 +71,7 @@ const char *raft_scene_entries(const struct raft_terms *log, raft_index first, r
         high != 0 ? raft_terms_find(log, last, high - 1) : 0; /* of an older term */
     const struct raft_said_entries entries = {first, last, low, high,
                                               raft_terms_at(log, before_high) == low};
-    (void)snprintf(text, RAFT_SCENE_ENTRIES, "%s", raft_name_entries(entries).text);
+    (void)snprintf(text, RAFT_SCENE_ENTRIES, "%s", raft_say_entries(entries).text);
     return text;
 }
 

@@ -9,7 +9,7 @@
 #define RAFT_RECORDING_SENTENCES_DESCRIBE_H
 
 #include "base/text.h"
-#include "narrator/sentences.h"
+#include "narrator/say.h"
 #include "recording/internal.h"
 
 typedef void raft_describe_function(const struct raft_recording *recording,
@@ -29,7 +29,7 @@ raft_describe_function raft_describe_write, raft_describe_misfit, raft_describe_
 #define SAY(...) raft_text_append(out->text, sizeof out->text, __VA_ARGS__)
 #define WHY(...) raft_text_append(out->why.text, sizeof out->why.text, __VA_ARGS__)
 
-/* The same two texts, for the sentences of narrator/sentences.h. */
+/* The same two texts, for the sentences of narrator/say.h. */
 #define SAID   RAFT_SPEECH(out->text)
 #define REASON RAFT_SPEECH(out->why.text)
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
- * The sentences for the acts of Raft (sentences.h).
+ * The sentences for the acts of Raft (say.h).
  */
-#include "narrator/sentences.h"
+#include "narrator/say.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -121,7 +121,7 @@ void raft_say_why_refused(struct raft_speech speech, bool is_one, struct raft_sa
 
 /* -- logs -------------------------------------------------------------------------------------- */
 
-struct raft_entries_text raft_name_entries(struct raft_said_entries entries)
+struct raft_entries_text raft_say_entries(struct raft_said_entries entries)
 {
     struct raft_entries_text name;
     if (entries.first < entries.last) {

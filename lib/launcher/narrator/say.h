@@ -5,8 +5,8 @@
  *
  * Each function adds whole sentences to a speech. The caller must have seen what they state.
  */
-#ifndef RAFT_NARRATOR_SENTENCES_H
-#define RAFT_NARRATOR_SENTENCES_H
+#ifndef RAFT_NARRATOR_SAY_H
+#define RAFT_NARRATOR_SAY_H
 
 #include "raft/effect.h"
 
@@ -16,7 +16,7 @@ struct raft_speech {
     size_t bytes;
 };
 
-#define RAFT_SPEECH(array) ((struct raft_speech){(array), sizeof(array)})
+#define RAFT_SPEECH(array) ((struct raft_speech){(array), sizeof array})
 
 /* The nodes that act. */
 struct raft_subject {
@@ -74,7 +74,7 @@ struct raft_entries_text {
 
 /* Returns "entry 3 of term 5" or "entries 2 to 3 of terms 2 and 4". The `entries` below are such
  * phrases. */
-struct raft_entries_text raft_name_entries(struct raft_said_entries entries);
+struct raft_entries_text raft_say_entries(struct raft_said_entries entries);
 
 /* `type` is that of a single entry that is not a command; else 0. */
 void raft_say_append(struct raft_speech speech, raft_id leader, const char *entries,
