@@ -479,6 +479,18 @@ static bool lacks_leader(const struct raft_view *view)
     return raft_view_reads_traffic(view) && view->leader == 0 && view->up > 1 && !view->frozen;
 }
 
+/* A `down` or a `restore` that was interrupted leaves a supervisor that still stops its nodes. That
+ * can take their whole grace period, which is as long as one wait. */
+static void await_shutdown(struct call *call)
+{
+    enum { WAITS = 2 };
+    for (int i = 0; i < WAITS && call->view->supervised && call->view->cluster.going_down != 0;
+         i++) {
+        await_supervisor_end(call);
+        call_refresh(call);
+    }
+}
+
 int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
@@ -486,6 +498,10 @@ int up_start(struct up *up, uint64_t *seq)
     uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
     uint64_t start_date = raft_clock_read(CLOCK_REALTIME);
     const struct raft_project_state linked = up_survey_links(call);
+
+    if (up->runs) {
+        await_shutdown(call);
+    }
 
     if (up->runs && supervisor_serves(call)) {
         if (wants_frozen && !call->view->frozen) {

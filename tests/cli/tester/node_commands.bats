@@ -83,6 +83,18 @@ take_starts() { sort ran | paste -sd, && rm ran; }
   assert [ -e "$(raftctl port n1 --format '{folder}')/data" ]
 }
 
+@test "up waits for a cluster that is still going down, as after an interrupted restore" {
+  sed -i "2i trap '' TERM" old
+  raftctl up 1 -d -f server.yaml
+  env "${RAFTCTL_BIN:-raftctl}" down --timeout 2 3>&- &
+  while raftctl start n1; do poll_pause; done
+  kill -KILL $! || true # After a stall, it has ended.
+  wait $! || true
+  raftctl up -d
+  raftctl assert 'up all'
+  raftctl kill n1
+}
+
 @test "a cluster file sets a node's command, and undoes no later change until it is edited" {
   echo 'nodes: [{id: 1}, {program: ./new, arguments: --cache 1}]' >> server.yaml
   raftctl up -d -f server.yaml

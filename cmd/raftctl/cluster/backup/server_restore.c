@@ -293,7 +293,9 @@ static void await_leader(struct call *call)
         .timeout_ms = LEADER_TIMEOUTS * call->view->cluster.election_timeout / 1000,
         .late = "this server restores a backup through its leader, but there is none; start or "
                 "heal a majority of the nodes"};
-    must(waiting_for(call, &waiting, "leader"));
+
+    int code = waiting_for(call, &waiting, "leader");
+    must(code == EXIT_TIMEOUT ? EXIT_NO_LEADER : code);
 }
 
 static void restore_online(struct call *call, const struct raft_spec *spec, struct swap *swap)
