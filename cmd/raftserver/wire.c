@@ -171,11 +171,16 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
                        struct raft_span buffer)
 {
     struct wire_link *link = context;
-    if (message == NULL) {
+
+    /* A node without a stream to its peer posts its messages. If such a packet is lost, as while
+     * the peer starts, the request times out later, and etcd counts the peer as inactive from then
+     * on. So a post remains bytes unless the rules must see it. */
+    if (message == NULL || (link->is_opener && !probes.has_wire_facts)) {
         raft_relay_forward(link->connection, bytes);
+        return;
     }
 
-    if (message == NULL || !wire.is_running) {
+    if (!wire.is_running) {
         return;
     }
 

@@ -122,7 +122,7 @@ static bool leaves_no_quorum(const struct member_change *change)
     return !raft_view_would_have_quorum(view, &after);
 }
 
-static int refuse_for_quorum(const struct member_change *change)
+int member_change_refuse_for_quorum(const struct member_change *change)
 {
     struct raft_config after;
     (void)find_voters(change, &after);
@@ -147,7 +147,7 @@ static int handle_answer(struct member_change *change, const char *refusal)
 {
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_VOTER)) == 0 ||
         strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_NO_QUORUM)) == 0) {
-        return refuse_for_quorum(change);
+        return member_change_refuse_for_quorum(change);
     }
 
     if (strcmp(refusal, raft_refusal_name(RAFT_REFUSAL_IMPOSSIBLE)) == 0) {
@@ -194,12 +194,12 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
     return code;
 }
 
-int member_change_check_quorum(const struct member_change *change)
+bool member_change_keeps_quorum(const struct member_change *change)
 {
     /* Only a built-in leader is sure to refuse the removal of the last voter. */
     struct raft_config after;
     bool is_last = find_voters(change, &after) && raft_config_count(&after, RAFT_MEMBER_VOTER) == 0;
-    return is_last || leaves_no_quorum(change) ? refuse_for_quorum(change) : EXIT_DONE;
+    return !is_last && !leaves_no_quorum(change);
 }
 
 int member_change_report_timeout(const struct member_change *change, const char *why)
@@ -245,7 +245,7 @@ int member_change_run(struct member_change *change)
         /* A change that a leader may have taken can still be committed, so it must not be reported
          * as refused. */
         if (!change->is_taken && leaves_no_quorum(change)) {
-            return refuse_for_quorum(change);
+            return member_change_refuse_for_quorum(change);
         }
 
         /* A leader may lose an accepted change. Then it is not in the configuration any more, and

@@ -37,8 +37,9 @@ uint32_t member_left_ms(uint64_t deadline);
  * without --force, no quorum that answers. call->view is up to date afterwards. */
 int member_change_run(struct member_change *change);
 
-/* Two parts of that, which print their error and return the exit code. */
-int member_change_check_quorum(const struct member_change *change);
+/* Parts of that. The last two print their error and return the exit code. */
+bool member_change_keeps_quorum(const struct member_change *change);
+int member_change_refuse_for_quorum(const struct member_change *change);
 int member_change_report_timeout(const struct member_change *change, const char *why);
 
 /* member ls (member_list.c). */

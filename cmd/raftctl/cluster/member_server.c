@@ -20,7 +20,7 @@
 #include "spec/recipe_order.h"
 #include "view/contact.h"
 
-enum { POLL_MS = 50 };
+enum { POLL_MS = 50, LAST_STEP_MS = 2000 };
 enum { STEP_MS = 5000 }; /* After that, the step is sent again, perhaps to a new leader. */
 enum { STARTS_MAX = 3 }; /* A joiner may ask a member that does not know of it yet, and exit. */
 enum { PENDING = -1 };   /* in place of an exit code */
@@ -41,6 +41,7 @@ struct member_attempt {
     uint64_t since_ms;  /* a list that was requested earlier does not count */
     bool has_succeeded; /* a leader has confirmed the step */
     bool has_prepared;  /* the node has got the steps that precede its removal */
+    uint32_t refusals;  /* in a row */
     uint32_t starts;    /* of the node's process */
     char text[512];     /* the result of the last step, or why it has none */
 };
@@ -116,8 +117,9 @@ static enum outcome read_outcome(const struct raft_client_answer *answer,
 static enum outcome send_order(struct member_attempt *attempt, raft_id to,
                                struct raft_recipe_order order)
 {
-    const struct raft_client_target target = {
-        .only = to, .timeout_ms = MIN(member_left_ms(attempt->change->deadline), STEP_MS)};
+    /* A step that had no time for its response would make the outcome unknown. */
+    uint32_t left_ms = MAX(member_left_ms(attempt->change->deadline), LAST_STEP_MS);
+    const struct raft_client_target target = {.only = to, .timeout_ms = MIN(left_ms, STEP_MS)};
     struct raft_client *client = NULL;
     struct raft_client_answer answer;
     uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
@@ -138,7 +140,18 @@ static struct raft_recipe_order make_order(const struct member_attempt *attempt,
         .step = RAFT_RECIPE_ORDER_MEMBER, .to = attempt->id, .member_step = step};
 }
 
-/* Sends the step of the attempt to the leader, after `lookup` if the member may have an id. */
+/* After a refusal, the other voters get every second turn. A leader of etcd may go on believing
+ * that a member is unreachable, while its followers know better and forward the change. */
+static raft_id choose_receiver(const struct member_attempt *attempt)
+{
+    const struct raft_view *view = attempt->change->call->view;
+    const struct raft_view_node *node = &view->nodes[attempt->refusals / 2 % view->nodes_count];
+    bool is_fit = raft_view_is_voter(node) && node->id != attempt->id &&
+                  raft_view_follows(raft_view_find(view, view->leader), node);
+    return attempt->refusals % 2 == 1 && is_fit ? node->id : view->leader;
+}
+
+/* Sends the step of the attempt, after `lookup` if the member may have an id. */
 static enum outcome send_step(struct member_attempt *attempt)
 {
     struct call *call = attempt->change->call;
@@ -153,7 +166,9 @@ static enum outcome send_step(struct member_attempt *attempt)
         raft_text_format(order.self, sizeof order.self, "%s", attempt->text);
     }
 
-    return send_order(attempt, call->view->leader, order);
+    enum outcome outcome = send_order(attempt, choose_receiver(attempt), order);
+    attempt->refusals = outcome == STEP_REFUSED ? attempt->refusals + 1 : 0;
+    return outcome;
 }
 
 /* A leader hands over before its removal, as a built-in one does, and a running node gets the step
@@ -241,8 +256,7 @@ static int keep_running(struct member_attempt *attempt)
 {
     struct call *call = attempt->change->call;
     const struct raft_view_node *node = raft_view_find(call->view, attempt->id);
-    bool has_failed = node->service.exit_code > 0 && !node->service.exit_asked;
-    if (!raft_view_is_down(node) || (attempt->starts > 0 && !has_failed)) {
+    if (!raft_view_is_down(node) || (attempt->starts > 0 && node->service.exit_asked)) {
         return PENDING;
     }
 
@@ -253,7 +267,14 @@ static int keep_running(struct member_attempt *attempt)
 
     struct raft_json *request = request_new(call, "start");
     request_add_nodes(request, &(struct raft_target){.count = 1, .ids = {attempt->id}});
-    (void)try_supervisor(call, request, member_left_ms(attempt->change->deadline));
+    uint32_t left_ms = member_left_ms(attempt->change->deadline);
+    if (call->view->supervised) {
+        (void)try_supervisor(call, request, left_ms);
+    } else { /* This starts a new supervisor. */
+        raft_json_free(&call->answer);
+        (void)send_to_supervisor(call, request, left_ms, &call->answer);
+    }
+
     call_refresh(call); /* The node's record shows the result. */
     return PENDING;
 }
@@ -289,9 +310,6 @@ static int advance(struct member_attempt *attempt, bool starts_node)
     }
 
     int code = starts_node ? keep_running(attempt) : PENDING;
-    if (code == PENDING && is_removal && !change->is_taken) {
-        code = member_change_check_quorum(change) == EXIT_DONE ? PENDING : EXIT_REFUSED;
-    }
     if (code != PENDING || !read_list(attempt, &note)) {
         return code;
     }
@@ -299,6 +317,13 @@ static int advance(struct member_attempt *attempt, bool starts_node)
     if (is_reached(attempt, &note)) {
         return starts_node ? await_following(attempt) : EXIT_DONE;
     }
+
+    /* A node may have failed since the command began. It may also return in time. */
+    if (is_removal && !change->is_taken && !member_change_keeps_quorum(change)) {
+        raft_text_format(attempt->text, sizeof attempt->text, "it would leave no quorum");
+        return PENDING;
+    }
+
     if (!has_step(call, attempt->step)) {
         raft_text_format(attempt->text, sizeof attempt->text, "the leader has not accepted n%u",
                          attempt->id);
@@ -357,5 +382,10 @@ int member_server_remove(struct member_change *change)
     bool is_abandoned = options_given(&call->options, "force") && call->view->leader == 0 &&
                         call->view->health == RAFT_HEALTH_SPLIT && node != NULL &&
                         raft_view_is_down(node);
-    return is_abandoned ? EXIT_DONE : reach(change, RAFT_RECIPE_REMOVE, false);
+    if (is_abandoned) {
+        return EXIT_DONE;
+    }
+
+    return member_change_keeps_quorum(change) ? reach(change, RAFT_RECIPE_REMOVE, false)
+                                              : member_change_refuse_for_quorum(change);
 }

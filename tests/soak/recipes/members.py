@@ -230,7 +230,8 @@ def main():
             settle()
             Sequence(seed).play(totals)
         except AssertionError:
-            print("\n" + ctl("status", codes=range(256)) + "\n" + ctl("events", "-n", "60", codes=range(256)))
+            for words in (["status"], ["events"], ["logs", "-n", "100"]):
+                print("\n" + ctl(*words, codes=range(256)))
             raise
         finally:
             ctl("kill", "up", codes=range(256))
