@@ -495,7 +495,7 @@ static void update_cause(struct probe_input *input, const struct raft_probe_answ
 }
 
 /* Publishes each change of the server's own view of its health. */
-static void update_ailment(bool has_answered)
+static void update_ailment(void)
 {
     const char *reason = raft_probe_read_ailment(reading);
     char text[sizeof ailment] = "";
@@ -511,12 +511,8 @@ static void update_ailment(bool has_answered)
 
     memcpy(ailment, text, sizeof ailment);
     probes_write_note();
-
-    /* Silence is no recovery. */
-    if (reason != NULL || has_answered) {
-        server_tell_change((struct raft_shm_event){.node = 0},
-                           reason != NULL ? text : "it no longer reports that it is unhealthy");
-    }
+    server_tell_change((struct raft_shm_event){.node = 0},
+                       reason != NULL ? text : "it no longer reports that it is unhealthy");
 }
 
 /* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
@@ -565,7 +561,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
     raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
     update_cause(&inputs[index], answer, why_wrong);
-    update_ailment(answer->failure == NULL);
+    update_ailment();
     replicas_compare();
 
     /* A new failure and a rare answer are published at once, and so is one that clients await. */

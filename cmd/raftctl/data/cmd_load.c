@@ -11,6 +11,7 @@
 #include "common/exit_watcher.h"
 #include "data/ask.h"
 #include "data/down_watcher.h"
+#include "data/witness.h"
 #include "data/workload.h"
 
 enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
@@ -39,6 +40,9 @@ const struct command command_load = {
                "`load` sends one write at a time, with a timeout of 2 s, and warns if it cannot\n"
                "reach the requested rate. For concurrent writes, use `bench --rate`.\n"
                "\n"
+               "On a socket server, `load` also measures the outages, unless you pass `--at`.\n"
+               "While a write hangs there, it sends copies of it to all nodes.\n"
+               "\n"
                "It prints the rate every second. At the end it prints the totals and the longest\n"
                "stall to stderr. The exit code is 6 if no write was acknowledged.\n"
                "\n"
@@ -66,6 +70,8 @@ struct load_tally {
 static volatile sig_atomic_t caught_signal;
 static struct raft_client *_Atomic writing_client;
 static struct down_watcher *watcher;
+static struct witness *witness;
+static raft_id rescuer; /* the node that has acknowledged a copy of the last write; 0 = none */
 static struct raft_span own_command; /* see struct workload */
 
 /* Has the user ended the load, by a signal or by `down`? */
@@ -92,6 +98,12 @@ static void catch_once(int number)
     }
 }
 
+/* Some programs accept only numbers as keys. */
+static const char *choose_key(const struct call *call)
+{
+    return raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
+}
+
 /* Sends write `number` and counts its result. Until one write has succeeded (has_written), it sends
  * write 1 again, because that one creates the topic of a queue. */
 static void write_entry(struct call *call, const struct asking *asking, uint64_t number,
@@ -102,10 +114,8 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
     struct raft_client_answer answer;
     snprintf(value, sizeof value, "%" PRIu64, number);
 
-    /* Some programs accept only numbers as keys. */
-    const char *name = raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
-    struct workload workload = {ask_find_app(call), name,           ask_span(value),
-                                asking->client,     asking->target, own_command};
+    struct workload workload = {ask_find_app(call), choose_key(call), ask_span(value),
+                                asking->client,     asking->target,   own_command};
     workload.target.timeout_ms = ANSWER_MS;
 
     /* The client returns to the last node that acknowledged a write. If that is a leader which was
@@ -114,11 +124,21 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
     if ((number == 1 || has_failed) && workload.target.hint == 0) {
         call_refresh(call);
         workload.target.hint = call->view->leader;
+    } else if (rescuer != 0) {
+        workload.target.hint = rescuer;
     }
 
     uint64_t begun = workload_now_us();
+    witness_begin_write(witness, asking->client, number);
     workload_send(&workload, has_written ? number : 1, buffer, sizeof buffer, &answer);
+    rescuer = witness_end_write(witness);
     uint64_t duration_us = workload_now_us() - begun;
+
+    if (answer.outcome == RAFT_CLIENT_OK) {
+        witness_note_ack(witness, duration_us);
+    } else if (rescuer != 0) {
+        answer.outcome = RAFT_CLIENT_OK;
+    }
 
     if (tally->stalled_us == 0) {
         tally->stalled_us = begun;
@@ -225,10 +245,15 @@ static void print_sum(const struct call *call, const struct load_tally *sum)
         (double)sum->longest_stall_us / 1000);
 }
 
+static uint64_t find_period_us(const struct call *call)
+{
+    return US_PER_S / options_number(&call->options, "rate", RATE_DEFAULT);
+}
+
 /* Writes until the time is over or the reader of the output has left. Returns the sum. */
 static struct load_tally write_entries(struct call *call, const struct asking *asking)
 {
-    uint64_t period_us = US_PER_S / options_number(&call->options, "rate", RATE_DEFAULT);
+    uint64_t period_us = find_period_us(call);
     uint64_t for_ms = call_duration(call);
     uint64_t next_us = workload_now_us();
     uint64_t end_us = for_ms > 0 ? next_us + for_ms * 1000 : UINT64_MAX;
@@ -276,7 +301,13 @@ static int run_load(struct call *call)
     catch_once(SIGTERM);
     watcher = down_watcher_start(call, asking.client);
 
+    /* What one node refuses is no outage. */
+    if (asking.target.only == 0) {
+        witness = witness_start(call, choose_key(call), find_period_us(call));
+    }
+
     const struct load_tally sum = write_entries(call, &asking);
+    witness_stop(&witness);
     if (down_watcher_is_down(watcher)) {
         say(call, "cluster %s is down", call->paths.name);
     }

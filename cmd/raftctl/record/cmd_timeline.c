@@ -12,6 +12,7 @@
 #include "common/output_file.h"
 #include "common/print.h"
 #include "common/run.h"
+#include "record/client_acts.h"
 #include "record/incident_table.h"
 #include "record/timeline_text.h"
 
@@ -50,7 +51,8 @@ const struct command command_timeline = {
     .run = run_timeline,
 };
 
-static void print_json(const struct call *call, const struct raft_timeline *timeline)
+static void print_json(const struct call *call, const struct raft_timeline *timeline,
+                       const struct client_acts *acts)
 {
     struct raft_json *json = new_object("raftctl.timeline/1", call->paths.name);
     char when[48];
@@ -89,11 +91,12 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
     const struct raft_outage_list outages = raft_timeline_outages(timeline, call->view);
     raft_timeline_add_outages(timeline, &outages, json);
+    client_acts_add_json(acts, timeline->begin, json);
     print_object(json);
 }
 
 static void read_run(struct call *call, struct raft_timeline *timeline,
-                     struct timeline_freezes *freezes, uint64_t last_ns)
+                     struct timeline_freezes *freezes, struct client_acts *acts, uint64_t last_ns)
 {
     const struct raft_archive_source source = run_open(call);
     struct raft_archive *archive = raft_archive_open(&source);
@@ -104,6 +107,7 @@ static void read_run(struct call *call, struct raft_timeline *timeline,
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
         timeline_freezes_add(freezes, &item);
+        client_acts_add(acts, &item);
 
         /* With --last, a gap before the shown time needs no warning. */
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.end + last_ns >= now) {
@@ -193,10 +197,11 @@ static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
     struct timeline_freezes freezes = {.count = 0};
+    struct client_acts acts = {.count = 0};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
     const char *report = options_text(&call->options, "report", NULL);
 
-    read_run(call, &timeline, &freezes, last_ns);
+    read_run(call, &timeline, &freezes, &acts, last_ns);
 
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
@@ -208,13 +213,15 @@ static int run_timeline(struct call *call)
 
     int code = report != NULL ? write_outages(call, &timeline, report) : EXIT_DONE;
     if (call->json) {
-        print_json(call, &timeline);
+        print_json(call, &timeline, &acts);
     } else if (timeline.nodes_count > 0) {
         omit_forgotten(call, &timeline);
         timeline_print_strips(call, &timeline, &freezes);
+        client_acts_print(call, &acts, timeline.begin);
         incident_table_print(call, &timeline);
     }
 
+    free(acts.list);
     free(freezes.list);
     raft_timeline_free(&timeline);
     return code;

@@ -33,6 +33,8 @@ static const char *const coverage_notes[] = {
         "A leader was lost before the first commit; outages are measured only after it.",
     [RAFT_INCIDENTS_UNSEEN_WAITS] =
         "Stalled writes are not visible in this run; only time without a leader counts.",
+    [RAFT_INCIDENTS_UNWATCHED] =
+        "While no client was writing, only time without a leader counts as an outage.",
     [RAFT_INCIDENTS_MISSING_EVENTS] =
         "Part of the run was not recorded, so outages may be missing.",
 };

@@ -30,7 +30,9 @@ static bool is_broken_by(const struct open_bound *bound, enum raft_condition_kin
 
 static bool limits_outage(const struct open_bound *bound)
 {
-    return raft_view_knows_voters(bound->call->view) &&
+    /* A server's clients tell of an outage, even if its voters are not known. */
+    const struct raft_view *view = bound->call->view;
+    return (raft_view_knows_voters(view) || raft_view_has_servers(view)) &&
            is_broken_by(bound, RAFT_CONDITION_OUTAGE, UINT64_MAX);
 }
 
@@ -38,7 +40,11 @@ static void measure(struct open_bound *bound)
 {
     const struct call *call = bound->call;
     metering_update(&bound->metering, call, bound->condition);
-    bound->idle = raft_idle_faults_read(call->shm, &call->view->faults);
+
+    /* A bound on a server's outages holds only if a client has written during each fault. */
+    if (!raft_view_has_servers(call->view)) {
+        bound->idle = raft_idle_faults_read(call->shm, &call->view->faults);
+    }
 }
 
 static struct raft_outage_list list_outages(const struct open_bound *bound)
@@ -50,6 +56,10 @@ static struct raft_outage_list list_outages(const struct open_bound *bound)
 static bool lacks_leader(const struct open_bound *bound)
 {
     const struct raft_view *view = bound->call->view;
+    if (!raft_view_knows_voters(view)) {
+        return false;
+    }
+
     struct raft_reach reach;
     raft_view_reach(view, &reach);
     if (view->leader != 0) {
@@ -109,11 +119,23 @@ static bool has_waiting_write(const struct open_bound *bound)
     return leader->node.last_term == leader->node.term && leader->node.last > view->commit;
 }
 
+/* The clients of a server report a wait, and their own end, only after some time. */
+static bool awaits_writers(const struct open_bound *bound)
+{
+    const struct raft_timeline *timeline = &bound->metering.meter->timeline;
+    const struct raft_writers *writers = &timeline->outages.writers;
+    uint64_t delay_ns =
+        (RAFT_WRITERS_LEASE_MS * 1000 + RAFT_WRITERS_WAIT_US + writers->pause_us) * 1000;
+    return raft_writers_are_writing(writers) &&
+           raft_shm_wall(bound->call->shm) < writers->disturbed.ns + delay_ns;
+}
+
 static bool is_outage_open(const struct open_bound *bound)
 {
     const struct raft_outage_list list = list_outages(bound);
     return lacks_leader(bound) || has_lost_contact(bound->call->view) ||
-           raft_outage_find_present(&list) != NULL || has_waiting_write(bound);
+           raft_outage_find_present(&list) != NULL || has_waiting_write(bound) ||
+           raft_outages_has_open_wait(&bound->metering.meter->timeline.outages);
 }
 
 static bool is_failover_open(const struct open_bound *bound)
@@ -134,7 +156,8 @@ static bool may_settle(const struct open_bound *bound)
         raft_clock_ms() >= bound->settle_end_ms) {
         return false;
     }
-    return is_outage_open(bound) || has_young_link_fault(bound) || bound->idle.active_disk != 0;
+    return is_outage_open(bound) || has_young_link_fault(bound) || awaits_writers(bound) ||
+           bound->idle.active_disk != 0;
 }
 
 /* Returns the id of a disk fault that no write has met; 0 = there is none. */
@@ -190,6 +213,10 @@ const char *open_bound_find(struct open_bound *bound)
 
     if (is_broken_by(bound, RAFT_CONDITION_OUTAGE, bound->condition->figures.outage.least)) {
         return "an outage has just broken the bound";
+    }
+
+    if (bound->condition->figures.outage.blind_spot == RAFT_BLIND_UNWATCHED) {
+        return "no client was writing during the last fault or change";
     }
 
     bound->is_settling = may_settle(bound);

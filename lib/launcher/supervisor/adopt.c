@@ -249,6 +249,8 @@ static void end_strays(struct raft_supervisor *supervisor)
 
 void raft_supervisor_adopt(struct raft_supervisor *supervisor)
 {
+    raft_writers_adopt(supervisor);
+
     for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
         struct raft_child *child = raft_child_make(supervisor, &supervisor->spec.nodes[i]);
         adopt_child(supervisor, child);

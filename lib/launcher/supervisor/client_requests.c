@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * The verb `client`: gives a name a slot in the matrix of faults (faults/clients.h).
+ * The verb `client`: gives a name a slot in the matrix of faults (faults/clients.h), records what
+ * a command is about to do to the processes of clients, or takes the report of a writer.
  */
+#include <string.h>
+
+#include "base/text.h"
 #include "control/control.h"
 #include "shm/clients.h"
 #include "supervisor/requests.h"
@@ -13,10 +17,37 @@ static struct raft_json *answer_slot(uint64_t seq, uint32_t slot)
     return answer;
 }
 
+static struct raft_json *record_signal(struct raft_supervisor *supervisor,
+                                       const struct raft_json *json)
+{
+    const struct raft_json *names = raft_json_get(json, "names");
+    uint64_t seq = raft_supervisor_report_command(supervisor, json);
+
+    for (size_t i = 0; i < raft_json_count(names); i++) {
+        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                       .signalled.act = (uint64_t)raft_json_integer(json, "act", 0),
+                                       .data.change = RAFT_SHM_CHANGE_SIGNALLED};
+        const char *name = raft_json_string_at(names, i);
+        raft_text_format(event.data.kind, sizeof event.data.kind, "%s", name != NULL ? name : "");
+        (void)raft_supervisor_report(supervisor, &event, "client %s %s", event.data.kind,
+                                     raft_shm_client_act_name(event.signalled.act));
+    }
+    return raft_control_ok(seq);
+}
+
 struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
                                       struct raft_client_request *request,
                                       const struct raft_json *json)
 {
+    const char *op = raft_json_string(json, "op", "");
+    if (strcmp(op, "signal") == 0) {
+        return record_signal(supervisor, json);
+    }
+    if (strcmp(op, "report") == 0) {
+        raft_writers_take_report(supervisor, json);
+        return raft_control_ok(raft_shm_seq(supervisor->shm));
+    }
+
     const char *name = raft_json_string(json, "name", "");
     if (!raft_spec_is_node_name(name) || raft_spec_find_name(&supervisor->spec, name) != NULL) {
         return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");

@@ -342,6 +342,7 @@ static int find_timeout(struct raft_supervisor *supervisor, bool polls_adopted)
         lower_to_deadline(&earliest, raft_request_next(&supervisor->requests[i], now, has_frozen));
     }
     lower_to_deadline(&earliest, supervisor->run_record.deadline);
+    lower_to_deadline(&earliest, supervisor->writers.lease_end_ms);
     lower_to_deadline(&earliest, raft_helper_next(supervisor, now));
     lower_to_deadline(&earliest, raft_members_next(supervisor, now));
     lower_to_deadline(&earliest, has_frozen && !supervisor->spec.edited ? now + EDITS_MS : 0);
@@ -396,6 +397,7 @@ static void run_loop(struct raft_supervisor *supervisor)
         raft_members_poll(supervisor, raft_clock_ms());
         raft_time_note_edits(supervisor);
         raft_fault_end_expired(supervisor);
+        raft_writers_poll(supervisor);
         raft_requests_answer(supervisor);
         raft_supervisor_record_poll(&supervisor->run_record);
     }

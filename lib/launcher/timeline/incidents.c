@@ -25,7 +25,13 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
     if (timeline->reading.is_connected) {
         return RAFT_INCIDENTS_CONNECTED;
     }
-    if (outages->has_unseen_waits) {
+
+    bool has_writers = raft_writers_are_writing(&outages->writers) || outages->writers.ended != 0;
+    bool is_witnessed = raft_outages_are_witnessed(outages, &incidents->outages, 0);
+    if (has_writers && !is_witnessed) {
+        return RAFT_INCIDENTS_UNWATCHED;
+    }
+    if (outages->has_unseen_waits && !is_witnessed) {
         return RAFT_INCIDENTS_UNSEEN_WAITS;
     }
 
@@ -37,7 +43,7 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
         return RAFT_INCIDENTS_MISSING_EVENTS;
     }
 
-    if (incidents->count > 0 && is_early_loss(&incidents->list[0])) {
+    if (!is_witnessed && incidents->count > 0 && is_early_loss(&incidents->list[0])) {
         return RAFT_INCIDENTS_EARLY_LOSS;
     }
     return outages->has_served ? RAFT_INCIDENTS_COMPLETE : RAFT_INCIDENTS_NEVER_READY;
@@ -53,6 +59,15 @@ static void add_incident(struct raft_incidents *incidents, const struct raft_fai
     if (failover != NULL || !is_listed) {
         incidents->list[incidents->count++] = (struct raft_incident){failover, outage, is_listed};
     }
+}
+
+/* A probe may show an election only after the clients have got their first acknowledgement. */
+static bool precedes_end(const struct raft_failover *failover, const struct raft_outage *outage)
+{
+    if (outage->is_witnessed && failover->timing != RAFT_FAILOVER_UNTIMED) {
+        return failover->begin.cluster_us < outage->end.cluster_us;
+    }
+    return failover->end.cluster_us <= outage->end.cluster_us;
 }
 
 void raft_incidents_init(struct raft_incidents *incidents, const struct raft_timeline *timeline,
@@ -74,8 +89,7 @@ void raft_incidents_init(struct raft_incidents *incidents, const struct raft_tim
 
     for (size_t i = incidents->outage_summary.first; i < incidents->outages.count; i++) {
         const struct raft_outage *outage = raft_outage_at(&incidents->outages, i);
-        while (next < failovers->count &&
-               failovers->list[next].end.cluster_us <= outage->end.cluster_us) {
+        while (next < failovers->count && precedes_end(&failovers->list[next], outage)) {
             const struct raft_failover *failover = &failovers->list[next++];
             bool is_within = failover->end.cluster_us > outage->begin.cluster_us;
             add_incident(incidents, failover, is_within ? outage : NULL);

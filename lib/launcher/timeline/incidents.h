@@ -23,6 +23,7 @@ enum raft_incidents_coverage {
     RAFT_INCIDENTS_NEVER_READY,  /* no leader was seen to accept writes */
     RAFT_INCIDENTS_EARLY_LOSS,   /* the first leader was lost before it accepted writes */
     RAFT_INCIDENTS_UNSEEN_WAITS, /* a leader did not report whether writes wait */
+    RAFT_INCIDENTS_UNWATCHED,    /* the same, and clients have seen only a part of the run */
     RAFT_INCIDENTS_MISSING_EVENTS
 };
 

@@ -134,6 +134,8 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
                          cause->callback.name, cause->callback.node,
                          (unsigned long long)cause->callback.took_us / 1000);
+    } else if (cause->is_stall && outage->is_witnessed) {
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "no write was acknowledged");
     } else if (cause->is_stall) {
         describe_stall(cause, text);
     } else if (cause->deposal.by.id != 0) {
@@ -177,7 +179,7 @@ void raft_outage_append_ending(const struct raft_outage *outage, char text[RAFT_
     }
 
     bool is_same = outage->new_leader == outage->cause.leader;
-    if (is_same && outage->cause.is_stall) {
+    if ((is_same && outage->cause.is_stall) || outage->new_leader == 0) {
         return;
     }
 
@@ -191,7 +193,7 @@ void raft_outage_describe(const struct raft_outage *outage, char text[RAFT_OUTAG
     const char *prefix = "";
     if (is_refusal(&outage->cause)) {
         prefix = "writes were refused: ";
-    } else if (outage->cause.is_stall) {
+    } else if (outage->cause.is_stall && !outage->is_witnessed) {
         prefix = "writes waited: ";
     }
 

@@ -133,6 +133,21 @@ static void allow_for_handovers(const struct raft_run_meter *meter, const struct
     }
 }
 
+/* Clients only sample a server, so an outage may have begun just after their last write. */
+static void allow_for_pauses(const struct raft_run_meter *meter,
+                             const struct raft_outage_list *list, struct raft_run_figure *figure)
+{
+    allow_for(figure, RAFT_BLIND_PAUSE,
+              meter->timeline.outages.writers.pause_us + RAFT_WRITERS_WAIT_US);
+
+    for (size_t i = 0; i < list->count; i++) {
+        const struct raft_outage *outage = raft_outage_at(list, i);
+        raft_time begin = outage->begin.cluster_us;
+        allow_for(figure, RAFT_BLIND_PAUSE,
+                  clip_us(meter, begin - MIN(begin, outage->pause_us), outage->end.cluster_us));
+    }
+}
+
 static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
                                              const struct raft_view *view,
                                              const struct raft_outage_list *list)
@@ -152,7 +167,11 @@ static struct raft_run_figure measure_outage(const struct raft_run_meter *meter,
         allow_for(&figure, RAFT_BLIND_START, clip_us(meter, meter->first_elected, served));
     }
 
-    if (meter->timeline.outages.has_unseen_waits) {
+    if (raft_outages_are_witnessed(&meter->timeline.outages, list, meter->from.cluster_us)) {
+        allow_for_pauses(meter, list, &figure);
+    } else if (raft_view_kind(view) == RAFT_KIND_SERVER) {
+        allow_for(&figure, RAFT_BLIND_UNWATCHED, UINT64_MAX);
+    } else if (meter->timeline.outages.has_unseen_waits) {
         allow_for(&figure, RAFT_BLIND_UNSEEN_WAITS, UINT64_MAX);
     }
     return figure;
@@ -182,12 +201,18 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
                             !succession->is_transferring &&
                             succession->interruption.cause != RAFT_FAILOVER_UNKNOWN,
         .is_growing = succession->is_out || meter->first_served == 0 ||
-                      raft_outage_find_present(&list) != NULL};
+                      raft_outage_find_present(&list) != NULL ||
+                      raft_outages_has_open_wait(&meter->timeline.outages)};
 
     enum raft_blind_spot blindness = find_blindness(meter, view);
     if (blindness != RAFT_BLIND_NONE) {
-        allow_for(&figures.outage, blindness, UINT64_MAX);
         allow_for(&figures.failovers, blindness, UINT64_MAX);
+    }
+
+    /* Clients see the outages of a server whose roles are unknown. */
+    bool needs_no_roles = blindness == RAFT_BLIND_NO_LEADER && raft_view_has_servers(view);
+    if (blindness != RAFT_BLIND_NONE && !needs_no_roles) {
+        allow_for(&figures.outage, blindness, UINT64_MAX);
     }
     return figures;
 }

@@ -356,6 +356,15 @@ static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
               "measured; use failovers=0, or limit a write with put --timeout",
               file);
         break;
+    case RAFT_BLIND_UNWATCHED:
+        fputs("a server's stalls show only while a client writes; run raftctl load in the "
+              "background during every fault and change, or skip the others with --after SEQ",
+              file);
+        break;
+    case RAFT_BLIND_PAUSE:
+        fprintf(file, "it may have lasted %s, because load paused between its writes; raise --rate",
+                raft_duration_show(figure->most, RAFT_DURATION_OUTAGE).text);
+        break;
     case RAFT_BLIND_NO_LEADER:
         fputs("no leader has been seen in this run; wait for leader first", file);
         break;

@@ -23,6 +23,14 @@ static bool is_before(struct raft_instant one, struct raft_instant other)
     return one.cluster_us < other.cluster_us;
 }
 
+bool raft_outages_are_witnessed(const struct raft_outages *outages,
+                                const struct raft_outage_list *list, raft_time from)
+{
+    bool lasts_unseen =
+        list->count > 0 && list->last.ending == RAFT_OUTAGE_LASTS && !list->last.is_witnessed;
+    return !lasts_unseen && raft_writers_have_seen_all(&outages->writers, from);
+}
+
 uint64_t raft_outage_us(const struct raft_outage *outage)
 {
     if (!is_before(outage->begin, outage->end)) {
@@ -112,6 +120,7 @@ static void join(struct raft_outage *whole, const struct raft_outage *part)
     whole->begin = first.begin;
     whole->cause = first.cause;
     whole->is_approximate = first.is_approximate;
+    whole->is_witnessed = first.is_witnessed && second.is_witnessed;
     whole->spans_suspend = first.spans_suspend && second.spans_suspend;
 }
 
@@ -165,6 +174,77 @@ static void close_outage(struct raft_outages *outages, struct raft_instant end,
     outages->list =
         raft_array_reserve(outages->list, &outages->room, outages->count + 1, sizeof *outage);
     outages->list[outages->count++] = *outage;
+}
+
+/* -- the waits of clients -----------------------------------------------------------------------*/
+
+/* Gives a wait the cause of an interruption, if they overlap. The interruption must have an end. */
+static void explain_wait(struct raft_outage *wait, const struct raft_outage *part)
+{
+    bool has_ended = wait->ending != RAFT_OUTAGE_LASTS;
+    if (!is_before(wait->begin, part->end) || (has_ended && !is_before(part->begin, wait->end))) {
+        return;
+    }
+
+    if (wait->cause.is_stall && part->begin.cluster_us < wait->begin.cluster_us + STALL_US) {
+        wait->cause = part->cause;
+    }
+    wait->cause.no_majority_us = MAX(wait->cause.no_majority_us, part->cause.no_majority_us);
+    raft_absence_keep_longest(&wait->cause.absence, &part->cause.absence);
+
+    /* A probe may show the new leader only after its first acknowledgement. */
+    if (has_ended && part->new_leader != 0) {
+        wait->new_leader = part->new_leader;
+    }
+}
+
+static bool is_outage(const struct raft_outage *wait)
+{
+    return !wait->cause.is_stall || wait->pause_us + raft_outage_us(wait) >= STALL_US;
+}
+
+/* Lists the last wait, if it is an outage. `end` and `ending` are for one that lasts. */
+static void list_wait(struct raft_outages *outages, struct raft_instant end,
+                      enum raft_outage_ending ending)
+{
+    struct raft_outage *wait = &outages->wait;
+    if (wait->ending == RAFT_OUTAGE_LASTS) {
+        wait->end = end;
+        wait->ending = ending;
+    }
+
+    if (outages->has_wait && is_outage(wait)) {
+        add_part(outages, wait);
+        close_outage(outages, wait->end, wait->ending, wait->new_leader);
+    }
+    outages->has_wait = false;
+}
+
+static void begin_wait(struct raft_outages *outages, struct raft_instant begin, uint64_t pause_us)
+{
+    list_wait(outages, begin, RAFT_OUTAGE_GAP);
+    outages->has_wait = true;
+    outages->wait = (struct raft_outage){.cause = {.leader = outages->leader.id, .is_stall = true},
+                                         .is_witnessed = true,
+                                         .pause_us = pause_us,
+                                         .begin = begin};
+    explain_wait(&outages->wait, &outages->suspect);
+}
+
+/* Takes an interruption up to the last event. `leader` has ended it; 0 = none has. */
+static void take_interruption(struct raft_outages *outages, struct raft_outage *part,
+                              raft_id leader)
+{
+    raft_writers_disturb(&outages->writers, outages->last);
+    if (!raft_writers_are_writing(&outages->writers)) {
+        add_part(outages, part);
+        return;
+    }
+
+    part->end = outages->last;
+    part->new_leader = leader;
+    outages->suspect = *part;
+    explain_wait(&outages->wait, part);
 }
 
 /* -- a leader that does not work ----------------------------------------------------------------*/
@@ -257,7 +337,7 @@ static void take_recovery(struct raft_outages *outages, const struct raft_succes
 
     struct raft_outage part;
     if (make_part(outages, &succession->recovery, &part)) {
-        add_part(outages, &part);
+        take_interruption(outages, &part, outages->leader.id);
     }
 }
 
@@ -267,7 +347,9 @@ static void take_election(struct raft_outages *outages, const struct raft_succes
     struct raft_outage part;
     if (outages->leader.id != 0 && !is_transfer_in_time(reading, &succession->last) &&
         make_part(outages, &succession->last, &part)) {
-        add_part(outages, &part);
+        take_interruption(outages, &part, succession->leader.id);
+    } else if (outages->leader.id != 0) {
+        raft_writers_disturb(&outages->writers, outages->last);
     }
 
     bool is_its_role = event->type == RAFT_SHM_EVENT_ROLE && event->node == succession->leader.id;
@@ -386,12 +468,64 @@ static void break_off(struct raft_outages *outages, const struct raft_succession
 {
     struct raft_outage part;
     if (make_present_part(outages, succession, reading, outages->last, &part)) {
-        add_part(outages, &part);
+        take_interruption(outages, &part, 0);
     }
 
+    list_wait(outages, outages->last, ending);
     if (outages->is_open) {
         close_outage(outages, outages->last, ending,
                      ending == RAFT_OUTAGE_COMMIT ? outages->leader.id : 0);
+    }
+}
+
+/* The clients have written until this time. From then on the roles decide again. */
+static void lose_writers(struct raft_outages *outages, const struct raft_succession *succession,
+                         const struct raft_reading *reading, struct raft_instant end)
+{
+    struct raft_outage part;
+    if (make_present_part(outages, succession, reading, outages->last, &part)) {
+        take_interruption(outages, &part, 0);
+    }
+
+    bool is_waiting = raft_outages_has_open_wait(outages);
+    if (is_waiting) {
+        raft_writers_disturb(&outages->writers, outages->last);
+    }
+
+    outages->served = is_waiting ? outages->wait.begin : end;
+    list_wait(outages, end, RAFT_OUTAGE_GAP);
+}
+
+/* Call it before the writers get the event. */
+static void take_writers(struct raft_outages *outages, const struct raft_succession *succession,
+                         const struct raft_reading *reading, const struct raft_shm_event *event)
+{
+    const struct raft_instant then =
+        raft_succession_go_back(reading, outages->last, event->writers.ago_us);
+    bool were_writing = raft_writers_are_writing(&outages->writers);
+    uint64_t news = event->writers.news;
+
+    if (news == RAFT_SHM_WRITERS_STOP && were_writing) {
+        lose_writers(outages, succession, reading, then);
+    }
+    if (news != RAFT_SHM_WRITERS_WAIT && news != RAFT_SHM_WRITERS_ACKED) {
+        return;
+    }
+
+    if (!were_writing) {
+        break_off(outages, succession, reading, RAFT_OUTAGE_COMMIT);
+        outages->has_served = true;
+    }
+
+    if (news == RAFT_SHM_WRITERS_WAIT) {
+        begin_wait(outages, then, event->writers.pause_us);
+        return;
+    }
+
+    if (raft_outages_has_open_wait(outages)) {
+        outages->wait.end = then;
+        outages->wait.ending = RAFT_OUTAGE_COMMIT;
+        outages->wait.new_leader = outages->leader.id;
     }
 }
 
@@ -426,6 +560,11 @@ void raft_outages_event(struct raft_outages *outages, const struct raft_successi
         break_off(outages, succession, reading, RAFT_OUTAGE_DOWN);
         return;
     }
+
+    if (event->data.change == RAFT_SHM_CHANGE_WRITERS) {
+        take_writers(outages, succession, reading, event);
+    }
+    raft_writers_event(&outages->writers, reading, event, now);
 
     if (event->data.change == RAFT_SHM_CHANGE_SLOW_CALLBACK) {
         take_callback(outages, reading, event);
@@ -465,6 +604,7 @@ void raft_outages_gap(struct raft_outages *outages, const struct raft_succession
         break_off(outages, succession, reading, RAFT_OUTAGE_GAP);
     }
 
+    raft_writers_stop(&outages->writers, outages->last.cluster_us, outages->last.cluster_us);
     outages->gap_end_ns = UINT64_MAX;
     outages->is_ready = true;
     outages->is_stalled = false;
@@ -516,7 +656,25 @@ static void end_with_run(struct raft_outage_list *list, struct raft_instant end)
     }
 }
 
-/* Returns false if no outage lasts at this time. */
+/* Returns false if the last wait of the clients is no outage, or not yet. */
+static bool find_wait(const struct raft_outages *outages, const struct raft_succession *succession,
+                      const struct raft_reading *reading, struct raft_instant now,
+                      struct raft_outage *wait)
+{
+    *wait = outages->wait;
+    if (wait->ending == RAFT_OUTAGE_LASTS) {
+        wait->end = now;
+    }
+
+    struct raft_outage part;
+    if (make_present_part(outages, succession, reading, now, &part)) {
+        part.end = now;
+        explain_wait(wait, &part);
+    }
+    return outages->has_wait && is_outage(wait);
+}
+
+/* Finds the last outage, if it is not in the list: it lasts at this time, or is a wait. */
 static bool find_present(const struct raft_outages *outages,
                          const struct raft_succession *succession,
                          const struct raft_reading *reading, struct raft_instant now,
@@ -524,6 +682,10 @@ static bool find_present(const struct raft_outages *outages,
 {
     if (outages->is_going_down) {
         return false;
+    }
+
+    if (raft_writers_are_writing(&outages->writers)) {
+        return find_wait(outages, succession, reading, now, present);
     }
 
     bool has_part = make_present_part(outages, succession, reading, now, present);

@@ -8,6 +8,10 @@
  * has reported that it is ready. So leaders that commit nothing do not split it. A leader that
  * reports nothing, such as a server or a node of version 0.6, counts as ready from its election.
  *
+ * While clients write to a socket server (writers.h), an outage is instead their "wait": from the
+ * time when a write was due until any node acknowledges one. It is listed if it lasts a second, or
+ * if it overlaps an interruption, which then gives its cause.
+ *
  * Both beginnings are known only later. An outage may therefore reach back over earlier ones, and
  * is then joined with them. In the same way, an outage that a repair has ended is extended when the
  * leader reports that an entry was still waiting at that time.
@@ -19,7 +23,7 @@
 #ifndef RAFT_VIEW_OUTAGES_H
 #define RAFT_VIEW_OUTAGES_H
 
-#include "view/succession.h"
+#include "view/writers.h"
 
 /* How an outage has ended, and its name in JSON. */
 #define RAFT_OUTAGE_ENDINGS(X)                                                                     \
@@ -62,6 +66,8 @@ struct raft_outage_cause {
 struct raft_outage {
     struct raft_outage_cause cause;
     bool is_approximate; /* it counts from when the leader was last seen to work */
+    bool is_witnessed;   /* it is a wait of clients */
+    uint64_t pause_us;   /* of those clients before it, in which it may have begun */
     bool spans_suspend;  /* it is only a stall, during which the machine was suspended */
     struct raft_instant begin;
     struct raft_instant end; /* the present, if it lasts */
@@ -78,6 +84,11 @@ struct raft_outages {
     bool has_forgotten;       /* that has happened */
     bool is_open;
     struct raft_outage open; /* has no end yet */
+
+    struct raft_writers writers;
+    bool has_wait;
+    struct raft_outage wait; /* their last one. Its cause may come late, so it is not listed yet */
+    struct raft_outage suspect; /* the last interruption while they wrote */
 
     struct raft_outage_callback callbacks[RAFT_OUTAGE_CALLBACKS]; /* the newest ones: a ring */
     size_t callbacks_count;
@@ -113,6 +124,12 @@ void raft_outages_gap(struct raft_outages *outages, const struct raft_succession
 void raft_outages_resume(struct raft_outages *outages, const struct raft_succession *succession,
                          struct raft_instant now);
 
+/* Returns whether clients are waiting, even if that is no outage yet. */
+static inline bool raft_outages_has_open_wait(const struct raft_outages *outages)
+{
+    return outages->has_wait && outages->wait.ending == RAFT_OUTAGE_LASTS;
+}
+
 /* Leaves it all 0. */
 void raft_outages_free(struct raft_outages *outages);
 
@@ -134,6 +151,10 @@ static inline const struct raft_outage *raft_outage_at(const struct raft_outage_
 {
     return place + 1 == list->count ? &list->last : &list->earlier[place];
 }
+
+/* Returns whether clients have seen all that happened after this time. */
+bool raft_outages_are_witnessed(const struct raft_outages *outages,
+                                const struct raft_outage_list *list, raft_time from);
 
 uint64_t raft_outage_us(const struct raft_outage *outage);
 

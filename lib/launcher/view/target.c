@@ -176,10 +176,9 @@ enum raft_error raft_target_parse(const char *text, const struct raft_view *view
         return error;
     }
 
-    return raft_text_fail(
-        message, message_bytes, RAFT_INVALID,
-        "%s is a client, not a node; only partition, link and heal accept clients",
-        view->clients.names[__builtin_ctzll(target->clients)]);
+    return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                          "%s is a client, not a node; this command accepts only nodes",
+                          view->clients.names[__builtin_ctzll(target->clients)]);
 }
 
 enum raft_error raft_target_parse_end(const char *text, const struct raft_view *view,

@@ -4,7 +4,8 @@
  * free one.
  *
  * A subscription is a read lock on the file of the table, far beyond its end. Each byte there
- * stands for a nanosecond, and the lock covers all times that the subscriber has not confirmed.
+ * stands for a nanosecond, and the lock covers all times that the subscriber has not confirmed. A
+ * host of a client locks the byte of its pid, in a range for each slot.
  */
 #include "shm/clients.h"
 
@@ -12,11 +13,14 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "shm/layout.h"
 
+#define HOSTS_OFFSET (INT64_C(1) << 46)
+#define HOSTS_RANGE  (INT64_C(1) << 32)
 #define TIMES_OFFSET (INT64_C(1) << 48)
 
 enum { SUBSCRIBERS_TIMEOUT_MS = 2000 };
@@ -141,6 +145,42 @@ bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot)
     struct client_room room;
     raft_shm_client_room_read(shm, slot, &room, sizeof room);
     return room.is_runner != 0;
+}
+
+void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host)
+{
+    struct flock lock = {.l_type = is_host ? F_RDLCK : F_UNLCK,
+                         .l_start = HOSTS_OFFSET + slot * HOSTS_RANGE + getpid(),
+                         .l_len = 1};
+    (void)fcntl(shm->fd, F_OFD_SETLK, &lock); /* Without it, the client counts as not running. */
+}
+
+uint32_t raft_shm_client_next_host(const struct raft_shm *shm, uint32_t slot, uint32_t after)
+{
+    const off_t range = HOSTS_OFFSET + slot * HOSTS_RANGE;
+    const off_t first = range + after + 1;
+    uint32_t lowest = 0;
+
+    /* The kernel names any one of the locks, so the search goes on below it. */
+    for (off_t end = range + HOSTS_RANGE; end > first; end = range + lowest) {
+        struct flock lock = {.l_type = F_WRLCK, .l_start = first, .l_len = end - first};
+        if (fcntl(shm->fd, F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK ||
+            lock.l_start < first) {
+            break;
+        }
+        lowest = (uint32_t)(lock.l_start - range);
+    }
+    return lowest;
+}
+
+const char *raft_shm_client_act_name(uint64_t act)
+{
+    static const char *const names[] = {[RAFT_SHM_CLIENT_SIGNALLED] = "signalled",
+                                        [RAFT_SHM_CLIENT_KILLED] = "killed",
+                                        [RAFT_SHM_CLIENT_STOPPED] = "stopped",
+                                        [RAFT_SHM_CLIENT_PAUSED] = "paused",
+                                        [RAFT_SHM_CLIENT_RESUMED] = "resumed"};
+    return names[act < sizeof names / sizeof names[0] ? act : RAFT_SHM_CLIENT_SIGNALLED];
 }
 
 /* Locks or unlocks the times before this one; 0 = all times. Without locks no command waits. */

@@ -62,6 +62,15 @@ bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);
 void raft_shm_client_note_runner(const struct raft_shm *shm, uint32_t slot);
 bool raft_shm_client_is_runner(const struct raft_shm *shm, uint32_t slot);
 
+/* Says whether this process of `exec` hosts a command of the client. That also ends with the
+ * processes that share this mapping, even after kill -9. */
+void raft_shm_client_note_host(const struct raft_shm *shm, uint32_t slot, bool is_host);
+/* Returns the lowest pid of such a process that is above `after`; 0 = there is none. */
+uint32_t raft_shm_client_next_host(const struct raft_shm *shm, uint32_t slot, uint32_t after);
+
+/* Returns a word such as "paused" for an enum raft_shm_client_act. */
+const char *raft_shm_client_act_name(uint64_t act);
+
 /* The relay of `exec --drop` must set socket options for a cut, and does so at its next poll. Until
  * then the kernel still acknowledges the client's packets. So such a relay "subscribes" to the
  * faults, and a command that makes a cut waits until each subscriber has confirmed it.

@@ -606,7 +606,7 @@ const char *raft_probe_read_ailment(const struct raft_probe_reading *reading)
     for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
         const struct raft_probe_source *source = &reading->sources[i];
         const char *reason = source->values[RAFT_RECIPE_UNHEALTHY];
-        if (source->has_failed || (source->has & BIT(UNHEALTHY)) == 0) {
+        if ((source->has & BIT(UNHEALTHY)) == 0) {
             continue;
         }
 

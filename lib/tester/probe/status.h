@@ -101,7 +101,8 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
 /* Returns the name of the leader if it is certainly none of the nodes, else NULL. */
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
 
-/* Returns why the server calls itself unhealthy in its latest answer; NULL = it does not. */
+/* Returns why the server calls itself unhealthy in its latest answer; NULL = it does not.
+ * Silence is no recovery. */
 const char *raft_probe_read_ailment(const struct raft_probe_reading *reading);
 
 /* Returns false unless the latest request of its probe has shown the applied index. */

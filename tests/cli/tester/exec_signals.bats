@@ -45,6 +45,53 @@ for group in "stays", "leaves":
 END
 }
 
+@test "pause, resume, kill and stop reach all processes of a client, and are recorded" {
+  start_shop() {
+    rm -f pid
+    "$RAFTCTL_BIN" exec shop -- sh -c "$1"'; setsid sleep 600 & echo $! > new; mv new pid; wait' 3>&- &
+    until [ -e pid ]; do poll_pause; done
+  }
+  start_shop true
+  first=$(< pid)
+  start_shop true
+  raftctl pause shop
+  grep -q '^State:.T' "/proc/$first/status" "/proc/$(< pid)/status"
+  raftctl resume all
+  grep -q '^State:.T' "/proc/$first/status"
+  raftctl resume shop
+  await_state S "$first" "$(< pid)"
+
+  run -2 raftctl kill shop --wait
+  run -2 raftctl restart shop
+  raftctl kill shop
+  [ ! -e "/proc/$first" ]
+  run -1 raftctl pause shop
+
+  start_shop 'trap "echo > tidied; exit" TERM'
+  raftctl pause shop
+  raftctl stop shop
+  [ -e tidied ]
+  start_shop 'trap "" TERM'
+  raftctl stop shop,n1 --timeout 100ms
+  wait $! || true
+
+  assert_equal "$(raftctl timeline | awk '$2 == "shop" { print $3 }' | xargs)" 'paused resumed killed paused stopped stopped'
+  raftctl events | grep -q 'client shop killed'
+  raftctl assert 'down n1'
+}
+
+@test "the suite of raftctl test and a proxy are no processes to kill" {
+  "$RAFTCTL_BIN" proxy web > /dev/null 3>&- &
+  wait_for 'event cluster new client web' --after 0
+  until run raftctl kill web && ((status != 1)); do poll_pause; done
+  kill $!
+  assert_failure 5
+  assert_output --partial 'is a proxy'
+
+  run raftctl test 1 -- "$RAFTCTL_BIN" pause app
+  assert_output --partial 'app is the suite'
+}
+
 @test "SIGTSTP and SIGCONT reach all descendants, also in another session" {
   cat > start.sh << 'END'
 setsid sh -c 'echo $$ > daemon; exec tail -f /dev/null' &

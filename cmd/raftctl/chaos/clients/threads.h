@@ -8,6 +8,7 @@
 
 #include "chaos/clients/linearizable.h"
 #include "data/client_pool.h"
+#include "data/witness.h"
 #include "spec/recipe.h"
 
 enum { CHAOS_READ_POWERS = 13 };
@@ -33,12 +34,16 @@ struct chaos_clients {
     char unclear[RAFT_HISTORY_CAS + 1][CLIENT_SAID_BYTES];
     uint64_t read_times[CHAOS_READ_POWERS]; /* answered gets; [i] took at most 2^i ms */
     struct chaos_answers answers;
+    struct witness *witness; /* NULL = none */
 };
 
 /* Starts the threads for these nodes. An error is fatal. recipe may be NULL. */
 struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_target *nodes,
                                           const struct raft_recipe *recipe, enum app_kind app,
                                           uint32_t count);
+
+/* Sends no further request, so that the nodes come to rest. */
+void chaos_clients_pause(struct chaos_clients *clients);
 
 void chaos_clients_stop(struct chaos_clients **clients); /* NULL is allowed */
 

@@ -111,7 +111,7 @@ int chaos_compare_replicas(struct chaos *chaos)
 
     client_pool_stop(&chaos->puts.pool);
     if (chaos->clients != NULL) {
-        chaos->clients->is_paused = true;
+        chaos_clients_pause(chaos->clients);
     }
 
     uint64_t end_ms = chaos_now_ms(chaos) + chaos_recovery_ms(chaos);

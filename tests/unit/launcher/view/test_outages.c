@@ -705,6 +705,92 @@ static void no_bound_passes_on_what_was_not_seen(void **state)
     expect_answers(9000, "outage<3s outage<4s failovers=1", "?yy");
 }
 
+/* The event comes at `ms`, and tells of the time `then_ms`. The client writes every 10 ms. */
+static void tell(uint64_t ms, enum raft_shm_writers_news news, uint64_t then_ms)
+{
+    add(ms, (struct raft_shm_event){
+                .type = RAFT_SHM_EVENT_CLUSTER,
+                .writers = {.news = news, .ago_us = (ms - then_ms) * 1000, .pause_us = 10000},
+                .data.change = RAFT_SHM_CHANGE_WRITERS});
+}
+
+static void start_writing(uint64_t ms)
+{
+    tell(ms, RAFT_SHM_WRITERS_START, ms);
+    tell(ms + 20, RAFT_SHM_WRITERS_ACKED, ms + 5);
+}
+
+static void a_servers_outages_are_the_waits_of_its_clients(void **state)
+{
+    (void)state;
+    begin_run(false);
+    start_writing(100);
+    process(1000, 1, RAFT_SHM_PROCESS_DOWN);
+    tell(1300, RAFT_SHM_WRITERS_WAIT, 1005);
+    expect_list("[295 ms: n1 was killed; ongoing]");
+
+    /* A probe shows the election late. */
+    tell(1750, RAFT_SHM_WRITERS_ACKED, 1705);
+    elect(1900, 2);
+    process(2000, 1, RAFT_SHM_PROCESS_UP);
+
+    /* This wait is mere latency, and the clients have not noticed the pause. */
+    tell(3300, RAFT_SHM_WRITERS_WAIT, 3000);
+    tell(3700, RAFT_SHM_WRITERS_ACKED, 3600);
+    process(4000, 2, RAFT_SHM_PROCESS_PAUSED);
+    process(4050, 2, RAFT_SHM_PROCESS_UP);
+
+    tell(5300, RAFT_SHM_WRITERS_WAIT, 5000);
+    tell(8050, RAFT_SHM_WRITERS_ACKED, 8000);
+    expect_list("[700 ms: n1 was killed; n2 commits][3000 ms: no write was acknowledged]");
+    expect_answers(9000, "outage<3s outage<3005ms outage<3100ms", "n?y");
+    expect_coverage(RAFT_INCIDENTS_COMPLETE);
+
+    struct raft_incidents incidents;
+    raft_incidents_init(&incidents, timeline, &view);
+    assert_int_equal(incidents.count, 2);
+    raft_incidents_finish(&incidents);
+}
+
+static void a_bound_is_unknown_after_a_change_that_no_client_has_seen(void **state)
+{
+    (void)state;
+    begin_run(false);
+    tell(100, RAFT_SHM_WRITERS_START, 100);
+    expect_answers(110, "outage<1h", "?");
+    process(115, 3, RAFT_SHM_PROCESS_DOWN);
+    tell(120, RAFT_SHM_WRITERS_ACKED, 118);
+    tell(2600, RAFT_SHM_WRITERS_STOP, 2000);
+    expect_answers(3000, "outage<1s", "y");
+    process(3100, 3, RAFT_SHM_PROCESS_UP);
+    start_writing(4000);
+    expect_answers(5000, "outage<1h", "?");
+    expect_coverage(RAFT_INCIDENTS_UNWATCHED);
+
+    meter.after = timeline->seq;
+    meter.from.cluster_us = 4020000;
+    expect_answers(5000, "outage<1s", "y");
+
+    /* The client is stopped just before the fault, which shows only later. */
+    process(6100, 3, RAFT_SHM_PROCESS_DOWN);
+    tell(6600, RAFT_SHM_WRITERS_STOP, 6000);
+    expect_answers(7000, "outage<1h", "?");
+    expect_list("");
+}
+
+static void the_roles_continue_an_outage_that_the_clients_have_left(void **state)
+{
+    (void)state;
+    begin_run(false);
+    start_writing(100);
+    isolate(1000, 1);
+    tell(1300, RAFT_SHM_WRITERS_WAIT, 1000);
+    tell(2100, RAFT_SHM_WRITERS_STOP, 1500);
+    elect(4000, 2);
+    expect_list("[3000 ms: n1 was cut off; n2 leads]");
+    expect_answers(5000, "outage<1h outage<2s", "?n");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, set_up)
@@ -737,6 +823,9 @@ int main(void)
         TEST(an_open_outage_counts_up_to_now_and_from_the_given_event),
         TEST(a_handover_is_no_failover_but_may_exceed_a_bound),
         TEST(no_bound_passes_on_what_was_not_seen),
+        TEST(a_servers_outages_are_the_waits_of_its_clients),
+        TEST(a_bound_is_unknown_after_a_change_that_no_client_has_seen),
+        TEST(the_roles_continue_an_outage_that_the_clients_have_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

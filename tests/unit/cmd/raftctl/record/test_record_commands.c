@@ -60,7 +60,8 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "'old_leader':'n4','new_leader':null,'begin_ms':1.0,'end_ms':25.0,'duration_ms':24.0,"
            "'approximate':false,'ending':'down','text':'no majority: n2 was down, n6 was paused; "
            "until the run ended'}],"
-           "'outage_summary':{'count':1,'longest_ms':24.0,'sees_waiting_writes':false}}\n");
+           "'outage_summary':{'count':1,'longest_ms':24.0,'sees_waiting_writes':false},"
+           "'clients':[]}\n");
 }
 
 /* -- web ----------------------------------------------------------------------------------------*/
