@@ -56,7 +56,8 @@ struct shim_socket {
     char *data;   /* what can be read, from head to tail: bytes, or frames with datagrams */
     long head;
     long tail;
-    long queued; /* datagrams in `data`, or connections that accept() can take */
+    bool is_half_open; /* accept() cannot take it before the opener's next frame has come */
+    long queued;       /* datagrams in `data`, or connections that accept() can take */
 
     /* TCP. */
     uint64_t connection;

@@ -71,12 +71,20 @@ static struct shim_socket *find_oldest(const struct shim_socket *listener, bool 
     struct shim_socket *oldest = NULL;
     for (struct shim_socket *s = sockets; s < sockets_end; s++) {
         if (s->state != UNUSED && s->listener == listener &&
-            (s->state == DEFERRED) == is_deferred &&
+            (s->state == DEFERRED) == is_deferred && (is_deferred || !s->is_half_open) &&
             (oldest == NULL || s->arrival < oldest->arrival)) {
             oldest = s;
         }
     }
     return oldest;
+}
+
+/* Lets accept() take a connection. */
+static void offer(struct shim_socket *s)
+{
+    s->is_half_open = false;
+    s->listener->queued++;
+    note_socket_change(s->listener);
 }
 
 /* Completes connections while the backlog has room. Linux allows one more than was asked for. */
@@ -86,8 +94,9 @@ static void admit(struct shim_socket *listener)
     while (listener->queued <= listener->backlog && (s = find_oldest(listener, true)) != NULL) {
         s->state = CONNECTED;
         send_frame(s, RAFT_FRAME_ACCEPT, s->window);
-        listener->queued++;
-        note_socket_change(listener);
+        if (!s->is_half_open) {
+            offer(s);
+        }
     }
 }
 
@@ -391,6 +400,7 @@ static bool take_open(const struct raft_frame *frame)
     s->peer_window = frame->window;
     s->listener = listener;
     s->arrival = ++arrivals;
+    s->is_half_open = frame->is_connected != 0;
 
     admit(listener);
     return true;
@@ -398,7 +408,7 @@ static bool take_open(const struct raft_frame *frame)
 
 static void take_reset(struct shim_socket *s)
 {
-    if (s->state == DEFERRED) {
+    if (s->state == DEFERRED || s->is_half_open) {
         s->state = UNUSED;
     } else if (s->state == OPENING) {
         finish(s, ECONNREFUSED);
@@ -442,6 +452,10 @@ bool tcp_take(const struct raft_frame *frame, const char *data)
     }
     if (s == sockets_end) {
         return false;
+    }
+
+    if (s->is_half_open && s->state == CONNECTED && frame->kind != RAFT_FRAME_RESET) {
+        offer(s);
     }
 
     switch (frame->kind) {

@@ -70,16 +70,11 @@ static bool loses_most(const struct raft_link *link)
     return quality[RAFT_LINK_LOSS] + quality[RAFT_LINK_CORRUPT] >= RAFT_LINK_SHARE_MAX / 2;
 }
 
-static raft_time longest_delay(const struct raft_link *link)
-{
-    return (raft_time)link->quality[RAFT_LINK_DELAY] + link->quality[RAFT_LINK_JITTER];
-}
-
 /* A correct cluster may stand still if half of the messages are lost, or if a request and its reply
  * may take half an election timeout. */
 static bool is_severe(const struct raft_view *view, const struct raft_link *link)
 {
-    return loses_most(link) || 4 * longest_delay(link) > view->cluster.election_timeout;
+    return loses_most(link) || 4 * raft_link_longest_time(link) > view->cluster.election_timeout;
 }
 
 /* A correct Raft must work on its normal links, unless they allow no election at all. */
@@ -91,8 +86,9 @@ static bool find_hopeless_link(const struct raft_view *view, char *text)
         const struct raft_link there = raft_topology_between(&view->topology, from->slot, to->slot);
         const struct raft_link back = raft_topology_between(&view->topology, to->slot, from->slot);
 
-        raft_time round_trip = longest_delay(&there) + longest_delay(&back);
-        bool is_slow = longest_delay(&there) > 0 && round_trip >= view->cluster.election_timeout;
+        raft_time round_trip = raft_link_round_trip(&there, &back);
+        bool is_slow =
+            raft_link_longest_delay(&there) > 0 && round_trip >= view->cluster.election_timeout;
         if (!is_slow && !loses_most(&there)) {
             continue;
         }
@@ -159,8 +155,8 @@ static bool is_mild_breakpoint(const struct chaos *chaos, uint64_t id, uint32_t 
         struct raft_link link;
         bool is_shaped =
             raft_view_link(view, nodes->ids[i / nodes->count], nodes->ids[i % nodes->count], &link);
-        if (is_shaped && longest_delay(&link) > delay) {
-            delay = longest_delay(&link);
+        if (is_shaped && raft_link_longest_time(&link) > delay) {
+            delay = raft_link_longest_time(&link);
         }
     }
 

@@ -2,6 +2,7 @@
 #include "cluster/up_links.h"
 
 #include "cluster/cluster_file.h"
+#include "inject/fault_make.h"
 #include "spec/spec_faults.h"
 
 static bool describes_links(const struct up *up)
@@ -49,5 +50,18 @@ void up_links_require(const struct up *up, const struct raft_spec *wanted)
               "cluster %s is running with a different network or different faults than %s; stop it "
               "with raftctl -c %s down, which keeps the data, and try again",
               call->paths.name, up->path, call->paths.name);
+    }
+}
+
+void up_links_check_nodes(const struct call *call)
+{
+    const struct raft_view *view = call->view;
+    struct raft_link all = raft_faults_combine(&view->faults, view->faults.used);
+    for (uint32_t i = 0; i < view->topology.count; i++) {
+        raft_link_combine(&all, &view->topology.rules[i].link);
+    }
+
+    if (all.quality[RAFT_LINK_BANDWIDTH] != 0) {
+        fault_require_bandwidth(call);
     }
 }

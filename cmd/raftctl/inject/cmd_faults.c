@@ -112,7 +112,7 @@ static struct raft_json *list_network(const struct raft_view *view)
 
         struct raft_json *item = raft_json_add_object(list, NULL);
         raft_json_add_string(item, "target", links);
-        status_json_add_link(raft_json_add_object(item, "link"), &rule->link);
+        status_json_add_link(raft_json_add_object(item, "link"), &rule->link, rule->zeros);
     }
     return list;
 }
@@ -131,7 +131,7 @@ static void print_network(const struct call *call)
         char text[RAFT_TOPOLOGY_LINKS_TEXT];
         raft_topology_links_text(rule, view->faults.ids, text);
         table_add(&table, PLAIN, "%s", text);
-        raft_link_text(&rule->link, text, sizeof text);
+        raft_topology_quality_text(&rule->link, rule->zeros, text);
         table_add(&table, PLAIN, "%s", text[0] != '\0' ? text : "delay=0");
     }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * link: makes links lose, delay, duplicate, reorder or corrupt messages
+ * link: makes links thin, or lose, delay, duplicate, reorder or corrupt messages
  * (lib/library/faults/link.h).
  */
 #include "common/command.h"
@@ -26,11 +26,12 @@ const struct command command_link = {
                "  leader:all  The links from the leader to every other node.\n"
                "  all         Every link.\n"
                "\n"
-               "An IMPAIRMENT is `delay`, `jitter`, `loss`, `dup`, `reorder` or `corrupt`; see\n"
-               "\"Bad links\" in `raftctl help raftctl-faults`.\n"
+               "An IMPAIRMENT is `delay`, `jitter`, `bandwidth`, `loss`, `dup`, `reorder` or\n"
+               "`corrupt`; see \"Bad links\" in `raftctl help raftctl-faults`.\n"
                "\n"
                "Examples:\n"
                "  raftctl link all delay=80ms jitter=20ms\n"
+               "  raftctl link n3 bandwidth=10mbit\n"
                "  raftctl link n1-n2 loss=20% --for 30s",
     .options = link_options,
     .completes = "ends",

@@ -21,6 +21,7 @@
 #include "inject/lost_faults.h"
 #include "process/sockets.h"
 #include "shm/clients.h"
+#include "shm/keepers.h"
 #include "spec/spec_faults.h"
 #include "view/checks.h"
 #include "view/missed.h"
@@ -404,8 +405,38 @@ static uint64_t add_earlier_faults(const struct raft_faults *faults, uint32_t fr
     return found;
 }
 
+static void keep_worst(struct raft_link *worst, const struct raft_link *link)
+{
+    struct raft_link both = *worst;
+    raft_link_combine(&both, link);
+
+    for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+        worst->quality[i] = MAX(worst->quality[i], link->quality[i]);
+    }
+    worst->quality[RAFT_LINK_BANDWIDTH] = both.quality[RAFT_LINK_BANDWIDTH];
+}
+
+void fault_require_bandwidth(const struct call *call)
+{
+    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
+        const struct raft_view_node *node = &call->view->nodes[i];
+        if (raft_shm_keeper_is_old(call->shm, node->slot)) {
+            fatal(call, EXIT_REFUSED,
+                  "n%u runs version 0.13, which cannot limit the bandwidth; restart it, and link "
+                  "an embedded program again first",
+                  node->id);
+        }
+    }
+
+    if (raft_shm_supervisor_is_old(call->shm)) {
+        fatal(call, EXIT_REFUSED,
+              "the supervisor runs version 0.13, which cannot limit the bandwidth; run raftctl "
+              "down, which keeps the data, then raftctl up");
+    }
+}
+
 /* Prints the total if a new link fault adds to earlier ones. If its links differ, that is the
- * highest value of each impairment. */
+ * worst value of each impairment. */
 static void print_total(const struct call *call, const struct raft_fault *fault)
 {
     const struct raft_faults *faults = &call->view->faults;
@@ -419,9 +450,7 @@ static void print_total(const struct call *call, const struct raft_fault *fault)
             uint64_t found = add_earlier_faults(faults, from, (uint32_t)__builtin_ctzll(to), &sum);
             on_any |= found;
             on_all &= found;
-            for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
-                most.quality[i] = MAX(most.quality[i], sum.quality[i]);
-            }
+            keep_worst(&most, &sum);
         }
     }
 
@@ -457,6 +486,10 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
                   "until you run raftctl heal");
         print_change(call, NULL, NULL, "no fault");
         return EXIT_DONE;
+    }
+
+    if (line->link.quality[RAFT_LINK_BANDWIDTH] != 0) {
+        fault_require_bandwidth(call);
     }
 
     bool has_links = false;

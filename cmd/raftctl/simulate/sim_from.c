@@ -400,9 +400,9 @@ static void write_network(const struct raft_view *view, FILE *out)
         char links[RAFT_TOPOLOGY_LINKS_TEXT];
         char quality[RAFT_LINK_TEXT];
         raft_topology_links_text(rule, view->faults.ids, links);
-        raft_link_text(&rule->link, quality, sizeof quality);
+        raft_topology_quality_text(&rule->link, rule->zeros, quality);
 
-        if (raft_link_is_shaped(&rule->link)) {
+        if (quality[0] != '\0') {
             (void)fprintf(out, "network %s %s\n", links, quality);
         }
     }

@@ -19,11 +19,11 @@
 #include "shm/timers.h"
 #include "view/fields.h"
 
-void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
+void status_json_add_link(struct raft_json *to, const struct raft_link *shape, uint32_t zeros)
 {
     static const struct {
         const char *key;
-        double unit; /* the stored value of one percent or millisecond */
+        double unit; /* the stored value of one percent, millisecond or Mbit/s */
     } qualities[RAFT_LINK_QUALITY_COUNT] = {
         [RAFT_LINK_LOSS] = {"loss_percent", RAFT_LINK_SHARE_MAX / 100.0},
         [RAFT_LINK_DUP] = {"dup_percent", RAFT_LINK_SHARE_MAX / 100.0},
@@ -31,10 +31,11 @@ void status_json_add_link(struct raft_json *to, const struct raft_link *shape)
         [RAFT_LINK_CORRUPT] = {"corrupt_percent", RAFT_LINK_SHARE_MAX / 100.0},
         [RAFT_LINK_DELAY] = {"delay_ms", 1000},
         [RAFT_LINK_JITTER] = {"jitter_ms", 1000},
+        [RAFT_LINK_BANDWIDTH] = {"bandwidth_mbit", 1e6 / RAFT_LINK_RATE_STEP},
     };
 
     for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
-        if (shape->quality[i] != 0) {
+        if (shape->quality[i] != 0 || (zeros >> i & 1) != 0) {
             raft_json_add_number(to, qualities[i].key, shape->quality[i] / qualities[i].unit);
         }
     }
@@ -70,7 +71,7 @@ struct raft_json *status_json_faults(const struct raft_view *view)
 
         if (raft_link_is_shaped(&fault->link)) {
             const char *key = raft_fault_row(raft_fault_kind_of(fault))->command;
-            status_json_add_link(raft_json_add_object(json, key), &fault->link);
+            status_json_add_link(raft_json_add_object(json, key), &fault->link, 0);
         }
 
         if (raft_fault_kind_of(fault) == RAFT_FAULT_CLOCK) {
@@ -129,7 +130,7 @@ struct raft_json *status_json_links(const struct raft_view *view)
             raft_json_add_id(json, "from", 'n', from);
             raft_json_add_id(json, "to", 'n', to);
             raft_json_add_bool(json, "cut", is_cut);
-            status_json_add_link(json, &shape);
+            status_json_add_link(json, &shape, 0);
         }
     }
     return links;

@@ -33,6 +33,6 @@ struct raft_json *status_json_check(enum raft_live_check check,
                                     const struct raft_note_verdict *verdict);
 
 /* Adds the qualities of a bad link that are not 0: shares in percent, times in milliseconds. */
-void status_json_add_link(struct raft_json *to, const struct raft_link *shape);
+void status_json_add_link(struct raft_json *to, const struct raft_link *shape, uint32_t zeros);
 
 #endif

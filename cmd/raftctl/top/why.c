@@ -169,6 +169,9 @@ static const char *find_obstacle(const struct raft_view *view, const struct raft
     if (link.quality[RAFT_LINK_LOSS] != 0 || link.quality[RAFT_LINK_CORRUPT] != 0) {
         return "its link to the leader loses messages";
     }
+    if (link.quality[RAFT_LINK_BANDWIDTH] != 0) {
+        return "its link to the leader has little bandwidth";
+    }
     return link.quality[RAFT_LINK_DELAY] != 0 ? "its link to the leader is slow"
                                               : "its link to the leader has a fault";
 }

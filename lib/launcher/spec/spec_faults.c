@@ -97,7 +97,7 @@ void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topo
 
         /* An item has no link if its nodes have left the cluster. */
         if (read_links(&reading, item->links, &(struct raft_fault){.id = 0})) {
-            (void)raft_topology_add(topology, &reading.ends, &item->link); /* There is room. */
+            (void)raft_topology_add(topology, &reading.ends, &item->link, 0); /* There is room. */
         }
     }
 }

@@ -32,8 +32,11 @@ static void read_quality(struct raft_fields *fields, const struct raft_tree *val
     enum raft_link_quality quality;
     bool is_scalar = value->kind == RAFT_TREE_TEXT || value->kind == RAFT_TREE_INTEGER ||
                      value->kind == RAFT_TREE_NUMBER;
-    if (raft_link_quality_parse(value->key, &quality) &&
-        (!is_scalar || !raft_link_read(&fault->link, quality, value->text))) {
+    if (!raft_link_quality_parse(value->key, &quality)) {
+        return;
+    }
+
+    if (!is_scalar || !raft_link_read(&fault->link, quality, value->text)) {
         raft_fields_expect(fields, value, "%s", raft_link_quality_wanted(quality));
     }
 }
@@ -41,10 +44,17 @@ static void read_quality(struct raft_fields *fields, const struct raft_tree *val
 #define FAULT(member) RAFT_FIELD_MEMBER(raft_spec_fault, member)
 #define ABOUT_SHARE   "The share of messages that are affected, such as 20%."
 #define ABOUT_TIME    "The time, such as 80ms."
+#define ABOUT_RATE    "The limit of each direction of a link, such as 10mbit."
+
+/* Versions before 0.14 store no bandwidth. */
+#define STORED_SHARE .needed = IN_STORE
+#define STORED_TIME  .needed = IN_STORE
+#define STORED_RATE  .min = 1
 
 /* The syntax that raft_link_read() accepts. A bare number is a percentage, or milliseconds. */
 #define SHAPE_SHARE (&share_shape)
 #define SHAPE_TIME  (&time_shape)
+#define SHAPE_RATE  (&rate_shape)
 static const struct raft_fields_shape share_shape = {
     .types = RAFT_TYPE_WORD,
     .max = 100,
@@ -56,6 +66,11 @@ static const struct raft_fields_shape time_shape = {
     .max = RAFT_LINK_TIME_MAX / US_PER_MS,
     .pattern = "^[0-9]+([.][0-9]*)?(us|ms|s|m|h)?$",
     .wanted = "a duration, such as 80ms",
+};
+static const struct raft_fields_shape rate_shape = {
+    .types = RAFT_TYPE_TEXT,
+    .pattern = "^([0-9]+([.][0-9]+)?[kKmMgG]?[bB][iI][tT]|unlimited)$",
+    .wanted = "a rate, such as 10mbit",
 };
 
 /* The columns are in tree/fields.h. Each property of a link has two rows: a cluster file (IN_FILE)
@@ -70,10 +85,10 @@ static const struct raft_fields_row fault_rows[] = {
         {text,                                                                                     \
          RAFT_FIELD_NUMBER,                                                                        \
          .forms = IN_STORE,                                                                        \
-         .needed = IN_STORE,                                                                       \
+         STORED_##unit,                                                                            \
          FAULT(link.quality[RAFT_LINK_##name]),                                                    \
          .max = RAFT_LINK_##unit##_MAX,                                                            \
-         .wanted = "millionths or microseconds"},
+         .wanted = "millionths, microseconds or 100 bit/s"},
     RAFT_LINK_QUALITIES(X)
 #undef X
         RAFT_SPEC_COMMENT_ROW,

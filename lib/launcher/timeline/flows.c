@@ -199,8 +199,7 @@ bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_m
     }
 
     bool is_delayed = raft_view_link(view, from->id, to->id, &link) &&
-                      view->now < wait->sent_time + link.quality[RAFT_LINK_DELAY] +
-                                      link.quality[RAFT_LINK_JITTER];
+                      view->now < wait->sent_time + raft_link_longest_time(&link);
 
     /* A parked receiver has counted all that it holds, so no more messages than that can wait
      * there. */
@@ -217,7 +216,7 @@ bool raft_flows_is_overdue(struct raft_flows_wait *wait, const struct raft_messa
     /* The delay of a link is in cluster time, and `now` is real time. The rate converts between
      * them. */
     if (raft_view_link(view, message->from, message->to, &link) && view->rate != 0) {
-        uint64_t us = (uint64_t)link.quality[RAFT_LINK_DELAY] + link.quality[RAFT_LINK_JITTER];
+        uint64_t us = raft_link_longest_time(&link);
         uint64_t delay = us * NS_PER_US * REAL_RATE / view->rate;
         wait->delay = MAX(wait->delay, delay);
     }

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/bytes.h"
+
 struct raft_arrivals *raft_arrivals_create(const struct raft_serializer *serializer)
 {
     struct raft_arrivals *arrivals = calloc(1, sizeof *arrivals);
@@ -37,16 +39,28 @@ bool raft_arrivals_keep(struct raft_arrivals *arrivals, const struct raft_packet
                                     arrivals->scratch);
 }
 
+bool raft_arrivals_keep_part(struct raft_arrivals *arrivals, struct raft_delayed_item item,
+                             struct raft_span head, struct raft_span body)
+{
+    item.order = ++arrivals->order;
+    item.is_part = true;
+    (void)raft_bytes_put_span(raft_bytes_put_span(arrivals->scratch, head), body);
+    return raft_delayed_push(&arrivals->packets, &item,
+                             (struct raft_span){arrivals->scratch, head.bytes + body.bytes});
+}
+
 void raft_arrivals_keep_hint(struct raft_arrivals *arrivals, const struct raft_packet *hint,
                              raft_time now, const struct raft_arrivals_path *path)
 {
-    struct raft_delayed_item item = {
-        .due = now + path->back, .since = now, .order = ++arrivals->order, .to = hint->from};
+    struct raft_delayed_item item = {.due = now + raft_link_longest_delay(&path->back),
+                                     .since = now,
+                                     .order = ++arrivals->order,
+                                     .to = hint->from};
 
     /* The connection that replaces an ended one is refused only after a further round trip. The
      * link may have become faster since that end. */
     raft_time *refusable = &arrivals->refusable[path->slot];
-    raft_time after_round_trip = item.due + path->there + path->back;
+    raft_time after_round_trip = item.due + raft_link_round_trip(&path->there, &path->back);
     if (hint->hint == RAFT_HINT_DISCONNECTED) {
         *refusable = after_round_trip;
     } else {
@@ -61,6 +75,20 @@ void raft_arrivals_keep_hint(struct raft_arrivals *arrivals, const struct raft_p
 raft_time raft_arrivals_due(const struct raft_arrivals *arrivals)
 {
     return MIN(raft_delayed_due(&arrivals->packets), raft_delayed_due(&arrivals->hints));
+}
+
+bool raft_arrivals_take_part(struct raft_arrivals *arrivals, raft_time now, raft_id *from,
+                             struct raft_span *part)
+{
+    struct raft_delayed_item item;
+    if (arrivals->packets.count == 0 || !arrivals->packets.heap[0].is_part ||
+        !raft_delayed_pop(&arrivals->packets, now, &item, arrivals->room.bytes)) {
+        return false;
+    }
+
+    *from = item.to;
+    *part = (struct raft_span){arrivals->room.bytes, item.bytes};
+    return true;
 }
 
 bool raft_arrivals_take(struct raft_arrivals *arrivals, raft_time now, struct raft_packet *packet)

@@ -10,6 +10,7 @@
 #define RAFT_COMMS_ARRIVALS_H
 
 #include "comms/delayed.h"
+#include "faults/link.h"
 
 struct raft_arrivals {
     struct raft_delayed packets;
@@ -21,11 +22,11 @@ struct raft_arrivals {
     uint8_t scratch[RAFT_PACKET_BYTES_MAX];
 };
 
-/* The longest delays of the two directions between this node and another. */
+/* The two directions between this node and another. */
 struct raft_arrivals_path {
     uint32_t slot; /* of the other node */
-    raft_time there;
-    raft_time back;
+    struct raft_link there;
+    struct raft_link back;
 };
 
 /* Returns NULL if there is no memory. */
@@ -38,14 +39,20 @@ void raft_arrivals_clear(struct raft_arrivals *arrivals);
 /* Returns false if there is no room. */
 bool raft_arrivals_keep(struct raft_arrivals *arrivals, const struct raft_packet *packet,
                         raft_time now, raft_time due);
+bool raft_arrivals_keep_part(struct raft_arrivals *arrivals, struct raft_delayed_item item,
+                             struct raft_span head, struct raft_span body);
 void raft_arrivals_keep_hint(struct raft_arrivals *arrivals, const struct raft_packet *hint,
                              raft_time now, const struct raft_arrivals_path *path);
 
 /* Returns when the next one is due; UINT64_MAX = never. */
 raft_time raft_arrivals_due(const struct raft_arrivals *arrivals);
 
+/* Removes a fragment or a report if it is due and comes first. It is valid until the next call. */
+bool raft_arrivals_take_part(struct raft_arrivals *arrivals, raft_time now, raft_id *from,
+                             struct raft_span *part);
+
 /* Removes a due packet, or else a due hint, whose `to` is not set. The packet is valid until the
- * next call. */
+ * next call. Call raft_arrivals_take_part() first. */
 bool raft_arrivals_take(struct raft_arrivals *arrivals, raft_time now, struct raft_packet *packet);
 
 /* As raft_delayed_shorten(), for all that comes from this node. */

@@ -12,6 +12,9 @@
  * counts as "narrow", and packets are split again into parts that every IPv6 path carries. The full
  * size is tried again after RAFT_BULK_NARROW_US.
  *
+ * A path may also be thin. So the window of fragments in flight follows the measured rate, and
+ * keeps the queue of the path short enough for the heartbeats.
+ *
  * Memory for packets is allocated on demand: at most RAFT_BULK_QUEUE_BYTES_MAX for each
  * receiver and one packet from each sender; a new packet of a sender replaces an unfinished one. At
  * most RAFT_BULK_CLIENTS_MAX clients are served at a time; others must repeat their packets.
@@ -26,7 +29,8 @@
 
 enum {
     RAFT_BULK_CLIENTS_MAX = 16,
-    RAFT_BULK_NARROW_BYTES = 1120, /* of a part: with all headers below 1280 bytes (RFC 8200) */
+    RAFT_BULK_NETWORK_BYTES = 1280, /* of a part on a real network */
+    RAFT_BULK_NARROW_BYTES = 1120,  /* of a part: with all headers below 1280 bytes (RFC 8200) */
     RAFT_BULK_NARROW_US = 10 * 1000 * 1000,
     RAFT_BULK_QUEUE_BYTES_MAX = 4 << 20,
     RAFT_BULK_QUEUE_MAX = 128 /* packets */
@@ -63,6 +67,7 @@ struct raft_bulk_packet {
     struct raft_span body;
     uint32_t part_bytes; /* the most that a datagram to this receiver should carry */
     bool may_drop_large; /* the path may drop datagrams of this size */
+    bool is_whole;       /* it only waits for its turn, and then goes as one datagram */
 };
 
 struct raft_bulk_options {
@@ -87,6 +92,9 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
 
 /* Whether a packet is being sent to this node, and the node still acknowledges fragments. */
 bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to);
+
+/* Whether the path to this node is known to pass a datagram of this size without a long queue. */
+bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t bytes);
 
 /* Whether the path to this node has lately dropped fragments of the full size. */
 bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to);

@@ -32,8 +32,13 @@ struct raft_bulk_link {
     size_t bytes;  /* of all bodies */
     raft_time due; /* fragments are sent again if no report has come by then */
     struct raft_rto rto;
-    uint32_t timeouts; /* in a row for the first packet; a new packet can lower the count */
-    uint32_t silences; /* timeouts since the last report */
+    uint32_t timeouts;   /* in a row for the first packet; a new packet can lower the count */
+    uint32_t silences;   /* timeouts since the last report */
+    uint32_t window;     /* of parts that have the size for a network; 0 = not measured yet */
+    raft_time measured;  /* when it was last adapted */
+    raft_time base_trip; /* the shortest round trip of the first packet; 0 = none yet */
+    struct raft_bulk_append delivered; /* the entries of the last packet that was acknowledged */
+    raft_time delivered_at;
     bool may_drop_large;
     raft_time narrow_until; /* parts have RAFT_BULK_NARROW_BYTES until then */
 

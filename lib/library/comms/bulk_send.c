@@ -21,7 +21,11 @@ enum {
     WINDOW_BYTES = 180000, /* in flight to one receiver: fits into a default socket buffer */
     WINDOW_MIN = 2,        /* fragments */
     WINDOW_MAX = 128,
-    TIMEOUTS_SLOW = 2,   /* in a row; then one fragment at a time is tried */
+    GROWTH_MAX = 4,        /* of the window, in one round trip */
+    WINDOW_FIRST = 8,      /* on a network whose rate is not known yet */
+    QUEUE_US = 125 * 1000, /* that our fragments may cause: 1/4 of the default election timeout */
+    MEASURED_US = 5 * 1000 * 1000, /* then a large packet must measure the path again */
+    TIMEOUTS_SLOW = 2,             /* in a row; then one fragment at a time is tried */
     SILENCES_MIDWAY = 8, /* timeouts without a report; then a partly received packet is split too */
     TIMEOUTS_MAX = 12    /* in a row; then the receiver's queue is dropped */
 };
@@ -36,6 +40,7 @@ static void drop_first(struct raft_bulk *bulk, struct raft_bulk_link *link)
     bulk->packets--;
     link->bytes -= packet->out.bytes;
     link->timeouts = 0;
+    link->base_trip = 0;
 
     raft_fragment_out_finish(&packet->out);
     free(packet);
@@ -67,6 +72,10 @@ static bool already_covers(const struct raft_bulk_queued *packet,
 static uint32_t choose_part_bytes(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
                                   const struct raft_bulk_packet *packet)
 {
+    if (packet->is_whole) {
+        return (uint32_t)packet->body.bytes;
+    }
+
     bool wants_small = bulk->now < link->narrow_until || packet->body.bytes <= packet->part_bytes;
     return packet->may_drop_large && wants_small ? RAFT_BULK_NARROW_BYTES : packet->part_bytes;
 }
@@ -113,6 +122,12 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
 
     shorten_backoff(bulk, link);
 
+    /* The leader repeats entries until they are on the follower's disk, which takes a moment. */
+    if (packet->append.term != 0 && bulk->now - link->delivered_at < QUEUE_US &&
+        raft_bulk_contains(&link->delivered, &packet->append)) {
+        return true;
+    }
+
     /* The same packet may be offered again while it waits in the queue. */
     struct raft_bulk_queued **end = &link->queue;
     for (; *end != NULL; end = &(*end)->next) {
@@ -146,6 +161,24 @@ bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to)
     const struct raft_node_address peer = {.id = to};
     const struct raft_bulk_link *link = raft_bulk_find(bulk, &peer);
     return link != NULL && link->queue != NULL && link->timeouts < TIMEOUTS_SLOW;
+}
+
+static uint32_t find_window(const struct raft_bulk_link *link)
+{
+    return link != NULL && link->window != 0 ? link->window : WINDOW_FIRST;
+}
+
+bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t bytes)
+{
+    const struct raft_node_address peer = {.id = to};
+    const struct raft_bulk_link *link = raft_bulk_find(bulk, &peer);
+
+    /* A whole datagram gets no report, so it would not show that the path has become thin. */
+    uint32_t window = find_window(link);
+    if (link != NULL && bulk->now - link->measured >= MEASURED_US) {
+        window = MIN(window, WINDOW_FIRST);
+    }
+    return bytes <= window * RAFT_BULK_NETWORK_BYTES;
 }
 
 bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to)
@@ -201,7 +234,9 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     /* The window is a number of fragments. */
     uint32_t window = WINDOW_BYTES / out->part_bytes;
     window = MAX(window, WINDOW_MIN);
-    window = MIN(window, WINDOW_MAX);
+    if (out->part_bytes <= RAFT_BULK_NETWORK_BYTES) {
+        window = MIN(window, find_window(link));
+    }
 
     /* After repeated timeouts, one fragment at a time tests the path. */
     if (link->timeouts >= TIMEOUTS_SLOW) {
@@ -250,6 +285,39 @@ static void expire_overdue(const struct raft_bulk *bulk, struct raft_bulk_link *
     }
 }
 
+/* A fragment and those before it in flight have passed the path in one round trip. That gives its
+ * rate at least, and so the window that would cause a queue of QUEUE_US. */
+static void adapt_window(const struct raft_bulk *bulk, struct raft_bulk_link *link, raft_time trip)
+{
+    uint32_t window = find_window(link);
+    uint64_t flight = link->queue->out.timed_flight;
+    link->measured = bulk->now;
+
+    /* So few fragments cause no queue, so the path itself may have become longer. */
+    bool is_drained = window == WINDOW_MIN && flight <= WINDOW_MIN;
+    if (link->base_trip == 0 || trip < link->base_trip || is_drained) {
+        link->base_trip = trip;
+    }
+
+    /* It shrinks in small steps, because jitter makes single round trips long too. */
+    raft_time queued = trip - link->base_trip;
+    uint64_t fitting = flight * (link->base_trip + QUEUE_US) / trip;
+    if (queued > QUEUE_US) {
+        if (fitting < window) {
+            link->window = MAX(window - 1, WINDOW_MIN);
+        }
+        return;
+    }
+
+    if (flight > WINDOW_MIN && queued < QUEUE_US / 8) { /* A long path would grow slowly. */
+        fitting = MAX(fitting, 2 * flight);
+    }
+
+    /* A token bucket passes the first fragments of a burst at any speed. */
+    fitting = MIN(fitting, GROWTH_MAX * flight);
+    link->window = (uint32_t)MIN(MAX(window, fitting), WINDOW_MAX);
+}
+
 void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *from,
                       struct raft_span report)
 {
@@ -262,6 +330,16 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
 
     if (sent_at != 0) {
         raft_rto_add_sample(&link->rto, bulk->now - sent_at);
+    }
+
+    bool is_on_network = link->queue->out.part_bytes <= RAFT_BULK_NETWORK_BYTES;
+    if (sent_at != 0 && is_on_network) {
+        adapt_window(bulk, link, bulk->now - sent_at + 1);
+    }
+
+    if (link->queue->out.missing == 0 && is_on_network) {
+        link->delivered = link->queue->append;
+        link->delivered_at = bulk->now;
     }
 
     link->peer = *from;

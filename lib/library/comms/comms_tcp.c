@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/units.h"
 #include "comms/endpoint.h"
 #include "comms/family.h"
 #include "comms/network.h"
@@ -119,10 +120,15 @@ static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *
     }
 
     if (self->net.receiver != NULL) {
-        bytes = raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_PACKET_BYTES_MAX);
+        bytes = raft_peers_encode(&self->net.peers, packet, self->outgoing,
+                                  RAFT_PACKET_BYTES_MAX - RAFT_DUE_BYTES);
     }
 
     if (bytes > 0) {
+        size_t ahead = raft_tcp_links_backlog(&self->links, packet);
+        raft_time due = raft_shaper_time_frame(self->net.peers.shaper, packet->to, ahead + bytes);
+        bytes = raft_datagram_add_due(self->outgoing, bytes, RAFT_DATAGRAM_TIMED, due);
+
         bool is_queued = raft_tcp_links_is_bulk(packet);
         bytes = raft_peers_finish(&self->net.peers, &to, is_queued, self->outgoing, bytes);
     }
@@ -487,6 +493,22 @@ static void destroy_comms(struct raft_comms *comms)
     raft_network_finish(&self->net);
 }
 
+static void run_comms(struct raft_comms *comms, raft_time now)
+{
+    (void)now; /* The shaper has the same clock. */
+    struct tcp_comms *self = cast_comms(comms);
+    raft_tcp_links_pace(&self->links);
+
+    if (self->net.gives_hints && self->links.has_hints) {
+        set_timer(self);
+    }
+}
+
+static raft_time find_due(const struct raft_comms *comms)
+{
+    return raft_tcp_links_due(&((const struct tcp_comms *)comms)->links);
+}
+
 static const struct raft_comms_ops tcp_ops = {
     .version = RAFT_COMMS_VERSION,
     .start = raft_network_start,
@@ -499,6 +521,8 @@ static const struct raft_comms_ops tcp_ops = {
     .read = read_comms,
     .stop = raft_network_stop,
     .destroy = destroy_comms,
+    .run = run_comms,
+    .due = find_due,
     .change_keys = change_keys,
 };
 
@@ -549,6 +573,13 @@ enum raft_error raft_comms_tcp_open(const struct raft_comms_udp_options *options
     static const struct raft_network_adapter adapter = {&tcp_ops, sizeof(struct tcp_comms),
                                                         open_sockets};
     return raft_network_open(&adapter, options, comms, message, message_bytes);
+}
+
+void raft_comms_tcp_set_timing(struct raft_comms *comms, raft_time election_timeout)
+{
+    if (comms->ops == &tcp_ops) {
+        cast_comms(comms)->counts.trip_ms_max = (uint32_t)(election_timeout / US_PER_MS);
+    }
 }
 
 bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to)

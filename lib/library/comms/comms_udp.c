@@ -26,8 +26,9 @@ enum {
     SEND_TRIES = 3,   /* with hints: the error of an earlier datagram fails a send once */
     /* The size of a fragment's part on loopback, and on a real network. On a real network IP would
      * split a larger datagram, and one lost piece would lose all of it. */
-    LOOPBACK_PART_BYTES = RAFT_DATAGRAM_BYTES_MAX - RAFT_HEADER_BYTES - RAFT_FRAGMENT_HEAD_BYTES,
-    NETWORK_PART_BYTES = 1280
+    LOOPBACK_PART_BYTES =
+        RAFT_DATAGRAM_BYTES_MAX - RAFT_HEADER_BYTES - RAFT_FRAGMENT_HEAD_BYTES - RAFT_DUE_BYTES,
+    NETWORK_PART_BYTES = RAFT_BULK_NETWORK_BYTES
 };
 
 _Static_assert(RAFT_PACKET_BYTES_MAX <= RAFT_FRAGMENTS_MAX * RAFT_BULK_NARROW_BYTES,
@@ -45,6 +46,12 @@ struct udp_comms {
     struct iovec vectors[BATCH];
     struct mmsghdr headers[BATCH];
     uint8_t incoming[BATCH][RAFT_DATAGRAM_BYTES_MAX + RAFT_SEAL_BYTES];
+};
+
+/* What is kept of a delayed part, before its body. */
+struct kept_part {
+    struct raft_datagram_header header;
+    union raft_socket_address source;
 };
 
 static struct udp_comms *cast_comms(struct raft_comms *comms)
@@ -106,6 +113,10 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
 static void send_outgoing(struct udp_comms *self, size_t bytes,
                           const struct raft_node_address *target)
 {
+    if (bytes == 0) { /* A thin link has dropped it. */
+        return;
+    }
+
     struct raft_comms_counters *counters = &self->net.peers.counters;
     const union raft_socket_address *source =
         target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : NULL;
@@ -127,6 +138,22 @@ static void send_outgoing(struct udp_comms *self, size_t bytes,
     counters->bytes_sent += bytes;
 }
 
+/* Completes self->outgoing with its due time. Returns its size; 0 = its link has dropped it. */
+static size_t finish_outgoing(struct udp_comms *self, size_t bytes,
+                              const struct raft_node_address *to, enum raft_datagram_timing timing)
+{
+    struct raft_peers *peers = &self->net.peers;
+    raft_time due = timing == RAFT_DATAGRAM_TIMED
+                        ? raft_shaper_send_packet(peers->shaper, to->id, bytes)
+                        : raft_shaper_send_part(peers->shaper, to->id, bytes);
+    if (due == RAFT_SHAPER_DROPPED) {
+        return 0;
+    }
+
+    bytes = raft_datagram_add_due(self->outgoing, bytes, timing, due);
+    return raft_peers_finish(peers, to, false, self->outgoing, bytes);
+}
+
 /* Sends a datagram of a large packet. */
 static void send_part(void *context, const struct raft_node_address *to,
                       const struct raft_datagram_header *header, struct raft_span head,
@@ -143,60 +170,112 @@ static void send_part(void *context, const struct raft_node_address *to,
     uint8_t *end = raft_bytes_put_span(self->outgoing + RAFT_HEADER_BYTES, head);
     end = raft_bytes_put_span(end, part);
 
-    size_t bytes = raft_peers_finish(&self->net.peers, to, false, self->outgoing,
-                                     (size_t)(end - self->outgoing));
-    send_outgoing(self, bytes, to);
-}
-
-/* Queues a packet that needs more than one datagram, or must wait behind a queued append. */
-static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
-                      const struct raft_node_address *target)
-{
-    uint8_t *buffer = malloc(RAFT_PACKET_BYTES_MAX);
-    size_t bytes = buffer != NULL
-                       ? raft_peers_encode(&self->net.peers, packet, buffer, RAFT_PACKET_BYTES_MAX)
-                       : 0;
-
-    bool may_drop_large = !raft_endpoint_is_loopback(&target->address);
-    struct raft_bulk_packet large = {.part_bytes =
-                                         may_drop_large ? NETWORK_PART_BYTES : LOOPBACK_PART_BYTES,
-                                     .may_drop_large = may_drop_large};
-
-    bool is_queued = false;
-    if (bytes > 0) {
-        struct raft_span datagram = {buffer, bytes};
-        enum raft_drop drop = raft_datagram_open(datagram, &large.header);
-        ASSERT(drop == RAFT_DROP_NONE);
-        large.body = raft_datagram_body(datagram);
-        large.append = raft_bulk_entries(packet);
-        is_queued = raft_bulk_put(self->bulk, target, &large);
-    }
-
-    free(buffer);
-    return is_queued;
+    size_t bytes = (size_t)(end - self->outgoing);
+    send_outgoing(self, finish_outgoing(self, bytes, to, RAFT_DATAGRAM_TIMED_PART), to);
 }
 
 /* Returns whether the path has lately lost large datagrams. It also notes the packet in mtu_loss,
  * so a second call for the same packet counts as a repetition. */
-static bool needs_fragments(struct udp_comms *self, const struct raft_packet *packet)
+static bool loses_large(struct udp_comms *self, const struct raft_packet *packet)
 {
     return raft_bulk_is_narrow(self->bulk, packet->to) ||
            raft_mtu_loss_note(&self->mtu_loss, packet);
 }
 
-/* Writes a packet to self->outgoing as one datagram. Returns its size; 0 = it needs fragments. */
+/* Decides whether a packet of this size is sent as one datagram. Call it once for each packet. */
+static bool may_go_whole(struct udp_comms *self, const struct raft_packet *packet,
+                         const struct raft_node_address *target, size_t bytes)
+{
+    const struct raft_shaper *shaper = self->net.peers.shaper;
+    size_t due_bytes = shaper != NULL && shaper->has_packet ? RAFT_DUE_BYTES : 0;
+    if (bytes == 0 || bytes + due_bytes > RAFT_DATAGRAM_BYTES_MAX) {
+        return false;
+    }
+
+    if (bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES) {
+        return true;
+    }
+
+    bool is_loopback = raft_endpoint_is_loopback(&target->address);
+    if (!is_loopback && loses_large(self, packet)) {
+        return false;
+    }
+
+    /* A snapshot adapts the size of its chunks itself (flow.h). The lines of a user's program stay
+     * in order, as far as they can. */
+    if (target->id == 0 || packet->kind == RAFT_PACKET_CHUNK || packet->kind == RAFT_PACKET_LINE) {
+        return true;
+    }
+
+    /* On a thin link, the heartbeats would wait behind one large datagram. */
+    bool may_be_thin = !is_loopback || raft_shaper_times_parts(shaper, target->id);
+    return !may_be_thin || raft_bulk_fits_window(self->bulk, target->id, bytes);
+}
+
+/* Queues an encoded packet that needs fragments, or must wait behind a queued append. */
+static bool queue_datagram(struct udp_comms *self, const struct raft_packet *packet,
+                           const struct raft_node_address *target, uint8_t *buffer, size_t bytes,
+                           bool is_whole)
+{
+    struct raft_shaper *shaper = self->net.peers.shaper;
+    struct raft_bulk_packet large = {.append = raft_bulk_entries(packet),
+                                     .part_bytes = LOOPBACK_PART_BYTES,
+                                     .may_drop_large = !raft_endpoint_is_loopback(&target->address),
+                                     .is_whole = is_whole};
+
+    bool times_parts = raft_shaper_times_parts(shaper, target->id);
+    if (large.may_drop_large || times_parts) {
+        large.part_bytes = NETWORK_PART_BYTES;
+    }
+
+    if (!times_parts) {
+        raft_time due = raft_shaper_send_packet(shaper, target->id, bytes);
+        bytes = raft_datagram_add_due(buffer, bytes, RAFT_DATAGRAM_TIMED, due);
+    }
+
+    struct raft_span datagram = {buffer, bytes};
+    enum raft_drop drop = raft_datagram_open(datagram, &large.header);
+    ASSERT(drop == RAFT_DROP_NONE);
+    large.body = raft_datagram_body(datagram);
+    return raft_bulk_put(self->bulk, target, &large);
+}
+
+/* must_wait: may_go_whole() has not judged the packet yet. */
+static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
+                      const struct raft_node_address *target, bool must_wait)
+{
+    uint8_t *buffer = malloc(RAFT_PACKET_BYTES_MAX);
+    if (buffer == NULL) {
+        return false;
+    }
+
+    size_t bytes =
+        raft_peers_encode(&self->net.peers, packet, buffer, RAFT_PACKET_BYTES_MAX - RAFT_DUE_BYTES);
+    bool is_whole = must_wait && may_go_whole(self, packet, target, bytes + RAFT_DUE_BYTES);
+    bool is_queued = bytes > 0 && queue_datagram(self, packet, target, buffer, bytes, is_whole);
+
+    free(buffer);
+    return is_queued;
+}
+
+/* Writes a packet to self->outgoing. Returns its size; 0 = it needs fragments. */
 static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *packet,
                               const struct raft_node_address *target)
 {
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
+    return may_go_whole(self, packet, target, bytes) ? bytes : 0;
+}
 
-    /* The path is asked only about a large datagram on a real network. */
-    bool passes_any_path = bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES ||
-                           raft_endpoint_is_loopback(&target->address);
-    bool goes_whole = bytes > 0 && (passes_any_path || !needs_fragments(self, packet));
-    return goes_whole ? raft_peers_finish(&self->net.peers, target, false, self->outgoing, bytes)
-                      : 0;
+/* Returns false if the packet needs fragments. */
+static bool send_whole(struct udp_comms *self, const struct raft_packet *packet,
+                       const struct raft_node_address *target)
+{
+    size_t bytes = encode_outgoing(self, packet, target);
+    if (bytes > 0) {
+        send_outgoing(self, finish_outgoing(self, bytes, target, RAFT_DATAGRAM_TIMED), target);
+    }
+    return bytes > 0;
 }
 
 static void send_packet(struct raft_comms *comms, const struct raft_packet *packet,
@@ -213,22 +292,20 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
     bool has_queued_append = waiting.term != 0;
     bool must_wait = has_queued_append && raft_bulk_is_append(packet);
-    size_t bytes = must_wait ? 0 : encode_outgoing(self, packet, &target);
-    if (bytes > 0) {
-        send_outgoing(self, bytes, &target);
+    if (!must_wait && send_whole(self, packet, &target)) {
         return;
     }
 
     if (raft_bulk_is_append(packet)) { /* A heartbeat goes ahead of entries that must wait. */
         struct raft_packet heartbeat = *packet;
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
-        send_outgoing(self, encode_outgoing(self, &heartbeat, &target), &target);
+        (void)send_whole(self, &heartbeat, &target); /* It is small. */
         if (packet->message.append.count == 0) {
             return;
         }
     }
 
-    if (!send_bulk(self, packet, &target)) {
+    if (!send_bulk(self, packet, &target, must_wait)) {
         self->net.peers.counters.dropped[RAFT_DROP_FULL]++;
     }
 }
@@ -243,6 +320,11 @@ static void send_damaged_packet(struct raft_comms *comms, const struct raft_pack
     size_t bytes = is_known ? encode_outgoing(self, packet, &target) : 0;
     if (bytes == 0) {
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
+        return;
+    }
+
+    bytes = finish_outgoing(self, bytes, &target, RAFT_DATAGRAM_TIMED);
+    if (bytes == 0) {
         return;
     }
 
@@ -340,6 +422,44 @@ static bool receive_fragment_or_report(struct udp_comms *self,
     return taken == RAFT_BULK_WHOLE;
 }
 
+/* Processes a verified datagram, and gives the receiver the packet that it completes. */
+static void receive_body(struct udp_comms *self, const struct raft_datagram_header *header,
+                         const union raft_socket_address *source, struct raft_span body)
+{
+    struct raft_packet packet;
+    bool is_whole = header->fragments == 1 && header->type != RAFT_DATAGRAM_REPORT;
+    if ((!is_whole && !receive_fragment_or_report(self, header, source, &body)) ||
+        raft_peers_read(&self->net.peers, body, header, &packet) != RAFT_DROP_NONE) {
+        return;
+    }
+
+    /* Only a client needs an address for the reply. A node is addressed by its id. */
+    struct raft_address from = {.bytes = 0};
+    if (packet.from == 0) {
+        from.bytes = (uint8_t)raft_endpoint_bytes(source);
+        memcpy(from.data, source, from.bytes);
+        raft_peers_note_pairing(&self->net.peers, &from);
+    }
+
+    self->net.peers.counters.received++;
+    self->net.receiver(self->net.receiver_context, &packet, &from);
+}
+
+void raft_comms_udp_take_part(struct raft_comms *comms, struct raft_span kept)
+{
+    struct kept_part part;
+    memcpy(&part, kept.data, sizeof part);
+
+    const struct raft_span body = {(const uint8_t *)kept.data + sizeof part,
+                                   kept.bytes - sizeof part};
+    receive_body(cast_comms(comms), &part.header, &part.source, body);
+}
+
+void raft_comms_udp_answer(struct raft_comms *comms)
+{
+    raft_bulk_answer(cast_comms(comms)->bulk);
+}
+
 static void receive_datagram(struct udp_comms *self, uint32_t slot)
 {
     const struct mmsghdr *message = &self->headers[slot];
@@ -347,7 +467,6 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
     struct raft_comms_counters *counters = &self->net.peers.counters;
     struct raft_span datagram = {.data = self->incoming[slot], .bytes = message->msg_len};
     struct raft_datagram_header header;
-    struct raft_packet packet;
 
     if (message->msg_hdr.msg_flags & MSG_TRUNC) {
         counters->dropped[RAFT_DROP_LONG]++;
@@ -378,23 +497,19 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
     }
 
     struct raft_span body = raft_datagram_body(datagram);
-    bool is_whole = header.fragments == 1 && header.type != RAFT_DATAGRAM_REPORT;
     counters->bytes_received += message->msg_len;
-    if ((!is_whole && !receive_fragment_or_report(self, &header, source, &body)) ||
-        raft_peers_read(&self->net.peers, body, &header, &packet) != RAFT_DROP_NONE) {
+
+    const struct raft_shaper *shaper = self->net.peers.shaper;
+    raft_time due =
+        shaper != NULL ? raft_datagram_take_due(&header, RAFT_DATAGRAM_TIMED_PART, &body) : 0;
+    if (due == 0) {
+        receive_body(self, &header, source, body);
         return;
     }
 
-    /* Only a client needs an address for the reply. A node is addressed by its id. */
-    struct raft_address from = {.bytes = 0};
-    if (packet.from == 0) {
-        from.bytes = (uint8_t)raft_endpoint_bytes(source);
-        memcpy(from.data, source, from.bytes);
-        raft_peers_note_pairing(&self->net.peers, &from);
-    }
-
-    counters->received++;
-    self->net.receiver(self->net.receiver_context, &packet, &from);
+    const struct kept_part part = {header, *source};
+    shaper->keep_part(shaper->context, header.from, due, (struct raft_span){&part, sizeof part},
+                      body);
 }
 
 static uint32_t receive_batch(struct udp_comms *self, uint32_t wanted)

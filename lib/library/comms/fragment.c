@@ -94,7 +94,7 @@ uint32_t raft_fragment_out_next(struct raft_fragment_out *out, uint32_t window, 
     }
 
     out->parts[out->first].sent = now;
-    out->in_flight++;
+    out->parts[out->first].flight = (uint16_t)++out->in_flight;
     return out->first;
 }
 
@@ -139,8 +139,9 @@ static void start_generation(struct raft_fragment_out *out, uint32_t generation)
 static void mark_received(struct raft_fragment_out *out, struct raft_fragment_part *part,
                           raft_time *sent)
 {
-    if (!part->is_again && part->sent > *sent) { /* A repeated part gives no round-trip time. */
+    if (!part->is_again && part->sent >= *sent) { /* A repeated part gives no round-trip time. */
         *sent = part->sent;
+        out->timed_flight = part->flight;
     }
 
     /* A part that was marked as lost is no longer counted as in flight. */

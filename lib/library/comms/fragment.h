@@ -50,8 +50,9 @@ bool raft_fragment_read(uint32_t index, uint32_t count, struct raft_span body, u
                         struct raft_fragment *fragment);
 
 struct raft_fragment_part {
-    raft_time sent; /* when it was last sent; 0 = it must be sent */
-    bool is_again;  /* sent more than once */
+    raft_time sent;  /* when it was last sent; 0 = it must be sent */
+    uint16_t flight; /* the parts on their way then, with this one */
+    bool is_again;   /* sent more than once */
     bool is_received;
 };
 
@@ -63,9 +64,10 @@ struct raft_fragment_out {
     uint32_t bytes;
     uint32_t part_bytes;
     uint32_t count;
-    uint32_t missing;   /* parts that the receiver does not have */
-    uint32_t in_flight; /* parts on their way */
-    uint32_t first;     /* the search for a part to send begins at this index */
+    uint32_t missing;      /* parts that the receiver does not have */
+    uint32_t in_flight;    /* parts on their way */
+    uint32_t timed_flight; /* `flight` of the part that the last report has timed */
+    uint32_t first;        /* the search for a part to send begins at this index */
     struct raft_fragment_part *parts;
 };
 

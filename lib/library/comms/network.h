@@ -48,8 +48,15 @@ enum raft_error raft_network_introduce(struct raft_comms *comms,
 /* Passes a hint about a node to the receiver, if it wants hints. Call it only from read(). */
 void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hint hint);
 
+/* If these comms use TCP, lets them connect over any link that this timing allows. */
+void raft_comms_tcp_set_timing(struct raft_comms *comms, raft_time election_timeout);
+
 /* Returns whether these comms use TCP, and a packet to this node needs a new connection. */
 bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to);
+
+/* Processes a part that the shaper has kept. Call raft_comms_udp_answer() after the last one. */
+void raft_comms_udp_take_part(struct raft_comms *comms, struct raft_span kept);
+void raft_comms_udp_answer(struct raft_comms *comms);
 
 /* Returns the peers of an adapter for a real network; NULL for any other comms. */
 struct raft_peers *raft_network_peers(struct raft_comms *comms);

@@ -25,7 +25,8 @@ enum {
     RECEIVE_BYTES = 16 * 1024,         /* room for each call of recv() at least */
     QUEUE_BYTES_MAX = 4 * 1024 * 1024, /* of frames that wait for the kernel */
     UNSENT_BYTES = 64 * 1024,          /* limit of unsent bytes in the kernel */
-    UNACKNOWLEDGED_MS = 1500,          /* the kernel then closes the connection */
+    UNACKNOWLEDGED_MS = 1500,          /* at least; the kernel then closes the connection */
+    UNACKNOWLEDGED_TRIPS = 3,
     KEEPALIVE_IDLE_S = 10,
     KEEPALIVE_INTERVAL_S = 2,
     KEEPALIVE_PROBES = 3
@@ -60,7 +61,8 @@ void raft_stream_take(struct raft_stream *stream, int fd, struct raft_stream_cou
     *stream = (struct raft_stream){.fd = fd, .counts = counts};
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, UNSENT_BYTES);
-    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, UNACKNOWLEDGED_MS);
+    set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT,
+               (int)MAX(UNACKNOWLEDGED_MS, UNACKNOWLEDGED_TRIPS * counts->trip_ms_max));
     set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
     set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_INTERVAL_S);
     set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES);
@@ -128,7 +130,8 @@ void raft_stream_close(struct raft_stream *stream)
 
 bool raft_stream_watch(struct raft_stream *stream, int epoll, uint32_t tag)
 {
-    uint32_t wanted = EPOLLIN | (raft_stream_has_queue(stream) ? EPOLLOUT : 0);
+    bool may_write = !stream->is_paced || stream->allowance > 0;
+    uint32_t wanted = EPOLLIN | (raft_stream_has_queue(stream) && may_write ? EPOLLOUT : 0);
     int change = stream->events == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
     struct epoll_event event = {.events = wanted, .data.u32 = tag};
     if (stream->events != wanted && epoll_ctl(epoll, change, stream->fd, &event) != 0) {
@@ -257,7 +260,7 @@ bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
     (void)raft_bytes_put(length, datagram.bytes, sizeof length);
 
     /* A frame must not overtake the queued ones. */
-    if (!raft_stream_has_queue(stream)) {
+    if (!raft_stream_has_queue(stream) && !stream->is_paced) {
         sent = write_parts(stream, parts, 2);
     }
 
@@ -286,11 +289,18 @@ bool raft_stream_flush(struct raft_stream *stream)
     while (raft_stream_has_queue(stream)) {
         size_t begin = out->first + stream->written;
         struct iovec rest = {.iov_base = out->data + begin, .iov_len = out->end - begin};
-        ssize_t sent = write_parts(stream, &rest, 1);
+        if (stream->is_paced) {
+            rest.iov_len = MIN(rest.iov_len, stream->allowance);
+        }
+
+        ssize_t sent = rest.iov_len > 0 ? write_parts(stream, &rest, 1) : 0;
         if (sent <= 0) {
             return sent == 0;
         }
 
+        if (stream->is_paced) {
+            stream->allowance -= (size_t)sent;
+        }
         stream->written += (size_t)sent;
         /* Removes the frames that the kernel has taken completely. */
         while (raft_stream_has_queue(stream) &&

@@ -28,9 +28,10 @@ struct raft_stream_buffer {
     size_t capacity;
 };
 
-/* What became of the frames that were to be sent. Several streams can share it. */
+/* What the streams of one adapter share: their timeout, and what became of their frames. */
 struct raft_stream_counts {
-    uint64_t sent; /* the kernel took them */
+    uint32_t trip_ms_max; /* the longest round trip that must work; 0 = unknown */
+    uint64_t sent;        /* the kernel took them */
     uint64_t bytes_sent;
     uint64_t lost;
     int refusal;      /* errno of the last connection that the system refused to begin */
@@ -44,6 +45,8 @@ struct raft_stream {
     size_t written;                /* bytes of the first frame in `out` that the kernel has */
     uint32_t events;               /* that epoll watches for */
     bool is_refused;               /* it has failed because the other port is closed */
+    bool is_paced;                 /* the kernel gets no more than `allowance` */
+    size_t allowance;              /* bytes; each write reduces it */
     struct raft_stream_counts *counts;
 };
 
@@ -84,6 +87,12 @@ bool raft_stream_flush(struct raft_stream *stream);
 static inline bool raft_stream_has_queue(const struct raft_stream *stream)
 {
     return stream->out.end > stream->out.first;
+}
+
+/* Returns the bytes that wait for the kernel. */
+static inline size_t raft_stream_backlog(const struct raft_stream *stream)
+{
+    return stream->out.end - stream->out.first - stream->written;
 }
 
 /* Adds the connection to an epoll descriptor, or updates it there: it is watched for input, and for

@@ -14,11 +14,12 @@
 #include "base/clock.h"
 
 enum {
-    CHECK_MS = 100,     /* between two checks for lateness, plus two round trips */
-    CONNECT_MS = 100,   /* connect timeout; attempts get 1, 2, 4, 8, 1, 2, .. times this */
-    LASTING_MS = 1000,  /* a connection that ends earlier counts as a failed attempt */
-    PAUSE_FIRST_MS = 5, /* doubles with each failure */
-    PAUSE_MAX_MS = 100  /* below the shortest election timeout */
+    CHECK_MS = 100,        /* between two checks for lateness, plus two round trips */
+    CONNECT_MS = 100,      /* the shortest connect timeout */
+    CONNECT_LONG_MS = 800, /* the longest one, unless the election timeout is longer */
+    LASTING_MS = 1000,     /* a connection that ends earlier counts as a failed attempt */
+    PAUSE_FIRST_MS = 5,    /* doubles with each failure */
+    PAUSE_MAX_MS = 100     /* below the shortest election timeout */
 };
 
 static void reset_link(struct raft_tcp_link *link)
@@ -124,7 +125,7 @@ void raft_tcp_links_reset_backoff(struct raft_tcp_links *links, raft_id id)
 }
 
 /* Whether the kernel retransmits on the connection at two checks in a row. */
-static bool is_stalled(struct raft_tcp_lane_state *lane, uint64_t now)
+static bool is_stalled(struct raft_tcp_link *link, struct raft_tcp_lane_state *lane, uint64_t now)
 {
     bool was_late = lane->is_late;
     uint32_t rtt_ms;
@@ -134,7 +135,24 @@ static bool is_stalled(struct raft_tcp_lane_state *lane, uint64_t now)
 
     lane->is_late = raft_stream_is_late(&lane->stream, &rtt_ms);
     lane->check_ms = now + CHECK_MS + 2 * rtt_ms;
+    link->has_trip = true;
+    link->trip_ms = rtt_ms;
     return was_late && lane->is_late;
+}
+
+/* Returns the timeout of the present attempt. The timeouts double up to the longest one, because
+ * the path may have become longer, and then begin again. */
+static uint64_t find_connect_ms(const struct raft_tcp_links *links,
+                                const struct raft_tcp_link *link, uint32_t attempts)
+{
+    uint64_t trip_ms_max = links->counts->trip_ms_max;
+    uint64_t first = MAX(CONNECT_MS, link->has_trip ? 2 * (uint64_t)link->trip_ms : trip_ms_max);
+
+    uint32_t doublings = 0;
+    while (first << doublings < MAX(CONNECT_LONG_MS, trip_ms_max)) {
+        doublings++;
+    }
+    return first << attempts % (doublings + 1);
 }
 
 /* Sets is_connected, but never clears it: close_lane() needs it after a failure. */
@@ -145,14 +163,15 @@ static void update_connected(struct raft_tcp_lane_state *lane)
 
 /* Closes a stalled or timed-out connection, and connects unless the lane pauses. Returns whether
  * the lane is connected or connecting. */
-static bool open_lane(const struct raft_tcp_links *links, const struct raft_tcp_link *link,
+static bool open_lane(const struct raft_tcp_links *links, struct raft_tcp_link *link,
                       struct raft_tcp_lane_state *lane)
 {
     uint64_t now = raft_clock_ms();
-    uint64_t limit_ms = (uint64_t)CONNECT_MS << (lane->attempts % 4);
 
     update_connected(lane);
-    bool has_failed = lane->is_connected ? is_stalled(lane, now) : now - lane->began_ms >= limit_ms;
+    bool has_failed = lane->is_connected
+                          ? is_stalled(link, lane, now)
+                          : now - lane->began_ms >= find_connect_ms(links, link, lane->attempts);
     if (lane->stream.fd >= 0 && has_failed) {
         close_lane(lane);
     }
@@ -188,6 +207,80 @@ static void update_lane(struct raft_tcp_links *links, struct raft_tcp_link *link
     if (!is_intact || !raft_stream_watch(&lane->stream, links->epoll, (uint32_t)tag)) {
         close_lane(lane);
     }
+}
+
+/* Gives the kernel the queued frames; on a thin link, only the bursts whose turn has come. Returns
+ * false if the connection has failed. */
+static bool flush_lane(struct raft_tcp_links *links, const struct raft_tcp_link *link,
+                       struct raft_tcp_lane_state *lane)
+{
+    struct raft_stream *stream = &lane->stream;
+    struct raft_link quality;
+    struct raft_link_queue *queue =
+        raft_shaper_find_queue(links->peers->shaper, link->id, &quality);
+    stream->is_paced = queue != NULL;
+    if (queue == NULL) {
+        return raft_stream_flush(stream);
+    }
+
+    raft_time now = *links->peers->shaper->now;
+    size_t burst = raft_link_burst(&quality);
+    lane->leaves = MIN(lane->leaves, raft_link_queue_end(queue, &quality, now));
+    links->has_paced = true;
+
+    while (raft_stream_has_queue(stream) && lane->leaves <= now) {
+        stream->allowance = burst;
+        if (!raft_stream_flush(stream)) {
+            return false;
+        }
+
+        /* The kernel takes nothing at present. The allowance that is left makes epoll wake us. */
+        if (stream->allowance == burst) {
+            lane->is_backlogged = false;
+            return true;
+        }
+
+        raft_time previous = lane->is_backlogged ? lane->leaves : 0;
+        lane->leaves =
+            raft_link_queue_burst(queue, &quality, now, previous, burst - stream->allowance);
+        lane->is_backlogged = raft_stream_has_queue(stream);
+    }
+
+    stream->allowance = 0;
+    return true;
+}
+
+static bool awaits_link(const struct raft_tcp_lane_state *lane)
+{
+    const struct raft_stream *stream = &lane->stream;
+    return stream->is_paced && stream->allowance == 0 && raft_stream_has_queue(stream);
+}
+
+void raft_tcp_links_pace(struct raft_tcp_links *links)
+{
+    bool had_paced = links->has_paced;
+    links->has_paced = false;
+
+    for (uint32_t tag = 0; had_paced && tag < RAFT_TCP_LINK_TAGS; tag++) {
+        struct raft_tcp_link *link = &links->list[tag / RAFT_TCP_LANES];
+        struct raft_tcp_lane_state *lane = &link->lanes[tag % RAFT_TCP_LANES];
+        if (awaits_link(lane)) {
+            update_lane(links, link, lane, flush_lane(links, link, lane));
+        }
+    }
+}
+
+raft_time raft_tcp_links_due(const struct raft_tcp_links *links)
+{
+    raft_time due = UINT64_MAX;
+    for (uint32_t tag = 0; links->has_paced && tag < RAFT_TCP_LINK_TAGS; tag++) {
+        const struct raft_tcp_lane_state *lane =
+            &links->list[tag / RAFT_TCP_LANES].lanes[tag % RAFT_TCP_LANES];
+        if (awaits_link(lane)) {
+            due = MIN(due, lane->leaves);
+        }
+    }
+    return due;
 }
 
 raft_id raft_tcp_links_take_hint(struct raft_tcp_links *links, enum raft_hint *hint)
@@ -230,6 +323,12 @@ bool raft_tcp_links_is_busy(struct raft_tcp_links *links, raft_id to)
            raft_stream_has_queue(&bulk->stream); /* open_lane() may have replaced the connection. */
 }
 
+size_t raft_tcp_links_backlog(struct raft_tcp_links *links, const struct raft_packet *packet)
+{
+    const struct raft_tcp_link *link = links->has_paced ? find_link(links, packet->to) : NULL;
+    return link != NULL ? raft_stream_backlog(&link->lanes[choose_lane(link, packet)].stream) : 0;
+}
+
 struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raft_id to)
 {
     const struct raft_tcp_link *link = find_link(links, to);
@@ -267,6 +366,11 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
         link->waiting = (struct raft_bulk_append){.term = 0};
     }
 
+    bool was_paced = lane->stream.is_paced;
+    struct raft_link quality;
+    lane->stream.is_paced =
+        raft_shaper_find_queue(links->peers->shaper, link->id, &quality) != NULL;
+
     uint64_t lost_before = links->counts->lost;
     /* A full urgent lane drops the messages that it has queued. A full bulk lane drops the new
      * one. */
@@ -280,6 +384,9 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
         extend_waiting(&link->waiting, raft_bulk_entries(packet));
     }
 
+    if (is_intact && (was_paced || lane->stream.is_paced)) {
+        is_intact = flush_lane(links, link, lane);
+    }
     update_lane(links, link, lane, is_intact);
 }
 
@@ -298,7 +405,7 @@ void raft_tcp_links_run(struct raft_tcp_links *links, uint32_t tag, uint32_t eve
     if (lane->stream.fd >= 0) { /* An earlier event may have closed it. */
         bool has_ended = (events & ~(uint32_t)EPOLLOUT) != 0 &&
                          raft_stream_fill(&lane->stream) == RAFT_STREAM_ENDED;
-        update_lane(links, link, lane, !has_ended && raft_stream_flush(&lane->stream));
+        update_lane(links, link, lane, !has_ended && flush_lane(links, link, lane));
     }
 }
 

@@ -4,7 +4,8 @@
  *
  * A connection is opened on demand, when a datagram is sent. After a failed attempt there is a
  * pause (backoff), which grows up to a limit. Datagrams that are sent during the pause are lost;
- * Raft repeats what matters. So there is no timer here.
+ * Raft repeats what matters. An attempt may take as long as the election timeout. Once the round
+ * trip is known, the first attempts are shorter, so that a lost SYN costs little on a LAN.
  *
  * TCP doubles its retransmission timeout, so it recovers slowly after a network outage. A
  * connection that is retransmitting is "late". One that stays late is closed and opened again.
@@ -25,19 +26,23 @@ enum raft_tcp_lane { RAFT_TCP_BULK, RAFT_TCP_URGENT, RAFT_TCP_LANES };
 
 struct raft_tcp_lane_state {
     struct raft_stream stream;
-    bool is_connected; /* the other system has accepted the connection */
-    bool is_late;      /* the kernel was retransmitting at the last check */
-    uint64_t check_ms; /* when to check that again */
-    uint64_t began_ms; /* of the last attempt */
-    uint64_t retry_ms; /* the earliest time of the next one */
-    uint32_t pause_ms; /* before the next attempt */
-    uint32_t attempts; /* since the last connection */
+    bool is_connected;  /* the other system has accepted the connection */
+    bool is_late;       /* the kernel was retransmitting at the last check */
+    uint64_t check_ms;  /* when to check that again */
+    uint64_t began_ms;  /* of the last attempt */
+    uint64_t retry_ms;  /* the earliest time of the next one */
+    uint32_t pause_ms;  /* before the next attempt */
+    uint32_t attempts;  /* since the last connection */
+    raft_time leaves;   /* on a thin link (shaper.h): when its last burst leaves */
+    bool is_backlogged; /* more bytes were waiting for that burst */
 };
 
 struct raft_tcp_link {
     raft_id id; /* 0 = unused */
     union raft_socket_address address;
     struct raft_tcp_lane_state lanes[RAFT_TCP_LANES];
+    bool has_trip;
+    uint32_t trip_ms;                /* as the kernel has last measured it */
     struct raft_bulk_append waiting; /* entries; valid while the bulk lane has a queue */
     bool has_hint;                   /* a connection has failed since raft_tcp_links_take_hint() */
     enum raft_hint hint;             /* how */
@@ -48,6 +53,7 @@ struct raft_tcp_links {
     const struct raft_peers *peers;
     struct raft_stream_counts *counts;
     bool has_hints; /* a link may have one */
+    bool has_paced; /* a lane may wait for a thin link */
     struct raft_tcp_link list[RAFT_NODES_MAX];
 };
 enum { RAFT_TCP_LINK_TAGS = RAFT_NODES_MAX * RAFT_TCP_LANES };
@@ -65,6 +71,14 @@ bool raft_tcp_links_is_bulk(const struct raft_packet *packet);
 
 /* Whether entries or pieces of a snapshot wait for a slow network on their way to this node. */
 bool raft_tcp_links_is_busy(struct raft_tcp_links *links, raft_id to);
+
+/* Returns the bytes that would leave before this packet. */
+size_t raft_tcp_links_backlog(struct raft_tcp_links *links, const struct raft_packet *packet);
+
+/* Sends what thin links allow now. raft_tcp_links_due() says when to call it; UINT64_MAX = never.
+ */
+void raft_tcp_links_pace(struct raft_tcp_links *links);
+raft_time raft_tcp_links_due(const struct raft_tcp_links *links);
 
 /* Returns the entries that wait for a node; their term is 0 if there are none. */
 struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raft_id to);

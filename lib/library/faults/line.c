@@ -69,8 +69,9 @@ static bool refuse_unknown_quality(struct raft_fault_site *site, const char *nam
 
 /* Sets one quality of the link from an effect with a value: "loss=20%". */
 static bool read_quality(struct raft_fault_site *site, const struct effect *effect,
-                         struct raft_link *link)
+                         struct raft_fault_line *line)
 {
+    struct raft_link *link = &line->link;
     enum raft_link_quality quality;
     if (!raft_link_quality_parse(effect->name, &quality)) {
         return refuse_unknown_quality(site, effect->name);
@@ -85,6 +86,10 @@ static bool read_quality(struct raft_fault_site *site, const struct effect *effe
         return raft_fault_site_fail(site, "%s: expected %s, got \"%s\"", effect->name,
                                     raft_link_quality_wanted(quality), effect->value);
     }
+
+    if (link->quality[quality] == 0) {
+        line->zeros |= 1U << quality;
+    }
     return true;
 }
 
@@ -96,7 +101,7 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
         const struct effect effect = decode_effect(line->words[i]);
         if (effect.value == NULL) {
             line->words[links_count++] = line->words[i];
-        } else if (!read_quality(site, &effect, &line->link)) {
+        } else if (!read_quality(site, &effect, line)) {
             return false;
         }
     }
@@ -115,7 +120,7 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
     }
 
     /* A fault whose qualities are all 0 would cut its links (faults.h). The command adds none. */
-    if (!raft_link_is_shaped(&line->link) && is_story(site)) {
+    if (!raft_link_is_shaped(&line->link) && is_story(site) && !site->is_network) {
         return raft_fault_site_fail(site, "every impairment is 0, so this step would have no "
                                           "effect (to restore a link, use heal)");
     }
@@ -153,7 +158,7 @@ static bool read_disk(struct raft_fault_site *site, struct raft_fault_line *line
     }
 
     /* A fault stores the delay of a disk like that of a link. */
-    if (!read_quality(site, &effect, &line->link)) {
+    if (!read_quality(site, &effect, line)) {
         return false;
     }
     if (!raft_link_is_shaped(&line->link)) {

@@ -23,6 +23,7 @@ enum { RAFT_FAULT_WORDS_MAX = RAFT_NODES_MAX * RAFT_NODES_MAX }; /* a word for e
 struct raft_fault_line {
     enum raft_fault_kind kind;
     struct raft_link link; /* the qualities of links, or the delay of a disk */
+    uint32_t zeros;        /* a bit for each quality that was given as 0 */
     raft_time duration;    /* --for; 0 = until it is healed */
     bool adds;             /* --add: a partition keeps the present ones */
     uint64_t seed;         /* of a random partition; it is not written */
@@ -43,6 +44,7 @@ struct raft_fault_site {
     uint64_t inner; /* result: a story includes the links among these slots, a command would not */
     struct raft_link_ends ends; /* of the link that was read last */
     char why[600];              /* after a function has returned false: any other error */
+    bool is_network; /* the line describes normal links (topology.h), where a 0 has an effect */
 };
 
 /* Reads the arguments of the command "partition", "link", "disk" or "clock" into a line. */

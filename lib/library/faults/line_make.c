@@ -419,9 +419,9 @@ static bool check_clients(struct raft_fault_site *site, const struct raft_fault 
     }
 
     if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL) {
-        return raft_fault_site_fail(site,
-                                    "a client link is a TCP stream, so only delay and jitter work: "
-                                    "to drop a reply, use partition one-way, then heal --reset");
+        return raft_fault_site_fail(
+            site, "a client link is a TCP stream, so only delay, jitter and bandwidth work: "
+                  "to drop a reply, use partition one-way, then heal --reset");
     }
     return true;
 }

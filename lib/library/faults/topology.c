@@ -7,7 +7,7 @@
 #include "faults/line.h"
 
 bool raft_topology_add(struct raft_topology *topology, const struct raft_link_ends *ends,
-                       const struct raft_link *link)
+                       const struct raft_link *link, uint32_t zeros)
 {
     if (topology->count == RAFT_TOPOLOGY_RULES_MAX) {
         return false;
@@ -18,13 +18,23 @@ bool raft_topology_add(struct raft_topology *topology, const struct raft_link_en
         (struct raft_topology_rule){.from = sets.from & ~RAFT_FAULT_LATER_BIT,
                                     .to = sets.to & ~RAFT_FAULT_LATER_BIT,
                                     .both = sets.both,
-                                    .link = *link};
+                                    .link = *link,
+                                    .zeros = zeros};
     return true;
 }
 
 static bool leads(const struct raft_topology_rule *rule, uint32_t one, uint32_t other)
 {
     return (rule->from >> one & 1) != 0 && (rule->to >> other & 1) != 0;
+}
+
+static void apply_rule(const struct raft_topology_rule *rule, struct raft_link *link)
+{
+    for (uint32_t i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+        if (rule->link.quality[i] != 0 || (rule->zeros >> i & 1) != 0) {
+            link->quality[i] = rule->link.quality[i];
+        }
+    }
 }
 
 struct raft_link raft_topology_between(const struct raft_topology *topology, uint32_t from,
@@ -34,7 +44,7 @@ struct raft_link raft_topology_between(const struct raft_topology *topology, uin
     for (uint32_t i = 0; i < topology->count && from != to; i++) {
         const struct raft_topology_rule *rule = &topology->rules[i];
         if (leads(rule, from, to) || (rule->both && leads(rule, to, from))) {
-            raft_link_combine(&link, &rule->link);
+            apply_rule(rule, &link);
         }
     }
     return link;
@@ -76,4 +86,16 @@ void raft_topology_links_text(const struct raft_topology_rule *rule,
     raft_text_format(text, RAFT_TOPOLOGY_LINKS_TEXT, "%s%c%s",
                      raft_fault_nodes(ids, rule->from).text, rule->both ? '-' : ':',
                      raft_fault_nodes(ids, rule->to).text);
+}
+
+void raft_topology_quality_text(const struct raft_link *link, uint32_t zeros,
+                                char text[RAFT_LINK_TEXT])
+{
+    raft_link_text(link, text, RAFT_LINK_TEXT);
+    for (enum raft_link_quality i = 0; i < RAFT_LINK_QUALITY_COUNT; i++) {
+        if ((zeros >> i & 1) != 0 && link->quality[i] == 0) {
+            raft_text_join(text, RAFT_LINK_TEXT, " ", "%s=%s", raft_link_quality_name(i),
+                           i == RAFT_LINK_BANDWIDTH ? "unlimited" : "0");
+        }
+    }
 }

@@ -20,6 +20,7 @@ struct raft_topology_rule {
     uint64_t to;
     bool both; /* also of the links in the opposite direction */
     struct raft_link link;
+    uint32_t zeros; /* a bit for each quality that it sets to 0; it leaves any other 0 alone */
 };
 
 /* All zero is a topology of perfect links. */
@@ -31,9 +32,10 @@ struct raft_topology {
 /* Returns the same links with ends that are plain sets, without RAFT_LINK_OTHERS (sides.c). */
 struct raft_link_ends raft_link_ends_resolve(const struct raft_link_ends *ends);
 
-/* Adds a rule. Returns false if there is no room. */
+/* Adds a rule, whose values replace those of earlier rules for its links. Returns false if there is
+ * no room. */
 bool raft_topology_add(struct raft_topology *topology, const struct raft_link_ends *ends,
-                       const struct raft_link *link);
+                       const struct raft_link *link, uint32_t zeros);
 
 /* Returns the normal quality of the link between two slots. */
 struct raft_link raft_topology_between(const struct raft_topology *topology, uint32_t from,
@@ -48,5 +50,9 @@ enum { RAFT_TOPOLOGY_LINKS_TEXT = 2 * 12 * RAFT_NODES_MAX };
 void raft_topology_links_text(const struct raft_topology_rule *rule,
                               const raft_id ids[RAFT_NODES_MAX],
                               char text[RAFT_TOPOLOGY_LINKS_TEXT]);
+
+/* As raft_link_text(), but also writes the qualities that a rule sets to 0. */
+void raft_topology_quality_text(const struct raft_link *link, uint32_t zeros,
+                                char text[RAFT_LINK_TEXT]);
 
 #endif

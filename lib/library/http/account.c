@@ -163,6 +163,24 @@ static bool search_table(const char *path, const struct connection *connection, 
 
 /* Tests whether netlink works, by a query for the listening socket. In that query the listener
  * takes the place of the client, and the other end is all zeros. */
+static bool find_listener(int diag, const struct in6_addr *address, in_port_t port)
+{
+    struct connection connection = {.client = *address, .client_port = port};
+    struct inet_diag_msg answer;
+    if (IN6_IS_ADDR_V4MAPPED(address)) {
+        connection.server = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
+    }
+    return query_kernel(diag, &connection, &answer);
+}
+
+bool raft_account_has_listener(const struct in6_addr *address, uint16_t port)
+{
+    int diag = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_SOCK_DIAG);
+    bool is_found = diag >= 0 && find_listener(diag, address, htons(port));
+    raft_file_close(&diag);
+    return is_found;
+}
+
 int raft_account_open(int listener)
 {
     union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
@@ -174,14 +192,10 @@ int raft_account_open(int listener)
         return diag;
     }
 
-    struct connection connection = {.server_port = 0};
-    struct inet_diag_msg answer;
-    to_ipv6(&address, &connection.client, &connection.client_port);
-    if (IN6_IS_ADDR_V4MAPPED(&connection.client)) {
-        connection.server = (struct in6_addr){.s6_addr = {[10] = 0xff, [11] = 0xff}};
-    }
-
-    if (!query_kernel(diag, &connection, &answer)) {
+    struct in6_addr ip;
+    in_port_t port;
+    to_ipv6(&address, &ip, &port);
+    if (!find_listener(diag, &ip, port)) {
         (void)close(diag); /* nothing was written */
         return -1;
     }

@@ -13,12 +13,17 @@
 #ifndef RAFT_HTTP_ACCOUNT_H
 #define RAFT_HTTP_ACCOUNT_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
 /* Returns a netlink socket for raft_account_find, to be closed by the caller; -1 if the kernel does
  * not answer requests about listener, a listening TCP socket. */
 int raft_account_open(int listener);
+
+/* Whether the kernel confirms that a TCP socket listens at this address, which has IPv4 in its IPv6
+ * form. A socket that is only bound does not count. */
+bool raft_account_has_listener(const struct in6_addr *address, uint16_t port);
 
 /* Sets *uid to the user that created the client's socket, as numbered in this process's user
  * namespace. diag is from raft_account_open, fd is our end. False if the user is unknown. */

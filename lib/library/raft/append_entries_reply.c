@@ -64,11 +64,12 @@ static bool is_of_this_leadership(const struct raft *r, const struct raft_messag
     return message->id - r->as_leader.first_id < r->next_id - r->as_leader.first_id;
 }
 
-/* Whether the peer has received all entries and only waits for its disk: none of them is lost. */
+/* Whether the peer has received all entries and only waits for its disk: none of them is lost.
+ * Large ones may also be under way while heartbeats pass them (comms/bulk.h). */
 static bool is_only_slow(const struct raft *r, const struct raft_peer *peer,
                          const struct raft_append_reply *reply)
 {
-    return reply->ok && reply->last >= peer->next - 1 &&
+    return reply->ok && (reply->last >= peer->next - 1 || raft_peer_has_large_flight(peer)) &&
            raft_terms_at(&r->log_terms, peer->next - 1) != 0;
 }
 

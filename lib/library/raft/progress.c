@@ -22,6 +22,10 @@
  * would halve the speed of such a link. A rejected heartbeat still shows a loss at once. */
 enum { LARGE_FLIGHT_BYTES = 128 * 1024, SLOW_LINK_US_PER_BYTE = 1 };
 
+/* On a thin link, so many bytes take longer than a heartbeat interval. They are sent again only
+ * after a rejected heartbeat has shown their loss, or if the peer is silent. */
+enum { COSTLY_BYTES = 8 * 1024 };
+
 static void add_peer(struct raft *r, const struct raft_member *member);
 static void drop_peer(struct raft *r, uint32_t slot);
 static void free_flight(struct raft *r, struct raft_peer *peer, raft_index index);
@@ -101,6 +105,7 @@ void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next)
     peer->state = RAFT_PROGRESS_PROBE;
     peer->next = next;
     peer->probed = next - 1;
+    peer->probe_bytes = 0;
     peer->waiting = false;
     peer->batch = 0;
     forget_flight(peer);
@@ -148,6 +153,18 @@ static bool is_compared_in_memory(const struct raft *r, const struct raft_peer *
            raft_peer_needs_snapshot(r, peer, peer->compared);
 }
 
+bool raft_peer_has_large_flight(const struct raft_peer *peer)
+{
+    return peer->flight_bytes > COSTLY_BYTES;
+}
+
+/* Whether a heartbeat tests the logs in place of a second copy of the probe. */
+bool raft_peer_has_large_probe(const struct raft *r, const struct raft_peer *peer)
+{
+    return peer->probe_bytes > COSTLY_BYTES && !peer->full && peer->probed >= peer->next &&
+           raft_terms_knows(&r->log_terms, peer->next - 1);
+}
+
 /* The peer has all entries up to index, according to its reply to request `number`. Returns whether
  * match has grown. May change the state: from snapshot to probe, and from probe to replicate. */
 bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, uint64_t number)
@@ -180,6 +197,10 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
         raft_peer_snapshot(r, peer);
     } else if (moved && number == peer->probe) {
         raft_peer_probe(r, peer, peer->next); /* The peer stored only a part of the probe. */
+    } else if (raft_peer_has_large_probe(r, peer) && peer->match == peer->next - 1) {
+        /* The logs match, so the probe becomes the first append in flight. */
+        raft_peer_replicate(r, peer);
+        raft_peer_sent(r, peer, peer->probed, peer->probe_bytes);
     }
 
     return moved;
@@ -202,6 +223,7 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
     uint32_t slot = (peer->flight_head + peer->flight_count) % r->limits.inflight_max;
     if (peer->state != RAFT_PROGRESS_REPLICATE) {
         peer->probed = last;
+        peer->probe_bytes = bytes;
         return;
     }
 

@@ -211,7 +211,8 @@ static void tick_peer(struct raft *r, struct raft_peer *peer)
 static void tick_probe(struct raft *r, struct raft_peer *peer)
 {
     raft_time silence = r->now - peer->heard;
-    if (peer->batch == 0 && silence < r->options.election_timeout) {
+    if (peer->batch == 0 && silence < r->options.election_timeout &&
+        !raft_peer_has_large_probe(r, peer)) {
         send_entries(r, peer);
         if (silence < r->options.election_timeout / 2) {
             return;

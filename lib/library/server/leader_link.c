@@ -15,6 +15,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/units.h"
 #include "comms/family.h"
 #include "comms/network.h"
 #include "server/internal.h"
@@ -84,6 +85,22 @@ static void fail_connection(struct raft_leader_link *link, int error)
     }
 }
 
+/* Returns the round trip that `network` and the faults add to the link with the leader. */
+static uint32_t find_added_trip_ms(const struct raft_leader_link *link)
+{
+    const struct raft_server *server = link->server;
+    raft_id self = server->options.node.core.id;
+    struct raft_link there;
+    struct raft_link back;
+
+    /* A perfect link is all 0. */
+    (void)raft_topology_link(&server->topology, &server->faults, server->now, self, link->leader,
+                             &there);
+    (void)raft_topology_link(&server->topology, &server->faults, server->now, link->leader, self,
+                             &back);
+    return (uint32_t)(raft_link_round_trip(&there, &back) / US_PER_MS);
+}
+
 /* The leader never sends, so input means the end. HTTP also ends a connection that is idle. */
 static void end_connection(evutil_socket_t fd, short what, void *context)
 {
@@ -95,6 +112,9 @@ static void end_connection(evutil_socket_t fd, short what, void *context)
         link->pause_ms = 0;
     }
 
+    /* On a real link, the refusal of the next connection would take a round trip. */
+    uint32_t trip_ms = find_added_trip_ms(link);
+    link->pause_ms = MAX(link->pause_ms, trip_ms);
     connect_after_pause(link);
 }
 

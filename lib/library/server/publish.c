@@ -21,6 +21,7 @@
 #include "shm/bell.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
+#include "shm/keepers.h"
 #include "shm/node_kinds.h"
 #include "shm/timers.h"
 
@@ -526,6 +527,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
 
     raft_node_status(publisher->node, &status);
     raft_comms_counters(publisher->comms, &counters);
+    counters.dropped[RAFT_DROP_HELD] += raft_shm_relay_drops(publisher->shm, publisher->slot);
     bool has_new_drops =
         counters.dropped[RAFT_DROP_VERSION] != record->dropped[RAFT_DROP_VERSION] ||
         counters.dropped[RAFT_DROP_KEY] != record->dropped[RAFT_DROP_KEY];

@@ -46,12 +46,30 @@ struct raft_shm_pair {
 struct raft_shm_node_cell {
     alignas(RAFT_SHM_LINE) struct raft_shm_pair pair;
     raft_shm_word words[2][sizeof(struct raft_shm_node) / sizeof(uint64_t)];
-    raft_shm_word keeper; /* the incarnation that has called raft_shm_keeper_announce() */
+    raft_shm_word keeper;         /* the incarnation that has called raft_shm_keeper_announce() */
+    _Atomic uint32_t shaper;      /* the lower half of the same; version 0.13 does not write it */
+    _Atomic uint32_t relay_drops; /* of that process; see raft_shm_relay_drop() */
 };
+
+/* The faults as the table stores them. The bandwidth lies where version 0.13 has the upper half of
+ * a clock's rate, so that its nodes can share the table during an upgrade. */
+struct raft_shm_fault {
+    uint8_t head[offsetof(struct raft_fault, link.quality[RAFT_LINK_BANDWIDTH])];
+    uint32_t rate_permille;
+    uint32_t bandwidth;
+    int64_t offset_us;
+};
+
+struct raft_shm_faults {
+    uint8_t head[offsetof(struct raft_faults, list)];
+    struct raft_shm_fault list[RAFT_FAULTS_MAX];
+    struct raft_clock_drift drifts[RAFT_NODES_MAX];
+};
+
 RAFT_SHM_RECORD(raft_shm_service_cell, struct raft_shm_service);
 RAFT_SHM_RECORD(raft_shm_cluster_cell, struct raft_shm_cluster);
 RAFT_SHM_RECORD(raft_shm_clock_cell, struct raft_shm_clock);
-RAFT_SHM_RECORD(raft_shm_faults_cell, struct raft_faults);
+RAFT_SHM_RECORD(raft_shm_faults_cell, struct raft_shm_faults);
 RAFT_SHM_RECORD(raft_shm_breaks_cell, struct raft_breaks);
 
 struct raft_shm_gate_cell {
@@ -140,7 +158,8 @@ struct raft_shm_table {
     struct raft_shm_ring_cell rings[RAFT_SHM_RINGS];
     alignas(RAFT_SHM_LINE) raft_shm_word messages_until; /* CLOCK_BOOTTIME ns; 0 = never wanted */
     raft_shm_word without_power;                         /* a bit for each slot (clients.h) */
-    raft_shm_word reset_after; /* the epoch of the faults before the last heal --reset */
+    raft_shm_word reset_after;   /* the epoch of the faults before the last heal --reset */
+    raft_shm_word faults_writer; /* the pid that wrote the faults; version 0.13 does not set it */
     struct raft_shm_messages_cell messages[RAFT_NODES_MAX];
     alignas(RAFT_SHM_LINE) raft_shm_word history[RAFT_SHM_HISTORY][2]; /* column, commit */
 };
@@ -152,8 +171,9 @@ _Static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * s
 _Static_assert(offsetof(struct raft_shm_event, seq) == 0,
                "an event is published by its first word");
 _Static_assert(sizeof(struct raft_shm_node) == 608 + 48 * RAFT_NODES_MAX, "ABI: node record");
-_Static_assert(offsetof(struct raft_shm_node_cell, keeper) % RAFT_SHM_LINE != 0,
-               "ABI: the keeper lies in padding");
+_Static_assert(offsetof(struct raft_shm_node_cell, keeper) % RAFT_SHM_LINE == RAFT_SHM_LINE - 16,
+               "ABI: the 16 bytes after the record lie in padding");
+_Static_assert(sizeof(struct raft_shm_fault) == 856, "ABI: fault record");
 _Static_assert(sizeof(struct raft_shm_service) == 432, "ABI: service record");
 _Static_assert(sizeof(struct raft_shm_cluster) == 176, "ABI: cluster record");
 _Static_assert(sizeof(struct raft_shm_clock) == 32, "ABI: clock record");

@@ -32,7 +32,7 @@ static struct raft_shm_header make_header(uint64_t cluster)
     header.node_bytes = sizeof(struct raft_shm_node);
     header.service_bytes = sizeof(struct raft_shm_service);
     header.cluster_bytes = sizeof(struct raft_shm_cluster);
-    header.faults_bytes = sizeof(struct raft_faults);
+    header.faults_bytes = sizeof(struct raft_shm_faults);
     header.event_bytes = offsetof(struct raft_shm_event, data);
     header.ring_events = RAFT_SHM_RING_EVENTS;
     header.cluster = cluster;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-/* The note is a list of hexadecimal numbers: the count of the rules, and then their fields. */
+/* The note is a list of hexadecimal numbers: the count of the rules, and then their fields. The
+ * bandwidths and zeros follow after all rules, where nodes of version 0.13 do not read. */
 #include "shm/topology.h"
 
 #include <inttypes.h>
@@ -9,7 +10,7 @@
 #include "base/text.h"
 #include "shm/notes.h"
 
-_Static_assert(RAFT_TOPOLOGY_RULES_MAX *(2 * 17 + 2 + RAFT_LINK_QUALITY_COUNT * 9) + 32 <
+_Static_assert(RAFT_TOPOLOGY_RULES_MAX *(2 * 17 + 2 + RAFT_LINK_QUALITY_COUNT * 9 + 3) + 32 <
                    RAFT_SHM_NOTE_BYTES,
                "the longest topology fits into its note");
 
@@ -22,9 +23,15 @@ bool raft_shm_topology_write(const struct raft_shm *shm, const struct raft_topol
         const struct raft_topology_rule *rule = &topology->rules[i];
         raft_text_append(text, sizeof text, " %" PRIx64 " %" PRIx64 " %d", rule->from, rule->to,
                          rule->both);
-        for (uint32_t k = 0; k < RAFT_LINK_QUALITY_COUNT; k++) {
+        for (uint32_t k = 0; k < RAFT_LINK_BANDWIDTH; k++) {
             raft_text_append(text, sizeof text, " %" PRIx32, rule->link.quality[k]);
         }
+    }
+
+    for (uint32_t i = 0; i < topology->count; i++) {
+        const struct raft_topology_rule *rule = &topology->rules[i];
+        raft_text_append(text, sizeof text, " %" PRIx32 " %" PRIx32,
+                         rule->link.quality[RAFT_LINK_BANDWIDTH], rule->zeros);
     }
 
     return raft_shm_note_write(shm, RAFT_SHM_NOTE_TOPOLOGY, 0, text);
@@ -51,8 +58,13 @@ void raft_shm_topology_read(const struct raft_shm *shm, struct raft_topology *to
         rule->from = take_number(&at);
         rule->to = take_number(&at);
         rule->both = take_number(&at) != 0;
-        for (uint32_t k = 0; k < RAFT_LINK_QUALITY_COUNT; k++) {
+        for (uint32_t k = 0; k < RAFT_LINK_BANDWIDTH; k++) {
             rule->link.quality[k] = (uint32_t)take_number(&at);
         }
+    }
+
+    for (uint32_t i = 0; i < topology->count; i++) {
+        topology->rules[i].link.quality[RAFT_LINK_BANDWIDTH] = (uint32_t)take_number(&at);
+        topology->rules[i].zeros = (uint32_t)take_number(&at);
     }
 }

@@ -23,9 +23,9 @@ enum { RAFT_SIM_ARCHIVE = 32 };       /* old datagrams that a world keeps */
 #define RAFT_SIM_UNCHECKED UINT32_MAX /* as audit->without: no checker runs */
 
 struct raft_sim_link {
-    raft_time delay;   /* 0 = the world's */
-    raft_time clog;    /* no packet arrives before this time */
-    raft_time busy;    /* with a limited rate: it sends earlier packets until then */
+    raft_time delay; /* 0 = the world's */
+    raft_time clog;  /* no packet arrives before this time */
+    struct raft_link_queue queue;
     uint32_t hold;     /* mask of message types, bit 0 = all */
     uint32_t lose[16]; /* how many to lose, by message type, 0 = any */
     raft_sim_plan_id lose_plans[16];
@@ -59,7 +59,8 @@ struct raft_sim {
     struct raft_sim_queue queue;
     struct raft_faults faults;
     struct raft_topology topology;
-    struct raft_link quality;                            /* of all links, besides the faults */
+    size_t line_head_bytes;   /* of each line of a guest, which do not count against a bandwidth */
+    struct raft_link quality; /* of all links, besides the faults */
     struct raft_sim_process *processes;                  /* by id - 1 */
     struct raft_sim_link *links;                         /* from * (nodes + 1) + to; 0 = clients */
     uint64_t datagrams;                                  /* the last number given to one */
@@ -207,5 +208,8 @@ void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id,
                     ...) __attribute__((format(printf, 4, 5)));
 void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, bool is_input,
                             const struct raft_message *message);
+
+/* Returns what the network and the faults make of the link between two nodes at present. */
+struct raft_link raft_sim_link_quality(const struct raft_sim *sim, raft_id from, raft_id to);
 
 #endif

@@ -16,16 +16,15 @@
 
 enum {
     HASHED_BYTES = 96,
-    OVERHEAD_BYTES = 100,     /* of a packet on the wire, besides its body */
-    QUEUE_US_MAX = 300 * 1000 /* of a link with a limited rate */
+    OVERHEAD_BYTES = 100 /* of a packet of our Raft on the wire, besides its body */
 };
 static const struct raft_address no_address;
 
-static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
+static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram, size_t bytes,
                      raft_time extra_delay);
 static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *datagram,
-                          raft_time *wait);
+                          size_t bytes, raft_time *wait);
 static raft_time draw_delay(struct raft_sim *sim, const struct raft_sim_datagram *datagram);
 static uint64_t hash_head(const struct raft_sim_datagram *datagram);
 static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_id to);
@@ -101,7 +100,9 @@ void raft_sim_network_post(struct raft_sim *sim, const struct raft_packet *packe
         return;
     }
 
-    transmit(sim, datagram, extra_delay);
+    size_t bytes = packet->kind == RAFT_PACKET_LINE ? packet->line.text.bytes - sim->line_head_bytes
+                                                    : datagram->bytes + OVERHEAD_BYTES;
+    transmit(sim, datagram, bytes, extra_delay);
 }
 
 void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *datagram)
@@ -287,7 +288,7 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
 
 /* Schedules the arrival. Also loses large packets and replays old ones: comms_fault cannot do that,
  * because it knows neither sizes nor restarts. */
-static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
+static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram, size_t bytes,
                      raft_time extra_delay)
 {
     const struct raft_sim_options *options = &sim->options;
@@ -295,7 +296,7 @@ static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
     raft_time queued = 0;
 
     if ((large && raft_sim_chance(sim, stream_of(datagram), options->mtu_permille)) ||
-        !wait_for_link(sim, datagram, &queued)) {
+        !wait_for_link(sim, datagram, bytes, &queued)) {
         trace_datagram(sim, datagram->header.from, "lost", datagram);
         free(datagram);
         return;
@@ -308,23 +309,32 @@ static void transmit(struct raft_sim *sim, struct raft_sim_datagram *datagram,
     push_datagram(sim, datagram, sim->now + extra_delay + queued + draw_delay(sim, datagram));
 }
 
-/* A link with a limited rate sends one packet after the other. Returns false if too many wait. */
-static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *datagram,
-                          raft_time *wait)
+struct raft_link raft_sim_link_quality(const struct raft_sim *sim, raft_id from, raft_id to)
 {
-    struct raft_sim_link *link = find_link(sim, datagram->header.from, datagram->header.to);
-    if (sim->options.rate == 0 || datagram->header.from == 0 || datagram->header.to == 0) {
+    struct raft_link link;
+    (void)raft_topology_link(&sim->topology, &sim->faults, sim->now, from, to, &link); /* or 0 */
+
+    /* The world's rate is in bytes per millisecond. */
+    const struct raft_link world = {.quality[RAFT_LINK_BANDWIDTH] =
+                                        (uint32_t)sim->options.rate * (8000 / RAFT_LINK_RATE_STEP)};
+    raft_link_combine(&link, &world);
+    return link;
+}
+
+/* A link with a bandwidth sends one packet after the other. Returns false if too many wait. */
+static bool wait_for_link(struct raft_sim *sim, const struct raft_sim_datagram *datagram,
+                          size_t bytes, raft_time *wait)
+{
+    raft_id from = datagram->header.from;
+    raft_id to = datagram->header.to;
+    bool may_be_thin =
+        sim->options.rate != 0 || sim->faults.shaping != 0 || sim->topology.count > 0;
+    if (!may_be_thin || from == 0 || to == 0 || bytes == 0) {
         return true;
     }
 
-    raft_time begin = link->busy > sim->now ? link->busy : sim->now;
-    if (begin - sim->now > QUEUE_US_MAX) {
-        return false;
-    }
-
-    link->busy = begin + (datagram->bytes + OVERHEAD_BYTES) * 1000 / sim->options.rate;
-    *wait = link->busy - sim->now;
-    return true;
+    const struct raft_link link = raft_sim_link_quality(sim, from, to);
+    return raft_link_queue_datagram(&find_link(sim, from, to)->queue, &link, sim->now, bytes, wait);
 }
 
 /* Flips bits in a real datagram and checks that a receiver would reject it. Delivers nothing. */

@@ -206,6 +206,7 @@ bool raft_story_network(struct raft_story *story)
         arguments[i - 1] = story->words[i];
     }
 
+    site.is_network = true;
     if (!raft_fault_line_read(&site, "link", story->words_count - 1, arguments, &line)) {
         return raft_story_fail(story, "network: %s", site.why);
     }
@@ -214,7 +215,7 @@ bool raft_story_network(struct raft_story *story)
         if (!raft_fault_line_links(&site, line.words[i], &(struct raft_fault){.id = 0})) {
             return raft_story_fail(story, "network: %s", site.why);
         }
-        if (!raft_topology_add(&story->sim->topology, &site.ends, &line.link)) {
+        if (!raft_topology_add(&story->sim->topology, &site.ends, &line.link, line.zeros)) {
             return raft_story_fail(story, "more than %d links", RAFT_TOPOLOGY_RULES_MAX);
         }
     }

@@ -10,6 +10,10 @@
  * If it drops packets, step 2 waits for the end of the cut too (attempts.c). A client that
  * connects to an entrance (entrances.c) has done step 2 itself.
  *
+ * On a delayed link, the other program must not accept the connection before the handshake would
+ * have ended. So step 1 only makes the socket, and the relay that gets it connects it later. This
+ * "half-open" connection outlives its opener.
+ *
  * In a connection (streams.c), `local` leads to the relay's own program: it is `near` here, and
  * `far` in the other relay. The bytes of the other program come from `remote`.
  */
@@ -82,8 +86,8 @@ static uid_t find_user(const struct raft_relay *relay, int fd)
     return relay->options.is_client && fstat(fd, &status) == 0 ? status.st_uid : geteuid();
 }
 
-/* Connects to the other program, as this user. Returns the socket, or -errno. */
-static int dial(const struct raft_shm_port *source, const struct raft_shm_port *to, uid_t user)
+/* Makes a socket for a connection to the other program, as this user. Returns it, or -errno. */
+static int open_far(const struct raft_shm_port *source, const struct raft_shm_port *to, uid_t user)
 {
     bool is_ipv4 = raft_relay_is_ipv4(to);
     int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -100,21 +104,63 @@ static int dial(const struct raft_shm_port *source, const struct raft_shm_port *
         raft_relay_bind(fd, &(struct raft_shm_port){.ip = source->ip}); /* It may fail. */
     }
 
+    return fd;
+}
+
+/* Returns 0 or an errno. */
+static int connect_far(int fd, const struct raft_shm_port *to)
+{
     const struct raft_relay_name name = raft_relay_make_name(fd, to);
     int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
+
     /* On this machine a refusal has arrived when connect() returns. */
-    if (error == EINPROGRESS) {
-        error = raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR);
+    return error == EINPROGRESS ? raft_relay_get_option(fd, SOL_SOCKET, SO_ERROR) : error;
+}
+
+/* The result of step 1. */
+struct far_end {
+    int fd; /* or -errno */
+    bool is_half_open;
+};
+
+static struct far_end dial(const struct raft_relay *relay,
+                           const struct raft_relay_dialling *dialling)
+{
+    const struct raft_relay_target *peer = &dialling->peer;
+    int fd = open_far(&dialling->source, &peer->port, dialling->user);
+    if (fd < 0) {
+        return (struct far_end){.fd = fd};
     }
 
+    bool can_wait =
+        relay->options.is_client || !raft_shm_keeper_is_old(relay->options.shm, peer->slot);
+    if (can_wait && raft_relay_find_round_trip(relay, peer->slot) > 0 &&
+        raft_account_has_listener(&peer->port.ip, peer->port.port)) {
+        return (struct far_end){.fd = fd, .is_half_open = true};
+    }
+
+    int error = connect_far(fd, &peer->port);
     if (error != 0) {
         close(fd);
     }
-    return error != 0 ? -error : fd;
+    return (struct far_end){.fd = error != 0 ? -error : fd};
+}
+
+void raft_relay_finish_handshake(struct raft_relay_connection *connection)
+{
+    struct raft_relay *relay = connection->relay;
+    struct raft_relay_target target = connection->peer;
+    if (!connection->is_outgoing) {
+        target.node = relay->options.self;
+    }
+
+    connection->is_reset = raft_relay_has_moved(relay, &target) ||
+                           connect_far(connection->local.watch.fd, &target.port) != 0;
+    connection->is_half_open = connection->is_reset;
 }
 
 /* Step 3 of a client: adds the connection that the other relay would have. */
-static void carry_both_ways(struct raft_relay_connection *connection, int far)
+static void carry_both_ways(struct raft_relay_connection *connection, int far, bool is_half_open)
 {
     struct raft_relay *relay = connection->relay;
     int near_copy = far >= 0 ? fcntl(connection->local.watch.fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -133,22 +179,26 @@ static void carry_both_ways(struct raft_relay_connection *connection, int far)
     struct raft_relay_connection *outgoing =
         add_connection(relay, &connection->next, connection->id, &connection->peer, far_copy);
     outgoing->is_outgoing = true;
+    outgoing->is_half_open = is_half_open;
     set_remote(outgoing, near_copy, false);
     set_remote(connection, far, true);
 }
 
 /* Step 3. Without a decoder, the other relay gets a copy of `near`, and `far` is our `remote`. With
- * one, a socket pair connects the relays instead. Takes over `far`, the result of dial(). Sets
+ * one, a socket pair connects the relays instead. Takes over the result of dial(). Sets
  * connection->is_reset if anything fails. */
-static void hand_over(struct raft_relay_connection *connection, int far)
+static void hand_over(struct raft_relay_connection *connection, struct far_end dialled)
 {
+    int far = dialled.fd;
     struct raft_relay *relay = connection->relay;
     if (relay->options.is_client) {
-        carry_both_ways(connection, far);
+        carry_both_ways(connection, far, dialled.is_half_open);
         return;
     }
 
-    const struct raft_relay_note note = {.kind = RAFT_RELAY_CONNECTION, .id = connection->id};
+    const struct raft_relay_note note = {.kind = dialled.is_half_open ? RAFT_RELAY_HANDSHAKE
+                                                                      : RAFT_RELAY_CONNECTION,
+                                         .id = connection->id};
     int pair[2] = {-1, -1};
     bool is_decoded = relay->options.decoder != NULL;
     errno = far < 0 ? -far : 0;
@@ -256,18 +306,18 @@ add_opened(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
 /* Does all three steps. If the peer refuses, the program's connect() gets that error. */
 static int open_now(struct raft_relay *relay, int fd, const struct raft_relay_dialling *dialling)
 {
-    int far = dial(&dialling->source, &dialling->peer.port, dialling->user);
-    if (far == -ECONNREFUSED) {
+    struct far_end far = dial(relay, dialling);
+    if (far.fd == -ECONNREFUSED) {
         return raft_relay_refuse(relay, fd, needs_ipv4(fd, dialling), dialling->peer.slot);
     }
-    if (far < 0) {
-        return far;
+    if (far.fd < 0) {
+        return far.fd;
     }
 
     int near = -1;
     int result = connect_to_relay(relay, fd, needs_ipv4(fd, dialling), &near);
     if (near < 0) {
-        raft_file_close(&far);
+        raft_file_close(&far.fd);
         return result;
     }
 
@@ -355,7 +405,7 @@ void raft_relay_dial_accepted(struct raft_relay *relay, const struct raft_relay_
     if (raft_relay_has_moved(relay, &dialling->peer)) {
         connection->is_reset = true;
     } else {
-        hand_over(connection, dial(&dialling->source, &dialling->peer.port, dialling->user));
+        hand_over(connection, dial(relay, dialling));
     }
 
     if (connection->is_reset) {
@@ -376,8 +426,10 @@ void raft_relay_take_stream(struct raft_relay *relay, const struct raft_relay_no
                             const int fds[2])
 {
     raft_relay_read_faults(relay); /* The handshake takes the present delays. */
-    set_remote(add_connection(relay, &relay->connections, note->id, &note->from, fds[0]), fds[1],
-               false);
+    struct raft_relay_connection *connection =
+        add_connection(relay, &relay->connections, note->id, &note->from, fds[0]);
+    connection->is_half_open = note->kind == RAFT_RELAY_HANDSHAKE;
+    set_remote(connection, fds[1], false);
 }
 
 /* Returns whether the program has closed its socket. A hang-up alone may be a shutdown(), after
@@ -401,8 +453,10 @@ static bool is_abandoned(const struct raft_relay_connection *connection)
 static void dial_now(struct raft_relay_connection *connection)
 {
     if (!connection->is_refused) {
-        int far = dial(&connection->source, &connection->peer.port, connection->user);
-        connection->is_refused = far == -ECONNREFUSED;
+        const struct raft_relay_dialling dialling = {connection->peer, connection->source,
+                                                     connection->user};
+        const struct far_end far = dial(connection->relay, &dialling);
+        connection->is_refused = far.fd == -ECONNREFUSED;
         if (!connection->is_refused) {
             raft_file_close(&connection->opener);
             hand_over(connection, far);

@@ -24,8 +24,9 @@ struct raft_relay_refusal {
 raft_time raft_relay_find_round_trip(const struct raft_relay *relay, uint32_t slot)
 {
     uint32_t own = relay->options.slot;
-    return (raft_time)raft_relay_find_link(relay, own, slot).quality[RAFT_LINK_DELAY] +
-           raft_relay_find_link(relay, slot, own).quality[RAFT_LINK_DELAY];
+    const struct raft_link there = raft_relay_find_link(relay, own, slot);
+    const struct raft_link back = raft_relay_find_link(relay, slot, own);
+    return raft_link_round_trip(&there, &back);
 }
 
 bool raft_relay_awaits_refusal(struct raft_relay *relay, uint32_t slot, raft_time dialled)

@@ -11,11 +11,12 @@ struct stream_socket {
     struct raft_relay_watch watch;
     bool is_readable;
     bool is_hung_up;
-    bool must_drain; /* read until EAGAIN: the end or bytes after urgent data may follow */
-    bool has_ended;  /* end of file was read */
-    bool must_end;   /* shut it down when `output` is written */
-    bool is_shut;    /* nothing more can be written */
-    char *output;    /* not written yet */
+    bool must_drain;   /* read until EAGAIN: the end or bytes after urgent data may follow */
+    bool has_ended;    /* end of file was read */
+    bool is_abandoned; /* if it is not connected yet, it never will be */
+    bool must_end;     /* shut it down when `output` is written */
+    bool is_shut;      /* nothing more can be written */
+    char *output;      /* not written yet */
     size_t output_bytes, output_room;
 };
 
@@ -47,12 +48,16 @@ struct raft_relay_connection {
     uid_t user; /* for whom it is dialled */
     raft_time dialled;   /* when the handshake began */
     raft_time handshake; /* how long it held back the first bytes, on the links of that time */
-    bool is_opener;      /* `local` leads to the program that has called connect() */
-    uint64_t faults;     /* of both directions as bits of raft_faults.used */
-    uint64_t answered;   /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
-    bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
-    bool has_entered; /* the client has connected to an entrance, so there is no `opener` */
-    bool is_refused;  /* by the peer; the reset is on its way */
+    bool is_half_open; /* `local` is connected only when the last packet of the handshake arrives */
+    raft_time leaves;  /* on a thin link: when the last piece leaves */
+    bool is_backlogged; /* more bytes were waiting for that piece */
+    bool is_throttled;  /* they are still waiting */
+    bool is_opener;     /* `local` leads to the program that has called connect() */
+    uint64_t faults;    /* of both directions as bits of raft_faults.used */
+    uint64_t answered;  /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
+    bool is_outgoing;   /* it carries a client's bytes: `remote` leads to it, `local` to the node */
+    bool has_entered;   /* the client has connected to an entrance, so there is no `opener` */
+    bool is_refused;    /* by the peer; the reset is on its way */
     bool is_reset;
     struct raft_relay_loss loss; /* as it is set on the socket */
     bool has_lost_peer;          /* the node has lost its power, and with it this connection */
@@ -76,6 +81,8 @@ void raft_relay_send_reset(int fd);
 void raft_relay_add_entered(struct raft_relay *relay, const struct raft_relay_target *to, int near);
 /* Dials the peer of a connection that had to wait, if that is possible. May set is_reset. */
 void raft_relay_dial_late(struct raft_relay_connection *connection);
+/* Connects `local` of a half-open connection to its program. May set is_reset. */
+void raft_relay_finish_handshake(struct raft_relay_connection *connection);
 /* Adds a connection for the relay's end of it, and dials the peer. */
 void raft_relay_dial_accepted(struct raft_relay *relay, const struct raft_relay_dialling *dialling,
                               int near);

@@ -70,7 +70,9 @@ struct raft_frame {
     uint32_t window;       /* of OPEN, ACCEPT and WINDOW; else 0 */
     uint32_t kind;         /* enum raft_frame_kind */
     uint16_t is_of_opener; /* TCP: 1 if the opener sends it. A node can connect to itself. */
-    uint16_t is_connected; /* DATAGRAM: 1 if its socket is connected, and so notices UNREACHABLE */
+    /* DATAGRAM: 1 if its socket is connected, and so notices UNREACHABLE. OPEN: the driver sets it
+     * if accept() must wait for the opener's next frame, which ends the handshake. */
+    uint16_t is_connected;
 };
 
 /* Returns whether a socket that is bound to the host `bound` receives what is sent to `host`. */

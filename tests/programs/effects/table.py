@@ -66,6 +66,12 @@ def sometimes_late(cluster, inject):
     eventually(lambda: duration(cluster.communicates) >= 0.1)
 
 
+def thin(cluster, inject):
+    inject()
+    began = time.monotonic()
+    assert not cluster.communicates(0.3) or time.monotonic() - began >= 0.08  # the time of one byte
+
+
 def doubled(cluster, inject):
     with cluster.tap() as read:
         inject()
@@ -157,7 +163,8 @@ ROWS = {
     "Partitions, delays": [
         ("PARTITION", "partition isolate n1,n2", silent, "y y y y y y y y 5"),
         ("LINK", "link all delay=110ms", late, "y y y y y y y y 5"),
-        ("jitter", "link all jitter=200ms", sometimes_late, "y y y y y y y y 5")],
+        ("jitter", "link all jitter=200ms", sometimes_late, "y y y y y y y y 5"),
+        ("bandwidth", "link all bandwidth=100bit", thin, "y y y y y y y y 5")],
     "Breakpoints": [
         ("break", "break add before-send --then drop", silent, "y y y w w y w w 5")],
     "Client faults (`exec`)": [

@@ -18,6 +18,7 @@ enum { RETRY_US_MAX = 16 * RAFT_CARRIER_RETRY_US };
 struct carrier_segment {
     struct carrier_segment *next;
     uint64_t number;
+    uint32_t unsent; /* bytes that still wait for the bandwidth */
     bool has_arrived;
     bool is_held_up;   /* its link was blocked, or it was sent again */
     bool is_of_kernel; /* it was sent after the process had ended, and so without a packet */
@@ -36,8 +37,11 @@ struct carrier_end {
     bool has_asked;  /* its timer awaits the answer of a dead peer's kernel to a segment */
     struct carrier_segment *first;
     struct carrier_segment *last;
-    uint64_t sent; /* counts its segments */
-    raft_time due; /* on the clock of its node */
+    struct carrier_segment *waiting; /* the first one that waits for the bandwidth; NULL = none */
+    raft_time leaves;                /* when its last burst has left */
+    bool is_paced;                   /* that burst has taken time */
+    uint64_t sent;                   /* counts its segments */
+    raft_time due;                   /* on the clock of its node */
     raft_time pause;
 };
 
@@ -45,7 +49,8 @@ struct carrier_connection {
     struct carrier_connection *next;
     struct raft_frame open;
     bool is_closed;
-    void *tap;                  /* NULL = both ends are in one node */
+    raft_time completes; /* when the handshake's last packet reaches the acceptor; 0 = not known */
+    void *tap;           /* NULL = both ends are in one node */
     struct carrier_end ends[2]; /* by is_of_opener */
 };
 
@@ -76,6 +81,9 @@ static void drop_first(struct carrier_end *end)
 {
     struct carrier_segment *segment = end->first;
     end->first = segment->next;
+    if (end->waiting == segment) {
+        end->waiting = segment->next;
+    }
     free(segment);
 }
 
@@ -260,6 +268,12 @@ static void deliver(struct raft_carrier *carrier, struct carrier_connection *con
         }
         host->give(host->context, peer->node, frame, segment->data);
 
+        if (frame->kind == RAFT_FRAME_ACCEPT && connection->open.is_connected) {
+            connection->completes = host->now(host->context, end->node) +
+                                    host->delay(host->context, peer->node, end->node);
+            host->reschedule(host->context, end->node);
+        }
+
         end->has_ended |= frame->kind == RAFT_FRAME_END;
         if (frame->kind == RAFT_FRAME_RESET || (end->has_ended && peer->has_ended)) {
             close_connection(carrier, connection);
@@ -302,6 +316,61 @@ static void post(const struct raft_carrier *carrier, const struct carrier_connec
                        connection->ends[!side].node, &packet, meaning);
 }
 
+static void launch(const struct raft_carrier *carrier, struct carrier_connection *connection,
+                   struct carrier_segment *segment)
+{
+    bool side = segment->frame.is_of_opener != 0;
+    struct carrier_end *end = &connection->ends[side];
+    const struct carrier_end *peer = &connection->ends[!side];
+
+    segment->is_held_up = !has_open_link(carrier, connection, side);
+    end->is_blocked |= segment->is_held_up;
+    if (end->due == NEVER) {
+        end->has_asked = peer->is_dead;
+        set_timer(carrier, end, peer->is_dead ? carrier->host.round_trip : RAFT_CARRIER_RETRY_US);
+    }
+
+    if (end->node != peer->node) {
+        post(carrier, connection, segment, segment->number, &segment->meaning);
+    }
+}
+
+/* Returns when the next waiting segment may go on. Those that left a thin link while it is blocked
+ * would all arrive when it opens. */
+static raft_time find_turn(const struct carrier_end *end)
+{
+    if (end->waiting == NULL || (end->is_paced && end->is_blocked)) {
+        return NEVER;
+    }
+    return end->leaves;
+}
+
+/* Sends the waiting segments that the bandwidth allows. */
+static void send_waiting(const struct raft_carrier *carrier, struct carrier_connection *connection,
+                         bool side)
+{
+    const struct raft_carrier_host *host = &carrier->host;
+    struct carrier_end *end = &connection->ends[side];
+    raft_time now = host->now(host->context, end->node);
+
+    while (end->waiting != NULL && find_turn(end) <= now) {
+        struct carrier_segment *segment = end->waiting;
+        if (segment->unsent == 0) {
+            end->waiting = segment->next;
+            launch(carrier, connection, segment);
+            continue;
+        }
+
+        raft_time wait = host->send_burst(host->context, end->node, connection->ends[!side].node,
+                                          &segment->unsent);
+        end->is_paced = wait > 0;
+        if (end->is_paced) {
+            end->leaves = now + wait;
+            host->reschedule(host->context, end->node);
+        }
+    }
+}
+
 static void send_segment(struct raft_carrier *carrier, struct carrier_connection *connection,
                          const struct raft_frame *frame, const void *data)
 {
@@ -321,16 +390,11 @@ static void send_segment(struct raft_carrier *carrier, struct carrier_connection
             carrier->host.sent(connection->tap, side, (struct raft_span){data, frame->bytes});
     }
 
-    segment->is_held_up = !has_open_link(carrier, connection, side);
-    end->is_blocked |= segment->is_held_up;
-    if (end->due == NEVER) {
-        end->has_asked = peer->is_dead;
-        set_timer(carrier, end, peer->is_dead ? carrier->host.round_trip : RAFT_CARRIER_RETRY_US);
+    segment->unsent = frame->bytes;
+    if (end->waiting == NULL) {
+        end->waiting = segment;
     }
-
-    if (end->node != peer->node) {
-        post(carrier, connection, segment, segment->number, &segment->meaning);
-    }
+    send_waiting(carrier, connection, side);
 }
 
 void raft_carrier_open(struct raft_carrier *carrier, raft_id from, raft_id to,
@@ -350,7 +414,22 @@ void raft_carrier_open(struct raft_carrier *carrier, raft_id from, raft_id to,
     if (!is_refused && to != from) {
         connection->tap = host->open_tap(host->context, from, to, frame);
     }
-    send_segment(carrier, connection, frame, NULL);
+
+    connection->open.is_connected = !is_refused && find_news_delay(carrier, from, to, true) > 0;
+    send_segment(carrier, connection, &connection->open, NULL);
+}
+
+/* An empty window update stands for the last packet of the handshake. */
+static void complete_handshake(const struct raft_carrier *carrier,
+                               struct carrier_connection *connection)
+{
+    struct raft_frame frame = connection->open;
+    frame.kind = RAFT_FRAME_WINDOW;
+    frame.window = 0;
+    frame.is_connected = 0;
+
+    connection->completes = 0;
+    carrier->host.give(carrier->host.context, connection->ends[false].node, &frame, NULL);
 }
 
 /* Returns whether the peer of an end will never learn of this connection, or has no process. */
@@ -400,7 +479,7 @@ void raft_carrier_receive(struct raft_carrier *carrier, const struct raft_carrie
     bool makes_progress = end->first != NULL && end->first->has_arrived;
     deliver(carrier, connection, side);
 
-    if (end->first == NULL) {
+    if (end->first == end->waiting) { /* Nothing is under way. */
         end->due = NEVER;
         end->is_blocked = false;
         carrier->host.reschedule(carrier->host.context, end->node);
@@ -418,14 +497,15 @@ void raft_carrier_receive(struct raft_carrier *carrier, const struct raft_carrie
 static void resend(const struct raft_carrier *carrier, const struct carrier_connection *connection,
                    bool side)
 {
+    const struct carrier_segment *waiting = connection->ends[side].waiting;
     struct carrier_segment *segment = connection->ends[side].first;
-    while (segment != NULL) {
+    while (segment != waiting) {
         const struct carrier_segment *first = segment;
         const struct raft_message *meaning = &first->meaning;
         uint64_t last = first->number;
         bool is_missing = false;
 
-        for (; segment != NULL; segment = segment->next) {
+        for (; segment != waiting; segment = segment->next) {
             if (meaning->type == 0) {
                 meaning = &segment->meaning;
             } else if (segment->meaning.type != 0 && segment->meaning.type != meaning->type) {
@@ -516,11 +596,23 @@ void raft_carrier_end_process(struct raft_carrier *carrier, raft_id id)
     free_closed(carrier);
 }
 
+static bool is_alive(const struct carrier_connection *connection, bool side, raft_id id)
+{
+    const struct carrier_end *end = &connection->ends[side];
+    return end->node == id && !end->is_dead && !connection->is_closed;
+}
+
+static raft_time find_completion(const struct carrier_connection *connection, raft_id id)
+{
+    return is_alive(connection, false, id) && connection->completes != 0 ? connection->completes
+                                                                         : NEVER;
+}
+
 static raft_time find_due(const struct raft_carrier *carrier,
                           const struct carrier_connection *connection, bool side, raft_id id)
 {
     const struct carrier_end *end = &connection->ends[side];
-    if (end->node != id || end->is_dead || connection->is_closed) {
+    if (!is_alive(connection, side, id)) {
         return NEVER;
     }
 
@@ -540,9 +632,13 @@ raft_time raft_carrier_due(const struct raft_carrier *carrier, raft_id id)
     raft_time due = NEVER;
     for (const struct carrier_connection *connection = carrier->connections; connection != NULL;
          connection = connection->next) {
-        raft_time of_opener = find_due(carrier, connection, true, id);
-        raft_time of_acceptor = find_due(carrier, connection, false, id);
-        due = MIN(due, MIN(of_opener, of_acceptor));
+        for (int side = 0; side < 2; side++) {
+            if (is_alive(connection, side, id)) {
+                raft_time timer = find_due(carrier, connection, side, id);
+                due = MIN(due, MIN(timer, find_turn(&connection->ends[side])));
+            }
+        }
+        due = MIN(due, find_completion(connection, id));
     }
 
     for (const struct carrier_refusal *refusal = carrier->refusals; refusal != NULL;
@@ -590,6 +686,13 @@ void raft_carrier_run(struct raft_carrier *carrier, raft_id id)
             if (find_due(carrier, connection, side, id) <= now) {
                 run_timer(carrier, connection, side);
             }
+            if (is_alive(connection, side, id)) {
+                send_waiting(carrier, connection, side);
+            }
+        }
+
+        if (find_completion(connection, id) <= now) {
+            complete_handshake(carrier, connection);
         }
     }
 

@@ -11,6 +11,10 @@
  * is sent again as soon as the link is open, which is the earliest time at which a kernel could do
  * that. So a planned situation does not wait for the backoff, and no server is blamed for it.
  *
+ * On a thin link, a segment is sent when its bytes have left, in bursts (faults/link.h). On a
+ * delayed one, the acceptor gets a connection only when the last packet of the handshake would
+ * arrive.
+ *
  * After a process has ended, its peers get the last frames of its kernel. They get a reset instead
  * if some of its segments are lost, or if its host has lost power. All of that waits until the host
  * can be reached, and then takes the link's delay.
@@ -48,6 +52,9 @@ struct raft_carrier_host {
     bool (*is_open)(void *context, raft_id from, raft_id to);
     /* Returns the delay that the network and the faults add to a link at present. */
     raft_time (*delay)(void *context, raft_id from, raft_id to);
+    /* Queues the next burst of *bytes for the link's bandwidth, and subtracts it. Returns the time
+     * until it has left. */
+    raft_time (*send_burst)(void *context, raft_id from, raft_id to, uint32_t *bytes);
     bool (*is_up)(void *context, raft_id id);
     raft_time (*now)(void *context, raft_id id); /* on the clock of this node */
     /* The result of raft_carrier_due() for this node may have changed. */

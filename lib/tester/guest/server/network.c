@@ -8,6 +8,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/units.h"
@@ -88,13 +89,20 @@ static bool is_open(void *guest, raft_id from, raft_id to)
 static raft_time find_delay(void *guest, raft_id from, raft_id to)
 {
     struct raft_sim *sim = ((struct raft_guest *)guest)->sim;
-    raft_time delay = sim->links[from * (raft_sim_nodes(sim) + 1) + to].delay;
+    const struct raft_link link = raft_sim_link_quality(sim, from, to);
+    return sim->links[from * (raft_sim_nodes(sim) + 1) + to].delay + raft_link_longest_delay(&link);
+}
 
-    struct raft_link link;
-    if (raft_topology_link(&sim->topology, &sim->faults, sim->now, from, to, &link)) {
-        delay += link.quality[RAFT_LINK_DELAY];
-    }
-    return delay;
+static raft_time send_burst(void *guest, raft_id from, raft_id to, uint32_t *bytes)
+{
+    struct raft_sim *sim = ((struct raft_guest *)guest)->sim;
+    const struct raft_link link = raft_sim_link_quality(sim, from, to);
+    struct raft_link_queue *queue = &sim->links[from * (raft_sim_nodes(sim) + 1) + to].queue;
+
+    size_t burst = raft_link_burst(&link);
+    burst = MIN(burst, *bytes);
+    *bytes -= (uint32_t)burst;
+    return raft_link_queue_burst(queue, &link, sim->now, 0, burst) - sim->now;
 }
 
 static bool is_up(void *guest, raft_id id)
@@ -120,9 +128,12 @@ struct raft_carrier *raft_guest_create_carrier(struct raft_guest *guest)
                                      .give = give,
                                      .is_open = is_open,
                                      .delay = find_delay,
+                                     .send_burst = send_burst,
                                      .is_up = is_up,
                                      .now = read_clock,
                                      .reschedule = reschedule};
+
+    guest->sim->line_head_bytes = sizeof(struct packet_head);
 
     if (guest->servers->source == RAFT_GUEST_ETCD) {
         raft_guest_etcd_tap(&host);

@@ -214,7 +214,7 @@ static void test_streams_can_only_be_delayed(void **state)
         link.quality[i] = 1;
         assert_null(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_ALL & ~RAFT_CAN_LOSE)));
         assert_int_equal(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_LOSE)) == NULL,
-                         i == RAFT_LINK_DELAY || i == RAFT_LINK_JITTER);
+                         i == RAFT_LINK_DELAY || i == RAFT_LINK_JITTER || i == RAFT_LINK_BANDWIDTH);
     }
 }
 

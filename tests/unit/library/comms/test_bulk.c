@@ -49,6 +49,9 @@ struct fixture {
     size_t path_bytes; /* larger bodies are lost; 0 = the receiver is on this machine */
     raft_time delay;
     raft_time jitter;
+    raft_time part_us; /* a thin link needs so long for each fragment */
+    raft_time busy;    /* it sends earlier ones until then */
+    raft_time longest_queue;
     uint64_t order;
     uint64_t sent;
     uint64_t in_flight;
@@ -69,6 +72,11 @@ static void carry(struct fixture *fixture, const struct flight *flight)
     fixture->flights[place] = *flight;
     fixture->flights[place].at = fixture->now + 1 + fixture->delay +
                                  raft_random_below(&fixture->random, fixture->jitter + 1);
+    if (flight->to == 1 && fixture->part_us != 0) {
+        fixture->busy = MAX(fixture->busy, fixture->now) + fixture->part_us;
+        fixture->longest_queue = MAX(fixture->longest_queue, fixture->busy - fixture->now);
+        fixture->flights[place].at += fixture->busy - fixture->now;
+    }
     fixture->flights[place].order = ++fixture->order;
     fixture->in_flight++;
     fixture->flying_most = MAX(fixture->flying_most, fixture->in_flight);
@@ -328,7 +336,12 @@ static void a_repeated_append_is_sent_once(void **state)
     assert_true(put(fixture, 2, LARGE, make_append(10, 12)));
     assert_true(put(fixture, 3, LARGE / 2, make_append(11, 12)));
     run_all(fixture);
+    assert_true(put(fixture, 2, LARGE, make_append(10, 12))); /* The follower is writing it. */
+    run_all(fixture);
     assert_int_equal(fixture->sides[1].received, 1);
+
+    fixture->now += 1000000;
+    raft_bulk_run(fixture->sides[0].bulk, fixture->now);
     assert_true(put(fixture, 2, LARGE, make_append(10, 12)));
     run_all(fixture);
     assert_int_equal(fixture->sides[1].received, 2);
@@ -385,6 +398,27 @@ static void a_restarted_sender_begins_anew(void **state)
     assert_int_equal(fixture->sides[1].last, 2);
 }
 
+static void a_thin_link_is_filled_but_its_queue_stays_short(void **state)
+{
+    static const raft_time rows[][2] = {{10000, 0}, {1000, 20000}, {20000, 40000}};
+    struct fixture *fixture = *state;
+    const uint64_t fragments = (LARGE + PART - 1) / PART;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        raft_time began = fixture->now;
+        open_side(fixture, 0);
+        fixture->life++;
+        fixture->part_us = rows[i][0];
+        fixture->delay = rows[i][1];
+        fixture->longest_queue = 0;
+
+        assert_in_range(count_datagrams(fixture, LARGE), 2 * fragments, 2 * fragments * 105 / 100);
+        assert_in_range(fixture->now - began, 0, fragments * fixture->part_us * 120 / 100);
+        assert_in_range(fixture->longest_queue, 0, 300000);
+    }
+    assert_false(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 30000));
+}
+
 static void a_silent_receiver_is_given_up(void **state)
 {
     struct fixture *fixture = *state;
@@ -393,7 +427,7 @@ static void a_silent_receiver_is_given_up(void **state)
     run_all(fixture);
     assert_int_equal(fixture->sides[1].received, 0);
     assert_false(raft_bulk_waiting(fixture->sides[0].bulk, 2).term != 0);
-    assert_in_range(fixture->sent, 64, 3 * 128 + 12); /* Later only one fragment is tried. */
+    assert_in_range(fixture->sent, 2 * 8, 3 * 8 + 12); /* Later only one fragment is tried. */
     fixture->loss = 0;
     assert_true(put(fixture, 2, LARGE, make_append(10, 11)));
     run_all(fixture);
@@ -463,6 +497,7 @@ int main(void)
         CASE(a_heartbeat_refers_to_no_entry_on_its_way),
         CASE(a_restarted_receiver_gets_the_packet),
         CASE(a_restarted_sender_begins_anew),
+        CASE(a_thin_link_is_filled_but_its_queue_stays_short),
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),

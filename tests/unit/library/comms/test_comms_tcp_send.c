@@ -236,6 +236,36 @@ static void the_pause_after_short_connections_doubles_up_to_its_limit(void **sta
     close_links(all);
 }
 
+/* Returns whether an attempt of this age is given up. Its socket is one that never connects. */
+static bool gives_up(struct links *all, uint64_t age_ms)
+{
+    struct raft_tcp_lane_state *lane = &all->links.list[0].lanes[RAFT_TCP_BULK];
+    raft_stream_close(&lane->stream);
+    *lane = (struct raft_tcp_lane_state){.began_ms = raft_clock_ms() - age_ms};
+    raft_stream_take(&lane->stream, socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), &all->counts);
+
+    /* It is paced only so that the frame stays queued. */
+    lane->stream.is_paced = true;
+    assert_true(raft_stream_send(&lane->stream, (struct raft_span){"x", 1}, RAFT_STREAM_DROP_NEW));
+    return !raft_tcp_links_is_busy(&all->links, PEER);
+}
+
+static void an_attempt_lasts_as_long_as_the_timing_or_the_round_trip_needs(void **state)
+{
+    struct links *all = open_links(*state);
+    struct raft_tcp_link *link = &all->links.list[0];
+    all->counts.trip_ms_max = 600000;
+    link->id = PEER;
+    link->address = all->node.address;
+
+    assert_false(gives_up(all, 5000));
+    link->has_trip = true;
+    assert_true(gives_up(all, 100));
+    link->trip_ms = 100000;
+    assert_false(gives_up(all, 5000));
+    close_links(all);
+}
+
 static bool is_retransmitting;
 
 int getsockopt(int fd, int level, int name, void *value, socklen_t *bytes)
@@ -335,6 +365,7 @@ int main(void)
         CASE(a_peer_that_moved_is_reached_at_its_new_port),
         CASE(the_range_of_waiting_entries_has_only_queued_ones),
         CASE(the_pause_after_short_connections_doubles_up_to_its_limit),
+        CASE(an_attempt_lasts_as_long_as_the_timing_or_the_round_trip_needs),
         CASE(a_connection_is_replaced_if_it_is_late_twice_in_a_row),
         CASE(a_late_connection_is_closed_at_once_when_its_node_is_heard),
         CASE(an_answer_without_a_whole_header_ends_the_connection),

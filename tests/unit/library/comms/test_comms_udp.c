@@ -51,7 +51,7 @@ static void a_due_time_is_refused_unless_the_node_shares_a_clock(void **state)
     struct raft_peers *peers = raft_network_peers(fixture->comms);
     uint8_t buffer[RAFT_DATAGRAM_BYTES_MAX];
     struct raft_packet vote = make_vote();
-    size_t bytes = raft_datagram_add_due(buffer, encode(&vote, buffer), 12345);
+    size_t bytes = raft_datagram_add_due(buffer, encode(&vote, buffer), RAFT_DATAGRAM_TIMED, 12345);
     raft_datagram_set_checksum(buffer, bytes);
 
     send_raw(fixture, fixture->peer, buffer, bytes);

@@ -100,7 +100,7 @@ static void test_a_fault_reaches_only_the_clients_that_it_names(void **state)
 
 static void test_a_fault_without_an_effect_on_a_client_is_refused(void **state)
 {
-    static const char *const rows[][2] = {{"link app loss=1%", "only delay and jitter"},
+    static const char *const rows[][2] = {{"link app loss=1%", "only delay, jitter"},
                                           {"link app:job delay=1s", "not to other clients"},
                                           {"partition cut app-job", "not to other clients"},
                                           {"partition star app", "expected a node"},

@@ -246,11 +246,90 @@ static void a_link_may_name_all_nodes(void **state)
     assert_string_equal(lists.to, text + strlen("n1:"));
 }
 
+static struct raft_link read_bandwidth(const char *text)
+{
+    struct raft_link link = {.quality = {0}};
+    assert_true(raft_link_read(&link, RAFT_LINK_BANDWIDTH, text));
+    return link;
+}
+
+static void a_bandwidth_needs_a_unit_of_bits(void **state)
+{
+    static const char *const good[][2] = {{"10mbit", "bandwidth=10mbit"},
+                                          {"1500Kbit", "bandwidth=1.5mbit"},
+                                          {"9600bit", "bandwidth=9.6kbit"},
+                                          {"0.1kbit", "bandwidth=100bit"},
+                                          {"100GBIT", "bandwidth=100gbit"},
+                                          {"1000000000bit", "bandwidth=1gbit"},
+                                          {"1234.5678mbit", "bandwidth=1234567.8kbit"},
+                                          {"unlimited", ""}};
+    static const char *const bad[] = {"10",   "0",      "0mbit",          "10Mbps",  "10mbps",
+                                      "10MB", "10m",    "99bit",          "101gbit", "-1mbit",
+                                      "mbit", "1e3bit", "99999999999gbit"};
+    char text[RAFT_LINK_TEXT];
+    (void)state;
+
+    for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
+        const struct raft_link link = read_bandwidth(good[i][0]);
+        raft_link_text(&link, text, sizeof text);
+        assert_string_equal(text, good[i][1]);
+    }
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+        assert_false(raft_link_read(&(struct raft_link){{0}}, RAFT_LINK_BANDWIDTH, bad[i]));
+    }
+}
+
+static void the_smallest_bandwidth_wins(void **state)
+{
+    static const char *const faults[] = {"10mbit", "unlimited", "2mbit", "1gbit"};
+    struct raft_link sum = {.quality = {0}};
+    (void)state;
+
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        const struct raft_link link = read_bandwidth(faults[i]);
+        raft_link_combine(&sum, &link);
+    }
+    assert_int_equal(raft_link_transfer_time(&sum, 250000), 1000000);
+}
+
+static void a_queue_is_bounded_and_follows_its_link(void **state)
+{
+    const struct raft_link thin = read_bandwidth("8kbit");
+    const struct raft_link wider = read_bandwidth("80kbit");
+    struct raft_link_queue queue = {0};
+    raft_time wait;
+    (void)state;
+
+    for (raft_time i = 1; i <= 4; i++) {
+        assert_true(raft_link_queue_datagram(&queue, &thin, 7, 100, &wait));
+        assert_int_equal(wait, i * 100000);
+    }
+    assert_false(raft_link_queue_datagram(&queue, &thin, 7, 1, &wait));
+
+    assert_int_equal(raft_link_queue_end(&queue, &wider, 100007), 130007);
+    assert_int_equal(raft_link_queue_end(&queue, &(struct raft_link){{0}}, 100008), 100008);
+}
+
+static void a_late_stream_loses_no_bandwidth_but_a_paused_one_does(void **state)
+{
+    const struct raft_link thin = read_bandwidth("8kbit");
+    struct raft_link_queue queue = {0};
+    (void)state;
+
+    assert_int_equal(raft_link_queue_burst(&queue, &thin, 1000, 0, 64), 65000);
+    assert_int_equal(raft_link_queue_burst(&queue, &thin, 90000, 65000, 64), 129000);
+    assert_int_equal(raft_link_queue_burst(&queue, &thin, 5000000, 129000, 64), 5064000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_link_may_name_all_nodes),
         cmocka_unit_test(test_values_are_read),
+        cmocka_unit_test(a_bandwidth_needs_a_unit_of_bits),
+        cmocka_unit_test(the_smallest_bandwidth_wins),
+        cmocka_unit_test(a_queue_is_bounded_and_follows_its_link),
+        cmocka_unit_test(a_late_stream_loses_no_bandwidth_but_a_paused_one_does),
         cmocka_unit_test(test_invalid_values_change_nothing),
         cmocka_unit_test(test_printed_text_can_be_read),
         cmocka_unit_test(test_losses_multiply_and_delays_add),

@@ -150,10 +150,44 @@ static void test_a_new_term_frees_the_quota(void **state)
     fx_finish(&fx);
 }
 
+/* Answers each heartbeat as a peer does that still waits for the entries after `index`. */
+static void expect_only_heartbeats(struct fx *fx, raft_index index)
+{
+    for (int beat = 0; beat < 20; beat++) {
+        fx_pass(fx, FX_BEAT);
+        const struct raft_effect *batch = fx_batch_for(fx, 2);
+        assert_int_equal(batch->replicate.last_max, batch->replicate.prev_index);
+        fx_ack(fx, 2, batch->replicate.id, index);
+    }
+}
+
+/* On a thin link, a second copy would double the time of the first. */
+static void large_entries_are_not_repeated_while_the_peer_answers(void **state)
+{
+    struct fx fx;
+    struct raft_event lost = {.type = RAFT_EVENT_UNREACHABLE, .unreachable = {.peer = 2}};
+
+    (void)state;
+    lead(&fx);
+    fx_propose(&fx, 1, PAYLOAD);
+    struct raft_effect batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 2, 50000);
+    expect_only_heartbeats(&fx, 1);
+
+    fx_step(&fx, &lost);
+    fx_pass(&fx, FX_BEAT);
+    batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 2, 50000);
+    expect_only_heartbeats(&fx, 1);
+    assert_int_equal(fx_peer(&fx, 2)->inflight_bytes, 50000);
+    fx_finish(&fx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_in_flight_are_bounded),
+        cmocka_unit_test(large_entries_are_not_repeated_while_the_peer_answers),
         cmocka_unit_test(test_the_counters_are_reset_with_the_flight),
         cmocka_unit_test(test_a_commit_frees_the_quota),
         cmocka_unit_test(test_a_new_term_frees_the_quota),

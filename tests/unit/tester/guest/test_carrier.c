@@ -23,6 +23,7 @@ static struct {
     char given[ACCEPTOR + 1][128]; /* by node: the data, and a word for each other frame */
     bool is_cut;
     bool is_slow;
+    bool is_thin;
     bool is_acceptor_down;
     int open_taps;
     raft_time now;
@@ -38,10 +39,13 @@ static void post(void *context, raft_id from, raft_id to, const struct raft_carr
 
 static void give(void *context, raft_id to, const struct raft_frame *frame, const void *data)
 {
-    static const char *const words[] = {
-        [RAFT_FRAME_OPEN] = "<open>",   [RAFT_FRAME_ACCEPT] = "<accept>",
-        [RAFT_FRAME_DATA] = "",         [RAFT_FRAME_END] = "<end>",
-        [RAFT_FRAME_RESET] = "<reset>", [RAFT_FRAME_UNREACHABLE] = "<unreachable>"};
+    static const char *const words[] = {[RAFT_FRAME_OPEN] = "<open>",
+                                        [RAFT_FRAME_ACCEPT] = "<accept>",
+                                        [RAFT_FRAME_DATA] = "",
+                                        [RAFT_FRAME_WINDOW] = "<window>",
+                                        [RAFT_FRAME_END] = "<end>",
+                                        [RAFT_FRAME_RESET] = "<reset>",
+                                        [RAFT_FRAME_UNREACHABLE] = "<unreachable>"};
     (void)context;
     raft_text_append(world.given[to], sizeof world.given[to], "%s%.*s", words[frame->kind],
                      (int)frame->bytes, frame->bytes > 0 ? (const char *)data : "");
@@ -60,6 +64,14 @@ static raft_time find_delay(void *context, raft_id from, raft_id to)
         return 0;
     }
     return from == OPENER ? FORTH_US : BACK_US;
+}
+
+/* A thin link passes one byte in each millisecond. */
+static raft_time send_burst(void *context, raft_id from, raft_id to, uint32_t *bytes)
+{
+    (void)context, (void)from, (void)to;
+    *bytes = world.is_thin ? *bytes - 1 : 0;
+    return world.is_thin ? US_PER_MS : 0;
 }
 
 static bool is_up(void *context, raft_id id)
@@ -111,6 +123,7 @@ static int create_world(void **state)
                                            .give = give,
                                            .is_open = is_open,
                                            .delay = find_delay,
+                                           .send_burst = send_burst,
                                            .is_up = is_up,
                                            .now = read_clock,
                                            .reschedule = reschedule,
@@ -344,6 +357,36 @@ static void a_node_cannot_send_on_the_end_of_another(void **state)
     assert_int_equal(world.open_taps, 1);
 }
 
+static void the_acceptor_waits_for_the_last_packet_of_the_handshake(void **state)
+{
+    (void)state;
+    world.is_slow = true;
+    connect_nodes();
+
+    assert_int_equal(run_timer(ACCEPTOR), FORTH_US);
+    assert_string_equal(world.given[ACCEPTOR], "<window>");
+    assert_int_equal(raft_carrier_due(world.carrier, ACCEPTOR), UINT64_MAX);
+}
+
+static void a_segment_leaves_a_thin_link_after_its_bytes_and_only_once(void **state)
+{
+    static char text[2 * RAFT_CARRIER_RETRY_US / US_PER_MS + 1];
+    (void)state;
+    connect_nodes();
+    world.is_thin = true;
+    memset(text, 'x', sizeof text - 1);
+    send_frame(OPENER, RAFT_FRAME_DATA, text);
+    send_frame(OPENER, RAFT_FRAME_END, "");
+
+    raft_time waited = 0;
+    while (world.posted == 0) {
+        waited += run_timer(OPENER);
+    }
+    assert_int_equal(waited, 2 * RAFT_CARRIER_RETRY_US);
+    assert_int_equal(world.posted, 2);
+    assert_int_equal(world.packets[1].kind, RAFT_FRAME_END);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create_world, destroy_world)
 
 int main(void)
@@ -359,6 +402,8 @@ int main(void)
         TEST(a_refusal_crosses_a_slow_link_only_after_a_cut_has_ended),
         TEST(a_healed_link_no_longer_delays_a_refusal),
         TEST(a_refused_datagram_takes_a_round_trip_and_ends_with_its_sender),
+        TEST(the_acceptor_waits_for_the_last_packet_of_the_handshake),
+        TEST(a_segment_leaves_a_thin_link_after_its_bytes_and_only_once),
         TEST(a_node_cannot_send_on_the_end_of_another),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -489,7 +489,7 @@ static void the_links_pane_shows_normal_delays(void **state)
     const struct raft_link link = {.quality[RAFT_LINK_DELAY] = 37000};
     (void)state;
     check_shown(180, " 37 ", false);
-    assert_true(raft_topology_add(&tf_model.view.topology, &ends, &link));
+    assert_true(raft_topology_add(&tf_model.view.topology, &ends, &link, 0));
     tf_update();
     check_shown(180, " 37 ", true);
     check_shown(180, "normal delays in ms", true);
