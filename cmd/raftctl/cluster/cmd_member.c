@@ -101,6 +101,15 @@ static struct raft_json *make_request(const struct call *call, const char *op, r
     return request;
 }
 
+static struct raft_json *make_add_request(const struct member_run *run)
+{
+    struct raft_json *request = make_request(run->call, "add", 0);
+    if (run->node != 0) {
+        raft_json_add_integer(request, "replaces", run->node);
+    }
+    return request;
+}
+
 /* Sends one step of a change to the supervisor. Its answer replaces *answer. */
 static int send_step(struct member_run *run, struct raft_json *request, struct raft_json **answer)
 {
@@ -157,7 +166,7 @@ static void undo_add(struct call *call, raft_id id)
 static raft_id start_and_add(struct member_run *run, const char *as)
 {
     struct call *call = run->call;
-    int code = send_step(run, make_request(call, "add", 0), &run->answer);
+    int code = send_step(run, make_add_request(run), &run->answer);
     if (code == EXIT_SUPERVISOR_LOST) {
         say(call, "if member ls shows a new node, finish the change with member promote, or undo "
                   "it with member remove");
@@ -351,7 +360,8 @@ static raft_id find_unfinished(const struct member_run *run)
 static struct member_change begin_server_add(struct member_run *run)
 {
     raft_id id = find_unfinished(run);
-    must(send_step(run, make_request(run->call, id != 0 ? "touch" : "add", id), &run->answer));
+    must(send_step(run, id != 0 ? make_request(run->call, "touch", id) : make_add_request(run),
+                   &run->answer));
 
     struct member_change change =
         make_change(run, id != 0 ? id : (raft_id)raft_json_integer(run->answer, "id", 0), "voter");

@@ -69,10 +69,18 @@ enum { RAFT_SPEC_WRITE_BYTES = 1024 };
 #define RAFT_TIMING_CUSTOM     "custom"   /* the name of a timing that was given as two times */
 
 /* Links with a fault from the start of the cluster, or with a normal quality (spec_faults.h). */
-enum { RAFT_SPEC_FAULTS_MAX = 16, RAFT_SPEC_LINKS_BYTES = 64 };
+enum { RAFT_SPEC_FAULTS_MAX = 16, RAFT_SPEC_LINKS_BYTES = 1024 /* the names of all nodes */ };
 struct raft_spec_fault {
     char links[RAFT_SPEC_LINKS_BYTES]; /* "*", "n1>n2", "n2", "n1,n2-n3" */
     struct raft_link link;
+    uint32_t zeros; /* a bit for each quality that is given as 0 */
+};
+
+/* A node that `member replace` has replaced. In a link, its id and its name stand for its heir. */
+struct raft_spec_predecessor {
+    raft_id id;
+    raft_id heir;
+    char name[RAFT_SPEC_NODE_NAME_MAX + 1];
 };
 
 struct raft_spec {
@@ -122,6 +130,8 @@ struct raft_spec {
     struct raft_spec_node nodes[RAFT_NODES_MAX];
     uint32_t faults_count;
     struct raft_spec_fault faults[RAFT_SPEC_FAULTS_MAX];
+    uint32_t predecessors_count;
+    struct raft_spec_predecessor predecessors[RAFT_NODES_MAX];
     uint32_t network_count;
     struct raft_spec_fault network[RAFT_TOPOLOGY_RULES_MAX]; /* the normal qualities of links */
 };

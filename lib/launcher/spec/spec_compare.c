@@ -117,7 +117,11 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file)
     for (uint32_t i = 0; i < spec->faults_count; i++) {
         hash = hash_text(hash, spec->faults[i].links);
         for (uint32_t q = 0; q < RAFT_LINK_QUALITY_COUNT; q++) {
-            hash = raft_hash_u64(hash, spec->faults[i].link.quality[q]);
+            /* A file without a bandwidth keeps the digest that earlier versions have stored. */
+            uint32_t value = spec->faults[i].link.quality[q];
+            if (q != RAFT_LINK_BANDWIDTH || value != 0) {
+                hash = raft_hash_u64(hash, value);
+            }
         }
     }
 

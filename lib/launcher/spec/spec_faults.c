@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/text.h"
 #include "faults/line.h"
@@ -16,13 +17,51 @@ struct link_reading {
     struct raft_link_ends ends;
 };
 
-static raft_id find_name(const void *spec, const char *name)
+static raft_id find_name(const void *context, const char *name)
 {
+    const struct raft_spec *spec = context;
     const struct raft_spec_node *node = raft_spec_find_name(spec, name);
     if (node != NULL) {
         return node->id;
     }
+
+    for (uint32_t i = 0; i < spec->predecessors_count; i++) {
+        if (name[0] != '\0' && strcasecmp(spec->predecessors[i].name, name) == 0) {
+            return spec->predecessors[i].id;
+        }
+    }
     return raft_spec_is_node_name(name) ? RAFT_TARGET_ABSENT : 0;
+}
+
+static void enrol(struct raft_roster *roster, raft_id id)
+{
+    for (uint32_t i = 0; i < roster->count; i++) {
+        if (roster->ids[i] == id) {
+            return;
+        }
+    }
+
+    if (roster->count < RAFT_NODES_MAX) {
+        roster->ids[roster->count++] = id;
+    }
+}
+
+static uint64_t find_slot(const struct raft_spec *spec, raft_id id)
+{
+    const struct raft_spec_node *node = raft_spec_find(spec, id);
+    return node != NULL ? UINT64_C(1) << node->slot : 0;
+}
+
+/* Returns the slots of a node and of its heirs. */
+static uint64_t find_with_heirs(const struct raft_spec *spec, raft_id id)
+{
+    uint64_t slots = find_slot(spec, id);
+    for (uint32_t i = 0; i < spec->predecessors_count; i++) {
+        if (spec->predecessors[i].id == id) {
+            slots |= find_slot(spec, spec->predecessors[i].heir);
+        }
+    }
+    return slots;
 }
 
 /* A missing node is only noted, because it may have left the cluster. */
@@ -33,6 +72,9 @@ static bool find_slots(void *context, const char *target, uint64_t *slots)
     struct raft_roster roster = {spec->nodes_count, .find_name = find_name, .context = spec};
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         roster.ids[i] = spec->nodes[i].id;
+    }
+    for (uint32_t i = 0; i < spec->predecessors_count; i++) {
+        enrol(&roster, spec->predecessors[i].id);
     }
 
     const struct raft_target_set set = raft_target_read(target, &roster);
@@ -50,7 +92,7 @@ static bool find_slots(void *context, const char *target, uint64_t *slots)
 
     *slots = set.later ? RAFT_FAULT_LATER_BIT : 0;
     for (uint64_t left = set.nodes; left != 0; left &= left - 1) {
-        *slots |= UINT64_C(1) << spec->nodes[__builtin_ctzll(left)].slot;
+        *slots |= find_with_heirs(spec, roster.ids[__builtin_ctzll(left)]);
     }
 
     reading->sides++;
@@ -97,9 +139,43 @@ void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topo
 
         /* An item has no link if its nodes have left the cluster. */
         if (read_links(&reading, item->links, &(struct raft_fault){.id = 0})) {
-            (void)raft_topology_add(topology, &reading.ends, &item->link, 0); /* There is room. */
+            /* There is room. */
+            (void)raft_topology_add(topology, &reading.ends, &item->link, item->zeros);
         }
     }
+}
+
+static void add_predecessor(struct raft_spec *spec, raft_id id, const char *name, raft_id heir)
+{
+    if (spec->predecessors_count < RAFT_NODES_MAX) {
+        struct raft_spec_predecessor added = {.id = id, .heir = heir};
+        raft_text_format(added.name, sizeof added.name, "%s", name);
+        spec->predecessors[spec->predecessors_count++] = added;
+    }
+}
+
+void raft_spec_inherit_links(struct raft_spec *spec, raft_id heir, raft_id replaced)
+{
+    const struct raft_spec_node *node = raft_spec_find(spec, replaced);
+    if (node == NULL) {
+        return;
+    }
+
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < spec->predecessors_count; i++) {
+        if (raft_spec_find(spec, spec->predecessors[i].heir) != NULL) {
+            spec->predecessors[kept++] = spec->predecessors[i];
+        }
+    }
+    spec->predecessors_count = kept;
+
+    /* The replaced node keeps its own inheritance, because the replacement may fail. */
+    for (uint32_t i = 0; i < kept; i++) {
+        if (spec->predecessors[i].heir == replaced) {
+            add_predecessor(spec, spec->predecessors[i].id, spec->predecessors[i].name, heir);
+        }
+    }
+    add_predecessor(spec, replaced, node->name, heir);
 }
 
 /* Writes what is wrong with an item of `faults` or `network`, after its name. False: nothing is. */
@@ -148,10 +224,10 @@ enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *messa
 }
 
 static bool are_equal(const struct raft_spec_fault *a, const struct raft_spec_fault *b,
-                      uint32_t count)
+                      uint32_t count, bool counts_zeros)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (strcmp(a[i].links, b[i].links) != 0 ||
+        if (strcmp(a[i].links, b[i].links) != 0 || (counts_zeros && a[i].zeros != b[i].zeros) ||
             memcmp(&a[i].link, &b[i].link, sizeof a[i].link) != 0) {
             return false;
         }
@@ -161,13 +237,14 @@ static bool are_equal(const struct raft_spec_fault *a, const struct raft_spec_fa
 
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b)
 {
-    return a->faults_count == b->faults_count && are_equal(a->faults, b->faults, a->faults_count);
+    return a->faults_count == b->faults_count &&
+           are_equal(a->faults, b->faults, a->faults_count, false);
 }
 
 bool raft_spec_networks_are_equal(const struct raft_spec *a, const struct raft_spec *b)
 {
     return a->network_count == b->network_count &&
-           are_equal(a->network, b->network, a->network_count);
+           are_equal(a->network, b->network, a->network_count, true);
 }
 
 void raft_spec_copy_links(struct raft_spec *to, const struct raft_spec *from)

@@ -27,6 +27,9 @@ bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_
 /* Makes the topology of the present nodes. */
 void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topology);
 
+/* Lets both lists treat a new node as they treat the node that it replaces. */
+void raft_spec_inherit_links(struct raft_spec *spec, raft_id heir, raft_id replaced);
+
 /* Checks that each item of both lists has a link in this cluster, and that the nodes support its
  * qualities: TCP streams, for example, have no loss. */
 enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *message,

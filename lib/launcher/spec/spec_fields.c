@@ -283,8 +283,10 @@ static const struct raft_fields_row rows[] = {
      .about = "The link faults to inject at every start."},
     {"network", RAFT_FIELD_LIST, IN_STORE, LIST(network), RANGE(0, RAFT_TOPOLOGY_RULES_MAX),
      .rows = &raft_spec_fault_fields, .wanted = "at most 128 links"},
+    {"predecessors", RAFT_FIELD_LIST, IN_STORE, LIST(predecessors), RANGE(1, RAFT_NODES_MAX),
+     .rows = &raft_spec_predecessor_fields, .wanted = "1 to 63 replaced nodes"},
     {"network", .forms = IN_FILE, .take = raft_spec_take_network, .shape = &raft_spec_network_shape,
-     .about = "The normal delay and loss of the links, which are not faults."},
+     .about = "The normal delay, bandwidth and loss of the links, which are not faults."},
     {"addresses", .forms = IN_COURSE, .needed = IN_COURSE, .take = raft_spec_take_addresses,
      .wanted = "a list of addresses"},
     {"addresses", .forms = IN_FILE, .is_hint = true}, /* A file with this key is IN_COURSE. */

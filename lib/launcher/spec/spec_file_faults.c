@@ -15,6 +15,12 @@
 static void read_link(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_spec_fault *fault = fields->into;
+    if (value->kind == RAFT_TREE_TEXT && strlen(value->text) >= sizeof fault->links) {
+        raft_fields_complain(fields, value, "a link can be at most %zu bytes long; split this item",
+                             sizeof fault->links - 1);
+        return;
+    }
+
     if ((value->kind != RAFT_TREE_TEXT && value->kind != RAFT_TREE_INTEGER) ||
         !raft_spec_links_are_fine(value->text)) {
         raft_fields_expect(fields, value, LINK_WANTED);
@@ -38,6 +44,8 @@ static void read_quality(struct raft_fields *fields, const struct raft_tree *val
 
     if (!is_scalar || !raft_link_read(&fault->link, quality, value->text)) {
         raft_fields_expect(fields, value, "%s", raft_link_quality_wanted(quality));
+    } else if (fault->link.quality[quality] == 0) {
+        fault->zeros |= 1U << quality;
     }
 }
 
@@ -91,10 +99,21 @@ static const struct raft_fields_row fault_rows[] = {
          .wanted = "millionths, microseconds or 100 bit/s"},
     RAFT_LINK_QUALITIES(X)
 #undef X
-        RAFT_SPEC_COMMENT_ROW,
+        {"zeros", RAFT_FIELD_NUMBER, .forms = IN_STORE, FAULT(zeros), .min = 1, .max = UINT32_MAX,
+         .wanted = "a mask of impairments"},
+    RAFT_SPEC_COMMENT_ROW,
 };
 const struct raft_fields_rows raft_spec_fault_fields = {fault_rows,
                                                         sizeof fault_rows / sizeof fault_rows[0]};
+
+#define PREDECESSOR(member) RAFT_FIELD_MEMBER(raft_spec_predecessor, member)
+static const struct raft_fields_row predecessor_rows[] = {
+    {"id", RAFT_FIELD_NUMBER, PREDECESSOR(id), .min = 1, .max = UINT32_MAX, .wanted = "an id"},
+    {"heir", RAFT_FIELD_NUMBER, PREDECESSOR(heir), .min = 1, .max = UINT32_MAX, .wanted = "an id"},
+    {"name", RAFT_FIELD_TEXT, PREDECESSOR(name), .wanted = "a name"},
+};
+const struct raft_fields_rows raft_spec_predecessor_fields = {
+    predecessor_rows, sizeof predecessor_rows / sizeof predecessor_rows[0]};
 
 const struct raft_fields_shape raft_spec_faults_shape = {
     .types = RAFT_TYPE_LIST,

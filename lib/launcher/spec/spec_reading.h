@@ -29,6 +29,7 @@ enum {
 extern const struct raft_fields_rows raft_spec_fields;
 extern const struct raft_fields_rows raft_spec_node_fields;
 extern const struct raft_fields_rows raft_spec_fault_fields;
+extern const struct raft_fields_rows raft_spec_predecessor_fields;
 extern const struct raft_fields_rows raft_start_fields;
 
 /* For the schema: the values of `nodes`, `faults` and `start`, and a text or a number. */

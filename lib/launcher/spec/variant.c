@@ -423,7 +423,7 @@ static void add_network(struct raft_json *settings, const struct raft_spec *spec
     char text[RAFT_TOPOLOGY_RULES_MAX * (RAFT_SPEC_LINKS_BYTES + RAFT_LINK_TEXT)] = "";
     for (uint32_t i = 0; i < spec->network_count; i++) {
         char quality[RAFT_LINK_TEXT];
-        raft_link_text(&spec->network[i].link, quality, sizeof quality);
+        raft_topology_quality_text(&spec->network[i].link, spec->network[i].zeros, quality);
         raft_text_join(text, sizeof text, "; ", "%s %s", spec->network[i].links, quality);
     }
     raft_json_add_string(settings, "network", text);

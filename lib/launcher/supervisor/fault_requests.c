@@ -76,7 +76,9 @@ static bool match_former_fault(const struct raft_faults *faults,
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        bool has_links = strcmp(fault->target, wanted->links) == 0; /* as the file spells them */
+
+        /* The target spells the links as the file does, as far as it has room. */
+        bool has_links = strncmp(fault->target, wanted->links, sizeof fault->target - 1) == 0;
         if ((*unmatched >> i & 1) != 0 && fault->until == 0 && has_links &&
             memcmp(&fault->link, &wanted->link, sizeof fault->link) == 0) {
             *unmatched &= ~(UINT64_C(1) << i);
@@ -107,7 +109,7 @@ void raft_fault_begin(struct raft_supervisor *supervisor)
             continue; /* All its nodes have left, or it is active. */
         }
 
-        snprintf(fault.target, sizeof fault.target, "%s", spec->faults[i].links);
+        raft_text_format(fault.target, sizeof fault.target, "%s", spec->faults[i].links);
         const struct raft_fault_line line = {RAFT_FAULT_LINK, fault.link, .count = 1,
                                              .words = {spec->faults[i].links}};
         raft_fault_line_write(&line, fault.rule, sizeof fault.rule);
@@ -128,6 +130,25 @@ bool raft_fault_publish_topology(const struct raft_supervisor *supervisor)
     struct raft_topology topology;
     raft_spec_topology(&supervisor->spec, &topology);
     return raft_shm_topology_write(supervisor->shm, &topology) || topology.count == 0;
+}
+
+enum raft_error raft_fault_inherit_links(struct raft_supervisor *supervisor, raft_id heir,
+                                         raft_id replaced, char *message, size_t message_bytes)
+{
+    if (supervisor->spec.network_count == 0 && supervisor->spec.faults_count == 0) {
+        return RAFT_OK;
+    }
+
+    struct raft_spec spec = supervisor->spec;
+    raft_spec_inherit_links(&spec, heir, replaced);
+    enum raft_error error = raft_supervisor_set_spec(supervisor, &spec, message, message_bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    (void)raft_fault_publish_topology(supervisor); /* The start has allocated its space. */
+    raft_shm_faults_write(supervisor->shm, &supervisor->faults);
+    return RAFT_OK;
 }
 
 static bool holds_for_node(const struct raft_faults *faults, const struct raft_fault *fault,

@@ -25,6 +25,12 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_FALSE, "%s", message);
     }
 
+    raft_id replaced = (raft_id)raft_json_integer(json, "replaces", 0);
+    if (replaced != 0 && raft_fault_inherit_links(supervisor, request->ids[0], replaced, message,
+                                                  sizeof message) != RAFT_OK) {
+        return raft_control_error(EXIT_FALSE, "%s", message);
+    }
+
     bool is_started = !raft_members_awaits_admission(supervisor, request->ids[0]);
     request->goal = is_started ? RAFT_GOAL_UP : RAFT_GOAL_NONE;
     request->is_add = true;

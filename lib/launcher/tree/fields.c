@@ -226,11 +226,14 @@ static void write_scalar(struct raft_json *json, const struct raft_fields_row *r
 /* Writes a list. Its elements cannot contain lists, because only scalars are written for them. */
 static void write_list(struct raft_json *json, const struct raft_fields_row *row, const void *from)
 {
-    struct raft_json *list = raft_json_add_array(json, row->name);
-    const struct raft_fields_row *inner = row->rows->rows;
     uint32_t count;
     memcpy(&count, (const char *)from + row->count_offset, sizeof count);
+    if (count < row->min && row->needed == 0) {
+        return;
+    }
 
+    struct raft_json *list = raft_json_add_array(json, row->name);
+    const struct raft_fields_row *inner = row->rows->rows;
     for (uint32_t i = 0; i < count; i++) {
         struct raft_json *to = inner[0].name == NULL ? list : raft_json_add_object(list, NULL);
         for (size_t k = 0; k < row->rows->count; k++) {

@@ -221,7 +221,7 @@ total() { echo $(($(counter n1 "$1") + $(counter n2 "$1") + $(counter n3 "$1")))
   }
   refuse 2 "missing argument; usage: raftctl link LINK... IMPAIRMENT=VALUE..." n1-n2
   refuse 2 "missing link; expected n1:n2, n1-n2, n2, leader:all, or all" loss=1% delay=1ms
-  refuse 2 'unknown impairment "speed" (expected one of: loss, dup, reorder, corrupt, delay, jitter)' n1 speed=1
+  refuse 2 'unknown impairment "speed" (expected one of: loss, dup, reorder, corrupt, delay, jitter, bandwidth)' n1 speed=1
   refuse 2 'loss: expected a percentage from 0% to 100%, such as 20% or 0.5%, got "120%"' n1 loss=120%
   refuse 2 'loss: expected a percentage from 0% to 100%, such as 20% or 0.5%, got "-1%"' n1 loss=-1%
   refuse 2 'loss: expected a percentage from 0% to 100%, such as 20% or 0.5%, got "20ms"' n1 loss=20ms

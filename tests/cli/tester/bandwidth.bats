@@ -112,3 +112,10 @@ play()
 {
     play tcp delay = 100ms assert_output-- partial 'waited 0.00 s'
 }
+
+@test "member replace gives the new node the links of the old one"
+{
+    echo '{nodes: 3, network: [{link: "n1,n2-n3", delay: 1ms}]}' >
+        far.yaml raftctl up - d - f far.yaml raftctl member replace n3 raftctl down raftctl up - d -
+            f far.yaml run - 0 raftctl faults assert_line-- regexp '^n1,n2-n4 +delay=1ms'
+}

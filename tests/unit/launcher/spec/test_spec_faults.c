@@ -230,10 +230,83 @@ static void test_a_fault_for_all_holds_for_later_nodes(void **state)
     assert_true(made.row[3] == (2 | RAFT_FAULT_LATER_BIT) && made.row[1] == 0);
 }
 
+static void expect_link(const struct raft_spec *spec, raft_id from, raft_id to, const char *wanted)
+{
+    static struct raft_topology topology;
+    char text[RAFT_LINK_TEXT];
+    raft_spec_topology(spec, &topology);
+
+    const struct raft_link link = raft_topology_between(&topology, raft_spec_find(spec, from)->slot,
+                                                        raft_spec_find(spec, to)->slot);
+    raft_link_text(&link, text, sizeof text);
+    assert_string_equal(text, wanted);
+}
+
+static void add_heir(struct raft_spec *spec, raft_id heir, raft_id replaced)
+{
+    uint32_t slot = raft_spec_free_slot(spec);
+    spec->nodes[spec->nodes_count++] = (struct raft_spec_node){heir, .slot = slot};
+    raft_spec_inherit_links(spec, heir, replaced);
+}
+
+/* Reads a file, and gives its nodes their ids and slots. */
+static struct raft_spec_file *read_nodes(const char *text)
+{
+    struct raft_spec_file *file;
+    assert_int_equal(read_text(text, &file), RAFT_OK);
+    for (uint32_t i = 0; i < file->spec.nodes_count; i++) {
+        file->spec.nodes[i].id = i + 1;
+        file->spec.nodes[i].slot = i;
+    }
+    return file;
+}
+
+static void a_later_item_of_the_network_replaces_single_values(void **state)
+{
+    (void)state;
+    struct raft_spec_file *file = read_nodes("nodes: 4\nnetwork:\n"
+                                             "  - {link: all, delay: 300ms, bandwidth: 1mbit}\n"
+                                             "  - {link: n1-n2, delay: 11ms}\n"
+                                             "  - {link: 'n3:n4', delay: 0, bandwidth: 5mbit}\n"
+                                             "  - {link: n1-n4, bandwidth: unlimited}\n");
+    expect_link(&file->spec, 2, 1, "delay=11ms bandwidth=1mbit");
+    expect_link(&file->spec, 3, 4, "bandwidth=5mbit");
+    expect_link(&file->spec, 4, 3, "delay=300ms bandwidth=1mbit");
+    expect_link(&file->spec, 4, 1, "delay=300ms");
+    drop_file(&file);
+}
+
+static void each_heir_takes_the_links_of_a_long_list_of_names(void **state)
+{
+    (void)state;
+    struct raft_spec_file *file = read_nodes(
+        "nodes: [{name: singapore_east1}, {name: singapore_east2}, {name: frankfurt_west1},\n"
+        "        {name: frankfurt_west2}, {name: frankfurt_west3}]\n"
+        "network: [{delay: 80ms, link: 'singapore_east1,singapore_east2-frankfurt_west1,"
+        "frankfurt_west2,n5'}]\n");
+    struct raft_spec *spec = &file->spec;
+
+    add_heir(spec, 6, 3);
+    raft_spec_remove(spec, 3);
+    add_heir(spec, 7, 6);
+    expect_link(spec, 1, 6, "delay=80ms");
+    raft_spec_remove(spec, 6);
+    add_heir(spec, 8, 5);
+    raft_spec_remove(spec, 5);
+
+    expect_link(spec, 1, 7, "delay=80ms");
+    expect_link(spec, 8, 2, "delay=80ms");
+    expect_link(spec, 7, 8, "");
+    assert_int_equal(raft_spec_check_faults(spec, message, sizeof message), RAFT_OK);
+    drop_file(&file);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_faults_are_read),
+        cmocka_unit_test(a_later_item_of_the_network_replaces_single_values),
+        cmocka_unit_test(each_heir_takes_the_links_of_a_long_list_of_names),
         cmocka_unit_test(test_invalid_faults_are_refused),
         cmocka_unit_test(test_links_may_use_node_names),
         cmocka_unit_test(test_faults_without_nodes_are_checked_later),
