@@ -186,10 +186,11 @@ static inline void begin(int where, const char *recipe)
         publish_process(parts.spec.nodes[i].id, RAFT_SHM_PROCESS_UP);
     }
     server = (struct server){.parts = &parts, .ready = epoll_create1(EPOLL_CLOEXEC)};
+    nodes_open(&(struct node_options){.spec = ""}, &parts); /* The nodes never change. */
     if (probes_open(&parts) != RAFT_OK) {
         fail_msg("%s", parts.message);
     }
-    members_open_etcd();
+    voters_open();
     struct raft_node *node = server_kind.create(NULL, &node_options, &ports);
     assert_int_equal(server_kind.start(node, 0), RAFT_OK);
 }

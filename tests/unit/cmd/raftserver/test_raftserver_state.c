@@ -303,7 +303,9 @@ static void the_rule_for_voters_gives_the_quorum(void **state)
         expect_events(rows[i].events);
         assert_int_equal(event.voters.has_others, (rows[i].unknown & OTHERS) != 0);
         assert_int_equal(read_status().unknown & (NONE | OTHERS | ROLE), rows[i].unknown);
-        assert_int_equal(voters_count_needed(), rows[i].needed);
+        struct raft_note_probed note = {.needed = 0};
+        voters_add_to_note(&note);
+        assert_int_equal(note.needed, rows[i].needed);
         assert_int_equal(voters_find_doubt() != NULL, rows[i].has_doubt);
         assert_int_equal(voters_has_left(), rows[i].has_left);
     }
@@ -367,54 +369,30 @@ static void another_founding_is_ignored_only_by_a_majority(void **state)
     assert_int_equal(members_find_other_founding(), 0);
 }
 
-static void list_etcd(const char *members, const char *index)
+static void an_outside_voter_is_remembered_until_a_list_lacks_it(void **state)
 {
-    char body[512];
-    raft_text_format(body, sizeof body, "{'members':[%s]}", members);
-    members_ask();
-    members_ask();
-    respond("/member/list", 200, body);
-    if (index != NULL) {
-        respond("/maintenance/status", 200, index);
-    }
-    assert_int_equal(asked_count, 0);
+    (void)state;
+    begin(LOCAL, "'removed':'is gone'," PROBE(",'voters':'.v'"));
+    show("{'role':'follower','leader':7,'v':[2,7,9,4]}");
+    assert_true(read_status().unknown & RAFT_SHM_OTHER_VOTERS);
+
+    show("{'role':'follower'}");
+    voters_open(); /* as after a restart */
+    assert_true(read_status().unknown & RAFT_SHM_OTHER_VOTERS);
+
+    show("{'role':'follower','leader':7,'v':[2,7,9]}");
+    expect_members("2v 7v 9v");
+    show("{'role':'follower'}");
+    voters_open();
+    assert_false(read_status().unknown & RAFT_SHM_OTHER_VOTERS);
 }
 
-static void etcd_lists_its_members(void **state)
+static void a_server_is_removed_if_its_output_matches_the_recipe(void **state)
 {
-#define N2_N5 "{'name':'n2'},{'name':'x','peerURLs':['http://a:1','http://a:7005']}"
     (void)state;
-    begin(LOCAL, "'wire':'etcd','client':'http://{host}:{port}'," PROBE());
-    memcpy(probes.reading.selves[2], "77", sizeof "77");
-    list_etcd(N2_N5 ",{'ID':'77'},{'name':'n9'},{'name':'x','isLearner':true}", NULL);
-    assert_false(members_has_others());
-    list_etcd(N2_N5 ",{'ID':'77','isLearner':true}", "{}");
-    expect_members("2v 5v 7v 9v");
-    list_etcd(N2_N5 ",{'ID':'77','isLearner':true}", "{'raftIndex':'12'}");
-    expect_members("2v 5v 7l");
-    assert_true(read_status().core.config_index == 12 && read_status().core.config_committed);
-    list_etcd(N2_N5 ",{'ID':'78','name':'n7'},{'name':'n9'}", "{'raftIndex':'13'}");
-    expect_members("2v 5v"); /* These two only have the names of former nodes. */
-    list_etcd("", NULL);
-    members_open_etcd(); /* as after a restart */
-    assert_true(members_has_others() && (read_status().unknown & RAFT_SHM_OTHER_VOTERS) != 0);
-    list_etcd("{'name':'n5'}", NULL); /* The list of a removed node does not count. */
-    members_open_etcd();
-    assert_false(members_has_others());
-}
-
-static void etcd_is_removed_if_its_log_and_exit_code_say_so(void **state)
-{
-#define PANIC "panic: failed to find local ID"
-    static const char *const logs[] = {"the member has been permanently removed",
-                                       ("removed member\n" PANIC), "removed member", PANIC};
-    (void)state;
-    begin(LOCAL, "'wire':'etcd'," PROBE());
-    for (size_t i = 0; i < COUNT(logs); i++) {
-        raft_text_format(adapter.lines.tail, sizeof adapter.lines.tail, "%s", logs[i]);
-        assert_int_equal(members_is_removed(0), i == 0);
-        assert_int_equal(members_is_removed(2), i == 1);
-    }
+    begin(LOCAL, "'removed':'member \\\\w+ is gone'," PROBE(",'voters':'.v'"));
+    assert_true(voters_was_removed("starting\nmember n2 is gone\n"));
+    assert_false(voters_was_removed("starting\nmember n2 is slow\n"));
 }
 
 static uint32_t find_doubts(const char *answer)
@@ -493,8 +471,8 @@ int main(void)
         TEST(the_rule_for_voters_gives_the_quorum),
         TEST(a_raftnode_lists_its_members),
         TEST(another_founding_is_ignored_only_by_a_majority),
-        TEST(etcd_lists_its_members),
-        TEST(etcd_is_removed_if_its_log_and_exit_code_say_so),
+        TEST(an_outside_voter_is_remembered_until_a_list_lacks_it),
+        TEST(a_server_is_removed_if_its_output_matches_the_recipe),
         TEST(a_server_may_start_slowly_and_restart_unseen),
         TEST(without_a_role_no_event_has_the_term_of_a_leader),
         TEST(a_rest_request_has_no_effect_only_after_307_and_503),
