@@ -77,10 +77,10 @@ static void test_faults_are_read(void **state)
                                &file),
                      RAFT_OK);
     static const struct raft_spec_fault wanted[] = {
-        {"*", {{200000, 50000, 5000, 15000, 0, 0}}},
-        {"n1>n2", {{0, 0, 0, 0, 80000, 1500}}},
-        {"3", {{0, 0, 0, 0, 2000000, 0}}},
-        {"1,n2-*", {{1000000, 0, 0, 0, 0, 0}}},
+        {.links = "*", .link = {{200000, 50000, 5000, 15000, 0, 0}}},
+        {.links = "n1>n2", .link = {{0, 0, 0, 0, 80000, 1500}}},
+        {.links = "3", .link = {{0, 0, 0, 0, 2000000, 0}}},
+        {.links = "1,n2-*", .link = {{1000000, 0, 0, 0, 0, 0}}},
     };
     static const uint32_t links[] = {20, 1, 8, 12};
     const struct raft_spec *spec = &file->spec;

@@ -323,7 +323,8 @@ static void a_new_supervisor_resets_only_what_no_node_uses(void **state)
     struct raft_shm_cluster later;
     char clients[PATH_MAX];
     place->spec.edited = true;
-    place->spec.faults[place->spec.faults_count++] = (struct raft_spec_fault){"n1", {{5}}};
+    place->spec.faults[place->spec.faults_count++] =
+        (struct raft_spec_fault){.links = "n1", .link = {{5}}};
     write_restart_crash(place);
     raft_paths_clients(&place->paths, clients, sizeof clients);
     begin(place, true);

@@ -232,9 +232,9 @@ static void the_faults_of_the_file_are_made_once_and_hold_for_a_new_node(void **
     const struct raft_link lossy = {.quality[RAFT_LINK_LOSS] = 5};
     raft_id id = 0;
     (void)state;
-    spec->faults[0] = (struct raft_spec_fault){"n3>n2", lossy}; /* n3 has left. */
-    spec->faults[1] = spec->faults[2] = (struct raft_spec_fault){"n7>n2", lossy};
-    spec->faults[3] = (struct raft_spec_fault){"n8", lossy};
+    spec->faults[0] = (struct raft_spec_fault){.links = "n3>n2", .link = lossy}; /* n3 has left. */
+    spec->faults[1] = spec->faults[2] = (struct raft_spec_fault){.links = "n7>n2", .link = lossy};
+    spec->faults[3] = (struct raft_spec_fault){.links = "n8", .link = lossy};
     spec->faults_count = 4;
     raft_fault_begin(&supervisor);
     for (uint32_t i = 0; i < 3; i++) {
