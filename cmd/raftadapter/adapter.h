@@ -113,6 +113,6 @@ const char *adapter_errors(void);
 /* Writes into the status table why the program has ended. adapter_end() must follow. */
 void adapter_publish_end(enum raft_shm_exit reason, const char *text);
 /* Ends the process. */
-_Noreturn void adapter_end(enum raft_shm_exit reason);
+[[noreturn]] void adapter_end(enum raft_shm_exit reason);
 
 #endif

@@ -59,7 +59,7 @@ static struct {
 } wrapper;
 
 /* Ends this process by a signal, so that the supervisor reports it as for a built-in node. */
-static _Noreturn void die_by(int number)
+[[noreturn]] static void die_by(int number)
 {
     sigset_t set;
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0}); /* The program's core is the useful one. */

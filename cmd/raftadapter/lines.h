@@ -9,7 +9,6 @@
 #ifndef RAFTADAPTER_LINES_H
 #define RAFTADAPTER_LINES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -37,7 +37,7 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
     }
 }
 
-_Noreturn void adapter_end(enum raft_shm_exit reason)
+[[noreturn]] void adapter_end(enum raft_shm_exit reason)
 {
     int exit_code = (int)reason;
     int code;

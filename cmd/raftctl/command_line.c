@@ -120,8 +120,8 @@ static void refuse_with_advice(const struct call *call, const char *message)
 
 /* Reports a bad option before the command's name. If it is unknown, the user may have put an option
  * of the command there, as docker compose allows. */
-static _Noreturn void refuse_global_options(const struct call *call, int argc, char **argv,
-                                            const char *message)
+[[noreturn]] static void refuse_global_options(const struct call *call, int argc, char **argv,
+                                               const char *message)
 {
     for (int i = 0; i < argc && call->options.has_unknown; i++) {
         const struct command *command = command_find(argv[i]);
@@ -135,7 +135,7 @@ static _Noreturn void refuse_global_options(const struct call *call, int argc, c
     fatal(call, EXIT_USAGE, "%s (raftctl help)", message);
 }
 
-static _Noreturn void refuse_command(const struct call *call)
+[[noreturn]] static void refuse_command(const struct call *call)
 {
     char message[ARGUMENTS_TEXT];
     raft_text_format(message, sizeof message, "unknown command \"%s\"", call->options.argv[0]);

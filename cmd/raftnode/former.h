@@ -12,7 +12,6 @@
 #define RAFTNODE_FORMER_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "raft/types.h"
 

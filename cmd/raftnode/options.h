@@ -5,7 +5,6 @@
 #ifndef RAFTNODE_OPTIONS_H
 #define RAFTNODE_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -370,7 +370,7 @@ static void fill_places(const struct node_options *options, const struct parts *
     }
     settings->nodes_count = spec->nodes_count;
 
-    _Static_assert(sizeof settings->http_token >= sizeof spec->http_token, "the token fits");
+    static_assert(sizeof settings->http_token >= sizeof spec->http_token, "the token fits");
     settings->http = make_endpoint(0, parts->self->http);
     memcpy(settings->http_token, spec->http_token, sizeof spec->http_token);
     memcpy(settings->app, spec->app, sizeof settings->app);

@@ -31,7 +31,7 @@ static bool is_open; /* parts has a table and a server */
 
 /* Handles a failed assertion: writes the reason to stderr and to the status table, and exits. A
  * lack of memory or descriptors is a temporary error; anything else is a bug. */
-static _Noreturn void end_by_assert(const char *file, int line, const char *text)
+[[noreturn]] static void end_by_assert(const char *file, int line, const char *text)
 {
     struct raft_shm_node record;
     char report[256];

@@ -42,7 +42,7 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
 }
 
 /* The tracer's process. Writes 0 or an errno to `result`, and ends after the node. */
-static _Noreturn void trace_node(struct raft_disk_tracer *tracer, pid_t thread, int result)
+[[noreturn]] static void trace_node(struct raft_disk_tracer *tracer, pid_t thread, int result)
 {
     sigset_t signals;
     int status = 0;

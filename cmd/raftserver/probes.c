@@ -32,9 +32,9 @@ enum { START_MS = 10000 };  /* a server may take so long until its first answer 
 enum { QUOTE_BYTES = 508 }; /* of the response that shows a leader */
 enum { NOTE_MS = RAFT_PROBE_SETUP_MS, LINE_BYTES = RAFT_PROBE_LINE_BYTES, READ_BYTES = 1 << 16 };
 
-_Static_assert((int)RAFT_RECIPE_STEPS_MAX <= (int)RAFT_NOTE_PROBES_MAX &&
-                   (int)RAFT_RECIPE_OK <= (int)RAFT_NOTE_RULES_MAX,
-               "the note has room for each probe and each of its rules");
+static_assert((int)RAFT_RECIPE_STEPS_MAX <= (int)RAFT_NOTE_PROBES_MAX &&
+                  (int)RAFT_RECIPE_OK <= (int)RAFT_NOTE_RULES_MAX,
+              "the note has room for each probe and each of its rules");
 
 /* What only real time needs for a probe. */
 struct probe_input {

@@ -18,7 +18,7 @@ enum { CONTEXTS = 1024, REQUESTS = 4096, KEPT_PARTS = 8, RING_HEADER_BYTES = 32 
 /* The id of a context is the address of a ring, which libraries may read. Its header lacks the
  * kernel's magic number, so they call io_getevents() instead. */
 struct shim_context {
-    _Alignas(long) char ring[RING_HEADER_BYTES];
+    alignas(long) char ring[RING_HEADER_BYTES];
     bool is_used;
 };
 

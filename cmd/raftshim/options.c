@@ -63,7 +63,7 @@ static const struct stored_option {
     {IPPROTO_IPV6, IPV6_MULTICAST_ALL, true, 1},
 };
 enum { STORED = sizeof stored / sizeof *stored };
-_Static_assert((int)STORED <= (int)OPTIONS, "struct shim_options has room for each row");
+static_assert((int)STORED <= (int)OPTIONS, "struct shim_options has room for each row");
 
 /* Returns its row, or STORED. */
 static int find_option(int level, int name)

@@ -61,7 +61,7 @@ bool accept_form(const struct draft *draft)
     return arguments->count >= command->args_min && !has_surplus;
 }
 
-static _Noreturn void rehearse(struct draft draft, struct raft_view *view)
+[[noreturn]] static void rehearse(struct draft draft, struct raft_view *view)
 {
     /* The user's input, terminal and test must not notice the rehearsal. */
     int null = open("/dev/null", O_RDWR);

@@ -6,8 +6,6 @@
 #ifndef RAFTCTL_CHAOS_VERDICT_H
 #define RAFTCTL_CHAOS_VERDICT_H
 
-#include <stdbool.h>
-
 enum chaos_result {
     CHAOS_OPEN,
     CHAOS_OK,

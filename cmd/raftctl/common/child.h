@@ -6,8 +6,6 @@
 #ifndef RAFTCTL_CHILD_H
 #define RAFTCTL_CHILD_H
 
-#include <stdbool.h>
-
 #include "base/span.h"
 
 enum child_kind {

@@ -150,7 +150,7 @@ bool ending_has_suggestion(void);
 void ending_note_complaint(int code, const char *text);
 
 /* Writes the rest of the output and exits. Memory need not be freed before. */
-_Noreturn void end_program(int code);
+[[noreturn]] void end_program(int code);
 
 /* Complains and ends the program: fatal(call, code, format, ..). */
 #define fatal(...) end_program(complain(__VA_ARGS__))

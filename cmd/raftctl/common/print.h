@@ -8,7 +8,6 @@
 #ifndef RAFTCTL_PRINT_H
 #define RAFTCTL_PRINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -6,7 +6,6 @@
 #define RAFTCTL_RECIPES_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RECIPES_FOLDER "../share/raftctl/recipes" /* for find_installed() */

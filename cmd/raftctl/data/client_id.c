@@ -28,7 +28,7 @@ struct slot {
     uint64_t seq; /* the last number that was given out */
 };
 
-_Static_assert(sizeof(struct slot) == 32, "no padding");
+static_assert(sizeof(struct slot) == 32, "no padding");
 
 static uint64_t hash_slot(const struct slot *slot)
 {

@@ -6,7 +6,6 @@
 #ifndef RAFTCTL_FAILOVER_OUTCOME_H
 #define RAFTCTL_FAILOVER_OUTCOME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct failover_sight {

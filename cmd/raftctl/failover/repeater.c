@@ -83,7 +83,7 @@ static struct failover_attempt run_once(const char *const *argv, const struct ra
 
 /* Runs the command for ever, and reports each run. A report is smaller than PIPE_BUF, so it arrives
  * whole. */
-static _Noreturn void repeat(const char *const *argv, const struct raft_shm *shm, int reports)
+[[noreturn]] static void repeat(const char *const *argv, const struct raft_shm *shm, int reports)
 {
     for (;;) {
         uint64_t next_ms = raft_clock_ms() + PERIOD_MS;

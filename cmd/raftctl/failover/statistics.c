@@ -7,7 +7,6 @@
 #include "failover/statistics.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 #define TAIL     0.025 /* the probability beyond each end of an interval */
 #define NEVER_US (INT64_C(1) << 50)

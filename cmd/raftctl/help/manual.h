@@ -8,8 +8,6 @@
 #ifndef RAFTCTL_MANUAL_H
 #define RAFTCTL_MANUAL_H
 
-#include <stdbool.h>
-
 #include "help/manual_pages.h"
 
 /* Prints the name and summary of each page, below the heading of its part. */

@@ -5,7 +5,6 @@
 #ifndef RAFTCTL_MANUAL_PAGES_H
 #define RAFTCTL_MANUAL_PAGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -6,7 +6,6 @@
 #ifndef RAFTCTL_MANUAL_WORDS_H
 #define RAFTCTL_MANUAL_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { MANUAL_WORD_BYTES = 32, MANUAL_TERMS_MAX = 12, MANUAL_SYNONYMS_MAX = 10 };

@@ -125,8 +125,8 @@ static void print_output(const struct script_run *run)
 }
 
 /* Reports the line, the reason and the output, and ends the program. */
-static _Noreturn void fail(const struct script_run *run, const struct script_line *line,
-                           const char *why)
+[[noreturn]] static void fail(const struct script_run *run, const struct script_line *line,
+                              const char *why)
 {
     const struct call *call = run->call;
     complain(call, EXIT_FALSE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);

@@ -21,7 +21,6 @@
 #ifndef RAFTCTL_SCRIPT_H
 #define RAFTCTL_SCRIPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

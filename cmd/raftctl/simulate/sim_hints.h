@@ -6,8 +6,6 @@
 #ifndef RAFTCTL_SIM_HINTS_H
 #define RAFTCTL_SIM_HINTS_H
 
-#include <stdbool.h>
-
 #define SIM_FOLDER_HINT                                                                            \
     "each node runs in its own empty directory: open your files by their full path, or add "       \
     "--folder ."

@@ -5,7 +5,6 @@
 #ifndef RAFTCTL_LINE_TIME_H
 #define RAFTCTL_LINE_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Looks near the beginning of the line for a time such as 2026-11-21T12:04:31.006Z or

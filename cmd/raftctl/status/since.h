@@ -5,7 +5,6 @@
 #ifndef RAFTCTL_SINCE_H
 #define RAFTCTL_SINCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SINCE_WANTED "a duration such as 5m, a time such as 14:30:05, or a date and a time"

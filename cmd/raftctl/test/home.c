@@ -80,7 +80,7 @@ int test_home_remove(const struct call *call, struct test_home *home)
     return code;
 }
 
-static _Noreturn void run_guard(const struct call *call, const struct test_home *home)
+[[noreturn]] static void run_guard(const struct call *call, const struct test_home *home)
 {
     prctl(PR_SET_PDEATHSIG, 0); /* Unlike other workers, it must outlive its parent. */
 

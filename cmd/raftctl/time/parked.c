@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 /* Ends the command, because none of these nodes is both frozen and up. */
-static _Noreturn void refuse(const struct call *call, const struct raft_target *nodes)
+[[noreturn]] static void refuse(const struct call *call, const struct raft_target *nodes)
 {
     bool is_all = nodes->count == call->view->nodes_count;
     if (!call->view->frozen) {

@@ -10,8 +10,6 @@
 #ifndef RAFTCTL_TOP_EVENTLOG_H
 #define RAFTCTL_TOP_EVENTLOG_H
 
-#include <stdbool.h>
-
 #include "shm/shm.h"
 #include "top/filter.h"
 

@@ -10,7 +10,6 @@
 #define RAFTCTL_TOP_FILTER_H
 
 #include <regex.h>
-#include <stdbool.h>
 
 enum { TOP_FILTER_BYTES = 256 };
 

@@ -9,7 +9,6 @@
 #ifndef RAFTCTL_TOP_KEYS_H
 #define RAFTCTL_TOP_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

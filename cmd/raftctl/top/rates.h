@@ -5,7 +5,6 @@
 #ifndef RAFTCTL_TOP_RATES_H
 #define RAFTCTL_TOP_RATES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { TOP_RATES_COLUMNS = 256, TOP_RATES_MS = 500 };

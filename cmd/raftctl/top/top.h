@@ -15,7 +15,6 @@
 #ifndef RAFTCTL_TOP_TOP_H
 #define RAFTCTL_TOP_TOP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "spec/paths.h"

@@ -133,9 +133,9 @@ static const struct stored_field head_fields[] = {NUMBER("version", version), {.
 static const struct stored_field commit_fields[] = {
     {.name = "commit", .bytes = sizeof(uint64_t), .max = UINT64_MAX, .count = 1}, {.name = NULL}};
 
-_Static_assert(sizeof event_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
-                   sizeof node_fields <= FIELDS_MAX * sizeof(struct stored_field),
-               "the longest tables fit");
+static_assert(sizeof event_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
+                  sizeof node_fields <= FIELDS_MAX * sizeof(struct stored_field),
+              "the longest tables fit");
 
 /* The maps with which each payload begins. A state goes on with its nodes and its faults. */
 static const struct {

@@ -11,8 +11,6 @@
 #ifndef RAFT_DISK_ENDED_H
 #define RAFT_DISK_ENDED_H
 
-#include <stdbool.h>
-
 #define RAFT_DISK_ENDED ".ended"
 
 /* `file` is FOLDER.ended. */

@@ -181,7 +181,7 @@ typedef bool name_visitor(const struct raft_disk *disk, const char *path, const 
  * a visit has failed, or a file may have been left out. */
 static bool visit_names(const struct raft_disk *disk, const char *prefix, name_visitor *visit)
 {
-    _Alignas(struct dirent64) char entries[2048] = "";
+    alignas(struct dirent64) char entries[2048] = "";
     char path[RAFT_DISK_PATH];
     char *name = add_text(add_text(path, disk->undo), "/");
     long folder = CALL(openat, disk->undo_at, path, O_RDONLY | O_DIRECTORY);

@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "notes/note_keys.h"
 
-_Static_assert((int)RAFT_LIVE_COUNT <= (int)RAFT_SHM_NOTE_CHECKS, "each check has a note");
+static_assert((int)RAFT_LIVE_COUNT <= (int)RAFT_SHM_NOTE_CHECKS, "each check has a note");
 
 static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_verdict, text, "text")},

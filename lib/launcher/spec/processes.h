@@ -14,7 +14,6 @@
 #ifndef RAFT_CLUSTER_PROCESSES_H
 #define RAFT_CLUSTER_PROCESSES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #define RAFT_SPEC_PROJECT_LINKS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef RAFT_SPEC_RECIPE_BYTES_H
 #define RAFT_SPEC_RECIPE_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

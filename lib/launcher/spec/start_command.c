@@ -9,10 +9,10 @@
 #include "base/words.h"
 #include "spec/spec_reading.h"
 
-_Static_assert((int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_KV_COMMAND_BYTES_MAX &&
-                   (int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_QUEUE_COMMAND_BYTES_MAX &&
-                   (int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_BANK_COMMAND_BYTES_MAX,
-               "a command of any app fits");
+static_assert((int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_KV_COMMAND_BYTES_MAX &&
+                  (int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_QUEUE_COMMAND_BYTES_MAX &&
+                  (int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_BANK_COMMAND_BYTES_MAX,
+              "a command of any app fits");
 
 /* A command as a verb, a word, and the rest of the line. */
 struct words {

@@ -14,8 +14,8 @@
 #include "comms/udp_socket.h"
 #include "spec/reserve.h"
 
-_Static_assert((int)RAFT_SPAWN_SOCKETS_MAX >= (int)RAFT_SPEC_SOCKETS_MAX,
-               "all sockets of a new cluster can be handed on");
+static_assert((int)RAFT_SPAWN_SOCKETS_MAX >= (int)RAFT_SPEC_SOCKETS_MAX,
+              "all sockets of a new cluster can be handed on");
 
 /* A suggested base port is one of 20000, 20100, .. 29900: below the ephemeral ports of Linux. */
 enum { BASE_PORT_FIRST = 20000, BASE_PORT_TRIES = 100 };

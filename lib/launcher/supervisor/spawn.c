@@ -38,7 +38,7 @@ static void reset_signals(void)
 }
 
 /* Reports why a child cannot run its program, and ends it. */
-_Noreturn static void exit_with_error(int ready, const char *what)
+[[noreturn]] static void exit_with_error(int ready, const char *what)
 {
     dprintf(ready, "error %s: %s\n", what, strerror(errno));
     _exit(126);
@@ -65,7 +65,7 @@ static bool place_sockets(const struct raft_spawn *spawn, int first_free)
 }
 
 /* In the child: runs the program. ready is the writing end of the pipe. */
-_Noreturn static void exec_program(const struct raft_spawn *spawn, int log, int ready)
+[[noreturn]] static void exec_program(const struct raft_spawn *spawn, int log, int ready)
 {
     int first_free = RAFT_SPAWN_READY_FD + 1 + (int)spawn->sockets_count;
     int null = open("/dev/null", O_RDONLY);
@@ -191,8 +191,8 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
 }
 
 /* In the child of raft_spawn_self(). It gets SIGINT when `parent` ends; 0 = it gets no signal. */
-_Noreturn static void exec_self(const struct raft_spawn_self *self, int output, int errors,
-                                pid_t parent)
+[[noreturn]] static void exec_self(const struct raft_spawn_self *self, int output, int errors,
+                                   pid_t parent)
 {
     int kept = self->kept;
     int input = self->input != NULL ? *self->input : open("/dev/null", O_RDONLY);
@@ -314,7 +314,7 @@ struct raft_spawn_result raft_spawn_result_take(int file)
 }
 
 /* As PID 1: forwards signals to the program, reaps orphans, and exits with its exit code. */
-_Noreturn static void serve_as_init(pid_t program, const sigset_t *signals)
+[[noreturn]] static void serve_as_init(pid_t program, const sigset_t *signals)
 {
     for (;;) {
         siginfo_t info;

@@ -10,7 +10,6 @@
 #ifndef RAFT_SUPERVISOR_SPAWN_H
 #define RAFT_SUPERVISOR_SPAWN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -234,7 +234,7 @@ static void handle_signals(struct raft_supervisor *supervisor)
  * delete it). If only a folder above it was renamed, the cluster goes on. */
 static void handle_data_change(struct raft_supervisor *supervisor)
 {
-    _Alignas(struct inotify_event) char bytes[4096];
+    alignas(struct inotify_event) char bytes[4096];
     bool is_moved = false;
     ssize_t got;
     while ((got = read(supervisor->watch, bytes, sizeof bytes)) > 0) {

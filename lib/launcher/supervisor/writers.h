@@ -9,8 +9,6 @@
 #ifndef RAFT_SUPERVISOR_WRITERS_H
 #define RAFT_SUPERVISOR_WRITERS_H
 
-#include <stdbool.h>
-
 #include "raft/types.h"
 #include "json/json.h"
 

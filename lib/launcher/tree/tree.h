@@ -18,7 +18,6 @@
 #ifndef RAFT_TREE_TREE_H
 #define RAFT_TREE_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

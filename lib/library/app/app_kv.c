@@ -16,7 +16,7 @@
 
 enum { LENGTHS_BYTES = 2 + 4 }; /* of key and value, before each pair of a snapshot */
 
-_Static_assert(1 + RAFT_KV_VALUE_BYTES_MAX <= RAFT_APP_RESULT_BYTES_MAX, "a result must fit");
+static_assert(1 + RAFT_KV_VALUE_BYTES_MAX <= RAFT_APP_RESULT_BYTES_MAX, "a result must fit");
 
 /* -- commands -----------------------------------------------------------------------------------*/
 

@@ -8,7 +8,6 @@
 #ifndef RAFT_APP_CUT_H
 #define RAFT_APP_CUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RAFT_APP_CUT ((size_t)1 << 62)

@@ -12,7 +12,6 @@
 #ifndef RAFT_APP_FIFO_H
 #define RAFT_APP_FIFO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/span.h"

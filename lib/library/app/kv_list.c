@@ -17,10 +17,10 @@ enum {
     PAGE_STEPS_MAX = 16384       /* see raft_kv_map_scan() */
 };
 
-_Static_assert(PAGE_HEADER_BYTES + PAIR_HEADER_BYTES + RAFT_KV_KEY_BYTES_MAX +
-                       RAFT_KV_VALUE_BYTES_MAX + RAFT_KV_CURSOR_BYTES_MAX <=
-                   RAFT_APP_RESULT_BYTES_MAX,
-               "a page with the largest pair must fit");
+static_assert(PAGE_HEADER_BYTES + PAIR_HEADER_BYTES + RAFT_KV_KEY_BYTES_MAX +
+                      RAFT_KV_VALUE_BYTES_MAX + RAFT_KV_CURSOR_BYTES_MAX <=
+                  RAFT_APP_RESULT_BYTES_MAX,
+              "a page with the largest pair must fit");
 
 struct page_writer {
     struct raft_kv_scanner scanner; /* first, for the cast in add_pair() */

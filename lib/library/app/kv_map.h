@@ -13,7 +13,6 @@
 #ifndef RAFT_APP_KV_MAP_H
 #define RAFT_APP_KV_MAP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/span.h"

@@ -18,9 +18,9 @@ enum {
     RECORD_MESSAGE = 2
 };
 
-_Static_assert(PAGE_HEAD_BYTES + RECORD_HEAD_BYTES + RAFT_QUEUE_MESSAGE_BYTES_MAX <=
-                   RAFT_APP_RESULT_BYTES_MAX,
-               "each page must hold one record at least");
+static_assert(PAGE_HEAD_BYTES + RECORD_HEAD_BYTES + RAFT_QUEUE_MESSAGE_BYTES_MAX <=
+                  RAFT_APP_RESULT_BYTES_MAX,
+              "each page must hold one record at least");
 
 /* A page that is being written. begin, at and end point into its records. */
 struct page {

@@ -34,7 +34,7 @@ const char *raft_assert_lack(const char *text)
     return NULL;
 }
 
-_Noreturn void raft_assert_fail(const char *file, int line, const char *text)
+[[noreturn]] void raft_assert_fail(const char *file, int line, const char *text)
 {
     assert_hook(file, line, text);
     abort(); /* A hook must not return. */

@@ -7,7 +7,6 @@
 #ifndef RAFT_BASE_ASSERT_H
 #define RAFT_BASE_ASSERT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Called with the place and the text of a failed assertion; must not return. */
@@ -20,7 +19,7 @@ raft_assert_hook raft_assert_set_hook(raft_assert_hook hook);
  * descriptors; NULL for a bug. It reads errno. */
 const char *raft_assert_lack(const char *text);
 
-_Noreturn void raft_assert_fail(const char *file, int line, const char *text)
+[[noreturn]] void raft_assert_fail(const char *file, int line, const char *text)
     __attribute__((cold)); /* Keeps the calls out of hot code. */
 
 /* As malloc(), calloc() and strdup(), but a lack of memory is a failed assertion. */

@@ -7,7 +7,6 @@
 #define RAFT_BASE_CLOCK_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -5,7 +5,6 @@
 #ifndef RAFT_DISK_H
 #define RAFT_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns whether the folder is on a network file system, where LMDB's locks and memory map are not

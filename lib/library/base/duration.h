@@ -5,7 +5,6 @@
 #ifndef RAFT_BASE_DURATION_H
 #define RAFT_BASE_DURATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads a number with the unit us, ms, s, m or h. unit_us is the unit of a bare number; 0 = a unit

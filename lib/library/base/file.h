@@ -7,7 +7,6 @@
 
 #include <dirent.h>
 #include <linux/limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "base/span.h"

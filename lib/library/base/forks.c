@@ -2,7 +2,6 @@
 /* Keeps a list of descriptors, and closes them in a handler of pthread_atfork(). */
 #include "base/forks.h"
 
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

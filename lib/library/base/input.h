@@ -10,7 +10,6 @@
 #ifndef RAFT_BASE_INPUT_H
 #define RAFT_BASE_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define RAFT_PROCESS_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

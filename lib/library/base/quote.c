@@ -2,7 +2,6 @@
 /* Quotes bytes for a shell. */
 #include "base/quote.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

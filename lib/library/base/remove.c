@@ -9,7 +9,7 @@
 enum { OPEN_FOLDERS = 8 };
 
 /* nftw() passes no context. */
-static _Thread_local struct {
+static thread_local struct {
     bool keeps_top;
     int error; /* the first one */
 } walk;

@@ -6,8 +6,6 @@
 #ifndef RAFT_BASE_REMOVE_H
 #define RAFT_BASE_REMOVE_H
 
-#include <stdbool.h>
-
 /* Deletes a file, or a directory with all its contents. A path that does not exist counts as
  * deleted. False: errno has the first error. */
 bool raft_remove_tree(const char *path);

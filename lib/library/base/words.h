@@ -11,7 +11,6 @@
 #ifndef RAFT_BASE_WORDS_H
 #define RAFT_BASE_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { RAFT_WORDS_MAX = 128, RAFT_WORDS_NAME_BYTES = 64 };

@@ -9,14 +9,14 @@
 /* Block 0 of the key stream holds the one-time key of the tag (RFC 8439, section 2.8). */
 enum { FIRST_BODY_BLOCK = 1 };
 
-_Static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == RAFT_CIPHER_NONCE_BYTES &&
-                   crypto_stream_xchacha20_NONCEBYTES == RAFT_CIPHER_NONCE_BYTES,
-               "size of the nonce");
-_Static_assert(crypto_aead_xchacha20poly1305_ietf_KEYBYTES == RAFT_KEY_BYTES &&
-                   crypto_stream_xchacha20_KEYBYTES == RAFT_KEY_BYTES,
-               "size of the key");
-_Static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == RAFT_CIPHER_TAG_BYTES,
-               "size of the tag");
+static_assert(crypto_aead_xchacha20poly1305_ietf_NPUBBYTES == RAFT_CIPHER_NONCE_BYTES &&
+                  crypto_stream_xchacha20_NONCEBYTES == RAFT_CIPHER_NONCE_BYTES,
+              "size of the nonce");
+static_assert(crypto_aead_xchacha20poly1305_ietf_KEYBYTES == RAFT_KEY_BYTES &&
+                  crypto_stream_xchacha20_KEYBYTES == RAFT_KEY_BYTES,
+              "size of the key");
+static_assert(crypto_aead_xchacha20poly1305_ietf_ABYTES == RAFT_CIPHER_TAG_BYTES,
+              "size of the tag");
 
 static void init_sodium(void)
 {

@@ -31,10 +31,10 @@ enum {
     NETWORK_PART_BYTES = RAFT_BULK_NETWORK_BYTES
 };
 
-_Static_assert(RAFT_PACKET_BYTES_MAX <= RAFT_FRAGMENTS_MAX * RAFT_BULK_NARROW_BYTES,
-               "the largest packet passes a narrow path");
-_Static_assert(sizeof(union raft_socket_address) <= sizeof(((struct raft_address *)0)->data),
-               "an address holds any socket address");
+static_assert(RAFT_PACKET_BYTES_MAX <= RAFT_FRAGMENTS_MAX * RAFT_BULK_NARROW_BYTES,
+              "the largest packet passes a narrow path");
+static_assert(sizeof(union raft_socket_address) <= sizeof(((struct raft_address *)0)->data),
+              "an address holds any socket address");
 
 struct udp_comms {
     struct raft_network net;

@@ -18,8 +18,6 @@
 #ifndef RAFT_COMMS_FLOW_H
 #define RAFT_COMMS_FLOW_H
 
-#include <stdbool.h>
-
 #include "raft/types.h"
 
 enum {

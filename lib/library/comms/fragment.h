@@ -22,7 +22,6 @@
 #ifndef RAFT_COMMS_FRAGMENT_H
 #define RAFT_COMMS_FRAGMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/span.h"

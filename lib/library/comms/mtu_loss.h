@@ -12,8 +12,6 @@
 #ifndef RAFT_COMMS_MTU_LOSS_H
 #define RAFT_COMMS_MTU_LOSS_H
 
-#include <stdbool.h>
-
 #include "serializer/serializer.h"
 
 enum {

@@ -20,8 +20,8 @@ struct client_address {
     uint64_t serial;
     uint64_t slot; /* in the list */
 };
-_Static_assert(sizeof(struct client_address) <= sizeof(((struct raft_address *)0)->data),
-               "an address holds a connection");
+static_assert(sizeof(struct client_address) <= sizeof(((struct raft_address *)0)->data),
+              "an address holds a connection");
 
 void raft_tcp_listener_init(struct raft_tcp_listener *listener, struct raft_stream_counts *counts)
 {

@@ -153,7 +153,7 @@ void raft_comms_socket_queue_errors(int fd, bool queues)
 bool raft_comms_socket_take_error(int fd, struct raft_socket_error *error)
 {
     struct sock_extended_err details;
-    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof details + sizeof error->target)];
+    alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof details + sizeof error->target)];
     struct iovec empty = {.iov_len = 0}; /* Without a vector, qemu-user receives nothing. */
     struct msghdr message = {.msg_name = &error->target,
                              .msg_namelen = sizeof error->target,
@@ -192,7 +192,7 @@ ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
     const struct in_pktinfo v4 = {.ipi_spec_dst = source->v4.sin_addr};
     const struct in6_pktinfo v6 = {.ipi6_addr = source->v6.sin6_addr};
     size_t bytes = is_v4 ? sizeof v4 : sizeof v6;
-    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof v6)] = {0};
+    alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof v6)] = {0};
     const struct cmsghdr head = {.cmsg_len = CMSG_LEN(bytes),
                                  .cmsg_level = is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
                                  .cmsg_type = is_v4 ? IP_PKTINFO : IPV6_PKTINFO};

@@ -26,7 +26,7 @@ struct raft_embed_answer {
     uint8_t result[];
 };
 
-_Static_assert(RAFT_MAILBOX_THREAD_SLOTS == 32, "answers.blocked has a bit for each slot");
+static_assert(RAFT_MAILBOX_THREAD_SLOTS == 32, "answers.blocked has a bit for each slot");
 
 /* From the first call on, answers are queued for dispatch. */
 int raftctl_fd(struct raftctl_node *node)

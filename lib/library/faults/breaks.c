@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "faults/breakpoint.h"
 
-_Static_assert(RAFT_POINT_COUNT <= 64, "a mask has a bit for each point");
+static_assert(RAFT_POINT_COUNT <= 64, "a mask has a bit for each point");
 
 #define BIT(n) (UINT64_C(1) << (n))
 

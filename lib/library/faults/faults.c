@@ -11,7 +11,7 @@
 #include "faults/clients.h"
 #include "faults/line.h"
 
-_Static_assert(RAFT_FAULTS_MAX <= 64, "used has a bit for each");
+static_assert(RAFT_FAULTS_MAX <= 64, "used has a bit for each");
 
 static bool is_active(const struct raft_fault *fault, raft_time now)
 {

@@ -57,7 +57,7 @@ static const shape_function shapes[] = {
     [RAFT_PARTITION_STAR] = shape_star,
     [RAFT_PARTITION_CHAIN] = shape_chain,
 };
-_Static_assert(sizeof shapes / sizeof shapes[0] == RAFT_PARTITION_COUNT, "a kind has no shape");
+static_assert(sizeof shapes / sizeof shapes[0] == RAFT_PARTITION_COUNT, "a kind has no shape");
 
 const char *raft_partition_name(enum raft_partition kind)
 {

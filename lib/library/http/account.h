@@ -14,7 +14,6 @@
 #define RAFT_HTTP_ACCOUNT_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Returns a netlink socket for raft_account_find, to be closed by the caller; -1 if the kernel does

@@ -17,7 +17,6 @@
 #ifndef RAFT_HTTP_HTTP_READER_H
 #define RAFT_HTTP_HTTP_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/buffer.h"

@@ -5,8 +5,6 @@
 #ifndef RAFT_JSON_BYTES_H
 #define RAFT_JSON_BYTES_H
 
-#include <stdbool.h>
-
 #include "base/span.h"
 
 /* Returns whether the bytes are valid UTF-8, so that a JSON string can hold them exactly. */

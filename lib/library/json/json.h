@@ -9,7 +9,6 @@
 #ifndef RAFT_JSON_JSON_H
 #define RAFT_JSON_JSON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

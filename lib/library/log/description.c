@@ -11,7 +11,7 @@ struct record {
     struct raft_log_description description;
 };
 
-_Static_assert(sizeof(struct record) == 112, "no padding");
+static_assert(sizeof(struct record) == 112, "no padding");
 
 static const char record_name[] = "description";
 static const char unhealthy_name[] = "unhealthy"; /* only its presence counts */

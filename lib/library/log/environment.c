@@ -32,7 +32,7 @@ enum { LOCK_FILE_BYTES = 8192 }; /* as LMDB makes it for its default number of r
 static struct raft_environment *environments; /* all that are open */
 static bool has_warned;                       /* of a network file system */
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static _Thread_local volatile sig_atomic_t open_transactions; /* of this thread */
+static thread_local volatile sig_atomic_t open_transactions; /* of this thread */
 
 static void find_data_file(const struct raft_table_options *options, char path[PATH_MAX]);
 static struct raft_environment *find_open(const char *directory);

@@ -65,10 +65,10 @@ struct raft_log_frame_end {
     uint32_t zero; /* no padding */
 };
 
-_Static_assert(sizeof(struct raft_log_frame_end) == 32, "shorter than any write");
-_Static_assert(sizeof(struct raft_log_frame_write) == 48, "no padding");
-_Static_assert(sizeof(struct raft_log_frame_snapshot) == 40, "no padding");
-_Static_assert(sizeof(struct raft_log_frame_entry) == 16, "no padding");
+static_assert(sizeof(struct raft_log_frame_end) == 32, "shorter than any write");
+static_assert(sizeof(struct raft_log_frame_write) == 48, "no padding");
+static_assert(sizeof(struct raft_log_frame_snapshot) == 40, "no padding");
+static_assert(sizeof(struct raft_log_frame_entry) == 16, "no padding");
 
 /* Returns the bytes that raft_log_frame_put() writes. */
 size_t raft_log_frame_bytes(const struct raft_log_write *writes, uint32_t count);

@@ -14,7 +14,6 @@
 #ifndef RAFT_LOG_INQUIRY_H
 #define RAFT_LOG_INQUIRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Other versions read these numbers, so both lists may grow only at their end. */

@@ -47,7 +47,7 @@ struct frame_head {
     uint64_t bytes; /* of the body */
 };
 
-_Static_assert(sizeof(struct frame_head) == 32, "no padding");
+static_assert(sizeof(struct frame_head) == 32, "no padding");
 
 static uint64_t hash_frame(uint64_t salt, const struct frame_head *head, const void *body)
 {

@@ -29,7 +29,7 @@ struct raft_last_write_record {
     struct raft_log_frame_end end; /* the state after that frame */
 };
 
-_Static_assert(sizeof(struct raft_last_write_record) == 96, "no padding");
+static_assert(sizeof(struct raft_last_write_record) == 96, "no padding");
 
 /* What the file had when the store was opened. All is 0 if it was missing or damaged. */
 struct raft_last_write_found {

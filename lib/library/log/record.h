@@ -113,14 +113,14 @@ enum {
     RAFT_JOURNAL_VERSION = 2
 }; /* version 1 had no images of snapshots and no raft_log_frame_end */
 
-_Static_assert(sizeof(struct raft_record_journal) == 40, "no padding");
-_Static_assert(sizeof(struct raft_record_lost) == 24, "no padding");
-_Static_assert(sizeof(struct raft_record_label) == 24, "no padding");
-_Static_assert(sizeof(struct raft_record_origin) == 40, "no padding");
-_Static_assert(sizeof(struct raft_record_head) == 24, "no padding");
-_Static_assert(sizeof(struct raft_record_state) == 40, "no padding");
-_Static_assert(sizeof(struct raft_record_snapshot) == 48, "no padding");
-_Static_assert(sizeof(struct raft_record_identity) == 32, "no padding");
+static_assert(sizeof(struct raft_record_journal) == 40, "no padding");
+static_assert(sizeof(struct raft_record_lost) == 24, "no padding");
+static_assert(sizeof(struct raft_record_label) == 24, "no padding");
+static_assert(sizeof(struct raft_record_origin) == 40, "no padding");
+static_assert(sizeof(struct raft_record_head) == 24, "no padding");
+static_assert(sizeof(struct raft_record_state) == 40, "no padding");
+static_assert(sizeof(struct raft_record_snapshot) == 48, "no padding");
+static_assert(sizeof(struct raft_record_identity) == 32, "no padding");
 
 /* Writes head and payload to `to`, which has room for both. */
 void raft_record_put_entry(void *to, const struct raft_entry *entry);

@@ -11,7 +11,6 @@
 #define RAFT_LOG_RETENTION_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { RAFT_RETENTION_KEPT = 3, RAFT_RETENTION_LISTED_MAX = 16 };

@@ -6,8 +6,6 @@
 #ifndef RAFT_LOG_WORKER_H
 #define RAFT_LOG_WORKER_H
 
-#include <stdbool.h>
-
 struct raft_worker;
 
 struct raft_worker *raft_worker_create(void);

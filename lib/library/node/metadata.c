@@ -17,10 +17,10 @@
 enum { ENDPOINT = 1, HTTP = 2, FOLDER = 3, FOUNDING = 4, DIGEST = UINT8_MAX };
 enum { NUMBER_NOTE_BYTES = RAFT_CONFIG_NOTE_HEAD + 8 }; /* of a FOLDER or FOUNDING note */
 enum { TEXT_MAX = 72 };                                 /* "[" host "]:" port */
-_Static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE_BYTES) * RAFT_NODES_MAX +
-                       NUMBER_NOTE_BYTES + RAFT_METADATA_DIGEST_BYTES <=
-                   RAFT_CONFIG_NOTES_MAX,
-               "there is room for all notes of each member");
+static_assert((2 * (RAFT_CONFIG_NOTE_HEAD + TEXT_MAX) + NUMBER_NOTE_BYTES) * RAFT_NODES_MAX +
+                      NUMBER_NOTE_BYTES + RAFT_METADATA_DIGEST_BYTES <=
+                  RAFT_CONFIG_NOTES_MAX,
+              "there is room for all notes of each member");
 
 struct config_note {
     raft_id id;

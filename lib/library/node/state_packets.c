@@ -27,8 +27,8 @@ enum {
 
 /* A digest is kept after every 64th, 1024th and 16384th entry. Each divides the next one. */
 static const uint32_t digest_intervals[RAFT_NODE_INTERVALS] = {64, 1024, 16384};
-_Static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_INTERVALS,
-               "one per interval, and the present one");
+static_assert(RAFT_STATE_DIGESTS == 1 + RAFT_NODE_INTERVALS,
+              "one per interval, and the present one");
 
 static void send_removal_notice(struct raft_native *node, struct raft_peer_info *peer_info);
 static void record_proof(struct raft_peer_info *peer_info, const struct raft_packet *packet);

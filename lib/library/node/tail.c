@@ -21,7 +21,7 @@ struct raft_tail_chunk {
     uint32_t references; /* one for each block, and one while it is tail->chunk */
     uint32_t used;       /* bytes, including this struct */
 };
-_Static_assert(sizeof(struct raft_tail_chunk) % _Alignof(struct raft_tail_block) == 0, "alignment");
+static_assert(sizeof(struct raft_tail_chunk) % alignof(struct raft_tail_block) == 0, "alignment");
 
 static struct raft_tail_block **find_slot(const struct raft_tail *tail, size_t offset);
 static struct raft_tail_block *copy_entry(struct raft_tail *tail, const struct raft_entry *entry);
@@ -160,7 +160,7 @@ static struct raft_tail_chunk *find_room(struct raft_tail *tail, size_t bytes)
 
 static struct raft_tail_block *copy_entry(struct raft_tail *tail, const struct raft_entry *entry)
 {
-    const size_t alignment = _Alignof(struct raft_tail_block);
+    const size_t alignment = alignof(struct raft_tail_block);
     size_t bytes =
         (sizeof(struct raft_tail_block) + entry->bytes + alignment - 1) / alignment * alignment;
 

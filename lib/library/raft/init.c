@@ -71,7 +71,7 @@ struct raft *raft_init(void *memory, size_t bytes, const struct raft_limits *lim
     struct raft *r = memory;
 
     check_limits(limits);
-    ASSERT(bytes >= l.total && (uintptr_t)memory % _Alignof(max_align_t) == 0);
+    ASSERT(bytes >= l.total && (uintptr_t)memory % alignof(max_align_t) == 0);
     ASSERT(options->id != 0 && options->election_timeout > 1 && options->heartbeat_interval > 0);
     ASSERT(!options->fast_failover || options->pre_vote);
     ASSERT(!options->lease_reads ||

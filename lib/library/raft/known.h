@@ -9,7 +9,6 @@
 #ifndef RAFT_RAFT_KNOWN_H
 #define RAFT_RAFT_KNOWN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Name, bit, and the words for people. */

@@ -7,7 +7,6 @@
 #ifndef RAFT_RAFT_VOTE_REFUSAL_H
 #define RAFT_RAFT_VOTE_REFUSAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline uint64_t raft_refusal_without_reason(uint64_t term)

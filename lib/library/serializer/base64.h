@@ -6,8 +6,6 @@
 #ifndef RAFT_SERIALIZER_BASE64_H
 #define RAFT_SERIALIZER_BASE64_H
 
-#include <stdbool.h>
-
 #include "base/span.h"
 
 /* Returns the length of the text for this many bytes. */

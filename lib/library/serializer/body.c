@@ -104,7 +104,7 @@ static const struct raft_body_field state[] = {ANY_U64(state.features),
                                                STAMP,
                                                NUMBER(state.commit),
                                                NUMBER(state.commit_of_others)};
-_Static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
+static_assert(RAFT_STATE_DIGESTS == 4, "each digest has its fields");
 
 #define SCHEMA(fields) fields, sizeof fields / sizeof fields[0]
 

@@ -6,7 +6,6 @@
 #ifndef RAFT_SERIALIZER_CURSOR_H
 #define RAFT_SERIALIZER_CURSOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/reader.h"

@@ -33,7 +33,7 @@ struct raft_stand_in {
 };
 
 /* NULL in all threads but a stand-in. */
-static _Thread_local const struct raft_stand_in *current;
+static thread_local const struct raft_stand_in *current;
 
 static void set_timer(struct raft_stand_in *stand_in, uint64_t at)
 {

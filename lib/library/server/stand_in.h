@@ -27,7 +27,6 @@
 #define RAFT_SERVER_STAND_IN_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft_server_loop;

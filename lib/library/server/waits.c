@@ -19,7 +19,7 @@
 
 enum { CHECK_US = 1000 * 1000 };
 
-_Static_assert((int)RAFT_ADVICE_TEXT <= (int)RAFT_SHM_CAUSE_TEXT, "status shows the whole advice");
+static_assert((int)RAFT_ADVICE_TEXT <= (int)RAFT_SHM_CAUSE_TEXT, "status shows the whole advice");
 
 static void find_folder(const char *error_file, char folder[PATH_MAX])
 {

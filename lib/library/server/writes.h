@@ -13,7 +13,6 @@
 #ifndef RAFT_SERVER_WRITES_H
 #define RAFT_SERVER_WRITES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft_server;

@@ -25,7 +25,7 @@
 
 enum { SUBSCRIBERS_TIMEOUT_MS = 2000 };
 
-_Static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is copied whole");
+static_assert((int)RAFT_FAULT_CLIENT_NAME == (int)RAFT_SHM_NAME, "a name is copied whole");
 
 /* What the table's file stores about a client. */
 struct client_room {

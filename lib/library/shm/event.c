@@ -35,7 +35,7 @@ struct part {
     uint64_t offset; /* in the data */
     unsigned char bytes[PART_BYTES];
 };
-_Static_assert(sizeof(struct part) == RECORD_BYTES, "a part fills a record");
+static_assert(sizeof(struct part) == RECORD_BYTES, "a part fills a record");
 
 static size_t part_bytes(uint64_t offset)
 {

@@ -176,7 +176,7 @@ bool raft_shm_is_parked(const struct raft_shm *shm, uint32_t slot,
 void raft_shm_breaks_write(struct raft_shm *shm, const struct raft_breaks *breaks)
 {
     ASSERT(shm->writable);
-    static _Thread_local struct raft_breaks former; /* too large for a stack */
+    static thread_local struct raft_breaks former; /* too large for a stack */
     struct raft_shm_breaks_cell *cell = &shm->table->breaks;
     (void)raft_shm_pair_read(&cell->pair, cell->words[0], &former, sizeof former);
 
@@ -196,7 +196,7 @@ bool raft_shm_breaks_read(const struct raft_shm *shm, uint64_t *epoch, struct ra
         return false;
     }
 
-    static _Thread_local struct raft_breaks copy;
+    static thread_local struct raft_breaks copy;
     uint64_t version = raft_shm_pair_read(&cell->pair, cell->words[0], &copy, sizeof copy);
     if (version == 0 || version == *epoch) {
         return false; /* the caller keeps the last good list */

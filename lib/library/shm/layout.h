@@ -16,7 +16,6 @@
 #ifndef RAFT_SHM_LAYOUT_H
 #define RAFT_SHM_LAYOUT_H
 
-#include <stdalign.h>
 #include <stdatomic.h>
 
 #include "shm/cause.h"
@@ -37,7 +36,7 @@ struct raft_shm_pair {
 
 /* Declares the storage of a record of one type. */
 #define RAFT_SHM_RECORD(name, type)                                                                \
-    _Static_assert(sizeof(type) % sizeof(uint64_t) == 0, "a record is copied by words");           \
+    static_assert(sizeof(type) % sizeof(uint64_t) == 0, "a record is copied by words");            \
     struct name {                                                                                  \
         alignas(RAFT_SHM_LINE) struct raft_shm_pair pair;                                          \
         raft_shm_word words[2][sizeof(type) / sizeof(uint64_t)];                                   \
@@ -164,27 +163,26 @@ struct raft_shm_table {
     alignas(RAFT_SHM_LINE) raft_shm_word history[RAFT_SHM_HISTORY][2]; /* column, commit */
 };
 
-_Static_assert(ATOMIC_LLONG_LOCK_FREE == 2 && ATOMIC_INT_LOCK_FREE == 2, "words must be lock-free");
-_Static_assert(sizeof(raft_shm_word) == sizeof(uint64_t), "a word is 8 bytes");
-_Static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * sizeof(uint64_t),
-               "ABI: event record");
-_Static_assert(offsetof(struct raft_shm_event, seq) == 0,
-               "an event is published by its first word");
-_Static_assert(sizeof(struct raft_shm_node) == 608 + 48 * RAFT_NODES_MAX, "ABI: node record");
-_Static_assert(offsetof(struct raft_shm_node_cell, keeper) % RAFT_SHM_LINE == RAFT_SHM_LINE - 16,
-               "ABI: the 16 bytes after the record lie in padding");
-_Static_assert(sizeof(struct raft_shm_fault) == 856, "ABI: fault record");
-_Static_assert(sizeof(struct raft_shm_service) == 432, "ABI: service record");
-_Static_assert(sizeof(struct raft_shm_cluster) == 176, "ABI: cluster record");
-_Static_assert(sizeof(struct raft_shm_clock) == 32, "ABI: clock record");
-_Static_assert(RAFT_WIRE_VERSION == 3, "raise RAFT_SHM_ABI too: a node that is restarted with "
-                                       "another wire version would be cut off");
-_Static_assert(offsetof(struct raft_shm_header, next_seq) == RAFT_SHM_LINE, "ABI: header");
-_Static_assert(offsetof(struct raft_shm_table, messages) ==
-                   offsetof(struct raft_shm_table, messages_until) + RAFT_SHM_LINE,
-               "ABI: new words fit into this line");
-_Static_assert(offsetof(struct raft_shm_header, abi) == 8, "all versions read the number there");
-_Static_assert(offsetof(struct raft_shm_table, cluster) % RAFT_SHM_LINE == 0, "alignment");
+static_assert(ATOMIC_LLONG_LOCK_FREE == 2 && ATOMIC_INT_LOCK_FREE == 2, "words must be lock-free");
+static_assert(sizeof(raft_shm_word) == sizeof(uint64_t), "a word is 8 bytes");
+static_assert(offsetof(struct raft_shm_event, data) == RAFT_SHM_EVENT_WORDS * sizeof(uint64_t),
+              "ABI: event record");
+static_assert(offsetof(struct raft_shm_event, seq) == 0, "an event is published by its first word");
+static_assert(sizeof(struct raft_shm_node) == 608 + 48 * RAFT_NODES_MAX, "ABI: node record");
+static_assert(offsetof(struct raft_shm_node_cell, keeper) % RAFT_SHM_LINE == RAFT_SHM_LINE - 16,
+              "ABI: the 16 bytes after the record lie in padding");
+static_assert(sizeof(struct raft_shm_fault) == 856, "ABI: fault record");
+static_assert(sizeof(struct raft_shm_service) == 432, "ABI: service record");
+static_assert(sizeof(struct raft_shm_cluster) == 176, "ABI: cluster record");
+static_assert(sizeof(struct raft_shm_clock) == 32, "ABI: clock record");
+static_assert(RAFT_WIRE_VERSION == 3, "raise RAFT_SHM_ABI too: a node that is restarted with "
+                                      "another wire version would be cut off");
+static_assert(offsetof(struct raft_shm_header, next_seq) == RAFT_SHM_LINE, "ABI: header");
+static_assert(offsetof(struct raft_shm_table, messages) ==
+                  offsetof(struct raft_shm_table, messages_until) + RAFT_SHM_LINE,
+              "ABI: new words fit into this line");
+static_assert(offsetof(struct raft_shm_header, abi) == 8, "all versions read the number there");
+static_assert(offsetof(struct raft_shm_table, cluster) % RAFT_SHM_LINE == 0, "alignment");
 
 struct raft_shm {
     struct raft_shm_table *table;

@@ -10,6 +10,6 @@ enum {
     RAFT_STOP_MS = 10000     /* from SIGTERM to SIGKILL, unless the request gives another time */
 };
 
-_Static_assert(RAFT_HANDOVER_MS * 2 <= RAFT_STOP_MS, "a slow leader ends by itself, too");
+static_assert(RAFT_HANDOVER_MS * 2 <= RAFT_STOP_MS, "a slow leader ends by itself, too");
 
 #endif

@@ -15,7 +15,7 @@
 #define SAY(...) raft_text_append(text, bytes, __VA_ARGS__)
 
 /* The layout of events is published. A refusal lists no members, so its facts use their space. */
-_Static_assert(sizeof(struct raft_vote_facts) <= RAFT_NODES_MAX * sizeof(raft_id), "the facts fit");
+static_assert(sizeof(struct raft_vote_facts) <= RAFT_NODES_MAX * sizeof(raft_id), "the facts fit");
 
 static void store_facts(struct raft_shm_event *event, const struct raft_vote_facts *facts)
 {

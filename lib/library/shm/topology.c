@@ -10,9 +10,9 @@
 #include "base/text.h"
 #include "shm/notes.h"
 
-_Static_assert(RAFT_TOPOLOGY_RULES_MAX *(2 * 17 + 2 + RAFT_LINK_QUALITY_COUNT * 9 + 3) + 32 <
-                   RAFT_SHM_NOTE_BYTES,
-               "the longest topology fits into its note");
+static_assert(RAFT_TOPOLOGY_RULES_MAX * (2 * 17 + 2 + RAFT_LINK_QUALITY_COUNT * 9 + 3) + 32 <
+                  RAFT_SHM_NOTE_BYTES,
+              "the longest topology fits into its note");
 
 bool raft_shm_topology_write(const struct raft_shm *shm, const struct raft_topology *topology)
 {

@@ -21,7 +21,6 @@
 #ifndef RAFT_HISTORY_HISTORY_H
 #define RAFT_HISTORY_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

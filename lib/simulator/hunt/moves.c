@@ -407,7 +407,7 @@ static const struct {
              {transfer_leadership, TRANSFERS, 45},
              {take_snapshot, SNAPSHOTS, 30}};
 enum { MOVES = sizeof moves / sizeof moves[0] };
-_Static_assert((int)MOVES <= (int)RAFT_HUNT_MOVES_MAX, "each move needs a weight");
+static_assert((int)MOVES <= (int)RAFT_HUNT_MOVES_MAX, "each move needs a weight");
 
 static bool is_able(const struct raft_hunt_walk *walk, enum ability ability)
 {

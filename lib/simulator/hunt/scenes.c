@@ -3,7 +3,7 @@
 
 #define BIT(name) (UINT32_C(1) << RAFT_HUNT_##name)
 
-_Static_assert(RAFT_HUNT_SITUATION_COUNT <= 32, "the situations must fit into a mask");
+static_assert(RAFT_HUNT_SITUATION_COUNT <= 32, "the situations must fit into a mask");
 
 static const uint32_t with_snapshots =
     BIT(UNEQUAL_SNAPSHOTS) | BIT(SNAPSHOT_OVERTAKES) | BIT(RESTORED_SNAPSHOT);

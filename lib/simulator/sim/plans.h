@@ -9,7 +9,6 @@
 #ifndef RAFT_SIM_PLANS_H
 #define RAFT_SIM_PLANS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef RAFT_STORY_PLAY_H
 #define RAFT_STORY_PLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -8,7 +8,6 @@
 #ifndef RAFT_PROGRAM_NAMES_H
 #define RAFT_PROGRAM_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { RAFT_PROGRAM_TYPE_BYTES = 48, RAFT_PROGRAM_LIST_BYTES = 256 };

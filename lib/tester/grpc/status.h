@@ -5,7 +5,6 @@
 #ifndef RAFT_GRPC_STATUS_H
 #define RAFT_GRPC_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft_grpc_status {

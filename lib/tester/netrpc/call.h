@@ -9,8 +9,6 @@
 #ifndef RAFT_NETRPC_CALL_H
 #define RAFT_NETRPC_CALL_H
 
-#include <stdbool.h>
-
 #include "base/span.h"
 
 #define RAFT_NETRPC_HTTP_PATH "/_goRPC_" /* that of rpc.HandleHTTP */

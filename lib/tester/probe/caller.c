@@ -15,7 +15,7 @@
 
 enum { SECRET_BYTES_MIN = 4 }; /* A shorter value would be found in any text. */
 
-_Static_assert(RAFT_PROBE_HEADERS == RAFT_RECIPE_HEADERS_MAX + 2, "with token and cluster");
+static_assert(RAFT_PROBE_HEADERS == RAFT_RECIPE_HEADERS_MAX + 2, "with token and cluster");
 
 /* The rule `ok` of these steps may have placeholders, so that it can count to {count}. */
 static bool compile_sequence(struct raft_probe_sequence *sequence, char *why, size_t why_bytes)

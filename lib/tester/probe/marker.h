@@ -7,8 +7,6 @@
 #ifndef RAFT_PROBE_MARKER_H
 #define RAFT_PROBE_MARKER_H
 
-#include <stdbool.h>
-
 /* Returns whether the folder has the marker. With is_set_up, first creates the folder and the
  * marker, durably. If that fails, a later start repeats `setup`. */
 bool raft_probe_mark_setup(const char *folder, bool is_set_up);

@@ -11,8 +11,6 @@
 #ifndef RAFT_PROBE_SESSION_H
 #define RAFT_PROBE_SESSION_H
 
-#include <stdbool.h>
-
 #include "base/buffer.h"
 
 struct raft_probe_session {

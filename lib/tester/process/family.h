@@ -5,7 +5,6 @@
 #ifndef RAFT_PROGRAM_FAMILY_H
 #define RAFT_PROGRAM_FAMILY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -27,14 +27,14 @@ struct guard_delivery {
     pid_t caller_group;
 };
 
-_Noreturn static void report_end(int socket, struct raft_foreground_end end)
+[[noreturn]] static void report_end(int socket, struct raft_foreground_end end)
 {
     const struct raft_guard_report report = {.end = end};
     (void)send(socket, &report, sizeof report, MSG_NOSIGNAL); /* The caller may have ended. */
     _exit(0);
 }
 
-_Noreturn static void run_command(const struct raft_guard_options *options, pid_t guard)
+[[noreturn]] static void run_command(const struct raft_guard_options *options, pid_t guard)
 {
     /* The guard may have died before this call, and then no signal would come. So the parent is
      * checked after it. */
@@ -136,7 +136,7 @@ static int await_command(const struct guard *guard)
     return status;
 }
 
-_Noreturn void raft_guard_run(const struct raft_guard_options *options)
+[[noreturn]] void raft_guard_run(const struct raft_guard_options *options)
 {
     pid_t self = getpid();
     prctl(PR_SET_CHILD_SUBREAPER, 1);

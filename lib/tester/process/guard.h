@@ -31,6 +31,6 @@ struct raft_guard_report {
 };
 
 /* Call it in the child of a fork. */
-_Noreturn void raft_guard_run(const struct raft_guard_options *options);
+[[noreturn]] void raft_guard_run(const struct raft_guard_options *options);
 
 #endif

@@ -43,7 +43,7 @@ struct keeper {
 };
 
 /* Writes the failed step and errno to the failure pipe, and exits. */
-_Noreturn static void exit_with_failure(int failure, enum raft_keeper_step step)
+[[noreturn]] static void exit_with_failure(int failure, enum raft_keeper_step step)
 {
     struct raft_keeper_failure why = {.step = step, .number = errno};
     ssize_t written = write(failure, &why, sizeof why);
@@ -84,8 +84,8 @@ static void reset_signals(void)
 }
 
 /* Runs the program in the keeper's child. The pipe `go` gets a byte when it may begin. */
-_Noreturn static void exec_program(const struct raft_program_options *options, int failure, int go,
-                                   pid_t keeper)
+[[noreturn]] static void exec_program(const struct raft_program_options *options, int failure,
+                                      int go, pid_t keeper)
 {
     char c;
     setsid();
@@ -220,7 +220,7 @@ static bool serve_requests(const struct keeper *keeper, int *end_status)
 }
 
 /* The main loop. The socket raises SIGUSR1 when a request arrives or its other end is closed. */
-_Noreturn static void serve(struct keeper *keeper)
+[[noreturn]] static void serve(struct keeper *keeper)
 {
     int end_status = SIGKILL; /* unless the program ends before the keeper kills it */
     int events;
@@ -257,8 +257,8 @@ _Noreturn static void serve(struct keeper *keeper)
     _exit(0);
 }
 
-_Noreturn static void run_keeper(const struct raft_program_options *options,
-                                 _Atomic unsigned *real_timers, int socket, int failure)
+[[noreturn]] static void run_keeper(const struct raft_program_options *options,
+                                    _Atomic unsigned *real_timers, int socket, int failure)
 {
     struct keeper keeper = {.disk = options->disk,
                             .read_time = options->read_time,

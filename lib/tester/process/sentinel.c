@@ -52,7 +52,7 @@ static void await_group_signals(void)
     (void)setpgid(0, INT_MAX);
 }
 
-_Noreturn static void run_sentinel(int socket, pid_t caller)
+[[noreturn]] static void run_sentinel(int socket, pid_t caller)
 {
     sigset_t all;
     sigfillset(&all);

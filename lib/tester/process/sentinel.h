@@ -9,7 +9,6 @@
 #define RAFT_PROGRAM_SENTINEL_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct raft_sentinel {

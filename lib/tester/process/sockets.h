@@ -9,7 +9,6 @@
 #ifndef RAFT_PROGRAM_SOCKETS_H
 #define RAFT_PROGRAM_SOCKETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

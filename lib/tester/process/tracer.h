@@ -9,7 +9,6 @@
 #ifndef RAFT_PROGRAM_TRACER_H
 #define RAFT_PROGRAM_TRACER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "process/process.h"

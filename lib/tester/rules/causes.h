@@ -7,7 +7,6 @@
 #ifndef RAFT_RULES_CAUSES_H
 #define RAFT_RULES_CAUSES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "rules/verdict.h"

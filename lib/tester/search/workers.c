@@ -43,7 +43,7 @@ void raft_search_pin(size_t core)
 }
 
 /* Runs in the child. At the fork, workers->running is the index of this worker. */
-static _Noreturn void run_worker(const struct workers *workers, size_t core, int out)
+[[noreturn]] static void run_worker(const struct workers *workers, size_t core, int out)
 {
     struct raft_virtual_end end;
     struct raft_search_run run = {.verdict = RAFT_SEARCH_FAILED};

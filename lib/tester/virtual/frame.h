@@ -21,7 +21,6 @@
 #ifndef RAFT_VIRTUAL_FRAME_H
 #define RAFT_VIRTUAL_FRAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

@@ -5,7 +5,6 @@
 #ifndef RAFT_VIRTUAL_MIRROR_H
 #define RAFT_VIRTUAL_MIRROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft_mirror {

@@ -11,7 +11,7 @@
 #include "virtual/parts.h"
 
 /* nftw() passes no context. */
-static _Thread_local struct {
+static thread_local struct {
     const struct raft_command *command;
     size_t folder_bytes;
 } walk;

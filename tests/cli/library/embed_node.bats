@@ -198,7 +198,7 @@ END
 @test "embed: a program with an event loop of its own is a replicated cache in C++" {
   type -P g++ > /dev/null || skip "no C++ compiler here"
   # shellcheck disable=SC2046 # words are what pkg-config prints
-  g++ -std=c++17 -Wall -Wextra -Werror "$root/clusters/embed/cache.cpp" -o cache \
+  g++ -std=c++23 -Wall -Wextra -Werror "$root/clusters/embed/cache.cpp" -o cache \
     $(pkg-config --cflags --libs raftctl-node libevent_core)
   start_nodes cache
   assert_equal "$(say 1 "set colour deep green" "get colour")" $'ok\nok deep green'
@@ -316,7 +316,7 @@ run_grown() {
   sed -i '/^    if (problem != NULL) {/i problem = config->later != 0 ? "it was read" : problem;' "$later/embed/config.c"
   sed -i 's/{\.size = status->size,/&.later = 7,/' "$later/embed/status.c"
   # shellcheck disable=SC2046 # words are what pkg-config prints
-  "$compiler" -std=c11 -D_GNU_SOURCE -fPIC -shared "-I$later" "-I$root/lib/library" "$later"/embed/*.c -Wl,-soname,libraftctl-node.so.2 \
+  "$compiler" -std=c23 -D_GNU_SOURCE -fPIC -shared "-I$later" "-I$root/lib/library" "$later"/embed/*.c -Wl,-soname,libraftctl-node.so.2 \
     "-Wl,--version-script=$root/lib/library/embed/node.map" -o "$later/libraftctl-node.so.2" $(pkg-config --libs raftctl)
   # shellcheck disable=SC2046
   "$compiler" -std=gnu11 -DLATER "-I$later/embed" "$root/tests/programs/embed/grown.c" -o grown_later \

@@ -7,13 +7,13 @@ source "$(dirname "$0")/../common.bash"
 tree=$(readlink -f "$(dirname "$0")/../../..")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-cc -std=c11 -D_GNU_SOURCE -I "$tree/lib/library" -o "$work/mutate" "$tree"/tests/soak/mutants/*.c "$tree"/lib/library/base/*.c
+cc -std=c23 -D_GNU_SOURCE -I "$tree/lib/library" -o "$work/mutate" "$tree"/tests/soak/mutants/*.c "$tree"/lib/library/base/*.c
 catalogue=$root/tests/soak/mutants/catalogue
 {
   "$work/mutate" check "$catalogue" "$root" || true
   awk '/^M[0-9]/ { id = $1 } $1 == "file" { print id, $2 }' "$catalogue" | while read -r id file; do
     "$work/mutate" apply "$catalogue" "$id" "$root" >"$work/mutant.c" 2>/dev/null || continue
-    cc -std=c11 -D_GNU_SOURCE -fsyntax-only -Werror=implicit-function-declaration \
+    cc -std=c23 -D_GNU_SOURCE -fsyntax-only -Werror=implicit-function-declaration \
       -iquote "$root/${file%/*}" \
       -I"$root"/lib/{library,launcher,simulator,tester} -I"$root/cmd/raftctl" -I"$build" "$work/mutant.c" 2>/dev/null ||
       echo "$id: $file does not compile with this edit"

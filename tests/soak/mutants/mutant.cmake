@@ -7,7 +7,7 @@ set(mutate ${PROJECT_BINARY_DIR}/mutate)
 set(mutant_copy ${PROJECT_BINARY_DIR}/mutant.c)
 file(GLOB mutate_sources ${mutants}/*.c ${PROJECT_SOURCE_DIR}/lib/library/base/*.c)
 if(NOT EXISTS ${mutate})
-    execute_process(COMMAND ${CMAKE_C_COMPILER} -std=c11 -O1 -D_GNU_SOURCE
+    execute_process(COMMAND ${CMAKE_C_COMPILER} -std=c23 -O1 -D_GNU_SOURCE
         -I ${PROJECT_SOURCE_DIR}/lib/library -o ${mutate} ${mutate_sources} COMMAND_ERROR_IS_FATAL ANY)
 endif()
 if(RAFT_MUTANT MATCHES "^(.+):([0-9]+)$")

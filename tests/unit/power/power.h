@@ -14,7 +14,6 @@
 #ifndef RAFT_TESTS_POWER_H
 #define RAFT_TESTS_POWER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

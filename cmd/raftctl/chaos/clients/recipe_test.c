@@ -106,8 +106,8 @@ static enum trial_outcome judge_step(struct chaos *chaos, const struct raft_hist
 }
 
 /* may_be_stale: the last answer may be an old value that the recipe allows. */
-static _Noreturn void exit_with_answers(struct chaos *chaos, enum trial_outcome outcome,
-                                        bool may_be_stale, const char *lines)
+[[noreturn]] static void exit_with_answers(struct chaos *chaos, enum trial_outcome outcome,
+                                           bool may_be_stale, const char *lines)
 {
     undo_guard_end(&chaos->guard);
 

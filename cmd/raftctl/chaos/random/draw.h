@@ -8,7 +8,6 @@
 #ifndef RAFTCTL_CHAOS_RANDOM_DRAW_H
 #define RAFTCTL_CHAOS_RANDOM_DRAW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/random.h"

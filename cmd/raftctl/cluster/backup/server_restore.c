@@ -23,14 +23,14 @@ static struct backup_path find_staged(const struct call *call, const char *name)
     return backup_join(backup_join(call->paths.data, RESTORE_STAGED).text, name);
 }
 
-static _Noreturn void give_up(const struct call *call, int code)
+[[noreturn]] static void give_up(const struct call *call, int code)
 {
     swap_abandon(call);
     fatal(call, code, "cannot restore %s; cluster %s is unchanged", call->argv[0],
           call->paths.name);
 }
 
-static _Noreturn void fail_at(const struct call *call, const char *verb, const char *path)
+[[noreturn]] static void fail_at(const struct call *call, const char *verb, const char *path)
 {
     give_up(call,
             complain(call, exit_of_errno(errno), "cannot %s %s: %s", verb, path, strerror(errno)));

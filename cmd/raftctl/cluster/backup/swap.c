@@ -159,7 +159,7 @@ void swap_abandon(const struct call *call)
     must(remove_directory(call, backup_join(call->paths.data, RESTORE_STAGED).text));
 }
 
-static _Noreturn void fail_to_move(const struct call *call, const char *verb, const char *path)
+[[noreturn]] static void fail_to_move(const struct call *call, const char *verb, const char *path)
 {
     fatal(call, exit_of_errno(errno),
           "cannot %s %s: %s; no data is lost, so fix the cause and complete the restore with: "

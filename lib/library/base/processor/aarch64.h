@@ -7,7 +7,6 @@
 
 #include <elf.h>
 #include <linux/audit.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/ptrace.h>
@@ -41,8 +40,8 @@ struct raft_registers {
     long number; /* ptrace transfers it separately */
 };
 
-_Static_assert(offsetof(struct raft_registers, number) == sizeof(struct user_regs_struct),
-               "for ptrace");
+static_assert(offsetof(struct raft_registers, number) == sizeof(struct user_regs_struct),
+              "for ptrace");
 
 static inline void raft_registers_get(pid_t thread, struct raft_registers *registers)
 {

@@ -6,7 +6,6 @@
 #ifndef RAFT_BASE_PROCESSOR_OTHER_H
 #define RAFT_BASE_PROCESSOR_OTHER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/syscall.h>
 #include <sys/types.h>

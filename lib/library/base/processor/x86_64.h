@@ -6,7 +6,6 @@
 #define RAFT_BASE_PROCESSOR_X86_64_H
 
 #include <linux/audit.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
@@ -44,7 +43,7 @@ struct raft_registers {
     uint64_t segments[7];
 };
 
-_Static_assert(sizeof(struct raft_registers) == sizeof(struct user_regs_struct), "for ptrace");
+static_assert(sizeof(struct raft_registers) == sizeof(struct user_regs_struct), "for ptrace");
 
 /* Leaves *registers unchanged if the thread has died. */
 static inline void raft_registers_get(pid_t thread, struct raft_registers *registers)

@@ -12,8 +12,6 @@
 #ifndef RAFT_NODE_DOWNLOAD_H
 #define RAFT_NODE_DOWNLOAD_H
 
-#include <stdbool.h>
-
 #include "raft/types.h"
 
 enum { RAFT_DOWNLOAD_UNIT = 1024, RAFT_DOWNLOAD_REQUESTS_MAX = 8192 /* a power of two */ };

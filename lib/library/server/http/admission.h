@@ -16,7 +16,6 @@
 #ifndef RAFT_SERVER_HTTP_ADMISSION_H
 #define RAFT_SERVER_HTTP_ADMISSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct raft_admission {

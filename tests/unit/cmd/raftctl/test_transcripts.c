@@ -101,7 +101,7 @@ static const char *take_line(char sign)
     return line + 1;
 }
 
-static _Noreturn void give_up(const char *why)
+[[noreturn]] static void give_up(const char *why)
 {
     note("%s%s\n", wrong, why);
     _exit(1);
@@ -204,7 +204,7 @@ enum raft_error raft_paths_choose(const char *asked, char *name, size_t name_byt
 }
 
 /* Does what main() of raftctl does. */
-static _Noreturn void run_command(void)
+[[noreturn]] static void run_command(void)
 {
     static struct call call;
     static struct raft_words words;

@@ -12,7 +12,7 @@
 
 enum trap { NO_WRITE, ANY_WRITE, OWN_WRITE /* one on the thread of raft_server_run() */ };
 
-static _Thread_local bool is_owner;
+static thread_local bool is_owner;
 
 static struct scene {
     struct raft_server *server;

@@ -84,7 +84,7 @@ static const struct {
 
 static void stop_at_each(void **state, bool steps)
 {
-    _Static_assert(sizeof rows / sizeof rows[0] == RAFT_POINT_COUNT, "a point has no row");
+    static_assert(sizeof rows / sizeof rows[0] == RAFT_POINT_COUNT, "a point has no row");
     for (size_t i = 0; i < RAFT_POINT_COUNT; i++) {
         set_up(state);
         struct fixture *f = *state;

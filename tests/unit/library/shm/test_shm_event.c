@@ -327,7 +327,7 @@ static void test_an_event_without_its_count_is_found(void **state)
 }
 
 /* Writes until it is killed; reports when the first events are written. */
-static _Noreturn void write_events(struct raft_shm *shm, int ready, uint64_t before_ready)
+[[noreturn]] static void write_events(struct raft_shm *shm, int ready, uint64_t before_ready)
 {
     write_pid(shm, RING_WITH_DATA, getpid());
     for (uint64_t i = 0;; i++) {

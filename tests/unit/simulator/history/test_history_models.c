@@ -29,7 +29,7 @@ struct row {
 static bool accepts(const struct raft_history_model *model, const operation *first,
                     const operation *next)
 {
-    _Alignas(16) uint8_t state[64] = {0};
+    alignas(16) uint8_t state[64] = {0};
     assert_true(model->bytes + 2 * model->bytes_each <= sizeof state);
     assert_true(model->step(state, first));
     return model->step(state, next);
@@ -68,7 +68,7 @@ static void a_bank_refuses_exactly_what_leaves_its_range(void **state)
     static const operation negative[] = {DO(QUERY, 0, OK, -5), DO(DEBIT, 1, OK, -5),
                                          DO(CREDIT, 1, REFUSED, INT64_MIN)};
     for (size_t i = 0; i < sizeof negative / sizeof negative[0]; i++) {
-        _Alignas(16) uint8_t account[64] = {0};
+        alignas(16) uint8_t account[64] = {0};
         assert_false(raft_history_bank.step(account, &negative[i]));
     }
 }

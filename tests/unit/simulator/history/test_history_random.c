@@ -13,7 +13,7 @@ enum { SMALL_MAX = 6, ROUNDS = 6000, STATE_BYTES = 1024 };
 static bool is_order(const struct raft_history_model *model, const operation *operations,
                      const uint32_t *order, uint32_t count)
 {
-    _Alignas(16) uint8_t state[STATE_BYTES] = {0};
+    alignas(16) uint8_t state[STATE_BYTES] = {0};
     uint64_t newest_call = 0;
     for (uint32_t i = 0; i < count; i++) {
         const operation *next = &operations[order[i]];

@@ -604,7 +604,7 @@ static void an_object_that_is_encoded_twice_is_read(void **state)
     static const char *const framings[] = {
         TWICE "\n" TWICE "\n",
         "POST /raft HTTP/1.1\r\nHost: n2\r\nContent-Length: 40\r\n\r\n" TWICE};
-    _Static_assert(sizeof TWICE - 1 == 40, "the length of the body");
+    static_assert(sizeof TWICE - 1 == 40, "the length of the body");
 #undef TWICE
     (void)state;
     for (size_t i = 0; i < COUNT(framings); i++) {

@@ -266,7 +266,7 @@ static void end_child(int code, void *context)
     _exit(code);
 }
 
-static _Noreturn void run_line(struct raft_words *words, int errors)
+[[noreturn]] static void run_line(struct raft_words *words, int errors)
 {
     static struct call call;
     int null = open("/dev/null", O_RDWR);

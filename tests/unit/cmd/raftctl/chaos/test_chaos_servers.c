@@ -121,7 +121,7 @@ static enum raft_kv_status apply(const struct raft_kv_command *kv, char *text, s
 void ask_send(struct raft_client *client, struct raft_span command, enum raft_read_kind kind,
               const struct raft_client_target *target, struct raft_client_answer *answer)
 {
-    static _Thread_local char result[32];
+    static thread_local char result[32];
     struct raft_kv_command kv;
     (void)client;
     pthread_mutex_lock(&server_lock);
