@@ -40,6 +40,7 @@ struct repair {
     raft_index target;    /* the repair ends when the follower confirms this index */
     raft_index conflict;  /* its first entry that conflicts with the leader's; 0 = none */
     bool is_done;
+    bool is_known_done; /* the leader has received that confirmation */
     size_t count;
     size_t room;
     struct repair_exchange *exchanges; /* owned */
@@ -132,6 +133,8 @@ static void take_confirmation(struct repair *repair, const struct raft_shm_messa
     const struct repair_exchange *last =
         repair->count > 0 ? &repair->exchanges[repair->count - 1] : NULL;
     repair->is_done = index >= repair->target && (last == NULL || index >= last->end);
+    repair->is_known_done =
+        repair->is_done && (last == NULL || raft_watch_arrival(repair->watch, record) != NULL);
 }
 
 /* Follows the log up to the first request of this leader. */
@@ -251,6 +254,16 @@ static raft_index find_column_end(const struct repair *repair, raft_index first,
     return end;
 }
 
+static bool is_in_sent_snapshot(const struct repair *repair, raft_index index)
+{
+    for (size_t i = 0; i < repair->count; i++) {
+        if (repair->exchanges[i].kind == SNAPSHOT && index <= repair->exchanges[i].end) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void fill_column(const struct repair *repair, struct raft_script_column *column)
 {
     raft_index index = column->first;
@@ -262,7 +275,9 @@ static void fill_column(const struct repair *repair, struct raft_script_column *
     memset(cells, 0, sizeof column->cells);
 
     if (index <= find_leader_end(repair)) {
-        cells[RAFT_SCRIPT_LEADER] = (struct raft_script_cell){RAFT_SCRIPT_ENTRY, leaders};
+        cells[RAFT_SCRIPT_LEADER] = (struct raft_script_cell){
+            is_in_sent_snapshot(repair, index) ? RAFT_SCRIPT_IN_SNAPSHOT : RAFT_SCRIPT_ENTRY,
+            leaders};
     }
     if (conflicts) {
         cells[repair->has_deleted ? RAFT_SCRIPT_DELETED : RAFT_SCRIPT_FOLLOWER] =
@@ -374,12 +389,14 @@ static void tell_rejection(const struct repair *repair, const struct repair_exch
     struct raft_script_step *step = add_step(repair, RAFT_TONE_PLAIN, "follower");
     raft_script_send(repair->script, step->leader, step->follower, RAFT_SCRIPT_ARRIVES, look);
     if (first == last) {
-        raft_say(TEXT, "The AppendEntries of n%u must follow %s.", repair->leader->id,
-                 name_previous(&exchange->last).text);
+        raft_say(TEXT, "n%u sends AppendEntries, which n%u can accept only if it has %s.",
+                 repair->leader->id, repair->follower->id, name_previous(&exchange->last).text);
     } else {
         raft_say(TEXT,
-                 "n%u tries %u appends. The first must follow entry %" PRIu64 ", and the last %s.",
-                 repair->leader->id, exchange->count, first, name_previous(&exchange->last).text);
+                 "n%u tries %u appends. The first requires n%u to have entry %" PRIu64
+                 ", and the last %s.",
+                 repair->leader->id, exchange->count, repair->follower->id, first,
+                 name_previous(&exchange->last).text);
     }
 
     look = (struct raft_script_look){"rejected", 'R', RAFT_TONE_BAD, false};
@@ -579,7 +596,8 @@ bool raft_repair_narrate(struct raft_script *script, const struct raft_watch *wa
             tell_repair(&repair);
         }
 
-        is_settled &= repair.is_done || raft_watch_absence(view, node, leader->id) != RAFT_PRESENT;
+        is_settled &=
+            repair.is_known_done || raft_watch_absence(view, node, leader->id) != RAFT_PRESENT;
         free(repair.exchanges);
     }
     return is_settled;

@@ -336,7 +336,7 @@ static void tell_request(struct write *write)
     } else {
         raft_say(TEXT, "A client sends a write.");
     }
-    raft_say_append(RESULT, write->leader, name_entry(write).text, 0);
+    raft_say_append(RESULT, write->leader, name_entry(write).text, RAFT_ENTRY_COMMAND);
 }
 
 static void send_entry(struct write *write, uint32_t place, enum raft_script_fate fate)
@@ -379,7 +379,10 @@ static void tell_append(struct write *write)
     }
 
     if (write->is_leader_counted) {
-        raft_say(TEXT, "n%u stores its own copy.", write->leader);
+        bool is_seen = raft_view_knows(&write->view->nodes[write->place], RAFT_KNOWN_STORE);
+        raft_say(TEXT,
+                 is_seen ? "n%u stores its own copy." : "n%u is assumed to store its own copy.",
+                 write->leader);
         write->stored = bit(write->place);
     } else if (is_voter(write, write->place)) {
         raft_say(TEXT, "The copy of n%u is not on its disk yet.", write->leader);

@@ -270,6 +270,20 @@ static void a_follower_that_is_only_behind_deletes_nothing(void **state)
     EXPECT("n4 lacks entries 3 to 6", "no entry was deleted");
 }
 
+static void a_repair_is_not_settled_while_its_last_answer_travels(void **state)
+{
+    (void)state;
+    watch.absent = 1U << 3;
+    append(4, (struct raft_last){2, 1}, 4, 6);
+    change_log(4, 3, 6);
+    answer(4, true, 6);
+    const struct raft_shm_message arrival = records[--watch.reader.count];
+    assert_false(narrate_repair((struct raft_runs){2, 1, {{1, 1}}}));
+
+    record(LEADER, RAFT_SHM_RECEIVED)->message = arrival.message;
+    assert_true(narrate_repair((struct raft_runs){2, 1, {{1, 1}}}));
+}
+
 static void a_snapshot_replaces_a_conflicting_log(void **state)
 {
     (void)state;
@@ -279,6 +293,8 @@ static void a_snapshot_replaces_a_conflicting_log(void **state)
     }
     assert_false(narrate_repair((struct raft_runs){3, 2, {{1, 1}, {3, 2}}}));
     EXPECT("[1>4 snapshot 6 (3 times)]", "ends before n4 has caught up");
+    assert_int_equal(script.steps[0].logs.columns[1].cells[RAFT_SCRIPT_LEADER].mark,
+                     RAFT_SCRIPT_IN_SNAPSHOT);
 
     record(4, RAFT_SHM_LOG)->change =
         (struct raft_shm_log_change){.first = 6, .last = 6, .term = TERM, .is_snapshot = true};
@@ -300,6 +316,7 @@ int main(void)
         TEST(a_missing_answer_is_reported_and_not_invented),
         TEST(a_repair_shows_rejections_once_and_the_deleted_entries),
         TEST(a_follower_that_is_only_behind_deletes_nothing),
+        TEST(a_repair_is_not_settled_while_its_last_answer_travels),
         TEST(a_snapshot_replaces_a_conflicting_log),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
