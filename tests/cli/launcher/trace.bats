@@ -103,6 +103,23 @@ END
   assert_output --partial "--for cannot be used with --election"
 }
 
+@test "put --trace prints the steps of its write" {
+  keep_leader
+  local old follower down index
+  old=$(leader)
+  read -r follower down <<< "$(raftctl status followers -o id | xargs)"
+  raftctl kill "$down"
+
+  run -0 raftctl put colour red --trace
+  output=$(tr -s ' \n' ' ' <<< "$output")
+  index=$(raftctl log "$old" --json | awk 'END { print NR }')
+  assert_output --regexp "^ 1 A client sends a write to $old\. $old appends entry $index .* $follower stores entry $index\. \
+.* $old commits .* 2 of 3 is a majority\. .* $old replies to the client "
+  refute_output --partial "$down stores"
+
+  run -2 raftctl put colour red --trace --json
+}
+
 @test "trace --election says that messages are overwritten, and shows no later ones" {
   "$RAFTCTL_BIN" load --rate 2000 > /dev/null 3>&- &
   until run raftctl trace --election; [[ $output == *"were overwritten"*"no matching message"* ]]; do
