@@ -377,12 +377,19 @@ void probes_note_unanswered(uint16_t port)
 static void read_notes(void)
 {
     const struct raft_spec *spec = reading->spec;
-    bool has_self = raft_probe_find(reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
+    uint32_t self_probe = raft_probe_find(reading, RAFT_RECIPE_SELF);
+    bool has_self = self_probe != RAFT_RECIPE_STEPS_MAX;
     bool is_needed = has_self || !probes.is_set_up || split_is_possible();
 
     for (uint32_t i = 0; i < spec->nodes_count && is_needed; i++) {
         struct raft_note_probed note;
         (void)raft_note_probed_read(adapter.shm, spec->nodes[i].slot, &note);
+
+        /* This node writes its own note afterwards, so that note may still lack the name. */
+        if (has_self && spec->nodes[i].id == reading->id) {
+            add_probe(&note, self_probe);
+        }
+
         if (note.has_self) {
             (void)snprintf(reading->selves[i], sizeof reading->selves[i], "%.*s",
                            (int)sizeof reading->selves[i] - 1, note.self);

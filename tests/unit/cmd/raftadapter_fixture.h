@@ -113,6 +113,7 @@ static inline void open_cluster(const struct raft_node_kind *kind)
             (struct raft_spec_node){.id = ids[i],
                                     .slot = slots[ids[i]],
                                     .server = {"127.0.0.1", {(uint16_t)(7000 + ids[i])}}};
+        parts.spec.founders[parts.spec.founders_count++] = ids[i];
         assert_true(raft_config_set(&node_options.config, ids[i], RAFT_MEMBER_VOTER));
     }
     parts.self = parts.spec.nodes;
