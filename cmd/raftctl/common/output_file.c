@@ -20,7 +20,7 @@ static const struct {
                      {"<!DOCTYPE html>\n<!-- SPDX-*Content-Security-Policy*",
                       "<!doctype html>\n<html lang=en>*Content-Security-Policy*"}},
     [OUTPUT_PICTURE] = {"an SVG picture", ".svg", {"<svg xmlns=*font-family=?sans-serif*"}},
-    [OUTPUT_TABLE] = {"a CSV table", ".csv"},
+    [OUTPUT_TABLE] = {"a CSV table", ".csv", {NULL}},
     [OUTPUT_FAILOVERS] = {"a result of bench failover",
                           NULL,
                           {"{\"schema\":\"raftctl.bench_failover*"}},
