@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      # The sources follow clang-format and clang-tidy 14, which are the versions of Debian 12.
+      # The sources follow clang-format 14, which is the version of Debian 12.
       image: debian:12
       # The tests make namespaces and trace processes, and orphans need a process that reaps them.
       options: --init --privileged
@@ -24,6 +24,10 @@ jobs:
         with:
           fetch-depth: 100 # The static analyzer reads the files that changed last.
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bin/toolchain
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v6
@@ -42,6 +46,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: sudo env "PATH=$PATH" bin/toolchain
       - run: sudo bin/setup test # There is no terminal on which it could ask.
       - run: bin/raftctl up 5 -d
       - run: bin/test

@@ -24,6 +24,10 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: bin/toolchain
       - run: .ci/release build "$GITHUB_REF_NAME" build/release
       - uses: actions/upload-artifact@v6
         with:

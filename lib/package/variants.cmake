@@ -30,7 +30,7 @@ endif()
 
 if(RAFT_FUZZ)
     if(NOT CMAKE_C_COMPILER_ID MATCHES "Clang")
-        message(FATAL_ERROR "RAFT_FUZZ needs clang: configure with -DCMAKE_C_COMPILER=clang")
+        message(FATAL_ERROR "RAFT_FUZZ needs clang: configure with -DCMAKE_C_COMPILER=clang-22")
     endif()
     target_compile_options(raft_flags INTERFACE -fsanitize=fuzzer-no-link)
     # Watching comparisons finds magic words in bytes that are parsed. Here are none, and it would

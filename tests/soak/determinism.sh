@@ -9,7 +9,7 @@ make_work_folder
 
 count=${1:-100}
 declare -A expected=()
-for compiler in gcc clang; do
+for compiler in gcc clang-22; do
   for level in -O0 -O2 "-O2 -fsanitize=address"; do
     dir=$root/build/determinism/$compiler${level//[^A-Za-z0-9]/-}
     if ! { cmake -S "$root" -B "$dir" -G Ninja -DCMAKE_C_COMPILER=$compiler -DCMAKE_BUILD_TYPE=None \

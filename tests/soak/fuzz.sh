@@ -43,7 +43,7 @@ if [[ ${#names[@]} -eq 0 ]]; then
   names=("${names[@]##*/fuzz_}")
   names=("${names[@]%.c}")
 fi
-build_target "$dir" fuzzers -DCMAKE_C_COMPILER=clang -DRAFT_FUZZ=ON
+build_target "$dir" fuzzers -DCMAKE_C_COMPILER=clang-22 -DRAFT_FUZZ=ON
 export root
 export -f fuzz_one fuzz_options
 # shellcheck disable=SC2016 # expanded by the inner shell

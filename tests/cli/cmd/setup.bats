@@ -17,7 +17,16 @@ teardown() { rm -rf "$system"; }
 # imitate PROGRAM [SCRIPT]
 imitate() { printf '#!/bin/sh\n%s\n' "${2-}" | install /dev/stdin "$system/$1"; }
 
+# imitate_toolchain [GCC [CMAKE [NODE]]]
+imitate_toolchain() {
+  imitate cc "[ \$1 = -dumpversion ] && echo ${1:-16.2.0}"
+  imitate g++ "echo ${1:-16.2.0}"
+  imitate cmake "echo cmake version ${2:-4.4.0}"
+  imitate node "echo v${3:-26.1.0}"
+}
+
 imitate_debian() {
+  imitate_toolchain
   imitate dpkg-query
   imitate apt-get
   imitate apt-cache '[ "$OFFERED" != "$2" ] || echo "Package: $2"'
@@ -50,7 +59,7 @@ sys.exit(status)' "$1" "${setup[@]}"
   assert_output --partial 'Run this command?'
   refute_output --partial 'as root:'
   run -0 answer_on_terminal y
-  assert_line --regexp '^as root: apt-get install .* cmake '
+  assert_line --regexp '^as root: apt-get install .* ninja-build '
 }
 
 @test "setup: the quick suite needs no large package, and none that is already in PATH" {
@@ -60,7 +69,7 @@ sys.exit(status)' "$1" "${setup[@]}"
   assert_output --partial ' bats '
   refute_output --regexp 'chromium|golang|nodejs|etcd|systemd|tmux'
   run -126 "${setup[@]}" all
-  assert_output --regexp 'no_services.* chromium .* etcd-server .* golang-go .* nodejs '
+  assert_output --regexp 'no_services.* chromium .* etcd-server .* golang-go .* nginx '
 }
 
 @test "setup: Fedora and Arch get their own commands" {
@@ -73,8 +82,25 @@ sys.exit(status)' "$1" "${setup[@]}"
   assert_output --partial 'untested on Fedora'
 }
 
+@test "setup: it names a tool that is too old or missing, if the chosen tests need it" {
+  imitate_toolchain 12
+  run -126 "${setup[@]}"
+  assert_output --partial 'GCC 16 or later is required, but cc is version 12; run bin/toolchain'
+  imitate_toolchain 17 3.31.6
+  run -126 "${setup[@]}"
+  assert_output --partial 'cmake is version 3.31'
+  imitate_toolchain 16 4.10.0 20.20.2
+  run -0 "${setup[@]}" test
+  run -126 "${setup[@]}" all
+  assert_output --partial 'node is version 20.20'
+  rm "$system/cmake"
+  run -126 "${setup[@]}"
+  assert_output --partial 'cmake is missing'
+}
+
 @test "setup: it knows every group of packages that a bats file needs" {
   mapfile -t groups < <(grep -h '^# bats file_tags' "$CHECKOUT"/tests/cli/*/*.bats | tr , '\n' | sed -n 's/^needs://p')
+  imitate_toolchain
   run -0 "${setup[@]}" "${groups[@]}"
   assert_output --partial etcd-server
   run -2 "${setup[@]}" unknown

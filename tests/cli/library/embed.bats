@@ -204,7 +204,7 @@ int main(int, char **argv)
 }
 EOF
   local plus found=
-  for plus in g++ clang++; do
+  for plus in g++ clang++-22; do
     type -P "$plus" > /dev/null || continue
     found+=" $plus"
     # shellcheck disable=SC2046 # words are what pkg-config prints

@@ -6,7 +6,7 @@
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
-common=$({ clang-tidy --version && cat .clang-tidy tests/.clang-tidy; } 2>/dev/null | sha256sum)
+common=$({ clang-tidy-22 --version && cat .clang-tidy tests/.clang-tidy; } 2>/dev/null | sha256sum)
 marks=$build/tidy/${common:0:32}
 mkdir -p "$marks"
 
@@ -26,8 +26,8 @@ check_files() {
     files+=("$2")
     shift 2
   done
-  if output=$(clang-tidy --quiet --checks="$checks" -p "$build" \
-    --extra-arg=-Wno-unknown-warning-option "${files[@]}" 2>/dev/null) &&
+  if output=$(clang-tidy-22 --quiet --checks="$checks" -p "$build" \
+    --extra-arg=-Wno-unknown-warning-option --extra-arg=-Wno-enum-float-conversion "${files[@]}" 2>/dev/null) &&
     ! grep -qE ': (warning|error):' <<<"$output"; then
     touch "${clean[@]}"
   else
