@@ -259,7 +259,8 @@ static void a_watched_node_has_no_role_until_a_probe_shows_one(void **state)
     TELL(LEADER, 2, .leader.id = 4, .leader.term = 3);
     expect("raftctl starts watching n2, n4 and n6.");
     assert_true(has_json("\"node\",1,null,null,0]") && has_json("\"commit\",1,null,\"probes\"]"));
-    TELL(LEADER, 2, .leader.role_news = RAFT_SHM_ROLE_BASE + RAFT_ROLE_FOLLOWER, .leader.term = 3);
+    TELL(LEADER, 2, .leader.role_news = RAFT_SHM_ROLE_BASE + (uint32_t)RAFT_ROLE_FOLLOWER,
+         .leader.term = 3);
     TELL(ROLE, 4, .role.to = RAFT_ROLE_LEADER, .role.term = 3);
     TELL(ROLE, 6, .role.to = RAFT_ROLE_LEADER, .role.term = 3);
     TELL(LEADER, 2, .leader.id = 4, .leader.term = 3);

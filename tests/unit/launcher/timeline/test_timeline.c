@@ -320,7 +320,7 @@ static void a_watched_leader_stays_until_an_event_says_otherwise(void **state)
 
 static void a_probe_changes_only_the_role_of_a_node_that_runs(void **state)
 {
-    const uint64_t leads = RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
+    const uint64_t leads = RAFT_SHM_ROLE_BASE + (uint32_t)RAFT_ROLE_LEADER;
     const struct raft_shm_event no_term = {
         .type = RAFT_SHM_EVENT_LEADER, .node = 1, .leader.id = 1, .leader.lacks_term = 1};
     (void)state;

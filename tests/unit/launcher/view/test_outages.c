@@ -530,7 +530,7 @@ static void a_role_that_a_probe_has_missed_is_no_outage(void **state)
     view.now += 500000;
     expect_list("");
 
-    news.leader.role_news = RAFT_SHM_ROLE_BASE + RAFT_ROLE_LEADER;
+    news.leader.role_news = RAFT_SHM_ROLE_BASE + (uint32_t)RAFT_ROLE_LEADER;
     add(900, news);
     expect_list("");
 }
