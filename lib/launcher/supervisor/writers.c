@@ -24,25 +24,28 @@ static void tell(struct raft_supervisor *supervisor, enum raft_shm_writers_news 
     (void)raft_supervisor_report(supervisor, &event, "%s", texts[news]);
 }
 
-/* Reports that writes wait, if none was acknowledged for long before this time. */
-static void check_wait(struct raft_supervisor *supervisor, raft_time until)
+/* Reports that writes wait, if none was acknowledged for long before this time. Only the pause of
+ * the reporting client counts, because a quicker one may have been stopped. */
+static void check_wait(struct raft_supervisor *supervisor, raft_time until, uint64_t pause_us)
 {
     struct raft_writer_reports *reports = &supervisor->writers;
+    raft_time due = reports->acked + pause_us;
 
     /* A client that has never succeeded may have a wrong recipe. */
-    if (!reports->has_ack || reports->is_waiting || until < reports->due + RAFT_WRITERS_WAIT_US) {
+    if (!reports->has_ack || reports->is_waiting || until < due + RAFT_WRITERS_WAIT_US) {
         return;
     }
 
     reports->is_waiting = true;
-    tell(supervisor, RAFT_SHM_WRITERS_WAIT, reports->due, reports->due - reports->acked);
+    tell(supervisor, RAFT_SHM_WRITERS_WAIT, due, pause_us);
 }
 
-static void take_acks(struct raft_supervisor *supervisor, raft_time first, raft_time last)
+static void take_acks(struct raft_supervisor *supervisor, raft_time first, raft_time last,
+                      uint64_t pause_us)
 {
     struct raft_writer_reports *reports = &supervisor->writers;
     raft_time next = first > reports->acked ? first : last;
-    check_wait(supervisor, next);
+    check_wait(supervisor, next, pause_us);
 
     if (reports->is_waiting || !reports->has_ack) {
         tell(supervisor, RAFT_SHM_WRITERS_ACKED, next, 0);
@@ -51,7 +54,6 @@ static void take_acks(struct raft_supervisor *supervisor, raft_time first, raft_
     reports->has_ack = true;
     reports->is_waiting = false;
     reports->acked = last;
-    reports->due = UINT64_MAX;
 }
 
 static uint64_t read_us(const struct raft_json *json, const char *key)
@@ -70,7 +72,6 @@ void raft_writers_take_report(struct raft_supervisor *supervisor, const struct r
     bool is_first = reports->lease_end_ms == 0;
     if (is_first) {
         reports->acked = now;
-        reports->due = UINT64_MAX;
     }
 
     if (is_first || pause_us > reports->pause_us) {
@@ -79,12 +80,9 @@ void raft_writers_take_report(struct raft_supervisor *supervisor, const struct r
     }
 
     if (last > reports->acked) {
-        take_acks(supervisor, MIN(read_us(json, "first_us"), last), last);
+        take_acks(supervisor, MIN(read_us(json, "first_us"), last), last, pause_us);
     }
-
-    /* The quickest client decides when a write is due. */
-    reports->due = MIN(reports->due, reports->acked + pause_us);
-    check_wait(supervisor, now);
+    check_wait(supervisor, now, pause_us);
 
     reports->reported = now;
     reports->lease_end_ms = raft_clock_ms() + RAFT_WRITERS_LEASE_MS;

@@ -19,7 +19,6 @@ struct raft_writer_reports {
     uint64_t lease_end_ms; /* raft_clock_ms() */
     raft_time reported;    /* when the last report came */
     raft_time acked;       /* the last acknowledgement; before the first one, the first report */
-    raft_time due;         /* when the next write was to be sent */
     uint64_t pause_us;     /* the longest one that a client has reported */
     bool has_ack;
     bool is_waiting; /* an event has said so */

@@ -121,10 +121,6 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
 struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
                                               const struct raft_view *view);
 
-/* Returns whether that list has the stalls of the whole run, from its leaders or its clients. */
-bool raft_timeline_sees_waits(const struct raft_timeline *timeline,
-                              const struct raft_outage_list *list);
-
 /* Adds "outages" and "outage_summary" to an object. */
 void raft_timeline_add_outages(const struct raft_timeline *timeline,
                                const struct raft_outage_list *list, struct raft_json *json);

@@ -88,8 +88,8 @@ struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeli
                              &timeline->reading, has_ended ? NULL : &now);
 }
 
-bool raft_timeline_sees_waits(const struct raft_timeline *timeline,
-                              const struct raft_outage_list *list)
+/* Returns whether the list has the stalls of the whole run, from its leaders or its clients. */
+static bool sees_waits(const struct raft_timeline *timeline, const struct raft_outage_list *list)
 {
     return !timeline->outages.has_unseen_waits ||
            raft_outages_are_witnessed(&timeline->outages, list, 0);
@@ -109,8 +109,7 @@ void raft_timeline_add_outages(const struct raft_timeline *timeline,
     struct raft_json *sums = raft_json_add_object(json, "outage_summary");
     raft_json_add_known(sums, "count", is_measured, (int64_t)summary.count);
     raft_json_add_number(sums, "longest_ms", is_measured ? (double)summary.longest_us / 1000 : NAN);
-    raft_json_add_bool(sums, "sees_waiting_writes",
-                       is_measured && raft_timeline_sees_waits(timeline, list));
+    raft_json_add_bool(sums, "sees_waiting_writes", is_measured && sees_waits(timeline, list));
 }
 
 raft_id raft_timeline_leader(const struct raft_timeline *timeline, raft_term term)

@@ -18,10 +18,10 @@
  *   down {timeout_ms}: answered when no process and no file of the run directory is left.
  *   partition, link {kind, target, rows: [u64 in hex, by slot], add: bool, for_ms, text}
  *       -> fault: "f3", id: 3
- *   client {op: signal, names, act (shm/event.h), text}: records what a command does to these
- * clients. client {op: report, pause_us, first_us, last_us}: see supervisor/writers.h. The last two
- * are the cluster times of a client's acknowledgements since its last report. heal {id | nodes |
- * all: true, text} -> healed: a count
+ *   heal {id | nodes | all: true, text} -> healed: a count
+ *   client {op: signal, names, act (shm/event.h), text}: records a signal to these clients.
+ *   client {op: report, pause_us, first_us, last_us}: see supervisor/writers.h. The last two
+ *       are the cluster times of a client's acknowledgements since its last report.
  *
  * Supervisor: member {op, ..}. In a frozen cluster, add and touch are refused with exit 5.
  *   add {text} -> id. Starts a node with the next id; removes it if it does not start.

@@ -778,6 +778,17 @@ static void a_bound_is_unknown_after_a_change_that_no_client_has_seen(void **sta
     expect_list("");
 }
 
+static void a_client_that_is_cut_off_is_no_outage_and_needs_no_writer(void **)
+{
+    begin_run(false);
+    add(50, (struct raft_shm_event){.type = RAFT_SHM_EVENT_FAULT,
+                                    .fault = {.id = 1, .is_made = 1, .is_of_clients = 1}});
+    start_writing(100);
+    tell(2600, RAFT_SHM_WRITERS_STOP, 2000);
+    expect_answers(9000, "outage<1s", "y");
+    expect_list("");
+}
+
 static void the_roles_continue_an_outage_that_the_clients_have_left(void **state)
 {
     (void)state;
@@ -825,6 +836,7 @@ int main(void)
         TEST(no_bound_passes_on_what_was_not_seen),
         TEST(a_servers_outages_are_the_waits_of_its_clients),
         TEST(a_bound_is_unknown_after_a_change_that_no_client_has_seen),
+        TEST(a_client_that_is_cut_off_is_no_outage_and_needs_no_writer),
         TEST(the_roles_continue_an_outage_that_the_clients_have_left),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
