@@ -358,7 +358,8 @@ static void print_blind_spot(const struct raft_run_figure *figure, FILE *file)
         break;
     case RAFT_BLIND_UNWATCHED:
         fputs("a server's stalls show only while a client writes; run raftctl load in the "
-              "background during every fault and change, or skip the others with --after SEQ",
+              "background during every fault and change, or skip the others with --after SEQ; a "
+              "put step that is a command is too slow to measure them",
               file);
         break;
     case RAFT_BLIND_PAUSE:

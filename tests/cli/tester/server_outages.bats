@@ -17,6 +17,7 @@ start_load() {
   "$RAFTCTL_BIN" load --rate 20 &> /dev/null 3>&- &
   writer=$!
   wait_for 'event cluster writes are acknowledged' --after "$begun"
+  begun=$(seq_of rate 1)
 }
 
 @test "a bound holds only for the faults that load has seen, and an isolated leader does not hold it up" {
@@ -29,7 +30,9 @@ start_load() {
   seq=$(seq_of partition isolate leader)
   wait_for 'event cluster writes are acknowledged' --after "$seq"
   wait_for new-leader
-  raftctl assert 'outage<10m' --after "$begun"
+  run raftctl assert 'outage<10m' --after "$begun"
+  ! raftctl assert 'event cluster no client is writing' || skip "the machine has stalled the load"
+  assert_success
   run -1 raftctl assert 'outage<300ms' --after "$begun"
   assert_output --partial 'was cut off'
 
@@ -40,9 +43,15 @@ start_load() {
   run -11 raftctl assert 'outage<10m' --after "$begun"
 }
 
-@test "chaos measures outages too" {
-  cluster_up 1 --like etcd
-  seq=$(seq_of rate 1)
-  raftctl chaos --faults none --for 1s
-  raftctl assert 'outage<10m' --after "$seq"
+@test "chaos measures outages too, with or without a get step" {
+  sed -E '/^(get|reads):/d; /^cas:/,/^  missing:/d' "$CHECKOUT/clusters/recipes/etcd.yaml" > "$RAFTCTL_HOME/puts.yaml"
+  for recipe in "$CHECKOUT/clusters/recipes/etcd.yaml" "$RAFTCTL_HOME/puts.yaml"; do
+    raftctl up 1 -d -f "$recipe"
+    "$RAFTCTL_BIN" chaos --faults none --for 10m &> /dev/null 3>&- &
+    wait_for 'event cluster writes are acknowledged' --after 0
+    wait_for 'outage<10m' --after "$(seq_of rate 1)"
+    kill -TERM $!
+    wait $! || [ $? = 143 ]
+    raftctl down --wipe --yes
+  done
 }

@@ -321,7 +321,7 @@ int chaos_list_try(struct chaos *chaos)
 int chaos_list_check(struct chaos *chaos)
 {
     struct raft_acked *acked = &chaos->puts.written;
-    client_pool_stop(&chaos->puts.pool);
+    chaos_puts_pause(&chaos->puts);
     int code = look_up(chaos, acked, false);
 
     chaos->acked = read_back_count(acked);

@@ -56,9 +56,11 @@ static void write_keys(struct client_thread *thread)
                                                .argument = puts->is_listed ? key : value},
                                      .node = target.only};
 
+        uint64_t sent_ms = raft_clock_ms();
         client_request_send(APP_KV, thread->client, &put.facts, &target, &answer);
         if (client_request_read(&put, &answer)) {
             note_write(puts, &put);
+            witness_note_ack(puts->witness, (raft_clock_ms() - sent_ms) * 1000);
         }
 
         pause_after_write(puts);
@@ -71,6 +73,12 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
     puts->nodes = *nodes;
     puts->begin_ms = raft_clock_ms();
     pthread_mutex_init(&puts->lock, NULL);
+
+    /* During a stall, the puts of a witness could let a list outgrow one response. */
+    if (!puts->is_listed) {
+        puts->witness = witness_start_for_keys(call);
+    }
+
     client_pool_open(call, &puts->pool, nodes->count, puts);
     client_pool_start(&puts->pool, nodes->count, write_keys);
 }
@@ -105,8 +113,15 @@ void chaos_puts_start_own(struct call *call, struct chaos_puts *puts)
     client_pool_start(&puts->pool, 1, write_own_command);
 }
 
+void chaos_puts_pause(struct chaos_puts *puts)
+{
+    client_pool_stop(&puts->pool);
+    witness_stop(&puts->witness);
+}
+
 void chaos_puts_stop(struct chaos_puts *puts)
 {
+    chaos_puts_pause(puts);
     client_pool_close(&puts->pool);
     raft_acked_finish(&puts->written);
 }

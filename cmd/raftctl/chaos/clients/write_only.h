@@ -8,6 +8,7 @@
 #define RAFTCTL_CHAOS_CLIENTS_WRITE_ONLY_H
 
 #include "data/client_pool.h"
+#include "data/witness.h"
 #include "history/acked.h"
 
 /* Begins as zeros. */
@@ -17,6 +18,7 @@ struct chaos_puts {
     char own_command[RAFT_SPEC_WRITE_BYTES]; /* for an embedded app; "" = new keys are put */
     struct client_pool pool;
     _Atomic uint64_t acked;
+    struct witness *witness;   /* nullptr = none */
     bool is_listed;            /* set before the start: the writes will be looked up in a list */
     uint64_t begin_ms;         /* raft_clock_ms() of the start */
     pthread_mutex_t lock;      /* of `written`, while the threads run */
@@ -28,6 +30,9 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
 
 /* If the cluster has a command of `up --write`, starts a thread that submits it. */
 void chaos_puts_start_own(struct call *call, struct chaos_puts *puts);
+
+/* Ends the writes, but keeps their record. They need not have been started. */
+void chaos_puts_pause(struct chaos_puts *puts);
 
 void chaos_puts_stop(struct chaos_puts *puts); /* They need not have been started. */
 

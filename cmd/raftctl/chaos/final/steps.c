@@ -109,7 +109,7 @@ int chaos_compare_replicas(struct chaos *chaos)
         return EXIT_DONE;
     }
 
-    client_pool_stop(&chaos->puts.pool);
+    chaos_puts_pause(&chaos->puts);
     if (chaos->clients != NULL) {
         chaos_clients_pause(chaos->clients);
     }
