@@ -239,7 +239,7 @@ static const struct {
     {"partitions", print_nodes, partitions},
     {"targets", print_targets, ""},
     {"clients", print_clients, ""},
-    {"ends", print_ends, ""}, /* of links */
+    {"ends", print_ends, ""}, /* of links, and what signals reach */
     {"sup-and-targets", print_targets, "sup\n"},
     {"roles", NULL, roles},
     {"substates", NULL, substates},

@@ -55,7 +55,7 @@ END
   first=$(< pid)
   start_shop true
   raftctl pause shop
-  grep -q '^State:.T' "/proc/$first/status" "/proc/$(< pid)/status"
+  await_state T "$first" "$(< pid)"
   raftctl resume all
   grep -q '^State:.T' "/proc/$first/status"
   raftctl resume shop
