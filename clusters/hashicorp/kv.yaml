@@ -5,6 +5,7 @@ election_timeout_ms: 1000
 put: {http: 'PUT {port2}/kv/{key}', body: '{value}', ok: '200', refused: '421'}
 get: {http: 'GET {port2}/kv/{key}', value: '(?s)(.*)', missing: '404', refused: '421'}
 reads: linearizable
+fixed: -id -http
 
 # Roles and terms come from the traffic. The state machine reads these two values under one lock,
 # and stores the index in its snapshot. Raft.AppliedIndex would run ahead of the state.

@@ -11,6 +11,7 @@
 # Only put and get need Python, with the driver pymongo.
 run: mongod --replSet rs --bind_ip {host} --port {port} --dbpath data --nounixsocket --quiet --wiredTigerCacheSizeGB 0.25 --oplogSize 128 --setParameter diagnosticDataCollectionEnabled=false --setParameter shutdownTimeoutMillisForSignaledShutdown=1000 --setParameter oplogNetworkTimeoutBufferSeconds=1 --setParameter oplogFetcherSteadyStateMaxFetcherRestarts=0
 package: micromamba create -n mongodb -c conda-forge mongodb pymongo && micromamba activate mongodb
+fixed: --replSet --dbpath --bind_ip --port
 tuning: 'the recipe shortens the election timeout (10 s to 2 s), heartbeat (2 s to 0.5 s), replication and shutdown timeouts, shrinks the cache and oplog, and turns off diagnostic data'
 notice: 'the leader is the primary, once it can commit writes; connect to mongodb://$(raftctl port)/?replicaSet=rs'
 client: '{host}:{port}'

@@ -21,6 +21,7 @@ put: {tcp: '{port2}', send: "CONNECT {\"headers\":true,\"no_responders\":true}\r
 get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r.{random} {bytes}\r\n{body}\r\n", until: '^MSG r\..*\n.*\n',
   body: '{"last_by_subj":"kv.{key}"}', value: '"seq":\d+,(?:"hdrs":"[^"]*",)?(?:"data":")?([\w+/=]*)', base64: true, missing: '"err_code":10037'}
 reads: stale
+fixed: -sd --store_dir -n --name --server_name --cluster_name --cluster -a --addr --net -p --port -m --http_port
 after_start:
   # Only the leader of the metadata answers this request. Without it, no client can create a stream.
   - {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} 1\r\nPUB $JS.API.STREAM.NAMES r.{random} 0\r\n\r\n", until: '^MSG r\..*\n.*\n', ok: '"total":[1-9]'}

@@ -37,4 +37,5 @@ setup: {http: 'PUT {port2}/v1/var/raftctl/ready', body: '{"Items": {"value": "1"
 put: {http: 'PUT {port2}/v1/var/{key}', body: '{"Items": {"value": "{value}"}}', ok: .ModifyIndex}
 get: {http: 'GET {port2}/v1/var/{key}', value: .Items.value, missing: '404'}
 reads: stale
+fixed: -node -data-dir -region -bind -dev
 sync_at_up: true
