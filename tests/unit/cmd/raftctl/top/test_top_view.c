@@ -430,7 +430,7 @@ static void test_split_vote(void **state)
     }
     tf_update();
     tf_expect_votes(140, 40, "no: voted n3", true);
-    expect_shown(140, 40, "no: voted n1");
+    tf_expect_votes(140, 40, "no: voted n1", true);
     expect_shown(140, 40, "Split vote");
 }
 
