@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/cluster_file.h"
+#include "cluster/lab.h"
 #include "spec/command.h"
 #include "spec/program.h"
 
@@ -137,6 +138,12 @@ void up_commands_report(const struct up *up, const struct raft_spec *former,
 enum raft_error up_commands_find(const struct up *up, const struct raft_spec *spec, char *message,
                                  size_t message_bytes)
 {
+    /* The program of a lab is built later, in the data folder of the new cluster. */
+    char lab[PATH_MAX];
+    if (lab_folder(spec->program, lab)) {
+        return RAFT_OK;
+    }
+
     for (uint32_t i = 0; raft_spec_runs_program(spec) && i < spec->nodes_count; i++) {
         char folder[PATH_MAX];
         char path[PATH_MAX];
