@@ -138,7 +138,7 @@ n5"
   run -2 raftctl -f cluster.yaml up
   assert_output "raftctl: unknown option -f; put command options after the command: raftctl up [options]"
   run -2 raftctl restart
-  assert_line "raftctl: restart: missing argument; usage: raftctl restart TARGET... (all means every node)"
+  assert_line "raftctl: restart: missing argument; usage: raftctl restart TARGET... [-- ARG...] (all means every node)"
   cluster_up 1
   run -2 raftctl -c other down --all --wipe --yes
   assert_output "raftctl: down: -c other and --all cannot be used together, because --all stops every cluster"
