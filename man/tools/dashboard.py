@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 """Records the pictures of the README (dashboard.svg, report.png) and the manual (dashboard-80x24.svg).
 
-Starts a cluster of five nodes under load, opens the dashboard in tmux, and kills the leader a few times.
+Starts a cluster of five nodes under load, opens the dashboard in tmux, writes an entry, and kills the leader.
 Each screen becomes one frame of an animated SVG. Needs tmux, Chromium, pngquant and a built raftctl:
 
     man/tools/dashboard.py [RAFTCTL]      (default: bin/raftctl)
@@ -24,7 +24,7 @@ COLOURS = {31: '#ff7b72', 32: '#56d364', 33: '#e3b341', 34: '#79c0ff', 35: '#d2a
            90: '#8b949e'}
 # The colours that the dashboard chooses out of 256.
 MANY = {'196': '31', '28': '32', '130': '33', '27': '34', '133': '35', '30': '36', '243': '90'}
-STILL = 6  # the frame that is shown where nothing moves
+STILL = 'commits its log'  # is in the frame that is shown where nothing moves
 
 
 class Terminal:
@@ -81,6 +81,9 @@ def record(raftctl, folder):
             run('start', 'down')
         time.sleep(4)
         frames = [(terminal.until('healthy(?s:.*)a: replay'), 2)]
+        terminal.keys('w')
+        terminal.until('Replay of a write')
+        frames += record_replay(terminal)
         terminal.keys('K')
         terminal.until('replay of a')
         frames += record_replay(terminal)
@@ -90,8 +93,9 @@ def record(raftctl, folder):
         terminal.tmux('resize-window', '-x', str(COLUMNS), '-y', str(LINES))
         terminal.until('Failovers')
         terminal.keys('s')
-        time.sleep(1.5)
-        frames.append((terminal.until('5/5 up .* healthy'), 3))
+        terminal.until('Replay of a repair')
+        terminal.keys('Escape')
+        frames.append((terminal.until('5/5 up .* healthy(?s:.*)V Now'), 3))
         run('report', f'{folder}/report.html')
         return frames, small
     finally:
@@ -183,7 +187,7 @@ def draw(frames, columns, still):
         begin += seconds
     return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width:.0f} {height:.0f}" '
             f'width="{width:.0f}" height="{height:.0f}" fill="{TEXT}" xml:space="preserve">\n'
-            '<title>raftctl top: the leader of five nodes is killed, and the election is replayed</title>\n'
+            '<title>raftctl top: five nodes commit a write, and then replace their killed leader</title>\n'
             '<style>text{font:14px monospace;white-space:pre}.b{font-weight:bold}.d{opacity:.6}\n'
             f'path{{fill:{COLOURS[36]};shape-rendering:crispEdges}}\n'
             '.l{stroke-width:2.2;stroke-linecap:round;shape-rendering:auto}\n'
@@ -206,7 +210,8 @@ def save_dashboard(raftctl, folder):
     os.environ['RAFTCTL_CLUSTER'] = 'demo'
     frames, small = record(raftctl, folder)
     take_screenshot(folder, 'report', '1120,865')
-    for name, picture in ('dashboard', draw(frames, COLUMNS, STILL)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
+    still = next(i for i, (screen, _) in enumerate(frames) if STILL in '\n'.join(screen))
+    for name, picture in ('dashboard', draw(frames, COLUMNS, still)), ('dashboard-80x24', draw([(small, 1)], 80, 0)):
         with open(f'{PICTURES}/{name}.svg', 'w', encoding='utf-8') as file:
             file.write(picture)
 
