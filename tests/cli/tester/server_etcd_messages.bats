@@ -60,6 +60,8 @@ up_with_failing_etcd() {
 
 @test "etcd: a panic is a failure, unless it follows from the removal of the member" {
   up_with_failing_etcd 3 2
+  # n1 must show its members, and etcd serves no client until a majority has stored its name.
+  until etcdctl --endpoints "$(raftctl port n1)" member list; do poll_pause; done
   raftctl kill n2 n3
   echo 'panic: failed to find local ID 26 in cluster ed' > log
   run raftctl start n2
