@@ -10,6 +10,7 @@
 #include "failover/scratch.h"
 #include "faults/split.h"
 #include "spec/recipe.h"
+#include "spec/spec_faults.h"
 #include "spec/timing.h"
 #include "spec/variant.h"
 
@@ -17,8 +18,7 @@
 static bool is_from_file(const struct raft_spec *spec, const struct raft_fault *fault)
 {
     for (uint32_t i = 0; i < spec->faults_count; i++) {
-        if (strcmp(fault->target, spec->faults[i].links) == 0 &&
-            memcmp(&fault->link, &spec->faults[i].link, sizeof fault->link) == 0) {
+        if (raft_spec_fault_has_made(&spec->faults[i], fault)) {
             return true;
         }
     }

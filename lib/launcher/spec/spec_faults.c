@@ -130,6 +130,13 @@ bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_
     return has_link;
 }
 
+bool raft_spec_fault_has_made(const struct raft_spec_fault *item, const struct raft_fault *fault)
+{
+    /* The target spells the links as the file does, as far as it has room. */
+    return strncmp(fault->target, item->links, sizeof fault->target - 1) == 0 &&
+           memcmp(&fault->link, &item->link, sizeof fault->link) == 0;
+}
+
 void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topology)
 {
     topology->count = 0;

@@ -24,6 +24,9 @@ bool raft_spec_links_are_fine(const char *text);
 bool raft_spec_fault_links(const struct raft_spec *spec, const struct raft_spec_fault *fault,
                            struct raft_fault *made, char missing[RAFT_SPEC_LINKS_BYTES]);
 
+/* Whether an active fault has the links and the qualities of this item. */
+bool raft_spec_fault_has_made(const struct raft_spec_fault *item, const struct raft_fault *fault);
+
 /* Makes the topology of the present nodes. */
 void raft_spec_topology(const struct raft_spec *spec, struct raft_topology *topology);
 

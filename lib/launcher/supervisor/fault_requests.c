@@ -76,11 +76,8 @@ static bool match_former_fault(const struct raft_faults *faults,
 {
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-
-        /* The target spells the links as the file does, as far as it has room. */
-        bool has_links = strncmp(fault->target, wanted->links, sizeof fault->target - 1) == 0;
-        if ((*unmatched >> i & 1) != 0 && fault->until == 0 && has_links &&
-            memcmp(&fault->link, &wanted->link, sizeof fault->link) == 0) {
+        if ((*unmatched >> i & 1) != 0 && fault->until == 0 &&
+            raft_spec_fault_has_made(wanted, fault)) {
             *unmatched &= ~(UINT64_C(1) << i);
             return true;
         }

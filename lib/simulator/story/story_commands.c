@@ -118,9 +118,10 @@ static const struct story_command commands[] = {
     {"cut", "cut LINK|SET .. [for=TIME]", 2, 0, "for=", raft_story_cut},
     {"isolate", "isolate SET .. [for=TIME]", 2, 0, "for=", raft_story_cut},
     {"link",
-     "link LINK|SET .. loss=20% dup=5% reorder=10% corrupt=1% delay=80ms jitter=20ms [for=TIME]", 3,
-     0, ".. for=", raft_story_fault},
-    {"network", "network LINK .. delay=80ms jitter=20ms loss=1% ..", 3, 0, "..",
+     "link LINK|SET .. loss=20% dup=5% reorder=10% corrupt=1% delay=80ms jitter=20ms "
+     "bandwidth=10mbit [for=TIME]",
+     3, 0, ".. for=", raft_story_fault},
+    {"network", "network LINK .. delay=80ms jitter=20ms bandwidth=10mbit loss=1% ..", 3, 0, "..",
      raft_story_network},
     {"heal", "heal [f1|SET ..] [newest=1]", 1, 0, "all=1 newest=1", raft_story_heal},
     {"delay", "delay n1>n2|m17 20ms", 3, 3, "", raft_story_delay},

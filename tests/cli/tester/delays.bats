@@ -133,6 +133,35 @@ await_file() { until [[ -e $1 ]]; do poll_pause; done; }
   assert awk "BEGIN { exit $(< refused) < 0.4 }"
 }
 
+@test "a server accepts only at the end of the handshake, and gets the request of a sender that has died" {
+  cat > server.py << 'END'
+import os, signal, socket, sys, time
+me, own, peer = sys.argv[1], *((host, int(port)) for host, port in (a.split(":") for a in sys.argv[2:4]))
+os.chdir(sys.argv[4])
+port = socket.create_server(own)
+open(f"listens{me}", "w").close()
+if me == "2":
+    line = port.accept()[0]
+    open("accepted", "w").close()
+    open(line.recv(3, socket.MSG_WAITALL), "w").close()
+else:
+    while not os.path.exists("go"):
+        time.sleep(0.02)
+    (line := socket.create_connection(peer)).send(b"got")
+    open("sent", "w").close()
+signal.pause()
+END
+  raftctl up 2 -d -- python3 "$PWD/server.py" '{id}' '{host}:{port}' '{peers}' "$PWD"
+  await_file listens2
+  raftctl link all delay=60s
+  touch go
+  await_file sent
+  raftctl kill n1
+  assert [ ! -e accepted ]
+  raftctl heal
+  await_file got
+}
+
 @test "a client pays a round trip for a new connection, and for a refusal" {
   cluster_up 1
   raftctl exec app -- true

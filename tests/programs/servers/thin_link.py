@@ -3,11 +3,13 @@
 """thin_link.py ID OWN PEER tcp|udp BYTES_PER_SECOND SECONDS: two servers time a transfer with their own clock.
 
 n1 sends what a link of this rate passes in SECONDS: as a stream, or as datagrams that it offers a quarter faster. n2 then
-prints "witness: took S s, waited W s, in order". S is the time that these bytes took, and W the wait between
-accept() and the first byte.
+prints "witness: took S s, waited W s, in order". S counts from a time that n1 sends along, so a busy machine cannot shorten
+it. W is the wait between accept() and the first byte.
 """
+import itertools
 import signal
 import socket
+import struct
 import sys
 import time
 
@@ -15,6 +17,7 @@ me, protocol, rate, seconds = sys.argv[1], sys.argv[4], int(sys.argv[5]), float(
 own, peer = ((host, int(port)) for host, port in (text.split(",")[0].split(":") for text in sys.argv[2:4]))
 total = int(rate * seconds)
 size = max(1000, rate // 500)
+HEAD = struct.Struct("dI")  # when the transfer began, and the number of a datagram
 
 
 def send_stream():
@@ -25,28 +28,29 @@ def send_stream():
             break
         except OSError:
             time.sleep(0.05)
-    line.sendall(b"x" * total)
+    line.sendall(HEAD.pack(time.time(), 0).ljust(total))
     port.accept()
 
 
 def receive_stream():
     line = socket.create_server(own).accept()[0]
     accepted = time.monotonic()
-    first = received = len(line.recv(total))
-    began = time.monotonic()
+    began, _ = HEAD.unpack(line.recv(HEAD.size, socket.MSG_WAITALL))
+    waited = time.monotonic() - accepted
+    received = HEAD.size
     while received < total:
         received += len(line.recv(1 << 16))
-    return (time.monotonic() - began) * total / (total - first), began - accepted, True
+    return time.time() - began, waited, True
 
 
 def send_datagrams():
     port = socket.socket(type=socket.SOCK_DGRAM)
     port.bind(own)
     port.recv(1)
-    began = time.monotonic()
-    for number in range(3 * total // size):
-        time.sleep(max(0, began + number * size / (1.25 * rate) - time.monotonic()))
-        port.sendto(number.to_bytes(4, "big").ljust(size), peer)
+    began = time.time()
+    for number in itertools.count():
+        time.sleep(max(0, began + number * size / (1.25 * rate) - time.time()))
+        port.sendto(HEAD.pack(began, number).ljust(size), peer)
 
 
 def receive_datagrams():
@@ -54,17 +58,15 @@ def receive_datagrams():
     port.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4 << 20)
     port.bind(own)
     port.settimeout(0.2)
-    numbers = []
-    while not numbers:
-        port.sendto(b"?", peer)
+    heads = []
+    while len(heads) < total // size:
+        if not heads:
+            port.sendto(b"?", peer)
         try:
-            numbers.append(port.recv(size)[:4])
+            heads.append(HEAD.unpack_from(port.recv(size)))
         except OSError:
             pass
-    began = time.monotonic()
-    port.settimeout(None)
-    numbers += [port.recv(size)[:4] for _ in range(total // size)]
-    return time.monotonic() - began, 0, numbers == sorted(numbers)
+    return time.time() - heads[0][0], 0, heads == sorted(heads)
 
 
 if me == "2":
