@@ -418,6 +418,13 @@ static void keep_worst(struct raft_link *worst, const struct raft_link *link)
 
 void fault_require_bandwidth(const struct call *call)
 {
+    /* This comes first, because the way out also replaces the nodes. */
+    if (raft_shm_supervisor_is_old(call->shm)) {
+        fatal(call, EXIT_REFUSED,
+              "the supervisor runs version 0.13, which cannot limit the bandwidth; run raftctl "
+              "down, which keeps the data, then raftctl up");
+    }
+
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         if (raft_shm_keeper_is_old(call->shm, node->slot)) {
@@ -426,12 +433,6 @@ void fault_require_bandwidth(const struct call *call)
                   "an embedded program again first",
                   node->id);
         }
-    }
-
-    if (raft_shm_supervisor_is_old(call->shm)) {
-        fatal(call, EXIT_REFUSED,
-              "the supervisor runs version 0.13, which cannot limit the bandwidth; run raftctl "
-              "down, which keeps the data, then raftctl up");
     }
 }
 
