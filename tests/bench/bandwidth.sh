@@ -22,7 +22,7 @@ time_links() {
       until real=$("$RAFTCTL" logs n2 | grep -m 1 -o 'took .*order.*'); do sleep 1; done
       "$RAFTCTL" down --wipe --yes > /dev/null 2>&1
 
-      printf '%s\n' 'nodes 2' "network all bandwidth=${mbit}mbit" 'start all' 'run for 20s' > thin.story
+      printf '%s\n' 'nodes 2' "network all bandwidth=${mbit}mbit" 'start all' 'run for 7s' > thin.story
       virtual=$("$RAFTCTL" sim --story thin.story -- "${witness[@]}" 2>&1 | grep -m 1 -o 'took .*order.*' || echo failed)
       echo "$mbit Mbit/s, $protocol: real time ${real%%,*}, virtual time ${virtual%%,*}"
     done

@@ -7,6 +7,7 @@ prints "witness: took S s, waited W s, in order". S counts from a time that n1 s
 it. W is the wait between accept() and the first byte.
 """
 import itertools
+import select
 import signal
 import socket
 import struct
@@ -49,7 +50,9 @@ def send_datagrams():
     port.recv(1)
     began = time.time()
     for number in itertools.count():
-        time.sleep(max(0, began + number * size / (1.25 * rate) - time.time()))
+        pause = max(0, began + number * size / (1.25 * rate) - time.time())
+        if select.select([port], [], [], pause)[0] and port.recv(1) == b".":
+            return
         port.sendto(HEAD.pack(began, number).ljust(size), peer)
 
 
@@ -66,7 +69,9 @@ def receive_datagrams():
             heads.append(HEAD.unpack_from(port.recv(size)))
         except OSError:
             pass
-    return time.time() - heads[0][0], 0, heads == sorted(heads)
+    took = time.time() - heads[0][0]
+    port.sendto(b".", peer)
+    return took, 0, heads == sorted(heads)
 
 
 if me == "2":
