@@ -63,7 +63,8 @@ static char **make_environment(const struct call *call, const struct raft_recipe
     }
 
     char program[PATH_MAX];
-    const char *path = getenv("PATH") != NULL ? getenv("PATH") : "/usr/bin:/bin";
+    const char *given = getenv("PATH");
+    const char *path = given != NULL ? given : "/usr/bin:/bin";
     size_t bytes = strlen(path) + sizeof program + sizeof "PATH=:";
     char **environment = raft_calloc(count + 2, sizeof *environment);
     environment[0] = raft_malloc(bytes);
