@@ -431,7 +431,7 @@ static void test_split_vote(void **state)
     tf_update();
     tf_expect_votes(140, 40, "no: voted n3", true);
     tf_expect_votes(140, 40, "no: voted n1", true);
-    expect_shown(140, 40, "Split vote");
+    tf_expect_votes(140, 40, "Split vote", true);
 }
 
 static int finish(void **state)
