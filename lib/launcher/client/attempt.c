@@ -168,6 +168,37 @@ static bool poll_members(struct raft_client *client, struct pollfd *watched, int
     return poll(watched, client->wire.members.count, left_ms) > 0;
 }
 
+static bool has_left(const struct raft_client *client, uint32_t slot)
+{
+    struct raft_endpoint endpoint;
+    return client->find_endpoint != nullptr &&
+           !client->find_endpoint(client->context, client->wire.members.list[slot].id, &endpoint);
+}
+
+uint32_t raft_attempt_find_node(struct raft_client *client, raft_id id)
+{
+    struct raft_client_members *members = &client->wire.members;
+    uint32_t slot = raft_client_members_find(members, id);
+    if (slot < members->count || id == 0 || client->find_endpoint == nullptr) {
+        return slot;
+    }
+
+    struct raft_endpoint endpoint;
+    union raft_socket_address address;
+    if (!client->find_endpoint(client->context, id, &endpoint) ||
+        raft_endpoint_parse(&endpoint, &address) != RAFT_OK) {
+        return members->count;
+    }
+
+    slot = 0;
+    while (slot < members->count && !has_left(client, slot)) {
+        slot++;
+    }
+
+    bool is_added = slot < RAFT_NODES_MAX && raft_client_members_put(members, slot, id, &address);
+    return is_added ? slot : members->count;
+}
+
 /* Whether a new leader ends the present wait. It does not if no other node may get the command. */
 static bool looks_for_leader(const struct raft_client *client, const struct client_call *call)
 {
@@ -179,7 +210,7 @@ static bool looks_for_leader(const struct raft_client *client, const struct clie
 static void look_for_leader(struct raft_client *client, struct client_call *call)
 {
     const struct raft_client_leader leader = client->find_leader(client->context);
-    uint32_t slot = raft_client_members_find(&client->wire.members, leader.id);
+    uint32_t slot = raft_attempt_find_node(client, leader.id);
     bool is_new = leader.id != client->found.id || leader.term != client->found.term;
 
     if (is_new && slot < client->wire.members.count) {
@@ -279,6 +310,11 @@ enum attempt raft_attempt_make(struct raft_client *client, struct client_call *c
 {
     if (client->find_wrapper != NULL) {
         return raft_attempt_service(client, call);
+    }
+
+    /* A new node may have its port now. */
+    if (has_left(client, call->target)) {
+        return ATTEMPT_CLOSED;
     }
 
     if (call->seq == 0) { /* The call itself is a hello, which requests the list of nodes. */

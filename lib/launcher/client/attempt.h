@@ -29,6 +29,7 @@ struct raft_client {
     bool (*is_down)(const void *context, raft_id id);              /* as in the options */
     struct raft_client_leader (*find_leader)(const void *context); /* as in the options */
     struct raft_client_leader found; /* the last leader that it returned */
+    bool (*find_endpoint)(const void *context, raft_id id, struct raft_endpoint *endpoint);
     uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);
     struct raft_client_time (*read_time)(const void *context);
     struct raft_service_message message; /* the last one for or from a service */
@@ -73,6 +74,9 @@ static inline bool must_not_repeat(const struct raft_client *client, const struc
     bool is_write = call->seq != 0 && call->read == RAFT_READ_NOT;
     return client->is_once && call->may_have_run && is_write;
 }
+
+/* Returns the slot of a node, which it adds if find_endpoint knows it; members.count = none. */
+uint32_t raft_attempt_find_node(struct raft_client *client, raft_id id);
 
 /* Sends to call->target and waits, unless skips_wait. Stores a reply in call->reply. */
 enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,

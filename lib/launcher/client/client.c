@@ -260,7 +260,7 @@ static bool begin_call(struct raft_client *client, struct client_call *call,
                        const struct raft_client_target *target, struct raft_client_answer *answer)
 {
     uint32_t timeout_ms = target->timeout_ms;
-    uint32_t slot = find_member(client, target->only != 0 ? target->only : target->hint);
+    uint32_t slot = raft_attempt_find_node(client, target->only != 0 ? target->only : target->hint);
     *answer = (struct raft_client_answer){.status = RAFT_REPLY_NO_LEADER};
 
     client->deadline_ms = raft_clock_ms() + timeout_ms;
@@ -340,6 +340,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->is_down = options->is_down;
     self->context = options->context;
     self->find_leader = options->find_leader;
+    self->find_endpoint = options->find_endpoint;
     self->find_wrapper = options->find_wrapper;
     self->read_time = options->read_time;
 

@@ -61,6 +61,9 @@ struct raft_client_options {
     /* Tells who leads, without asking a node. It is called every few milliseconds while a call
      * waits, and a new leader is tried at once. NULL = only replies name the leader. */
     struct raft_client_leader (*find_leader)(const void *context);
+    /* Finds a node without asking the others, which may all have been replaced while the client
+     * was idle. Returns false for one that has left. NULL = only replies name new nodes. */
+    bool (*find_endpoint)(const void *context, raft_id id, struct raft_endpoint *endpoint);
     /* If set, commands go to the nodes' services (service.h), which needs is_once. It returns the
      * pid of a node's wrapper, or 0 to skip the node. */
     uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);

@@ -15,10 +15,8 @@ static void close_member(struct raft_client_member *member)
     raft_file_close(&member->fd);
 }
 
-/* Replaces the node in a slot, or adds one if slot is members->count. False: nothing has changed,
- * and errno says why. */
-static bool put_member(struct raft_client_members *members, uint32_t slot, raft_id id,
-                       const union raft_socket_address *address)
+bool raft_client_members_put(struct raft_client_members *members, uint32_t slot, raft_id id,
+                             const union raft_socket_address *address)
 {
     struct raft_client_member member = {.id = id, .fd = -1, .stream.fd = -1, .address = *address};
     if (members->transport == RAFT_TRANSPORT_UDP) { /* Over TCP the first datagram connects. */
@@ -58,7 +56,7 @@ enum raft_error raft_client_members_open(struct raft_client_members *members,
             return RAFT_INVALID;
         }
 
-        if (!put_member(members, members->count, endpoint->id, &address)) {
+        if (!raft_client_members_put(members, members->count, endpoint->id, &address)) {
             snprintf(message, message_bytes, "client: cannot reach %.63s: %s", endpoint->host,
                      strerror(errno));
             return errno == EMFILE || errno == ENFILE ? RAFT_LIMIT : RAFT_IO;
@@ -123,7 +121,7 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
             slot = find_slot_for_new(members, sender, addresses, count);
         }
         if (slot < RAFT_NODES_MAX) { /* If it fails, the next list brings the node again. */
-            (void)put_member(members, slot, addresses[i].id, &addresses[i].address);
+            (void)raft_client_members_put(members, slot, addresses[i].id, &addresses[i].address);
         }
     }
 }

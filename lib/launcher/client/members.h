@@ -38,6 +38,11 @@ enum raft_error raft_client_members_open(struct raft_client_members *members,
 /* Returns the slot of a node; members->count if it is unknown. */
 uint32_t raft_client_members_find(const struct raft_client_members *members, raft_id id);
 
+/* Replaces the node in a slot, or adds one if slot is members->count. False: nothing has changed,
+ * and errno says why. */
+bool raft_client_members_put(struct raft_client_members *members, uint32_t slot, raft_id id,
+                             const union raft_socket_address *address);
+
 /* Adds and updates nodes from a list that the member at slot `sender` sent. */
 void raft_client_members_learn(struct raft_client_members *members, uint32_t sender,
                                struct raft_span list);
