@@ -225,6 +225,61 @@ int chaos_look_for_deaths(const struct chaos *chaos)
     return EXIT_DONE;
 }
 
+/* Tells the plan and the clients that before.nodes has changed. */
+static void follow_nodes(struct chaos *chaos)
+{
+    const struct raft_target *nodes = &chaos->before.nodes;
+    chaos->node_changes++;
+    chaos->readers = 0; /* This mask and last_outcome use the positions in `nodes`. */
+
+    chaos->plan.count = nodes->count;
+    memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
+    chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
+
+    chaos_puts_set_nodes(&chaos->puts, nodes);
+    if (chaos->clients != nullptr) {
+        pthread_mutex_lock(&chaos->clients->lock);
+        chaos->clients->nodes = *nodes;
+        memset(chaos->clients->last_outcome, 0, sizeof chaos->clients->last_outcome);
+        pthread_mutex_unlock(&chaos->clients->lock);
+    }
+
+    /* The guard has the nodes in its arguments. Its successor starts first, to leave no gap. */
+    if (chaos->guard.pidfd >= 0) {
+        struct raft_process former = chaos->guard;
+        undo_guard_start(chaos->call, &chaos->before, &chaos->guard);
+        undo_guard_end(&former);
+    }
+}
+
+bool chaos_takes_part(const struct chaos *chaos, raft_id id)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        is_found |= chaos->before.nodes.ids[i] == id;
+    }
+    return is_found;
+}
+
+/* Adds to the run each node that has been added to the cluster, as soon as it votes. */
+static void admit_added(struct chaos *chaos)
+{
+    const struct raft_view *view = chaos->call->view;
+    struct raft_target *nodes = &chaos->before.nodes;
+
+    for (uint32_t i = 0; i < view->nodes_count && nodes->count < RAFT_NODES_MAX; i++) {
+        const struct raft_view_node *node = &view->nodes[i];
+        bool is_new = chaos->services[node->slot].id != node->id && raft_view_is_up(node) &&
+                      raft_view_is_voter(node) && node->node.exit_reason != RAFT_SHM_EXIT_REMOVED;
+        if (is_new && !chaos_takes_part(chaos, node->id)) {
+            say(chaos->call, "n%u was added to the cluster; the run continues with it", node->id);
+            memset(&chaos->nodes[nodes->count], 0, sizeof chaos->nodes[0]);
+            nodes->ids[nodes->count++] = node->id;
+            follow_nodes(chaos);
+        }
+    }
+}
+
 /* Removes from the run each node that has left the cluster. */
 static void forget_removed(struct chaos *chaos)
 {
@@ -237,14 +292,11 @@ static void forget_removed(struct chaos *chaos)
             say(chaos->call, "n%u was removed from the cluster; the run continues without it",
                 nodes->ids[i]);
 
-            chaos->plan.count = --nodes->count;
+            nodes->count--;
             size_t later = nodes->count - i;
             memmove(&nodes->ids[i], &nodes->ids[i + 1], later * sizeof nodes->ids[0]);
             memmove(&chaos->nodes[i], &chaos->nodes[i + 1], later * sizeof chaos->nodes[0]);
-            memcpy(chaos->plan.ids, nodes->ids, sizeof chaos->plan.ids);
-
-            chaos->readers = 0; /* This mask uses the indexes of `nodes`, which have changed. */
-            chaos_plan_next(&chaos->plan, chaos_choose_faults(chaos), &chaos->next);
+            follow_nodes(chaos);
         }
     }
 }
@@ -291,12 +343,6 @@ static void update_clients_and_judge(struct chaos *chaos)
     struct chaos_clients *clients = chaos->clients;
     char text[4096];
     pthread_mutex_lock(&clients->lock);
-
-    /* A node was removed, so the positions in last_outcome have changed. */
-    if (clients->nodes.count != chaos->before.nodes.count) {
-        clients->nodes = chaos->before.nodes;
-        memset(clients->last_outcome, 0, sizeof clients->last_outcome);
-    }
 
     clients->leader = chaos->call->view->leader;
     clients->is_healed = chaos->is_healed;
@@ -392,6 +438,7 @@ int chaos_watch(struct chaos *chaos)
 
     /* A failed check is reported rather than a death or a freeze. */
     if (check_worst(&chaos->checks) != RAFT_LIVE_BROKEN) {
+        admit_added(chaos);
         forget_removed(chaos);
         int code = chaos_look_for_deaths(chaos);
         return code == EXIT_DONE ? chaos_look_for_freeze(chaos) : code;

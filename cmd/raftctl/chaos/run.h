@@ -78,6 +78,7 @@ struct chaos {
     raft_term leader_term;           /* the term of the last leader that was seen */
     raft_id leader;                  /* its id */
     uint32_t leader_changes;         /* of these two, while faults were made */
+    uint32_t node_changes;           /* how often a node has joined or left the run */
     uint32_t missing;                /* the last result of chaos_answers_missing() */
     uint64_t readers; /* the leaders under which all keys were read; bit i is before.nodes.ids[i] */
     bool asks_leader; /* see chaos_clients */
@@ -120,7 +121,8 @@ static inline bool chaos_is_native(const struct chaos *chaos)
 uint64_t chaos_count_faults(const struct chaos *chaos);   /* that were made so far */
 uint64_t chaos_count_restarts(const struct chaos *chaos); /* crashes and power cuts so far */
 
-bool chaos_has_own_fault(const struct chaos *chaos); /* own_fault is still in force */
+bool chaos_takes_part(const struct chaos *chaos, raft_id id); /* It is in before.nodes. */
+bool chaos_has_own_fault(const struct chaos *chaos);          /* own_fault is still in force */
 
 bool chaos_is_halted_member(const struct raft_view_node *node); /* paused or down */
 

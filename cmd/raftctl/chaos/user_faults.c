@@ -13,15 +13,6 @@
 #include "faults/disks.h"
 #include "shm/event_text.h"
 
-static bool takes_part(const struct chaos *chaos, raft_id id)
-{
-    bool is_found = false;
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        is_found |= chaos->before.nodes.ids[i] == id;
-    }
-    return is_found;
-}
-
 static bool is_halted(uint64_t process)
 {
     return process == RAFT_SHM_PROCESS_PAUSED || process == RAFT_SHM_PROCESS_STOPPING ||
@@ -44,7 +35,7 @@ static bool find_node(const struct chaos *chaos, char *text)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         /* A node that takes no part in the run is no fault while the others are a quorum. */
         const struct raft_view_node *node = &view->nodes[i];
-        if (!takes_part(chaos, node->id) && view->has_quorum) {
+        if (!chaos_takes_part(chaos, node->id) && view->has_quorum) {
             continue;
         }
 
@@ -258,7 +249,7 @@ static bool is_mild(const struct raft_view *view, uint64_t id)
 static bool may_stall(const struct chaos *chaos, const struct raft_shm_event *event)
 {
     if (event->type == RAFT_SHM_EVENT_PROCESS) {
-        return is_halted(event->process.state) && takes_part(chaos, event->node);
+        return is_halted(event->process.state) && chaos_takes_part(chaos, event->node);
     }
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         return event->fault.is_made && !event->fault.is_of_clients &&

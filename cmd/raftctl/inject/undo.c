@@ -169,6 +169,7 @@ void undo_guard_end(struct raft_process *guard)
     raft_spawn_kill(guard->pidfd);
     close(guard->pidfd);
     close(guard->ready);
+    guard->pidfd = -1;
 }
 
 /* A server may still be stopped below a node that runs: see chaos_stage_resume_with_requests(). */

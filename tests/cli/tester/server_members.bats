@@ -75,6 +75,44 @@ own_members() { raftctl member ls | awk 'NR > 2 { print $1 "=" $2 }' | tr -d , |
   assert_equal "$(etcdctl --endpoints "$(raftctl port n4)" get colour --print-value-only)" blue
 }
 
+@test "etcd: an addition continues after kill -9 of the supervisor" {
+  cluster_up 2 --like etcd
+  raftctl pause n2 # The change cannot be committed.
+  "$RAFTCTL_BIN" member add -t 100 3>&- &
+  command=$!
+  until [[ $(own_members) == *n3=* ]]; do poll_pause; done
+  slay "$(supervisor_pid)" "$command"
+
+  raftctl resume n2
+  run -0 raftctl member add
+  assert_output --partial 'n3 added as a voter'
+  assert_equal "$(etcd_members)" 'n1=false n2=false n3=false'
+}
+
+# await_change ARG..: waits until `etcdctl get ARG..` prints something new.
+await_change() {
+  local get=(etcdctl --endpoints "$(raftctl port leader)" get "$@") before
+  before=$("${get[@]}")
+  while [[ $("${get[@]}") == "$before" ]]; do poll_pause; done
+}
+
+@test "etcd: a running load and chaos go on with a node that replaces the only one" {
+  cluster_up 1 --like etcd
+  "$RAFTCTL_BIN" load --rate 20 3>&- &
+  load=$!
+  "$RAFTCTL_BIN" chaos --faults none --for 10m 2> said 3>&- &
+  chaos=$!
+  await_change load
+  await_change --keys-only 0 : # The keys of chaos are numbers.
+
+  raftctl member replace n1
+  await_change load
+  await_change --keys-only 0 :
+  until grep 'n1 was removed' said; do poll_pause; done
+  grep 'n2 was added' said
+  slay "$load" "$chaos"
+}
+
 @test "etcd: a node that is restored alone is split off, and evicts nobody" {
   cluster_up 3 --like etcd
   must_put colour blue

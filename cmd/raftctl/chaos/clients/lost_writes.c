@@ -39,7 +39,7 @@ enum {
 /* The lock of `clients` guards all that the threads change. Times are those of raft_clock_ms(). */
 struct chaos_writes {
     struct chaos_clients *clients;
-    struct raft_target nodes;
+    uint32_t writers; /* threads: one for each node at the start */
     struct client_pool pool;
     struct raft_acked acked;
     struct read_back round;
@@ -128,8 +128,11 @@ static void write_keys(struct client_thread *self)
 {
     struct chaos_writes *writes = self->pool->context;
     pthread_mutex_lock(&writes->clients->lock);
-    while (!self->pool->is_over) {
-        struct client_request request = {.node = writes->nodes.ids[self->number]};
+
+    /* A thread stays with its node while there are as many nodes as threads. */
+    for (uint32_t turn = self->number; !self->pool->is_over; turn += writes->writers) {
+        const struct raft_target *nodes = &writes->clients->nodes;
+        struct client_request request = {.node = nodes->ids[turn % nodes->count]};
         bool is_calm = raft_clock_ms() > writes->fault_ms + AFTER_FAULT_MS;
         if (may_write(writes, is_calm)) {
             write_key(self, &request, is_calm);
@@ -198,12 +201,12 @@ void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
 
     struct chaos_writes *writes = chaos->writes = raft_calloc(1, sizeof *writes);
     writes->clients = chaos->clients;
-    writes->nodes = chaos->before.nodes;
+    writes->writers = chaos->before.nodes.count;
     writes->topic = client_keys_next(chaos->call, &writes->keys);
     chaos_writes_renew(writes, for_ms);
 
-    client_pool_open(chaos->call, &writes->pool, MAX(writes->nodes.count, READERS), writes);
-    client_pool_start(&writes->pool, writes->nodes.count, write_keys);
+    client_pool_open(chaos->call, &writes->pool, MAX(writes->writers, READERS), writes);
+    client_pool_start(&writes->pool, writes->writers, write_keys);
 }
 
 void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms)

@@ -40,15 +40,26 @@ static void pause_after_write(const struct chaos_puts *puts)
     }
 }
 
+/* A thread stays with its node while there are as many nodes as threads. */
+static raft_id choose_node(const struct client_thread *thread, uint64_t round)
+{
+    struct chaos_puts *puts = thread->pool->context;
+    pthread_mutex_lock(&puts->lock);
+    raft_id id = puts->nodes.ids[(thread->number + round * puts->pool.count) % puts->nodes.count];
+    pthread_mutex_unlock(&puts->lock);
+    return id;
+}
+
 static void write_keys(struct client_thread *thread)
 {
     struct chaos_puts *puts = thread->pool->context;
-    const struct raft_client_target target = {.only = puts->nodes.ids[thread->number],
-                                              .timeout_ms = ANSWER_MS};
     struct client_keys keys = {0};
     struct raft_client_answer answer;
 
     for (uint64_t value = 1; !thread->pool->is_over; value++) {
+        const struct raft_client_target target = {.only = choose_node(thread, value),
+                                                  .timeout_ms = ANSWER_MS};
+
         /* A list has no keys, so its values must differ from those of all threads and runs. */
         uint64_t key = client_keys_next(thread->pool->call, &keys);
         struct client_request put = {.facts = {.action = RAFT_HISTORY_PUT,
@@ -81,6 +92,15 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
 
     client_pool_open(call, &puts->pool, nodes->count, puts);
     client_pool_start(&puts->pool, nodes->count, write_keys);
+}
+
+void chaos_puts_set_nodes(struct chaos_puts *puts, const struct raft_target *nodes)
+{
+    if (puts->nodes.count > 0) {
+        pthread_mutex_lock(&puts->lock);
+        puts->nodes = *nodes;
+        pthread_mutex_unlock(&puts->lock);
+    }
 }
 
 static void write_own_command(struct client_thread *thread)

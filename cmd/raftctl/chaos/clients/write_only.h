@@ -21,12 +21,15 @@ struct chaos_puts {
     struct witness *witness;   /* nullptr = none */
     bool is_listed;            /* set before the start: the writes will be looked up in a list */
     uint64_t begin_ms;         /* raft_clock_ms() of the start */
-    pthread_mutex_t lock;      /* of `written`, while the threads run */
+    pthread_mutex_t lock;      /* of `nodes` and `written`, while the threads run */
     struct raft_acked written; /* with is_listed: the acknowledged writes */
 };
 
 /* Starts a thread for each node, which writes new keys only to it. */
 void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct chaos_puts *puts);
+
+/* Gives those threads other nodes, if they have been started. */
+void chaos_puts_set_nodes(struct chaos_puts *puts, const struct raft_target *nodes);
 
 /* If the cluster has a command of `up --write`, starts a thread that submits it. */
 void chaos_puts_start_own(struct call *call, struct chaos_puts *puts);

@@ -251,13 +251,13 @@ static bool is_fault_changed(const struct chaos_stage *stage)
 
 bool chaos_stage_look(struct chaos_stage *stage)
 {
-    uint32_t count = stage->chaos->before.nodes.count;
+    uint32_t changes = stage->chaos->node_changes;
     stage->code = chaos_watch(stage->chaos);
     if (!chaos_stage_goes_on(stage)) {
         return false;
     }
 
-    if (stage->chaos->before.nodes.count != count || is_fault_changed(stage)) {
+    if (stage->chaos->node_changes != changes || is_fault_changed(stage)) {
         return chaos_stage_skip(stage, "someone else changed the cluster during the test");
     }
     return true;

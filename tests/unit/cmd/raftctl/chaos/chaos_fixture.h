@@ -231,6 +231,7 @@ static inline int open_world(void **state)
                                                 .service = {.id = ids[i], .start_ticks = 10 + i},
                                                 .node.term = 3};
         view.faults.ids[NODES - 1 - i] = chaos.before.nodes.ids[i] = chaos.plan.ids[i] = ids[i];
+        chaos.services[NODES - 1 - i].id = ids[i];
     }
     view.nodes_count = chaos.before.nodes.count = chaos.plan.count = NODES;
     set_leader(4);

@@ -113,6 +113,7 @@ static int open_with_clients(void **state)
     (void)open_world(state);
     memset(&store, 0, sizeof store);
     memset(&clients, 0, sizeof clients);
+    clients.nodes = chaos.before.nodes;
     clients.answers.first_key = 1;
     clients.has_healed_outcome = true;
     raft_random_seed(&clients.answers.random, 1);

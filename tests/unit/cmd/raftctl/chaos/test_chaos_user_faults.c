@@ -191,6 +191,21 @@ static void a_removed_node_leaves_the_run(void **state)
     assert_int_equal(chaos.nodes[2].until_ms, 77);
 }
 
+static void an_added_node_joins_the_run_when_it_votes(void **state)
+{
+    (void)state;
+    chaos.plan.count = --chaos.before.nodes.count;
+    chaos.services[node_of(9)->slot].id = 0;
+    node_of(9)->member = RAFT_MEMBER_LEARNER;
+    assert_int_equal(run_part(chaos_watch), 0);
+    assert_int_equal(chaos.plan.count, NODES - 1);
+
+    node_of(9)->member = RAFT_MEMBER_VOTER;
+    assert_int_equal(run_part(chaos_watch), 0);
+    assert_true(chaos.before.nodes.count == NODES && chaos.plan.count == NODES);
+    assert_int_equal(chaos.plan.ids[NODES - 1], 9);
+}
+
 #define TEST(test) cmocka_unit_test_setup_teardown(test, open_world, close_world)
 
 int main(void)
@@ -204,7 +219,8 @@ int main(void)
         TEST(only_a_severe_link_counts),
         TEST(a_standstill_names_the_request_that_is_missing),
         TEST(a_fault_counts_that_begins_and_ends_during_the_test),
-        cmocka_unit_test_setup_teardown(a_removed_node_leaves_the_run, open_world, close_world),
+        TEST(a_removed_node_leaves_the_run),
+        TEST(an_added_node_joins_the_run_when_it_votes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
