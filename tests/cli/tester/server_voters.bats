@@ -38,6 +38,30 @@ headline_has() { until [[ $(raftctl status | head -1) == *"$1"* ]]; do poll_paus
   raftctl wait converged healthy
 }
 
+@test "voters: Consul is not healthy until a server that has returned has its vote" {
+  mkdir -p bin n{1,2,3}/v1/agent
+  cat > bin/consul << END
+#!/bin/sh
+exec python3 -m http.server -b 127.0.0.1 -d "$PWD/\$4" "\$(sed -n 's/.*"http": \([0-9]*\),.*/\1/p' c.json)"
+END
+  chmod +x bin/consul
+  show_suffrage() {
+    local members="[{Suffrage:Voter ID:id-1 } {Suffrage:Voter ID:id-2 } {Suffrage:$1 ID:id-3 }]" states=(- Leader Follower Follower) i
+    for i in 1 2 3; do
+      echo '{"Config": {"NodeID": "id-'$i'"}, "Stats": {"consul": {"leader_addr": "id-1"}, "raft":
+        {"state": "'"${states[i]}"'", "term": "2", "commit_index": "9", "latest_configuration": "'"$members"'"}}}' > next
+      mv next n$i/v1/agent/self
+    done
+  }
+
+  show_suffrage Voter
+  PATH=$PWD/bin:$PATH cluster_up 3 --like consul
+  show_suffrage Nonvoter
+  until [[ $(raftctl assert healthy 2>&1) == *n3*'no vote yet'* ]]; do poll_pause; done
+  show_suffrage Voter
+  raftctl wait healthy converged
+}
+
 @test "voters: the last voter leads alone, and a node without a vote makes no quorum" {
   up_with ', voters: .voters' '[1, 2, 3]'
   headline_has 'quorum 2'
