@@ -66,10 +66,7 @@ static bool has_step(struct call *call, enum raft_recipe_member_step step)
 void member_server_require(struct call *call, enum raft_recipe_member_step step)
 {
     if (!has_step(call, step) && !(step == RAFT_RECIPE_ADD && read_recipe(call)->auto_join)) {
-        fatal(call, EXIT_USAGE,
-              "cluster %s runs socket servers, and its recipe has no %s step (see raftctl help "
-              "recipes)",
-              call->paths.name, raft_recipe_member_step_name(step));
+        server_steps_refuse_missing(call, raft_recipe_member_step_name(step));
     }
 }
 

@@ -14,6 +14,15 @@
 enum { PROBE_WAIT_MS = 50 };
 #define SELF_PLACEHOLDER "{to.self}"
 
+void server_steps_refuse_missing(const struct call *call, const char *name)
+{
+    fatal(call, EXIT_USAGE,
+          "the recipe of cluster %s has no %s step; run raftctl down, and then raftctl up -f "
+          "with a recipe that has one, which keeps the data (raftctl config --like NAME prints "
+          "the path of a bundled recipe)",
+          call->paths.name, name);
+}
+
 /* Returns whether the step was not sent, because no probe has told the new leader's name yet. */
 static bool lacks_self(const struct raft_client_answer *answer)
 {

@@ -8,6 +8,9 @@
 
 #include "common/command.h"
 
+/* Says that the cluster's recipe lacks this step, and how to get it. */
+[[noreturn]] void server_steps_refuse_missing(const struct call *call, const char *name);
+
 /* Asks this node for a snapshot, and prints the result. */
 void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms);
 

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/quote.h"
 #include "cluster/cluster_file.h"
 #include "spec/command.h"
 #include "spec/program.h"
@@ -128,8 +129,11 @@ void up_like_report(const struct up *up)
     if (up->like.keeps_recipe) {
         say(call,
             "cluster %s keeps the recipe that it was created with, which differs from the "
-            "installed one (adding --fresh deletes its data and uses the installed recipe)",
-            call->paths.name);
+            "installed one; to update it and keep the data, run down, and then: raftctl -c %s up "
+            "-f %s",
+            call->paths.name, call->paths.name,
+            raft_quote_word(cluster_file_recipe(call, options_text(&call->options, "like", "")))
+                .text);
     }
 
     if (up->like.keeps_flags) {

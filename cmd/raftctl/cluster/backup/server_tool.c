@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "cluster/server_steps.h"
 #include "notes/program.h"
 #include "process/process.h"
 #include "spec/command.h"
@@ -30,11 +31,7 @@ const struct raft_recipe *server_require_step(const struct call *call, const str
     const struct raft_recipe_tool *tool =
         strcmp(name, "backup") == 0 ? &recipe.backup : &recipe.restore;
     if (tool->step.source == RAFT_RECIPE_NONE) {
-        fatal(call, EXIT_USAGE,
-              "the recipe of cluster %s has no %s step; run raftctl down, and then raftctl up -f "
-              "with a recipe that has one, which keeps the data (raftctl config --like NAME prints "
-              "the path of a bundled recipe)",
-              call->paths.name, name);
+        server_steps_refuse_missing(call, name);
     }
     return &recipe;
 }
