@@ -17,7 +17,7 @@ const quietStepsMost = 30;
 const switchRestMs = 800;
 const restartNoticeMs = 120000;
 const live = { headers: {}, present: null, trouble: "", lines: 0, steps: null, ends: new Map(), shown: "", shownSteps: null, marks: "", known: [], hurry: () => {},
-  waiting: new Map(), answer: null, started: 0, restart: "", write: null, clicks: 0, isClicked: false, hasChosen: false, pace: { most: 0, goal: 0, since: 0 } };
+  stepsRun: null, sending: new Set(), waiting: new Map(), answer: null, started: 0, restart: "", write: null, clicks: 0, isClicked: false, hasChosen: false, pace: { most: 0, goal: 0, since: 0 } };
 const lists = {};
 const buttons = [];
 
@@ -42,11 +42,18 @@ function goToNow() {
   go(lastStep(), true);
 }
 
+// What an answer such as "nothing to heal" or "killed n2" may describe.
+function describeCluster() {
+  const { faults, frozen, nodes = [] } = live.present ?? {};
+  return JSON.stringify([faults, frozen, nodes.map(({ process }) => process === "starting" ? "up" : process)]);
+}
+
 // The first line of an error says what failed. The others describe the cluster at that time, so they are left out once it has changed.
-function showAnswer(answer, { wait = "..", isOutdated = false } = {}) {
+function showAnswer(answer, { word = "", isOutdated = false } = {}) {
   const lines = (answer.error || answer.text).split(/\s*\n\s*/);
-  live.answer = answer;
-  $("answer").textContent = readable("", (isOutdated ? lines.slice(0, 1) : lines).join(" · ")) + (answer.running ? wait : "");
+  const text = readable("", (isOutdated ? lines.slice(0, 1) : lines).join(" · ")) + (answer.running ? describeWait(word) : "");
+  live.answer = { ...answer, word, cluster: describeCluster() };
+  if ($("answer").textContent !== text) $("answer").textContent = text;
   $("answer").classList.toggle("bad", Boolean(answer.error) && !isOutdated);
 }
 
@@ -54,6 +61,13 @@ function describeWait(word) {
   if (!word.startsWith("write")) return "...";
   if (!leaderOf(live.steps.world)) return " · The write is waiting for a leader.";
   return live.present.frozen ? " · The write is waiting for Thaw or Step." : "...";
+}
+
+// A command that runs may wait for something else by now. The answer of a finished one is removed when the cluster changes.
+function renewAnswer() {
+  const { answer } = live;
+  if (answer?.running) showAnswer(answer, { word: answer.word });
+  else if (answer && answer.cluster !== describeCluster()) showAnswer({ text: "" });
 }
 
 // Returns whether the command has succeeded. A command acts on the present, so the page goes there first.
@@ -67,7 +81,7 @@ async function act(word, more = {}) {
     const body = JSON.stringify({ word, ...more, wait: false });
     answer = await (await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body })).json();
   } catch { /* The answer says so. */ }
-  showAnswer(answer, { wait: describeWait(word) });
+  showAnswer(answer, { word });
   live.hurry();
   if (!answer.running) return !answer.error;
 
@@ -75,6 +89,15 @@ async function act(word, more = {}) {
   // The answer of a cluster that has been stopped since says nothing about the present one.
   if (live.present.runs && live.present.started_ms === started) showAnswer(answer, { isOutdated: live.clicks !== clicks });
   return !answer.error;
+}
+
+// For a command that must not run twice. A message that was dropped stays in the list until its command has ended.
+async function actOnce({ detail }, word, more) {
+  const command = JSON.stringify([word, more]);
+  if (detail > 1 || live.sending.has(command)) return;
+  live.sending.add(command);
+  await act(word, more);
+  live.sending.delete(command);
 }
 
 async function writeTo(node) {
@@ -134,17 +157,18 @@ function describeButtons() {
   const { world } = live.steps;
   const leads = world.nodes.some((one) => one.name === node && one.role === "leader");
   const send = (word, more) => () => act(word, more);
+  const sendOnce = (word, more) => (event) => actOnce(event, word, more);
   const toggle = (text, onclick, isPossible = true) => [text, onclick, isPossible, "switch"];
   // A client that gets no answer tries all nodes, which would fill the picture.
   const write = frozen && leaderOf(world) ? send("write_to", { node: leaderOf(world).name }) : send("write");
   if (!canControl) return [[["Write", write]], [], []];
   return [
     [["Write", write], isFrozen ? toggle("Thaw", send("thaw")) : toggle("Freeze", send("freeze")), ["Step", stepOn, isFrozen],
-      ["Partition", () => askForSide(node), nodes.length > 1], ["Heal", send("heal")]],
+      ["Partition", () => askForSide(node), nodes.length > 1], ["Heal", sendOnce("heal")]],
     [isUp || isPaused ? toggle("Kill", send("kill", { node })) : toggle("Start", send("start", { node })),
       isPaused ? toggle("Resume", send("resume", { node })) : toggle("Pause", send("pause", { node }), isUp),
-      ["Campaign", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Isolate", send("isolate", { node }), nodes.length > 1]],
-    [["Deliver", "deliver"], ["Drop", "drop"], ["Copy", "copy"]].map(([text, word]) => [text, send(word, { message }), message !== ""]),
+      ["Campaign", () => timeOut(node), isUp && !leads && canManage], ["Write to", () => writeTo(node), isUp], ["Isolate", sendOnce("isolate", { node }), nodes.length > 1]],
+    [["Deliver", "deliver"], ["Drop", "drop"], ["Copy", "copy"]].map(([text, word]) => [text, sendOnce(word, { message }), message !== ""]),
   ];
 }
 
@@ -306,17 +330,19 @@ function takeLines([first, ...lines]) {
     setTimeout(() => { if (live.started === present.started_ms) live.restart = ""; }, restartNoticeMs);
   }
   if (present.runs) live.started = present.started_ms;
-  if (live.answer && live.present?.frozen && !present.frozen) showAnswer(live.answer, { isOutdated: true });
   live.present = present;
   live.lines += lines.length;
   for (const item of lines.map((line) => JSON.parse(line, readable))) {
-    if (Array.isArray(item)) addEvent(live.steps, item); else Object.assign(live, { steps: newSteps(item), ends: new Map() });
+    if (Array.isArray(item)) addEvent(live.steps, item); else Object.assign(live, { steps: newSteps(item), stepsRun: present.run, ends: new Map() });
   }
   for (const answer of (present.acts ?? []).filter((one) => !one.running)) {
     live.waiting.get(answer.number)?.(answer);
     live.waiting.delete(answer.number);
   }
 }
+
+// A new run has no step at first. Until it has one, the picture is that of the earlier run.
+const hasPresentSteps = () => live.steps?.list.length > 0 && live.stepsRun === live.present.run;
 
 // Returns what is wrong: a few words for the clock, a sentence, and how the request has failed, if it has.
 async function ask() {
@@ -327,36 +353,55 @@ async function ask() {
     takeLines((await reply.text()).split("\n").slice(0, -1).filter(Boolean)); // The last line may be cut.
     if (!live.present.runs && live.present.exists === false) return ["deleted", "The cluster was deleted. If you have started another one and it does not appear, run raftctl web again."];
     if (!live.present.runs && live.present.is_elsewhere) return ["not watched", "The cluster is not connected. To continue, run raftctl connect FILE."];
-    return live.present.runs ? ["", ""] : ["stopped", "The cluster is stopped. To continue, run raftctl up."];
+    if (!live.present.runs) return ["stopped", "The cluster is stopped. To continue, run raftctl up."];
+    return now.film && !hasPresentSteps() ? ["earlier run", "Waiting for the first step of the new run..."] : ["", ""];
   } catch {
     return ["no connection", "No connection: is raftctl web still running?", "unanswered"];
   }
 }
 
-// The outage is the figure of `raftctl timeline`.
+// The length is the figure of `raftctl timeline`.
+function describeOutage({ is_ongoing: isOngoing, length, cause }) {
+  if (!isOngoing) return `Last outage ${length}: ${cause}`;
+  return live.trouble ? "Outage when last seen" : `Outage for ${length}: ${cause}`;
+}
+
+// These lines are about the present, whichever step is shown.
 function showNews() {
-  const { outage } = live.present ?? {};
-  const length = outage && (outage.is_ongoing ? `Outage for ${outage.length}` : `Last outage ${outage.length}`);
-  const texts = { outage: outage ? readable("", `${length}: ${outage.cause}`) : "", restart: live.restart };
+  const { outage, network = [], faults = [] } = live.present ?? {};
+  const texts = { outage: outage ? describeOutage(outage) : "", restart: live.trouble ? "" : live.restart,
+    network: network.length > 0 ? `Network: ${network.join(" · ")}` : "",
+    faults: live.trouble ? "Faults now: not known" : `Faults now: ${faults.join(" · ") || "none"}` };
   for (const [id, text] of Object.entries(texts)) {
-    if ($(id).textContent !== text) $(id).textContent = text;
+    if ($(id).textContent !== readable("", text)) $(id).textContent = readable("", text);
   }
-  $("outage").classList.toggle("bad", Boolean(outage?.is_ongoing));
+  $("outage").classList.toggle("bad", Boolean(outage?.is_ongoing) && !live.trouble);
+  $("faults").classList.toggle("bad", faults.length > 0 && !live.trouble);
+}
+
+// The time goes on while a quiet cluster makes no step.
+function showClock() {
+  if (!now.film) return;
+  Object.assign(now.film, { live: live.trouble || "live", presentMs: live.trouble ? 0 : live.present.length_ms });
+  drawClock();
 }
 
 function update(trouble, sentence) {
-  showNews();
   const isNew = live.steps !== live.shownSteps;
   const state = JSON.stringify([live.lines, trouble, live.present?.nodes]);
   if (key && trouble !== live.trouble) showAnswer({ text: sentence });
   live.trouble = trouble;
+  if (!trouble) renewAnswer();
+  showNews();
   $("wait").textContent = sentence || "Waiting for the cluster...";
   $("player").classList.toggle("stopped", trouble !== "");
-  if (!live.steps?.list.length) return;
-  if (isNew || state !== live.shown) showFilm(isNew);
-  Object.assign(live, { shown: state, shownSteps: live.steps });
-  keepUp();
-  showChoice();
+  if (hasPresentSteps()) {
+    if (isNew || state !== live.shown) showFilm(isNew);
+    Object.assign(live, { shown: state, shownSteps: live.steps });
+    keepUp();
+  }
+  showClock();
+  if (now.film) showChoice();
 }
 
 // A tab that nobody sees asks nothing.
@@ -378,6 +423,7 @@ const key = takeKey();
 $("stage").insertAdjacentHTML("afterend", '<svg id="marks" aria-hidden="true"></svg>');
 $("next").after(Object.assign(document.createElement("button"), { id: "now", textContent: "Now", title: "Key End", onclick: goToNow }));
 $("clock").before(Object.assign(document.createElement("span"), { id: "outage" }));
+$("light").insertAdjacentHTML("afterend", '<div id="conditions" tabindex="0"><p id="faults"></p><p id="network"></p></div>');
 $("tell").prepend(Object.assign(document.createElement("p"), { id: "restart" }));
 add($("verdict"), "span", "raftctl check prints the proof.", "dim");
 $("tell").tabIndex = 0; // On a phone it scrolls.

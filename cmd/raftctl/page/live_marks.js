@@ -51,7 +51,13 @@ function drawWaiting(film, m, i, items, chosen) {
       drawLoad(m, { ...item, load: shortLoad(m, item.load), isHeld: true }, x, y, !m.isNarrow) +
       words(x, y + (item.load.terms ? m.chip * 0.38 : pillSize(m) * 0.8) + small, item.note, small, `${middle} ${soft}`) + "</g>";
   });
-  return out.join("") + (shown.length < items.length ? words(left + 2, y + 5 * m.u, `+${items.length - shown.length}`, small, soft) : "");
+  if (shown.length === items.length) return out.join("");
+
+  // One message may take all the room before the logs. The count then stands above it.
+  const more = `+${items.length - shown.length}`;
+  const isBeside = left + 2 + more.length * 0.7 * small <= m.logs;
+  return out.join("") + (isBeside ? words(left + 2, y + 5 * m.u, more, small, soft)
+    : words(min(left, m.logs - 2), y - pillSize(m) - 1, more, small, `text-anchor="end" ${soft}`));
 }
 
 // Heartbeats are too many to draw each one. A dotted line shows that they arrive.

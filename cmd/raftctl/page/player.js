@@ -20,17 +20,22 @@ function add(parent, name, text, classes) {
 const lastStep = () => (now.film?.steps.length ?? 0) - 1;
 const stepsBehind = () => now.film.live ? lastStep() - now.goal : 0;
 
+function drawClock() {
+  const { film, at } = now;
+  const behind = stepsBehind();
+  // The times of the steps of real processes include the time in which they were frozen.
+  const isFrozenNow = film.isFrozen && behind === 0;
+  const ms = isFrozenNow ? film.clusterMs : max(clockAt(film, at), behind === 0 && film.presentMs || 0);
+  const time = (isFrozenNow ? "cluster time " : "") + (ms < 10000 ? `${ms.toFixed(0)} ms` : `${(ms / 1000).toFixed(2)} s`);
+  const isFrozen = worldAt(film, at).frozen || isFrozenNow;
+  $("clock").textContent = [isFrozen && "frozen", ...behind > 0 ? [`${behind} step${behind > 1 ? "s" : ""} behind`] : [film.live, time]].filter(Boolean).join(" · ");
+}
+
 function drawPlace() {
   const { film, at, width, height } = now;
   if (width <= 0 || height <= 0) return;
   $("stage").innerHTML = picture(film, at, width, height);
-  const behind = stepsBehind();
-  // The times of the steps of real processes include the time in which they were frozen.
-  const isFrozenNow = film.isFrozen && behind === 0;
-  const ms = isFrozenNow ? film.clusterMs : clockAt(film, at);
-  const time = (isFrozenNow ? "cluster time " : "") + (ms < 10000 ? `${ms.toFixed(0)} ms` : `${(ms / 1000).toFixed(2)} s`);
-  const isFrozen = worldAt(film, at).frozen || isFrozenNow;
-  $("clock").textContent = [isFrozen && "frozen", ...behind > 0 ? [`${behind} step${behind > 1 ? "s" : ""} behind`] : [film.live, time]].filter(Boolean).join(" · ");
+  drawClock();
   $("here")?.setAttribute("transform", `translate(${(at + 0.5) / film.steps.length * now.track} 0)`);
   $("tell").querySelector(".why").classList.toggle("later", now.goal - at > 0.2);
 }
@@ -53,12 +58,14 @@ function presentText(film, i) {
   return present && present !== leadText(film.steps[i], film.nodes) ? `This is a replay. Now in ${present.replace("Term", "term")}` : "";
 }
 
+const missingLogs = "Logs and messages are missing here, because only the newest ones are kept, and only while the cluster runs.";
+
 function fillWords(parent, film, i) {
-  const { part, say, why } = film.steps[i];
+  const { part, say, why, lacksLogs } = film.steps[i];
   const present = presentText(film, i);
   parent.querySelector(".place").classList.toggle("past", Boolean(present));
   const texts = { place: [`Step ${i + 1} of ${film.steps.length}`, leadText(film.steps[i], film.nodes), present].filter(Boolean).join(" · "),
-    part: [i === 0 && film.begins, part && !part.isTerm && `In this part: ${part.text}`].filter(Boolean).join(" "), say, why,
+    part: [i === 0 && film.begins, part && !part.isTerm && `In this part: ${part.text}`, lacksLogs && missingLogs].filter(Boolean).join(" "), say, why,
     prints: (film.steps[i].prints || []).join("\n") };
   parent.querySelector(".prints").hidden = !texts.prints;
   parent.classList.toggle("broken", film.steps[i].fact.kind === "broken");
@@ -221,7 +228,7 @@ function reserveWords(film) {
   const box = add($("player"), "div");
   box.append(copy);
   Object.assign(box.style, { position: "absolute", visibility: "hidden", width: `${$("tell").clientWidth}px`, paddingTop: getComputedStyle($("tell")).paddingTop });
-  const long = film.steps.map((one, i) => [one.say.length + one.why.length + 40 * min(one.prints?.length || 0, 7) + (one.part?.text.length || 0) + leadText(one, film.nodes).length, i]).sort((a, b) => b[0] - a[0]).slice(0, 12);
+  const long = film.steps.map((one, i) => [one.say.length + one.why.length + 40 * min(one.prints?.length || 0, 7) + (one.part?.text.length || 0) + (one.lacksLogs ? missingLogs.length : 0) + leadText(one, film.nodes).length, i]).sort((a, b) => b[0] - a[0]).slice(0, 12);
   let most = 0;
   for (const fit of isPhone ? [1, 0.92, 0.85] : [1, 0.9, 0.8, 0.7, 0.6]) {
     document.documentElement.style.setProperty("--fit", fit);

@@ -113,7 +113,7 @@ function readSteps(film, events) {
       part = { text: rest[0], step: film.steps.length, isTerm: Boolean(rest[1]) };
       film.parts.push(part);
     } else if (kind === "fact") {
-      fact = { kind: rest[0], node: rest[1], term: rest[2], [{ process: "isError", write: "hasClient" }[rest[0]] ?? "ms"]: rest[3] };
+      fact = { kind: rest[0], node: rest[1], term: rest[2], [{ process: "isError", write: "hasClient", ask: "hasBadLinks" }[rest[0]] ?? "ms"]: rest[3] };
     } else if (kind === "say") {
       film.steps.push({ ms, changes, part: fact.kind === "comment" ? null : part, fact, say: rest[0], why: rest[1] || "", focus: rest[2] || null });
       changes = [];
@@ -212,6 +212,11 @@ function markDecisiveStep(film) {
   return restart;
 }
 
+/** Probes never show a log, so none is missing.
+    @param {LogOwner} node
+    @returns {boolean} */
+const isLogMissing = (node) => node.term > 0 && node.commit === null && lastIndexOf(node) === 0 && node.source !== "probes";
+
 function readRecording(data) {
   const { events } = data;
   const most = (kind, value) => events.reduce((high, event) => event[1] === kind ? max(high, value(event)) : high, 1);
@@ -227,6 +232,7 @@ function readRecording(data) {
     followMessages(film, step, change(world, ofWorld));
     step.changes = ofWorld;
     step.roles = world.nodes.map(({ role, term, source }) => ({ role, term, source }));
+    step.lacksLogs = Boolean(film.lacks_records) && world.nodes.some(isLogMissing);
     if (i % saveEvery === 0) film.saved.push(copyWorld(world));
   });
   addPrints(film);

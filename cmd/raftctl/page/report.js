@@ -113,6 +113,15 @@ function showSummary() {
   if (source) add($("sources"), "p", `Roles, votes, logs and their times in this report are inferred from the ${source}. Indexes count from 1.`, "dim");
 }
 
+// The figures of a run hold only for its network and its faults.
+function showConditions() {
+  const most = 3;
+  const faults = [...new Set(allFaults.map((fault) => fault.text))];
+  const more = faults.length > most ? [`${faults.length - most} more`] : [];
+  if (data.network?.length > 0) add($("conditions"), "p", `Network: ${data.network.join(" · ")}`);
+  if (faults.length > 0) add($("conditions"), "p", `Faults: ${[...faults.slice(0, most), ...more].join(" · ")}`);
+}
+
 /* -- lanes: a row for each node */
 
 const laneLeft = 56;
@@ -476,6 +485,7 @@ if (data.nodes) {
   const [spans, steps] = [listSpans(), listStepsOfRun()];
   allFaults = [...data.faults, ...listFreezes(steps), ...data.failures.map(describeFailure)].sort((a, b) => a.begin_ms - b.begin_ms);
   showSummary();
+  showConditions();
   showIncidents(steps);
   showLeaderless(spans, steps);
   showElections(spans, steps);

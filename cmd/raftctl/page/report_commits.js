@@ -17,10 +17,15 @@ function listCommits() {
   return flattenOutages(points.map(([ms, index], i) => [ms, sum += max(0, index - (mayFall && i > 0 ? points[i - 1][1] : sum))]), listOutages());
 }
 
-/** @returns {Part[]} In the order of time. */
+/** For this chart a freeze is an outage too. Periods that overlap are joined. @returns {Part[]} In the order of time. */
 function listOutages() {
   const known = data.incidents.rows.filter((one) => one.has_outage && one.begin_ms !== null);
-  return known.map((one) => ({ from: one.begin_ms, to: one.end_ms }));
+  const parts = [];
+  for (const { begin_ms: from, end_ms: to } of [...known, ...data.frozen].sort((a, b) => a.begin_ms - b.begin_ms)) {
+    const last = parts.at(-1);
+    if (last && from <= last.to) last.to = max(last.to, to); else parts.push({ from, to });
+  }
+  return parts;
 }
 
 /** Splits a part of the run at the bounds of the outages. @param {Part} part @param {Part[]} outages @returns {(Part & {isOutage: boolean})[]} */

@@ -7,6 +7,8 @@
 #include "control/control.h"
 #include "page/web.h"
 #include "record/incident_table.h"
+#include "record/report.h"
+#include "shm/event_text.h"
 
 enum { CACHE_MS = 100 }; /* how long web->nodes is reused */
 enum { HELD_TIMEOUT_MS = 1000 };
@@ -72,9 +74,27 @@ static void add_logs(const struct raft_view *view, struct raft_json *logs)
     }
 }
 
+/* Adds the active faults, in the words of the steps that tell their beginning. */
+static void add_faults(const struct raft_view *view, struct raft_json *faults)
+{
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        const struct raft_fault *fault = &view->faults.list[i];
+        if (fault->id == 0) {
+            continue;
+        }
+
+        char text[RAFT_FAULT_KIND + RAFT_SHM_DETAIL];
+        const struct raft_shm_event event =
+            raft_shm_event_of_fault(&view->faults, view->now, fault, RAFT_SHM_CHANGE_MADE);
+        raft_shm_event_fault_text(&event, text, sizeof text);
+        raft_json_add_string(faults, NULL, text);
+    }
+}
+
 char *web_present(struct web *web, bool has_key)
 {
     const struct raft_view *view = web->call->view;
+    const struct raft_timeline *timeline = &web->stream.timeline;
     struct raft_json *json = raft_json_object();
 
     if (raft_clock_ms() >= web->nodes_valid_ms) {
@@ -90,9 +110,12 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_bool(json, "is_elsewhere", raft_view_is_connected(view));
     raft_json_add_bool(json, "frozen", view->frozen);
     raft_json_add_count(json, "cluster_time_ms", view->now / 1000);
+    raft_json_add_count(json, "length_ms", (timeline->end - timeline->begin) / NS_PER_MS);
     raft_json_add(json, "nodes", web->nodes);
+    raft_json_add(json, "network", report_list_network(view));
+    add_faults(view, raft_json_add_array(json, "faults"));
     add_logs(view, raft_json_add_array(json, "logs"));
-    incident_table_add_last_outage(&web->stream.timeline, view, json);
+    incident_table_add_last_outage(timeline, view, json);
     raft_json_add_string(json, "program", web->stream.summary.program);
     raft_json_add_string(json, "timing", web->stream.summary.timing);
 

@@ -376,8 +376,11 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
     uint64_t now = switch_recording_if_new(sim);
     const char *command = raft_player_last_command(sim->player);
 
-    /* A comment of the story is a heading. Before the cluster exists, it describes the run. */
-    if (command != NULL && command[0] == '#') {
+    /* A comment of the story is a heading. Before the cluster exists, it describes the run. A
+     * position may be sampled twice. */
+    uint64_t position = raft_player_position(sim->player);
+    if (command != NULL && command[0] == '#' && position != sim->commented) {
+        sim->commented = position;
         command += 1 + strspn(command + 1, " ");
         if (raft_player_world(sim->player) != NULL) {
             raft_recording_heading(sim->recording, command, now);

@@ -18,6 +18,7 @@ struct record_sim {
     struct raft_recording *recordings[RECORD_SIM_MAX]; /* owned; one for each cluster */
     uint32_t cluster;                                  /* of the story, as a number */
     uint64_t now;
+    uint64_t commented; /* the player's position after the last recorded comment; 0 = none */
     struct record_sim_clock {
         int64_t jumps;        /* the sum of those that are recorded, in us */
         int32_t drift;        /* its recorded speed in permille, less 1000 */

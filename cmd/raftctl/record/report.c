@@ -355,6 +355,22 @@ static struct raft_json *list_samples(const struct report *report)
     return samples;
 }
 
+struct raft_json *report_list_network(const struct raft_view *view)
+{
+    struct raft_json *list = raft_json_array();
+    for (uint32_t i = 0; i < view->topology.count; i++) {
+        const struct raft_topology_rule *rule = &view->topology.rules[i];
+        char quality[RAFT_LINK_TEXT];
+        char text[RAFT_TOPOLOGY_LINKS_TEXT + sizeof quality];
+
+        raft_topology_quality_text(&rule->link, rule->zeros, quality);
+        raft_topology_links_text(rule, view->faults.ids, text);
+        raft_text_append(text, sizeof text, " %s", quality[0] != '\0' ? quality : "delay=0");
+        raft_json_add_string(list, NULL, text);
+    }
+    return list;
+}
+
 static struct raft_json *list_faults(const struct report *report)
 {
     struct raft_json *faults = raft_json_array();
@@ -413,6 +429,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_string(json, "version", RAFTCTL_VERSION);
     raft_json_add_string(json, "program", report->summary.program);
     raft_json_add_string(json, "timing", report->summary.timing);
+    raft_json_add(json, "network", report_list_network(view));
     raft_json_add_bool(json, "simulated", report->is_simulated);
     raft_json_add_string(json, "begin", report->is_simulated ? NULL : when);
     raft_json_add_count(json, "zero_us", report->timeline.begin / 1000);

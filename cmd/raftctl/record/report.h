@@ -107,6 +107,9 @@ void report_item(struct report *report, const struct raft_archive_item *item);
 void report_commit(struct report *report, uint64_t time, raft_index commit);
 void report_add_record(const struct report *report, struct raft_json *json);
 
+/* Returns the items of the cluster's `network` as a list of texts: "n1,n2-n5 delay=40ms". */
+struct raft_json *report_list_network(const struct raft_view *view);
+
 /* Adds a sample if it is time for one. */
 void report_sample(struct report *report, const struct raft_view *view, uint64_t time);
 

@@ -61,9 +61,10 @@ enum raft_recording_member {
 
 /* What a sentence is about: the first fact of its step. */
 struct raft_recording_sentence {
-    bool is_comment; /* of a story; it has no fact */
-    bool has_client; /* WRITE: it is that of a client */
-    bool has_error;  /* PROCESS: one has ended with an error */
+    bool is_comment;    /* of a story; it has no fact */
+    bool has_client;    /* WRITE: it is that of a client */
+    bool has_error;     /* PROCESS: one has ended with an error */
+    bool has_bad_links; /* ASK: a fault of links is active that the sides do not show */
     enum raft_fact_kind fact;
     raft_term term;
     uint64_t failed_at; /* BROKEN: the time, or 0 */
@@ -180,6 +181,7 @@ struct raft_recording {
     bool is_of_servers;              /* the nodes are servers; messages are those of etcd */
     bool lacks_beginning;            /* the beginning was left out */
     bool lacks_nodes;                /* the scene had no room for a node */
+    bool lacks_records;              /* records of the nodes' rings were overwritten or are gone */
     uint64_t begin;
     uint64_t now;
     raft_index config_index;      /* index of the members of the present scene */

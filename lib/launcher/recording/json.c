@@ -14,6 +14,8 @@
  * A simulated program adds "prints": [[ms, "n1", line], ..], the newest lines of its stderr.
  * `fact` is what the next `say` is about. `pre` is true while a candidate asks for pre-votes.
  * The fact of wrong answers adds the ms of the last one; it may be before earlier events.
+ * The fact `ask` adds true if links have a fault that `sides` does not show.
+ * "lacks_records": true says that older messages and changes of the logs were no longer kept.
  * An `unseen` message is overdue, but nothing shows that it is lost.
  * While a node is `late`, its log and its commit index may be ahead of what the events show.
  * A `commit` of a program or server adds what its state is inferred from: "messages" or "probes".
@@ -193,6 +195,9 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     }
 
     raft_json_add_string(json, "begins", begins);
+    if (recording->lacks_records) {
+        raft_json_add_bool(json, "lacks_records", true);
+    }
     raft_json_add(json, "nodes", nodes);
     raft_json_add_integer(json, "quorum", raft_scene_quorum(&recording->present));
     raft_json_add_string(json, "unit", "ms");

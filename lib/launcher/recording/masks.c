@@ -69,6 +69,7 @@ static void set_mask(struct raft_recording_table *table, raft_id id, uint32_t ma
     bool is_after_gap = table->resumed != 0;
     if (!has_rings || is_after_gap || table->messages.cursor.lost > 0) {
         mask |= RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+        table->recording->lacks_records = true;
     }
     raft_recording_unknown(table->recording, id, mask);
 }

@@ -33,6 +33,8 @@ enum { ROUTINE_STEPS = 8 };
 #define NETWORK_TOGETHER_NS UINT64_C(1000000)
 /* The same for roles: each node is probed at its own moment. */
 #define ROLES_TOGETHER_NS UINT64_C(1000000000)
+/* A step of an election takes the changes of so long after its last fact, such as its messages. */
+#define AFTERMATH_NS UINT64_C(100000000)
 
 static bool fits_open_step(const struct raft_recording *recording, const struct raft_fact *fact);
 static bool merge_into_open_step(struct raft_recording *recording, const struct raft_fact *fact);
@@ -322,6 +324,23 @@ static bool is_probed(const struct raft_recording *recording)
     return node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0;
 }
 
+/* A step has the time of its last change, and readers compare that of an election with its table.
+ * Returns the place before the later changes, such as those of a node that is starting. */
+static size_t exclude_late_changes(const struct raft_recording *recording, size_t place)
+{
+    const struct raft_fact *fact = &recording->facts.list[0];
+    bool is_election = fact->kind == RAFT_FACT_ROLE || (is_act_of_raft(fact) && !is_routine(fact));
+    if (!is_election || recording->is_simulated) {
+        return place;
+    }
+
+    while (place > recording->facts_end &&
+           recording->changes[place - 1].time > recording->facts_last + AFTERMATH_NS) {
+        place--;
+    }
+    return place;
+}
+
 void raft_steps_end(struct raft_recording *recording, size_t place)
 {
     if (recording->facts.count == 0) {
@@ -336,6 +355,8 @@ void raft_steps_end(struct raft_recording *recording, size_t place)
         place = recording->count;
     } else if (is_probed(recording) && place > recording->facts_end) {
         place = recording->facts_end; /* Later messages did not follow from a probe's reading. */
+    } else {
+        place = exclude_late_changes(recording, place);
     }
 
     while (recording->finished_end < place) {
@@ -404,6 +425,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
         .fact = fact->kind,
         .term = fact->is_pre ? 0 : fact->term,
         .focus = out.why.focus,
+        .has_bad_links = fact->kind == RAFT_FACT_ASK && recording->past.has_bad_links,
         .failed_at = fact->kind == RAFT_FACT_BROKEN ? fact->failed_at : 0,
         .has_client = fact->kind == RAFT_FACT_WRITE && fact->entry_type == 1 + RAFT_ENTRY_COMMAND};
 

@@ -253,7 +253,7 @@ static void write_fact(const struct raft_recording_writer *writer,
 
     if (say->failed_at != 0) {
         raft_json_add_number(event, NULL, (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
-    } else if (say->has_error || say->has_client) {
+    } else if (say->has_error || say->has_client || say->has_bad_links) {
         raft_json_add_bool(event, NULL, true);
     }
 }

@@ -45,6 +45,13 @@ browse() {
   refute_output --partial 'No leader was seen in this run'
 }
 
+@test "the closing comment of a story is told once" {
+  printf '%s\n' 'nodes 3' 'start all' 'elect n1' '# The end.' > "$RAFTCTL_HOME/end.story"
+  run -0 raftctl sim --story "$RAFTCTL_HOME/end.story" --report "$RAFTCTL_HOME/end.html"
+  run -0 grep -o '"say","The end[^]]*' "$RAFTCTL_HOME/end.html"
+  assert_output '"say","The end."'
+}
+
 # fails LINES [ARGUMENT..]: writes the page of a story with these lines, and opens it.
 fails() {
   printf 'nodes 3\nstart all\n%b\n' "$1" > "$RAFTCTL_HOME/failed.story"

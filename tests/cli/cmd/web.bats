@@ -109,6 +109,14 @@ PYTHON
   HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/everyday" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
 }
 
+@test "the pages name the network and a lasting fault, and call no earlier run live" {
+  require_browser
+  export RAFTCTL_CLUSTER=regions
+  raftctl up -f "$CHECKOUT/clusters/regions.yaml" -d --timeout 120
+  start_web
+  HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/regions" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
+}
+
 @test "the recording has the end of all nodes after each down" {
   cluster_up 3
   start_web

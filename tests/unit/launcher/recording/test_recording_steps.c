@@ -87,6 +87,28 @@ static void a_step_does_not_get_the_time_of_a_much_later_change(void **state)
     raft_recording_free(&recording);
 }
 
+static void an_election_keeps_its_time_if_another_node_acts_within_a_second(void **state)
+{
+    struct raft_recording *recording = raft_recording_create(false);
+    struct raft_shm_event start = {.type = RAFT_SHM_EVENT_PROCESS,
+                                   .process.state = RAFT_SHM_PROCESS_UP};
+    const struct raft_shm_event ask = {.type = RAFT_SHM_EVENT_TRACE,
+                                       .node = 1,
+                                       .trace.code = RAFT_TRACE_ELECTION_STARTED,
+                                       .trace.term = 1};
+    const struct raft_message vote = {.type = RAFT_MESSAGE_VOTE, .from = 2, .to = 3, .term = 1};
+    (void)state;
+    for (start.node = 1; start.node <= 3; start.node++) {
+        raft_recording_event(recording, &start, MS);
+    }
+
+    raft_recording_event(recording, &ask, 2001 * MS);
+    raft_recording_message(recording, true, &vote, 2761 * MS);
+    raft_recording_end(recording, 2761 * MS);
+    assert_has(recording, "[2000.0,\"fact\",\"ask\",1,");
+    raft_recording_free(&recording);
+}
+
 static void only_the_term_of_a_program_goes_back(void **state)
 {
     (void)state;
@@ -474,6 +496,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_step_joins_the_events_within_50_ms_of_its_first_one),
+        cmocka_unit_test(an_election_keeps_its_time_if_another_node_acts_within_a_second),
         cmocka_unit_test(only_the_term_of_a_program_goes_back),
         cmocka_unit_test(a_crash_during_an_installation_is_no_loss_of_all_entries),
         cmocka_unit_test(a_step_does_not_get_the_time_of_a_much_later_change),
