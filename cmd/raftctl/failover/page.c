@@ -41,11 +41,35 @@ static void write_origin(FILE *file, const struct failover_result *result)
     write_between(file, " &middot; raftctl ", failover_setting(result, "version", text), "</p>\n");
 }
 
+/* Writes a setting that the figures depend on: once if all results share it, or else for each. */
+static void write_condition(FILE *file, const struct failover_comparison *all, const char *title,
+                            const char *name)
+{
+    const char *first = raft_json_string(all->results[0].settings, name, "");
+    bool is_shared = true;
+    for (uint32_t i = 1; i < all->count; i++) {
+        is_shared &= strcmp(raft_json_string(all->results[i].settings, name, ""), first) == 0;
+    }
+
+    for (uint32_t i = 0; i < (is_shared ? 1 : all->count); i++) {
+        char text[FAILOVER_TEXT];
+        if (raft_json_get(all->results[i].settings, name) == nullptr) {
+            continue;
+        }
+
+        fprintf(file, "<p>%s", title);
+        if (!is_shared) {
+            write_between(file, " of ", failover_label(&all->results[i], text), "");
+        }
+        write_between(file, ": ", failover_setting(&all->results[i], name, text), "</p>\n");
+    }
+}
+
 static void write_findings(FILE *file, const struct failover_comparison *all)
 {
     char text[FAILOVER_TEXT];
     enum failover_phase phase = failover_compared_phase(all);
-    fprintf(file, "<p class=dim>%s, after a leader fault</p>\n", failover_phase_titles[phase]);
+    fprintf(file, "<p class=dim>%s, after the fault</p>\n", failover_phase_titles[phase]);
 
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
@@ -188,6 +212,8 @@ void failover_write_page(FILE *file, const struct failover_comparison *all)
     fprintf(file, "<style>\n%s%s</style>\n", (const char *)common_style, style);
 
     write_between(file, "<main class=report><h1>", title, "</h1>\n");
+    write_condition(file, all, "Fault", "--by");
+    write_condition(file, all, "Network", "network");
     write_findings(file, all);
     if (all->count > 2) {
         write_with_first(file, all);
