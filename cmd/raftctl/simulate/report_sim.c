@@ -187,6 +187,12 @@ static int save_page(void)
     describe_nodes(&page.report.summary);
     (void)raft_assert_set_hook(page.former_hook);
 
+    /* The status table of a simulation does not hold its network. */
+    const struct raft_sim *world = raft_player_world(page.sim.player);
+    if (world != nullptr) {
+        page.view->topology = world->topology;
+    }
+
     record_sim_end(&page.sim);
     raft_timeline_end(&page.report.timeline, page.view, page.sim.now);
     raft_json_free(&page.report.recordings);

@@ -71,6 +71,10 @@ static const struct stored_field event_fields[] = {
 #undef TYPE
 
 #define TYPE struct raft_archive_state
+#define OF_RULES(name, member, max)                                                                \
+    ROW("network_" name, FIELD_LIST, view.topology.rules[0].member, max, RAFT_TOPOLOGY_RULES_MAX,  \
+        sizeof(struct raft_topology_rule))
+#define QUALITY(name, text, kind) OF_RULES(text, link.quality[RAFT_LINK_##name], UINT32_MAX),
 static const struct stored_field state_fields[] = {
     NUMBER("time", view.now),
     UP_TO("frozen", view.frozen, 1),
@@ -85,7 +89,16 @@ static const struct stored_field state_fields[] = {
     UP_TO("quorum", view.quorum, RAFT_NODES_MAX),
     UP_TO("nodes_count", view.nodes_count, RAFT_NODES_MAX),
     UP_TO("faults_count", faults_count, SIZE(faults) / SIZE(faults[0])),
+    LIST("slot_ids", view.faults.ids, view.faults.ids[0]),
+    UP_TO("network_count", view.topology.count, RAFT_TOPOLOGY_RULES_MAX),
+    OF_RULES("from", from, UINT64_MAX),
+    OF_RULES("to", to, UINT64_MAX),
+    OF_RULES("both", both, 1),
+    OF_RULES("zeros", zeros, UINT32_MAX),
+    RAFT_LINK_QUALITIES(QUALITY) /* a row for each */
     {.name = NULL}};
+#undef QUALITY
+#undef OF_RULES
 #undef TYPE
 
 #define TYPE struct raft_view_node
@@ -134,6 +147,7 @@ static const struct stored_field commit_fields[] = {
     {.name = "commit", .bytes = sizeof(uint64_t), .max = UINT64_MAX, .count = 1}, {.name = NULL}};
 
 static_assert(sizeof event_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
+                  sizeof state_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
                   sizeof node_fields <= FIELDS_MAX * sizeof(struct stored_field),
               "the longest tables fit");
 

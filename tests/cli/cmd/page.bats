@@ -137,6 +137,25 @@ fails() {
   assert_output --regexp '<b>Outage of [^<]*</b> Active faults: [^<]*n[1-5]: '
 }
 
+@test "the page of a running, a finished and a simulated run names the network and a thin link" {
+  cd "$RAFTCTL_HOME"
+  echo '{nodes: 3, network: [{link: all, delay: 1ms, bandwidth: 100mbit}, {link: n1-n2, bandwidth: unlimited}]}' > thin.yaml
+  raftctl up -f thin.yaml -d
+  raftctl link n1-n3 bandwidth=10mbit
+  raftctl report running.html
+  raftctl down
+  raftctl report --previous finished.html
+  printf '%s\n' 'nodes 3' 'network all delay=1ms bandwidth=100mbit' 'network n1-n2 bandwidth=unlimited' 'start all' \
+    'link n1-n3 bandwidth=10mbit' 'run for 1s' > thin.story
+  raftctl sim --story thin.story --report simulated.html
+
+  for name in running finished simulated; do
+    run -0 browse $name.html
+    assert_output --partial '<p>Network: all delay=1ms bandwidth=100mbit · n1-n2 bandwidth=unlimited</p>'
+    assert_output --regexp '<p>Faults: link n1[^<]* bandwidth=10mbit</p>'
+  done
+}
+
 @test "a lesson of the course shows values, the client's answer, and questions whose answers are hidden" {
   run -0 raftctl lab --page "$RAFTCTL_HOME/course.html"
   run -0 browse "course.html#4.7" --window-size=1366,768
