@@ -442,3 +442,12 @@ SH
   assert_output ok
   diff <(json '["cluster"], value["nodes"]' < units/cluster.json) <(json '["cluster"], value["nodes"]' < data/default/cluster.json)
 }
+
+@test "export: a directory that has one of the files is refused before anything is written" {
+  mkdir units
+  echo mine > units/shop-n2.service
+  run -5 raftctl export systemd -f shop.yaml -o units
+  assert_output --partial "units/shop-n2.service exists"
+  assert_equal "$(ls -A units)" shop-n2.service
+  assert_equal "$(< units/shop-n2.service)" mine
+}

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -93,15 +94,31 @@ static void move_to_former(const struct export_plan *plan, const char *name, con
     }
 }
 
+static void refuse_existing(const struct export_plan *plan, const char *name)
+{
+    char path[PATH_MAX];
+    struct stat about;
+    snprintf(path, sizeof path, "%s/%s", plan->folder, name);
+    if (lstat(path, &about) == 0) {
+        fatal(plan->call, EXIT_REFUSED,
+              "%s exists, and may be in use: choose another directory, or delete the files if "
+              "a failed export left them behind",
+              path);
+    }
+}
+
 FILE *export_create(const struct export_plan *plan, const char *name)
 {
     char path[PATH_MAX];
     snprintf(path, sizeof path, "%s/%s", plan->folder, name);
     if (plan->is_update) {
         move_to_former(plan, name, path);
+    } else {
+        refuse_existing(plan, name);
     }
 
-    FILE *file = fopen(path, "wxe");
+    FILE *file =
+        plan->is_rehearsal ? fdopen(memfd_create(name, MFD_CLOEXEC), "w") : fopen(path, "wxe");
     if (file == NULL) {
         fatal(plan->call, EXIT_FALSE, "cannot write %s: %s", path, strerror(errno));
     }
@@ -136,12 +153,6 @@ static void write_key(const struct export_plan *plan, bool is_from_file)
 
     if (is_from_file) {
         snprintf(path, sizeof path, "%s/key", plan->folder);
-        if (access(path, F_OK) == 0) {
-            fatal(plan->call, EXIT_REFUSED,
-                  "%s exists, and may be in use: choose another directory, or delete the files if "
-                  "a failed export left them behind",
-                  path);
-        }
         must_succeed(plan->call, raft_key_create(path, message, sizeof message), message);
         return;
     }
@@ -152,6 +163,18 @@ static void write_key(const struct export_plan *plan, bool is_from_file)
     FILE *file = export_create(plan, "key");
     (void)fwrite(keys.list, RAFT_KEY_BYTES, keys.count, file); /* export_finish() checks it. */
     export_finish(plan, file, "key");
+}
+
+/* Refuses a directory that has one of the files, before any of them is written. */
+static void rehearse(const struct export_plan *plan, const struct export_format *format)
+{
+    static struct export_plan rehearsal; /* large */
+    rehearsal = *plan;
+    rehearsal.is_rehearsal = true;
+
+    refuse_existing(plan, "key");
+    export_write_token(&rehearsal);
+    format->write(&rehearsal);
 }
 
 static void write_all(const struct export_plan *plan, const struct export_format *format,
@@ -176,6 +199,7 @@ static void write_all(const struct export_plan *plan, const struct export_format
     }
 
     if (!plan->is_update) {
+        rehearse(plan, format);
         write_key(plan, is_from_file);
     }
 

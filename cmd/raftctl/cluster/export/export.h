@@ -35,6 +35,7 @@ struct export_plan {
     uint64_t without_http; /* bit i: spec.nodes[i] has no HTTP */
     bool has_founding;     /* the cluster file sets `founding`, the rule for the bootstrap */
     bool is_update;        /* the folder has files of this cluster */
+    bool is_rehearsal;     /* export_create() only checks the name, and the contents are dropped */
     enum export_token_origin token_origin;
     struct raft_spec spec;
     /* In containers, the host name of a node is `before`, its id, and `after`. */
