@@ -278,8 +278,9 @@ static bool is_pipe(const char *file)
     return stat(file, &status) == 0 && S_ISFIFO(status.st_mode);
 }
 
-static enum raft_error check_target(struct copy *copy, const char *file)
+static enum raft_error check_target(const struct node_options *options, struct copy *copy)
 {
+    const char *file = options->backup;
     struct stat status;
     bool is_stdout = strcmp(file, "-") == 0;
     bool is_special = !is_stdout && lstat(file, &status) == 0 && !S_ISREG(status.st_mode);
@@ -292,6 +293,11 @@ static enum raft_error check_target(struct copy *copy, const char *file)
     if (!is_stdout && is_in_store(file)) {
         return WITH_MESSAGE(copy, RAFT_INVALID,
                             "%s is in the data directory of a node; choose another location", file);
+    }
+
+    if (!is_stdout && options->spec != nullptr && raft_file_is_same(file, options->spec)) {
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s is the file of --spec; choose another name for the backup", file);
     }
     return RAFT_OK;
 }
@@ -318,7 +324,7 @@ static int back_up(const struct node_options *options)
 {
     static struct copy copy;
     const char *file = options->backup;
-    enum raft_error error = check_target(&copy, file);
+    enum raft_error error = check_target(options, &copy);
     if (error != RAFT_OK) {
         return finish_job(&copy, "backup", error);
     }

@@ -87,6 +87,15 @@ write_on() {
   for number in 1 2 3 4; do cmp expected.$number file.former.$number; done
 }
 
+@test "backup does not replace the files that its cluster needs" {
+  cluster_up 1
+  for name in cluster.json key; do
+    cp "$(raftctl path)/$name" expected
+    run -5 raftctl backup "$(raftctl path)/$name"
+    cmp expected "$(raftctl path)/$name"
+  done
+}
+
 @test "backup writes to a pipe, and does not warn of a cluster that is stopped" {
   cluster_up 1
   must_put colour green

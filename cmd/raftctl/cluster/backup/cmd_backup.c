@@ -188,6 +188,20 @@ static int back_up_server(struct call *call, const struct raft_spec *spec)
     return EXIT_DONE;
 }
 
+/* The cluster does not start without these files. */
+static void refuse_own_files(const struct call *call, const char *file)
+{
+    char spec[PATH_MAX];
+    char key[PATH_MAX];
+    raft_paths_spec(&call->paths, spec, sizeof spec);
+    raft_paths_key(&call->paths, key, sizeof key);
+
+    if (raft_file_is_same(file, spec) || raft_file_is_same(file, key)) {
+        fatal(call, EXIT_REFUSED, "%s belongs to cluster %s; choose another name for the backup",
+              file, call->paths.name);
+    }
+}
+
 static int run_backup(struct call *call)
 {
     static struct raft_spec spec; /* large */
@@ -196,6 +210,7 @@ static int run_backup(struct call *call)
     }
 
     backup_open_cluster(call, &spec);
+    refuse_own_files(call, call->argv[0]);
     swap_resume(call);
     if (raft_spec_has_servers(&spec)) {
         return back_up_server(call, &spec);
