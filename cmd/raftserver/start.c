@@ -210,8 +210,9 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     drop_variables();
 
     /* Afterwards the recipe's variables would look like the user's, which override the timing. */
-    parts->spec.election_timeout = raft_recipe_election_timeout(&parts->spec);
+    raft_time election_timeout = raft_recipe_node_timeout(words);
     raft_recipe_set_variables(words);
+    parts->spec.election_timeout = election_timeout;
 
     lines_block_sigterm();
     int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);

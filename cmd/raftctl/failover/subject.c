@@ -115,7 +115,7 @@ static void describe_setting(const struct failover_subject *subject, const struc
 {
     const struct call *call = subject->call;
     const struct raft_view *view = call->view;
-    struct raft_summary summary = raft_summary_read(&call->paths);
+    struct raft_summary summary = raft_summary_read(&call->paths, call->shm);
     char words[RAFT_SUMMARY_TEXT];
     snprintf(text, FAILOVER_TEXT, "%u nodes", view->nodes_count);
     if (view->up < view->nodes_count) {
@@ -131,7 +131,7 @@ static void describe_setting(const struct failover_subject *subject, const struc
     /* Only a temporary cluster is known to have the environment of this process. */
     if (subject->scratch_guard != NULL && raft_summary_timing_at_start(spec, words)) {
         append(text, FAILOVER_TEXT, ", %s", words);
-    } else if (summary.timing[0] != 0 && !raft_recipe_is_timing_overridden(spec)) {
+    } else if (summary.timing[0] != 0) {
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
     }
 

@@ -130,7 +130,7 @@ static void begin_recording(struct web_stream *stream, const struct call *call)
     raft_timeline_free(&stream->timeline);
     stream->events = raft_archive_open(&source);
     raft_reading_begin(&stream->timeline.reading, call->view);
-    stream->summary = raft_summary_read(&call->paths);
+    stream->summary = raft_summary_read(&call->paths, source.shm);
 
     raft_view_checks_finish(&stream->checks);
     raft_view_checks_init(&stream->checks);

@@ -191,6 +191,22 @@ static const char *find_value(const struct raft_words *command, const char *flag
     return value;
 }
 
+bool raft_command_read_flag(const char *line, const char *flag, char *value, size_t value_bytes)
+{
+    struct raft_words words;
+    char why[WHY_BYTES];
+
+    /* A line that cannot be split is refused when it is run. */
+    (void)raft_words_split(line, &(struct raft_words_rules){.is_folded = true}, &words, why,
+                           sizeof why);
+    const char *found = find_value(&words, flag);
+    bool has_flag = found != nullptr;
+    raft_text_format(value, value_bytes, "%s", has_flag ? found : "");
+
+    raft_words_finish(&words);
+    return has_flag;
+}
+
 static bool is_conflict(const char *value, const char *other)
 {
     return value != NULL && other != NULL && strcmp(value, other) != 0;

@@ -49,6 +49,9 @@ enum raft_error raft_command_find_program(const struct raft_spec *spec,
 const char *raft_command_find_problem(const struct raft_spec *spec,
                                       const struct raft_spec_node *node);
 
+/* Copies the last value that a line gives to a flag. False: the line lacks that flag. */
+bool raft_command_read_flag(const char *line, const char *flag, char *value, size_t value_bytes);
+
 struct raft_fixed_flag {
     char name[64]; /* "" = none */
 };

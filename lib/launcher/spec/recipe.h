@@ -250,7 +250,7 @@ bool raft_recipe_names_successor(const struct raft_recipe *recipe);
  * {election_timeout_ms}. Otherwise the timing only describes them. */
 bool raft_recipe_takes_timing(const struct raft_spec *spec);
 bool raft_recipe_takes_heartbeat(const struct raft_spec *spec); /* with {heartbeat_ms} */
-/* Returns the election timeout that the nodes use. etcd rounds it down to whole heartbeats. */
+/* Returns the shortest raft_recipe_node_timeout() of all nodes. */
 raft_time raft_recipe_election_timeout(const struct raft_spec *spec);
 /* Returns whether the timing of such a cluster can change. It cannot if it is in `files`, which are
  * written only once. */
@@ -327,6 +327,10 @@ bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct ra
 
 /* Returns the variables of `env` that the user has not overridden, as bits. */
 uint32_t raft_recipe_select_variables(const struct raft_recipe_words *words);
+/* Returns the election timeout that the node uses if this process starts it. etcd prefers the
+ * user's flags and variables, and rounds down to whole heartbeats. If the value cannot be read, the
+ * cluster's timeout is assumed. */
+raft_time raft_recipe_node_timeout(const struct raft_recipe_words *words);
 /* Adds these variables to the environment of this process. */
 void raft_recipe_set_variables(const struct raft_recipe_words *words);
 /* Returns whether a server does not get this NAME=VALUE of the user's environment. */

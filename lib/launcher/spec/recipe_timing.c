@@ -2,14 +2,17 @@
 /* Finds out whether the timing of a cluster reaches its servers, and whether they can take it. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "base/text.h"
 #include "base/units.h"
+#include "spec/command.h"
 #include "spec/recipe_placeholders.h"
 
 /* etcd checks these limits when it starts (embed/config.go). */
 enum { ETCD_HEARTBEATS_MIN = 5, ETCD_TIMEOUT_MS_MAX = 50000 };
+enum { ETCD_HEARTBEAT_MS = 100 }; /* its default */
 
 static bool passes_word(const struct raft_spec *spec, enum raft_word word)
 {
@@ -68,20 +71,80 @@ bool raft_recipe_is_timing_overridden(const struct raft_spec *spec)
     return is_overridden;
 }
 
+/* Returns the milliseconds that etcd gets by a flag or its variable, from the user or the recipe.
+ * 0 = the value is no number, as when a shell computes it. */
+static uint64_t find_etcd_ms(const struct raft_recipe_words *words, const char *flag,
+                             const char *variable, uint64_t default_ms)
+{
+    const struct raft_command_line command = raft_command_of(words->spec, words->node);
+    const struct raft_recipe_pairs *env = &words->recipe->env;
+    const char *inherited = getenv(variable);
+    char value[RAFT_RECIPE_RULE_BYTES];
+    const char *text = inherited != nullptr ? inherited : "";
+
+    uint32_t selected = raft_recipe_select_variables(words);
+    for (uint32_t i = 0; i < env->count; i++) {
+        if ((selected >> i & 1) != 0 && strcmp(env->list[i].name, variable) == 0) {
+            text = env->list[i].text;
+        }
+    }
+
+    if (raft_command_read_flag(command.line, flag, value, sizeof value)) {
+        text = value;
+    } else if (strstr(command.line, flag) != nullptr) {
+        return 0;
+    }
+
+    if (text[0] == 0) {
+        return default_ms;
+    }
+
+    char *expanded = raft_recipe_text(words, text);
+    char *end;
+    uint64_t ms = strtoull(expanded, &end, 0);
+    bool is_valid = *end == 0 && ms <= ETCD_TIMEOUT_MS_MAX;
+    free(expanded);
+    return is_valid ? ms : 0;
+}
+
+raft_time raft_recipe_node_timeout(const struct raft_recipe_words *words)
+{
+    if (!raft_recipe_takes_timing(words->spec) || !words->recipe->is_etcd) {
+        return words->spec->election_timeout;
+    }
+
+    /* A recipe may also pass the cluster's timing in a file. */
+    const struct raft_spec *spec = words->spec;
+    bool gets_heartbeat = raft_recipe_takes_heartbeat(spec) && find_timed(&words->recipe->env) == 0;
+    uint64_t timeout_ms = find_etcd_ms(words, "-election-timeout", "ETCD_ELECTION_TIMEOUT",
+                                       spec->election_timeout / US_PER_MS);
+    uint64_t heartbeat_ms =
+        find_etcd_ms(words, "-heartbeat-interval", "ETCD_HEARTBEAT_INTERVAL",
+                     gets_heartbeat ? spec->heartbeat_interval / US_PER_MS : ETCD_HEARTBEAT_MS);
+    if (heartbeat_ms == 0 || timeout_ms < heartbeat_ms) {
+        return spec->election_timeout;
+    }
+    return timeout_ms / heartbeat_ms * heartbeat_ms * US_PER_MS;
+}
+
 raft_time raft_recipe_election_timeout(const struct raft_spec *spec)
 {
-    uint64_t heartbeat_ms = spec->heartbeat_interval / US_PER_MS;
-    if (!raft_recipe_takes_timing(spec) || !raft_recipe_is_etcd(spec) || heartbeat_ms == 0) {
-        return spec->election_timeout;
+    char why[256];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    bool is_read = raft_recipe_takes_timing(spec) &&
+                   raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
+
+    raft_time shortest = spec->election_timeout;
+    for (uint32_t i = 0; is_read && i < spec->nodes_count; i++) {
+        const struct raft_recipe_words words = {recipe, spec, &spec->nodes[i], .folder = ""};
+        raft_time timeout = raft_recipe_node_timeout(&words);
+        if (i == 0 || timeout < shortest) {
+            shortest = timeout;
+        }
     }
 
-    /* The server may have another heartbeat than the cluster. */
-    if (!raft_recipe_takes_heartbeat(spec) || raft_recipe_is_timing_overridden(spec)) {
-        return spec->election_timeout;
-    }
-
-    uint64_t ticks = spec->election_timeout / US_PER_MS / heartbeat_ms;
-    return ticks * heartbeat_ms * US_PER_MS;
+    free(recipe);
+    return shortest;
 }
 
 enum raft_error raft_recipe_check_timing(const struct raft_spec *spec, char *message,

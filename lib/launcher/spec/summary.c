@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "base/words.h"
+#include "shm/shm.h"
 #include "spec/recipe.h"
 #include "spec/timing.h"
 
@@ -74,7 +75,7 @@ bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_S
     return true;
 }
 
-struct raft_summary raft_summary_read(const struct raft_paths *paths)
+struct raft_summary raft_summary_read(const struct raft_paths *paths, const struct raft_shm *shm)
 {
     struct raft_summary summary = {.program = ""};
     struct raft_spec spec;
@@ -101,10 +102,17 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths)
     }
 
     /* Other programs have their own timers, of which raftctl's default says nothing. */
-    if (strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0 || raft_recipe_takes_timing(&spec)) {
+    struct raft_shm_cluster run = {.election_timeout = spec.election_timeout};
+    bool is_known = strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0;
+    if (raft_recipe_takes_timing(&spec)) {
+        is_known = !raft_recipe_is_timing_overridden(&spec) && shm != nullptr &&
+                   raft_shm_cluster_read(shm, &run);
+    }
+
+    if (is_known) {
         raft_text_format(summary.timing, sizeof summary.timing,
                          "election timeout %" PRIu64 " ms (as given to raftctl, not measured)",
-                         raft_recipe_election_timeout(&spec) / 1000);
+                         run.election_timeout / 1000);
     }
     return summary;
 }

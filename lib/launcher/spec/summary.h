@@ -20,9 +20,10 @@ struct raft_summary {
     char timing[RAFT_SUMMARY_TEXT];  /* "election timeout 500-750 ms, heartbeat 50 ms, pre-vote" */
 };
 
-/* Describes the cluster as cluster.json has it. `up` changes neither text of a cluster that
- * exists, so they also hold for its earlier runs. */
-struct raft_summary raft_summary_read(const struct raft_paths *paths);
+/* Describes the cluster as cluster.json has it. The timeout that servers get depends on the
+ * environment of `up`, so only the table of their run has it; NULL = that table is gone. */
+struct raft_shm;
+struct raft_summary raft_summary_read(const struct raft_paths *paths, const struct raft_shm *shm);
 
 /* Names the program of these words. */
 void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT]);

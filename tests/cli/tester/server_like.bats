@@ -38,6 +38,23 @@ logged_timing() {
   assert_equal "$(raftctl status --json | json '["election_timeout_ms"]')" 500
 }
 
+@test "no figure keeps the cluster's election timeout if the user gives etcd another" {
+  raftctl up 1 -d --like etcd -- --election-timeout 850
+  assert_equal "$(raftctl status --json | json '["election_timeout_ms"]')" 800
+  run -0 raftctl report -
+  refute_output --partial 'election timeout 1000 ms'
+  raftctl down --wipe --yes
+
+  # Later commands do not have the environment of up.
+  ETCD_ELECTION_TIMEOUT=750 ETCD_HEARTBEAT_INTERVAL=60 raftctl up 1 -d --like etcd
+  assert_equal "$(raftctl status --json | json '["election_timeout_ms"]')" 720
+  run -0 raftctl report -
+  assert_output --partial 'election timeout 720 ms'
+  raftctl down
+  run -0 raftctl report --previous -
+  refute_output --partial 'election timeout 1000 ms'
+}
+
 @test "etcd ignores RAFTCTL_TIMING, and prefers the user's flags and variables" {
   RAFTCTL_TIMING=700 raftctl up 1 -d --like etcd
   assert_equal "$(logged_timing)" '100 1000'
