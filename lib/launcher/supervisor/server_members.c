@@ -6,7 +6,7 @@
 #include "raft/config.h"
 #include "supervisor/requests.h"
 
-struct witness {
+struct member_witness {
     struct raft_config listed;
     bool has_outside_voters;
     bool leads;
@@ -17,7 +17,7 @@ struct testimony {
     uint32_t running_voters; /* those with a process */
     bool is_removal_final;
     uint32_t count;
-    struct witness witnesses[RAFT_NODES_MAX];
+    struct member_witness witnesses[RAFT_NODES_MAX];
 };
 
 static void hear_voter(const struct raft_supervisor *supervisor, const struct raft_child *child,
@@ -39,9 +39,9 @@ static void hear_voter(const struct raft_supervisor *supervisor, const struct ra
 
     testimony->is_removal_final = note.is_removal_final;
     testimony->witnesses[testimony->count++] =
-        (struct witness){.listed = note.listed,
-                         .has_outside_voters = note.has_outside_voters,
-                         .leads = record.role == RAFT_ROLE_LEADER};
+        (struct member_witness){.listed = note.listed,
+                                .has_outside_voters = note.has_outside_voters,
+                                .leads = record.role == RAFT_ROLE_LEADER};
 }
 
 /* Returns whether the lists agree that the node has these flags; 0 = it is no member.
@@ -54,7 +54,7 @@ static bool is_confirmed(const struct testimony *testimony, raft_id id, uint32_t
     uint32_t count = 0;
     bool has_leader = false;
     for (uint32_t i = 0; i < testimony->count; i++) {
-        const struct witness *witness = &testimony->witnesses[i];
+        const struct member_witness *witness = &testimony->witnesses[i];
 
         /* The outside voter may be this node under another name. */
         bool is_doubtful = flags == 0 && witness->has_outside_voters;
