@@ -68,11 +68,11 @@ put_bytes() { head -c "$1" /dev/zero | tr '\0' x | raftctl put key - --at leader
   until [[ $(counter n2 dropped.held) -gt 0 ]]; do poll_pause; done
 }
 
-# play PROTOCOL NETWORK
+# play PROTOCOL NETWORK [BYTES_PER_SECOND]
 play() {
   require_virtual_time
   printf '%s\n' 'nodes 2' "network all $2" 'start all' 'run for 5s' > thin.story
-  run raftctl sim --story thin.story -- "${witness[@]}" "$1" 125000 1
+  run raftctl sim --story thin.story -- "${witness[@]}" "$1" "${3:-125000}" 1
 }
 
 @test "in virtual time, a stream and datagrams take the time of their bytes" {
@@ -80,6 +80,11 @@ play() {
     play "$protocol" bandwidth=1mbit
     assert_output --regexp 'took (0\.99|1\.0[01]) s, .*in order'
   done
+}
+
+@test "in virtual time, the buffers of a stream do not limit a fast link" {
+  play tcp bandwidth=40mbit 5000000
+  assert_output --regexp 'took 1\.0[0-2] s'
 }
 
 @test "in virtual time, the request arrives when accept returns" {

@@ -13,6 +13,7 @@
 #include "base/assert.h"
 
 enum { RETRY_US_MAX = 16 * RAFT_CARRIER_RETRY_US };
+enum { GROWTH_BYTES = 2 << 20 }; /* of a sender's buffer, to about its size on Linux's loopback */
 #define NEVER UINT64_MAX
 
 struct carrier_segment {
@@ -40,6 +41,7 @@ struct carrier_end {
     struct carrier_segment *waiting; /* the first one that waits for the bandwidth; NULL = none */
     raft_time leaves;                /* when its last burst has left */
     bool is_paced;                   /* that burst has taken time */
+    bool has_grown;                  /* its buffer, by GROWTH_BYTES */
     uint64_t sent;                   /* counts its segments */
     raft_time due;                   /* on the clock of its node */
     raft_time pause;
@@ -253,16 +255,27 @@ static void forget_refusals(struct raft_carrier *carrier, raft_id id)
 
 /* -- segments ---------------------------------------------------------------------------------- */
 
+/* Linux grows the buffers of a connection until they fill its link. Small ones would set the rate
+ * in place of the bandwidth, so a sender on a thin link gets one larger window update. */
+static void grow_window(struct carrier_end *receiver, struct raft_frame *frame)
+{
+    if (frame->kind == RAFT_FRAME_WINDOW && receiver->is_paced && !receiver->has_grown) {
+        receiver->has_grown = true;
+        frame->window += GROWTH_BYTES;
+    }
+}
+
 /* Passes on the segments of an end that have arrived without a gap. */
 static void deliver(struct raft_carrier *carrier, struct carrier_connection *connection, bool side)
 {
     const struct raft_carrier_host *host = &carrier->host;
     struct carrier_end *end = &connection->ends[side];
-    const struct carrier_end *peer = &connection->ends[!side];
+    struct carrier_end *peer = &connection->ends[!side];
 
     while (!connection->is_closed && end->first != NULL && end->first->has_arrived) {
-        const struct carrier_segment *segment = end->first;
-        const struct raft_frame *frame = &segment->frame;
+        struct carrier_segment *segment = end->first;
+        struct raft_frame *frame = &segment->frame;
+        grow_window(peer, frame);
         if (frame->kind == RAFT_FRAME_DATA && connection->tap != NULL) {
             host->received(connection->tap, side, (struct raft_span){segment->data, frame->bytes});
         }
