@@ -11,6 +11,8 @@ here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
 source "$here/common.bash"
 cd "$TMPDIR"
 
+poll_pause() { sleep 0.1; }
+
 time_links() {
   local mbit protocol witness real virtual
   for mbit in ${RATES:-1 10 100}; do
@@ -19,7 +21,7 @@ time_links() {
         $((mbit * 125000)) 5)
       echo "{nodes: 2, network: [{link: all, bandwidth: ${mbit}mbit}]}" > thin.yaml
       "$RAFTCTL" up -d -f thin.yaml -- "${witness[@]}" > /dev/null 2>&1
-      until real=$("$RAFTCTL" logs n2 | grep -m 1 -o 'took .*order.*'); do sleep 1; done
+      until real=$("$RAFTCTL" logs n2 | grep -m 1 -o 'took .*order.*'); do poll_pause; done
       "$RAFTCTL" down --wipe --yes > /dev/null 2>&1
 
       printf '%s\n' 'nodes 2' "network all bandwidth=${mbit}mbit" 'start all' 'run for 7s' > thin.story
@@ -58,7 +60,7 @@ time_snapshot() {
 
     start=$(now_us)
     "$RAFTCTL" start n3 > /dev/null
-    until [[ $(count_applied n3) -ge $last ]]; do sleep 0.1; done
+    until [[ $(count_applied n3) -ge $last ]]; do poll_pause; done
     finish "a snapshot of 5 MB over 10 Mbit/s, $transport" "$start"
   done
 }
