@@ -29,7 +29,8 @@ def send_stream():
             break
         except OSError:
             time.sleep(0.05)
-    line.sendall(HEAD.pack(time.time(), 0).ljust(total))
+    line.sendall(HEAD.pack(time.time(), 0))
+    line.sendall(bytes(total - HEAD.size))
     port.accept()
 
 
