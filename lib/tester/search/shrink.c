@@ -2,10 +2,14 @@
 #include "search/shrink.h"
 
 #include <signal.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/text.h"
+#include "story/play.h"
 
 /* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
 static void note_alarm(int number)
@@ -33,7 +37,19 @@ static void play_within(struct raft_search_subject *subject, const char *story, 
     }
 }
 
-/* Plays a candidate of the shrinker. If it breaks the same rule, its run is kept. */
+/* If a run breaks the same rule, it becomes that of the finding. */
+static bool take_if_same(struct raft_search_shrinking *shrinking, struct raft_search_run *run)
+{
+    run->seed = shrinking->run->seed;
+    if (!raft_search_is_same(run, shrinking->run, shrinking->is_exact)) {
+        return false;
+    }
+
+    *shrinking->run = *run;
+    return true;
+}
+
+/* Plays a candidate of the shrinker. */
 static bool still_fails(void *context, const char *story)
 {
     struct raft_search_shrinking *shrinking = context;
@@ -41,8 +57,8 @@ static bool still_fails(void *context, const char *story)
     char text[80];
     double begin = raft_search_clock();
 
-    /* The result is played twice more: for the verdict, and for the page. */
-    double left = shrinking->end - begin - 2 * shrinking->play_seconds;
+    /* The result is played three more times: for its unused steps, the verdict and the page. */
+    double left = shrinking->end - begin - 3 * shrinking->play_seconds;
     shrinking->is_partial = left <= 0;
     if (shrinking->is_partial || raft_guest_is_interrupted) {
         return false;
@@ -53,14 +69,57 @@ static bool still_fails(void *context, const char *story)
     raft_search_show_progress(&shrinking->listener, text);
 
     play_within(shrinking->subject, story, left, &run);
-    run.seed = shrinking->run->seed;
 
-    bool is_same = raft_search_is_same(&run, shrinking->run, shrinking->is_exact);
+    bool is_same = take_if_same(shrinking, &run);
     if (is_same) {
-        *shrinking->run = run;
         shrinking->play_seconds = raft_search_clock() - begin;
     }
     return is_same;
+}
+
+static bool is_idle_line(const struct raft_sim_plans *plans, unsigned line)
+{
+    for (size_t i = 0; i < plans->count; i++) {
+        if (plans->list[i].line == line) {
+            return raft_sim_plan_is_idle(&plans->list[i]);
+        }
+    }
+    return false;
+}
+
+/* Removes the planned faults that have no effect, and the steps after the failure. Either could
+ * make the story inconclusive for the corrected program, so this is done even after the time limit.
+ */
+static void drop_unused_steps(struct raft_search_shrinking *shrinking)
+{
+    struct raft_search_subject *subject = shrinking->subject;
+    struct raft_sim_plans plans = {};
+    struct raft_search_run run;
+    subject->plans = &plans;
+    raft_search_play(subject, shrinking->story, nullptr, &run);
+    subject->plans = nullptr;
+
+    size_t room = strlen(shrinking->story) + 1;
+    char *story = raft_calloc(room, 1);
+    uint32_t dropped = 0;
+    unsigned line = 1;
+    for (const char *at = shrinking->story; *at != '\0'; at = strchr(at, '\n') + 1, line++) {
+        if (line > run.line || is_idle_line(&plans, line)) {
+            dropped++;
+        } else {
+            raft_text_append(story, room, "%.*s\n", (int)strcspn(at, "\n"), at);
+        }
+    }
+    raft_sim_plans_finish(&plans);
+
+    if (dropped > 0 && dropped <= shrinking->steps) {
+        raft_search_play(subject, story, nullptr, &run);
+        if (take_if_same(shrinking, &run)) {
+            memcpy(shrinking->story, story, room);
+            shrinking->steps -= dropped;
+        }
+    }
+    free(story);
 }
 
 void raft_search_shrink(struct raft_search_shrinking *shrinking, const char *story)
@@ -78,10 +137,13 @@ void raft_search_shrink(struct raft_search_shrinking *shrinking, const char *sto
 
     raft_virtual_allow_skipping(subject->program, true);
     shrinking->story = raft_hunt_shrink(&how, story);
-    raft_virtual_allow_skipping(subject->program, false);
-
     shrinking->steps = how.steps;
     shrinking->is_partial |= raft_guest_is_interrupted || how.is_exhausted;
+    if (shrinking->is_partial && !raft_guest_is_interrupted) {
+        drop_unused_steps(shrinking);
+    }
+
+    raft_virtual_allow_skipping(subject->program, false);
     raft_search_show_progress(&shrinking->listener, "");
 }
 

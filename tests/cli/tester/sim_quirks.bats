@@ -130,6 +130,7 @@ END
   run -13 raftctl sim --nodes 3 --seeds 1..8 --for 600 --shrink 0 --faults crash -f kv.yaml
   local command
   command=$(sed -n 's/^Shrink further: //p' <<< "$output")
+  for _ in {1..20}; do sed -i '0,/^start all/s//&\nheal/' kv.story; done # Steps that only shrinking removes.
   assert [ "$(grep -cv '^#' kv.story)" -gt 20 ]
 
   run -13 eval "$command"
