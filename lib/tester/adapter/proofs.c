@@ -43,12 +43,16 @@ struct kept_message { /* A message in the ring. An id or reply_to of -1 means th
 struct raft_adapter_proofs {
     uint64_t count;                 /* of all messages so far; message i is ring[i % RING] */
     struct kept_message ring[RING]; /* only `count` of them are set */
+    struct raft_last reach;         /* the highest term and the highest end of any append */
+    bool has_shorter_append;        /* the node may have got one that is below either */
 };
 
 struct raft_adapter_proofs *raft_adapter_proofs_create(void)
 {
     struct raft_adapter_proofs *proofs = raft_malloc(sizeof *proofs);
     proofs->count = 0;
+    proofs->reach = (struct raft_last){};
+    proofs->has_shorter_append = false;
     return proofs;
 }
 
@@ -68,6 +72,20 @@ static void copy_line(struct raft_span line, char copy[TEXT_BYTES])
 
     (void)snprintf(copy, TEXT_BYTES, "%.*s ... %.*s", HEAD_BYTES, text, TAIL_BYTES,
                    text + line.bytes - TAIL_BYTES);
+}
+
+static void note_append(struct raft_adapter *adapter, const struct raft_program_message *message)
+{
+    struct raft_last *reach = &adapter->proofs->reach;
+    raft_term term = message->meaning.term;
+    raft_index end = message->meaning.append.prev_index + message->meaning.append.count;
+    if (message->to == adapter->id) {
+        adapter->proofs->has_shorter_append |=
+            message->missing != 0 || term < reach->term || end < reach->index;
+    }
+
+    reach->term = term > reach->term ? term : reach->term;
+    reach->index = end > reach->index ? end : reach->index;
 }
 
 void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
@@ -90,6 +108,10 @@ void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_progr
         .is_granted = meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted,
     };
     copy_line(line, kept->text);
+
+    if (meaning->type == RAFT_MESSAGE_APPEND) {
+        note_append(adapter, message);
+    }
 
     adapter->has_snapshot |= meaning->type == RAFT_MESSAGE_SNAPSHOT;
     raft_adapter_note_unread(adapter, message);
@@ -309,6 +331,9 @@ static uint32_t find_history_clues(const struct raft_adapter *adapter, raft_term
 
     if (adapter->has_restarted) {
         clues |= RAFT_CLUE_RESTART;
+    }
+    if (adapter->has_restarted || proofs->has_shorter_append) { /* A restart empties the ring. */
+        clues |= RAFT_CLUE_SHORTER_APPEND;
     }
     if (adapter->has_snapshot) {
         clues |= RAFT_CLUE_SNAPSHOT;

@@ -60,7 +60,7 @@ static const struct rule_cause usual[] = {
      "the voter has lost entries in a restart, because they were not stored and synced"},
     {RULE(UP_TO_DATE), RAFT_CLUE_SNAPSHOT,
      "after a snapshot the voter's last index or term is wrong"},
-    {RULE(UP_TO_DATE), 0,
+    {RULE(UP_TO_DATE), RAFT_CLUE_SHORTER_APPEND,
      "the voter has lost entries through an append_entries that arrived late or has an older term"},
     {RULE(COMPLETE_LEADER), RAFT_CLUE_HAD_ENTRIES | RAFT_CLUE_RESTART,
      "the node once had these entries: it does not store its log, or does not read it on startup"},

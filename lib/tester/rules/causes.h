@@ -46,7 +46,9 @@ enum raft_rules_clue {
     RAFT_CLUE_HAD_ENTRIES = 1 << 10, /* lacked entries that it once had */
     RAFT_CLUE_OLD_VOTE = 1 << 11,  /* had votes from an earlier campaign, whose term it never led */
     RAFT_CLUE_OLDER_LOG = 1 << 12, /* had a last term before that of a committed entry */
-    RAFT_CLUE_LATER_TERM = 1 << 13 /* may have had an earlier election */
+    RAFT_CLUE_LATER_TERM = 1 << 13, /* may have had an earlier election */
+    /* At any time: */
+    RAFT_CLUE_SHORTER_APPEND = 1 << 14 /* may have got an append that is behind an earlier one */
 };
 
 /* Appends the causes that fit a mask of clues. Returns true if the clues prove a single cause. */
