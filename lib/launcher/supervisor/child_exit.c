@@ -130,7 +130,9 @@ enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervis
         return RAFT_SHM_DOWN_BY_DISK;
     }
 
-    bool is_killed = child->exit_signal != 0 || child->is_program_killed;
+    /* An adapter reports a stop only after a signal, which it has passed on to its program. */
+    bool is_killed = child->exit_signal != 0 || child->is_program_killed ||
+                     child->exit_code == RAFT_SHM_EXIT_STOP;
     bool is_our_signal = child->killed_us != 0 || child->is_killed_by_break;
     if (is_killed && !is_our_signal && raft_spec_runs_program(&supervisor->spec)) {
         return RAFT_SHM_DOWN_BY_SIGNAL;
