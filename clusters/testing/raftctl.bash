@@ -43,6 +43,7 @@ raftctl() { command "${RAFTCTL_BIN:-raftctl}" "$@"; }
 _RAFTCTL_START_FOLDER=${BATS_CWD:-$PWD} # A test may change its folder.
 
 cluster_home() {
+  export RAFTCTL_TEST_OUTER_HOME=${RAFTCTL_TEST_OUTER_HOME-${RAFTCTL_HOME:-}}
   RAFTCTL_HOME=$(mktemp -d "${BATS_TEST_TMPDIR:-${TMPDIR:-/tmp}}/raftctl.XXXXXX") || return 1
   export RAFTCTL_HOME
   CLUSTER_HOME=$RAFTCTL_HOME

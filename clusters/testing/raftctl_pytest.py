@@ -42,6 +42,7 @@ class Cluster:
 
     def __init__(self, home: Path, ports: Path, tests: Path = Path()) -> None:
         self.env = {name: value for name, value in os.environ.items() if name not in DEFAULTS}
+        self.env.setdefault("RAFTCTL_TEST_OUTER_HOME", self.env.get("RAFTCTL_HOME", ""))
         # With an owner, the clusters stop even if pytest is killed.
         self.env.update(RAFTCTL_HOME=str(home), RAFTCTL_OWNER=str(os.getpid()),
                         RAFTCTL_TEST_WARNINGS=str(home / ".test-warnings"))

@@ -22,6 +22,7 @@ export RAFTCTL_SHOW_LOGS=1
 export RAFTCTL_TEST_ARTIFACTS=${RAFTCTL_BUILD:-$CHECKOUT/build}/failures
 unset RAFTCTL_TEST_TIMING RAFTCTL_TEST_TIMEOUT
 RAFTCTL_TEST_DIRECTORY= # The checkout may be part of a project that has a raftctl.yaml.
+export RAFTCTL_TEST_OUTER_HOME=/nonexistent # The developer's own clusters must not matter.
 # shellcheck source=clusters/testing/raftctl.bash
 source "$CHECKOUT/clusters/testing/raftctl.bash"
 

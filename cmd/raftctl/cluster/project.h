@@ -30,6 +30,9 @@ bool project_was_created_from(const struct raft_paths *paths, const char *file);
 /* The directory of a test. The test libraries and `raftctl test` set it for their `up` only. */
 #define PROJECT_TESTS_VARIABLE "RAFTCTL_TEST_DIRECTORY"
 
+/* The value that RAFTCTL_HOME had before a test replaced it, or "" if it had none. */
+#define PROJECT_HOME_VARIABLE "RAFTCTL_TEST_OUTER_HOME"
+
 /* Finds the nearest cluster file in or above a test's directory, else above the working directory,
  * unless it belongs to a stranger. For the directory "" there is none. See subject.h. */
 bool project_find_file_of_test(const char *tests, char file[PATH_MAX]);

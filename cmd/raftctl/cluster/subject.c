@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "cluster/subject.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/cluster_file.h"
@@ -85,6 +86,36 @@ static void take_asked(struct call *call, const char *directory, struct subject 
     }
 }
 
+/* Reads a cluster of the home that a test has left for its private one. */
+static bool read_outside_test(const char *name, struct raft_spec *spec)
+{
+    const char *home = getenv(PROJECT_HOME_VARIABLE);
+    struct raft_paths paths;
+    char path[PATH_MAX];
+    char why[256];
+    if (home == nullptr ||
+        raft_paths_in(home[0] != '\0' ? home : nullptr, name, &paths, why, sizeof why) != RAFT_OK) {
+        return false;
+    }
+
+    raft_paths_spec(&paths, path, sizeof path);
+    return raft_spec_read(path, spec, why, sizeof why) == RAFT_OK;
+}
+
+/* A test cannot take the program from the user's cluster: it would then test something else on
+ * every other machine. */
+static void refuse_unwritten_program(const struct call *call, const char *name, const char *file)
+{
+    static struct raft_spec spec; /* too large for a stack */
+    if (read_outside_test(name, &spec) && raft_spec_runs_program(&spec)) {
+        fatal(call, EXIT_REFUSED,
+              "cluster %s runs a program that %s does not name, so the test would run on "
+              "raftctl's own Raft; add the field program or run to that file, or give the test "
+              "its nodes with --like or -f",
+              name, file);
+    }
+}
+
 void subject_find(struct call *call, const struct subject_query *query, struct subject *subject)
 {
     *subject = (struct subject){.origin = SUBJECT_NONE};
@@ -100,8 +131,12 @@ void subject_find(struct call *call, const struct subject_query *query, struct s
 
     /* The file may only name a cluster that got its program from the command line of `up`. */
     const char *name = take_project(call, query->directory, subject);
-    if (name != NULL && !query->creates_cluster && !subject_has_program(subject)) {
-        (void)take_cluster(call, name, subject); /* Without the cluster, the file remains. */
+    if (name == NULL || subject_has_program(subject)) {
+        return;
+    }
+
+    if (query->creates_cluster || !take_cluster(call, name, subject)) {
+        refuse_unwritten_program(call, name, subject->path);
     }
 }
 

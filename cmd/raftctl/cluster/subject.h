@@ -35,7 +35,8 @@ struct subject {
 
 /* The project's file is that of the working directory, else the nearest one in or above the test's
  * directory, else the nearest one above the working directory. If the subject is a cluster, the
- * call switches to that cluster. An ambiguous choice is fatal. */
+ * call switches to that cluster. An ambiguous choice is fatal, and so is a program that only a
+ * cluster outside the test knows. */
 void subject_find(struct call *call, const struct subject_query *query, struct subject *subject);
 
 bool subject_is_on_command_line(const struct call *call);

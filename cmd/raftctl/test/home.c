@@ -19,6 +19,7 @@
 #include "base/process.h"
 #include "base/random.h"
 #include "base/remove.h"
+#include "cluster/project.h"
 #include "common/test_warnings.h"
 #include "supervisor/spawn.h"
 #include "verdict/finish.h"
@@ -145,6 +146,11 @@ static void replace_default(const struct call *call, const char *name, const cha
 static void export_home(struct call *call, const struct test_home *home)
 {
     char text[32];
+    if (getenv(PROJECT_HOME_VARIABLE) == nullptr) {
+        const char *outer = getenv("RAFTCTL_HOME");
+        test_home_export(call, PROJECT_HOME_VARIABLE, outer != nullptr ? outer : "");
+    }
+
     test_home_export(call, "RAFTCTL_HOME", home->path);
     test_home_export(call, "RAFTCTL_TEST_WARNINGS", test_home_file(home, ".test-warnings").text);
 

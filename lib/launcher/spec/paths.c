@@ -52,6 +52,12 @@ bool raft_paths_is_name(const char *name)
 enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char *message,
                                size_t message_bytes)
 {
+    return raft_paths_in(read_variable("RAFTCTL_HOME"), name, paths, message, message_bytes);
+}
+
+enum raft_error raft_paths_in(const char *home, const char *name, struct raft_paths *paths,
+                              char *message, size_t message_bytes)
+{
     memset(paths, 0, sizeof *paths);
 
     if (!raft_paths_is_name(name)) {
@@ -62,7 +68,6 @@ enum raft_error raft_paths_for(const char *name, struct raft_paths *paths, char 
     }
     snprintf(paths->name, sizeof paths->name, "%s", name);
 
-    const char *home = read_variable("RAFTCTL_HOME");
     enum raft_error error = check_home(home, message, message_bytes);
     if (error != RAFT_OK) {
         return error;

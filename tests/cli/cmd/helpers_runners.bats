@@ -209,3 +209,24 @@ END
   for pid in "${pids[@]}"; do await_exit "$pid"; done
   while compgen -G 'homes/*/data/default/running' > /dev/null; do poll_pause; done
 }
+
+@test "no runner tests the built-in Raft if only the project's cluster knows its program" {
+  mkdir shop
+  cp "$CHECKOUT/clusters/own/raft.py" "$testing/raftctl_pytest.py" shop
+  printf '%s\n' 'from raftctl_pytest import cluster' 'def test_up(cluster): cluster.up(1)' > shop/test_up.py
+  printf '%s\n' "load '$testing/raftctl.bash'" 'teardown() { cluster_down; }' '@test up { cluster_up 1; }' > shop/up.bats
+  echo 'name: shop' > shop/raftctl.yaml
+  local user=(as_user RAFTCTL_HOME="$PWD/outer" env -C shop -u RAFTCTL_TEST_OUTER_HOME)
+  "${user[@]}" "$RAFTCTL_BIN" up 1 -d --owner $$ -- /usr/bin/python3 raft.py
+  "${user[@]}" "$RAFTCTL_BIN" down -c shop
+
+  run -5 "${user[@]}" "$RAFTCTL_BIN" test 1 -- raftctl put a 1
+  assert_output --partial 'cluster shop runs a program'
+  run -1 "${user[@]}" "$BATS_ROOT/bin/bats" up.bats
+  assert_output --partial 'cluster shop runs a program'
+  run -1 "${user[@]}" /usr/bin/python3 -m pytest -q --basetemp homes
+  assert_output --partial 'cluster shop runs a program'
+
+  echo 'program: /usr/bin/python3 raft.py' >> shop/raftctl.yaml
+  run -0 "${user[@]}" "$RAFTCTL_BIN" test 1 -- raftctl put a 1
+}
