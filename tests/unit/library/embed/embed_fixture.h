@@ -27,14 +27,13 @@
 
 enum { TIMEOUT_MS = 300000 }; /* only a test that hangs waits so long */
 
-/* Finds free ports. */
+/* Finds ports that are free at every IPv4 address, because some nodes listen on all of them. */
 static inline void find_ports(char endpoints[][32], uint32_t count)
 {
     int fds[8][2];
     assert_true(count <= 8);
     for (uint32_t i = 0; i < count;) {
-        struct sockaddr_in address = {.sin_family = AF_INET,
-                                      .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+        struct sockaddr_in address = {.sin_family = AF_INET};
         socklen_t bytes = sizeof address;
         fds[i][0] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         fds[i][1] = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
