@@ -13,7 +13,7 @@
 static const struct {
     const char *name;
     const char *extension;     /* any file with it may be replaced; NULL = there is none */
-    const char *beginnings[2]; /* of earlier outputs, as patterns for fnmatch() */
+    const char *beginnings[3]; /* of earlier outputs, as patterns for fnmatch() */
 } kinds[] = {
     [OUTPUT_PAGE] = {"an HTML page",
                      ".html",
@@ -27,6 +27,8 @@ static const struct {
     [OUTPUT_EVIDENCE] = {"the evidence of a check", NULL, {"{\"schema\":\"raftctl.evidence/*"}},
     [OUTPUT_CHOICES] = {"a choice log", NULL, {"raft-choices *"}},
     [OUTPUT_TRACE] = {"the trace of a run", NULL, {"\\[????[0-9].[0-9][0-9][0-9]] *", "broken: *"}},
+    /* Other clients write lines too, in any order of the fields. `echo > FILE` empties a file. */
+    [OUTPUT_HISTORY] = {"a history", NULL, {"{[!\n]*", "\n", "\n{*"}},
 };
 
 static bool has_extension(const char *path, const char *extension)
@@ -45,7 +47,7 @@ static bool is_of_kind(const char *path, enum output_kind kind)
 
     char beginning[512] = "";
     (void)raft_file_read(path, beginning, sizeof beginning); /* An empty text matches nothing. */
-    for (size_t i = 0; i < 2 && kinds[kind].beginnings[i] != NULL; i++) {
+    for (size_t i = 0; i < 3 && kinds[kind].beginnings[i] != NULL; i++) {
         if (fnmatch(kinds[kind].beginnings[i], beginning, 0) == 0) {
             return true;
         }
@@ -106,6 +108,22 @@ static bool is_input(const struct call *call, const char *path)
     return false;
 }
 
+/* Only a regular file has contents to lose. */
+static bool has_contents(const char *path)
+{
+    struct stat about;
+    return stat(path, &about) == 0 && S_ISREG(about.st_mode) && about.st_size > 0;
+}
+
+void output_check_kind(const struct call *call, const char *path, enum output_kind kind)
+{
+    if (has_contents(path) && !is_of_kind(path, kind)) {
+        fatal(call, EXIT_REFUSED,
+              "%s exists and is not %s; choose another name for the output, or delete the file",
+              path, kinds[kind].name);
+    }
+}
+
 void output_check(const struct call *call, const char *path, enum output_kind kind)
 {
     /* For pages and pictures, "-" is the standard output. */
@@ -114,22 +132,12 @@ void output_check(const struct call *call, const char *path, enum output_kind ki
         return;
     }
 
-    /* Only a regular file has contents to lose. */
-    struct stat about;
-    if (stat(path, &about) != 0 || !S_ISREG(about.st_mode) || about.st_size == 0) {
-        return;
-    }
-
-    if (is_input(call, path)) {
+    if (has_contents(path) && is_input(call, path)) {
         fatal(call, EXIT_REFUSED,
               "%s is also an input of this command; choose another name for the output", path);
     }
 
-    if (!is_of_kind(path, kind)) {
-        fatal(call, EXIT_REFUSED,
-              "%s exists and is not %s; choose another name for the output, or delete the file",
-              path, kinds[kind].name);
-    }
+    output_check_kind(call, path, kind);
 }
 
 void output_check_option(const struct call *call, const char *option, enum output_kind kind)

@@ -19,7 +19,8 @@ enum output_kind {
     OUTPUT_FAILOVERS, /* the JSON of `bench failover` */
     OUTPUT_EVIDENCE,  /* of a failed check */
     OUTPUT_CHOICES,
-    OUTPUT_TRACE /* of a minimised run */
+    OUTPUT_TRACE, /* of a minimised run */
+    OUTPUT_HISTORY
 };
 
 /* Ends the program if writing this kind of output would destroy a file. Call it before the work
@@ -29,6 +30,9 @@ void output_check(const struct call *call, const char *path, enum output_kind ki
 
 /* The same for the file of an option, if it is given. */
 void output_check_option(const struct call *call, const char *option, enum output_kind kind);
+
+/* Checks only the kind of the file, for a command whose arguments are keys and not files. */
+void output_check_kind(const struct call *call, const char *path, enum output_kind kind);
 
 /* Checks a page like output_check(), and also refuses a name that asks for another format, such as
  * run.pdf. The message offers .html and `others`, such as " .svg .json". */

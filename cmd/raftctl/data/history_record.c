@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "app/apps.h"
+#include "common/output_file.h"
 #include "data/history.h"
 #include "serializer/base64.h"
 #include "spec/recipe.h"
@@ -110,6 +111,10 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
 {
     static uint32_t calls;
     const char *path = getenv("RAFTCTL_HISTORY");
+    if (path != nullptr) {
+        output_check_kind(call, path, OUTPUT_HISTORY);
+    }
+
     *record = (struct history_record){.fd = -1, .command = command};
     snprintf(record->name, sizeof record->name, "%ld.%u", (long)getpid(), ++calls);
 

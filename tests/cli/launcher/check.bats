@@ -65,6 +65,23 @@ teardown() { cluster_down; }
   assert_equal "$(json '["ok"], value["conflict"]' <<< "$output")" "(True, [])"
 }
 
+@test "a history is never appended to a file of another kind" {
+  cluster_up 1
+  cd "$RAFTCTL_HOME"
+  cp "$(raftctl path)/cluster.json" .
+  echo precious > notes
+  for file in cluster.json notes; do
+    cp $file expected
+    RAFTCTL_HISTORY=$file run -5 raftctl put history 1
+    cmp expected $file
+  done
+  run -1 raftctl get history
+
+  echo > history
+  for value in 1 2; do RAFTCTL_HISTORY=history raftctl put history $value; done
+  run -0 raftctl check --history history
+}
+
 @test "check --history judges values with a NUL byte" {
   cluster_up 1
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
