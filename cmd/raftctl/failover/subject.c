@@ -161,17 +161,21 @@ static void note_faults(const struct raft_view *view, struct failover_result *re
     raft_json_add_string(result->settings, "faults", text[0] != 0 ? text + strlen("; ") : "none");
 }
 
-/* Replaces the assumed timing of servers by the one that a temporary cluster has passed to them. */
-static void note_timing(const struct raft_spec *spec, struct failover_result *result)
+/* Replaces the cluster's timing by the one with which its servers were started. */
+static void note_timing(const struct failover_subject *subject, const struct raft_spec *spec)
 {
+    struct failover_result *result = subject->result;
     char text[FAILOVER_NAME];
-    if (!raft_recipe_takes_timing(spec) || raft_recipe_is_timing_overridden(spec)) {
+    if (!raft_recipe_takes_timing(spec)) {
         return;
     }
 
-    snprintf(text, sizeof text, "%" PRIu64, raft_recipe_election_timeout(spec) / 1000);
+    /* Only a temporary cluster is known to have the environment of this process. */
+    bool is_passed = subject->scratch_guard != NULL && !raft_recipe_is_timing_overridden(spec);
+    snprintf(text, sizeof text, "%" PRIu64 "%s",
+             subject->call->view->cluster.election_timeout / 1000, is_passed ? "" : " (assumed)");
     raft_json_add_string(result->settings, "election_timeout_ms", text);
-    if (raft_recipe_takes_heartbeat(spec)) {
+    if (is_passed && raft_recipe_takes_heartbeat(spec)) {
         snprintf(text, sizeof text, "%" PRIu64, spec->heartbeat_interval / 1000);
         raft_json_add_string(result->settings, "heartbeat_ms", text);
     }
@@ -187,9 +191,7 @@ static void note_settings(const struct failover_subject *subject, const struct r
     print_timestamp(raft_clock_read(CLOCK_REALTIME), result->began, sizeof result->began);
     describe_setting(subject, spec, result->setting);
     result->settings = raft_variant_settings(spec);
-    if (subject->scratch_guard != NULL) {
-        note_timing(spec, result);
-    }
+    note_timing(subject, spec);
 
     snprintf(text, sizeof text, "%u", view->nodes_count);
     if (view->voters_up < view->nodes_count) {

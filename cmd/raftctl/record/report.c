@@ -436,8 +436,14 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_number(json, "length_ms", report_ms(report, report->timeline.end));
     raft_json_add_integer(json, "voters", view->voters);
     raft_json_add_integer(json, "quorum", view->quorum);
-    raft_json_add_number(json, "election_timeout_ms",
-                         (double)view->cluster.election_timeout / 1000);
+
+    /* A simulated program has its own timers, of which the story's T says nothing. */
+    if (report->is_simulated && report->summary.timing[0] == 0) {
+        raft_json_add_null(json, "election_timeout_ms");
+    } else {
+        raft_json_add_number(json, "election_timeout_ms",
+                             (double)view->cluster.election_timeout / 1000);
+    }
 
     raft_json_add(json, "nodes", list_nodes(report));
     raft_json_add_bool(json, "new_voters", report->timeline.has_voters);

@@ -11,6 +11,7 @@
 #include "cluster/up.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
+#include "spec/recipe.h"
 #include "spec/spec_faults.h"
 
 enum { NODES_MAX = 16 }; /* as for --nodes */
@@ -151,7 +152,7 @@ static void complete_plan(struct sim_search *search, uint32_t given)
 
     search->survey.has_timing = (given & RAFT_SPEC_GIVEN_TIMING) != 0;
     if (spec->election_timeout != 0) {
-        plan->election_timeout = spec->election_timeout;
+        plan->election_timeout = raft_recipe_election_timeout(spec);
         plan->heartbeat = spec->heartbeat_interval;
     }
 }

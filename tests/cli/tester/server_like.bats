@@ -55,6 +55,26 @@ logged_timing() {
   refute_output --partial 'election timeout 1000 ms'
 }
 
+@test "config and bench failover store the election timeout of a variable" {
+  run -0 env ETCD_ELECTION_TIMEOUT=600 raftctl config --like etcd --json
+  assert_equal "$(json '["election_timeout_ms"]' <<< "$output")" 600
+
+  ETCD_ELECTION_TIMEOUT=600 raftctl up 3 -d --like etcd
+  assert_equal "$(logged_timing)" '100 600'
+  raftctl bench failover --times 1 --json > result
+  assert_equal "$(json '["settings"]["election_timeout_ms"]' < result)" '600 (assumed)'
+}
+
+@test "sim plans with the election timeout of etcd's flag, and its page claims none" {
+  run raftctl sim --like etcd --nodes 3 --seed 1 --faults none --trace -- --election-timeout 2000
+  assert_line --partial 'election = 2000ms'
+  assert_line --regexp '^nodes 3 T=2000ms '
+
+  printf '%s\n' 'nodes 1' 'start all' 'run for 1s' > short.story
+  raftctl sim --like etcd --story short.story --report page.html
+  grep -q '"election_timeout_ms":null' page.html
+}
+
 @test "etcd ignores RAFTCTL_TIMING, and prefers the user's flags and variables" {
   RAFTCTL_TIMING=700 raftctl up 1 -d --like etcd
   assert_equal "$(logged_timing)" '100 1000'
