@@ -456,7 +456,11 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
     (void)raft_faults_expire(faults, raft_sim_now(story->sim)); /* The number does not matter. */
     uint64_t reaching = raft_faults_aim(faults, nodes).reaching;
     if (reaching == 0) {
-        return raft_story_fail(story, "no such fault: %s", first_nodes);
+        return raft_story_fail(story,
+                               "%s has no fault that heal removes; in a story, \"disk full\" lasts "
+                               "until \"disk space\", \"hold\" until \"release\", and \"delay\" or "
+                               "\"disk TIME\" until you set another time",
+                               first_nodes);
     }
 
     char list[RAFT_STORY_LINE_MAX];
