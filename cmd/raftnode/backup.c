@@ -23,6 +23,7 @@
 #include "base/quote.h"
 #include "base/random.h"
 #include "base/text.h"
+#include "comms/comms.h"
 #include "comms/endpoint.h"
 #include "copy.h"
 #include "log/directory.h"
@@ -278,6 +279,14 @@ static bool is_pipe(const char *file)
     return stat(file, &status) == 0 && S_ISFIFO(status.st_mode);
 }
 
+/* Nothing but its size marks a key, and --backup is not told where the node has its own. */
+static bool is_key(const char *file)
+{
+    struct stat status;
+    return stat(file, &status) == 0 &&
+           (status.st_size == RAFT_KEY_BYTES || status.st_size == (off_t)2 * RAFT_KEY_BYTES);
+}
+
 static enum raft_error check_target(const struct node_options *options, struct copy *copy)
 {
     const char *file = options->backup;
@@ -299,6 +308,11 @@ static enum raft_error check_target(const struct node_options *options, struct c
         return WITH_MESSAGE(copy, RAFT_INVALID,
                             "%s is the file of --spec; choose another name for the backup", file);
     }
+
+    if (!is_stdout && is_key(file)) {
+        return WITH_MESSAGE(copy, RAFT_INVALID,
+                            "%s may be a cluster's key; choose another name for the backup", file);
+    }
     return RAFT_OK;
 }
 
@@ -315,7 +329,10 @@ static enum raft_error write_description(struct copy *copy,
 {
     enum raft_error error = raft_log_describe(copy->to, description);
     if (error == RAFT_OK && copy->doubts.is_unhealthy) {
-        error = raft_log_mark_unhealthy(copy->to);
+        error = raft_log_mark(copy->to, RAFT_LOG_UNHEALTHY);
+    }
+    if (error == RAFT_OK && copy->doubts.is_offline) {
+        error = raft_log_mark(copy->to, RAFT_LOG_OFFLINE);
     }
     return WITH_MESSAGE(copy, error, "cannot write the backup: %s", raft_error_text(error));
 }
@@ -346,6 +363,7 @@ static int back_up(const struct node_options *options)
     }
     if (error == RAFT_OK) {
         copy.doubts.is_unhealthy = is_stopped || doubt != NULL;
+        copy.doubts.is_offline = options->offline;
         warn_if_unverified(options->data, &copy);
         error = write_description(&copy, &description);
     }

@@ -34,7 +34,7 @@ static const char *const reasons[RELATIONS] = {[UNRELATED] = "is not a backup of
 
 struct former_file_facts {
     enum relation relation;
-    bool is_unhealthy;   /* the file is the backup of such a node */
+    bool is_current;     /* its node was seen to be current */
     raft_index snapshot; /* of the file */
 };
 
@@ -95,8 +95,9 @@ static struct former_file_facts compare_files(const char *file, int backup_fd,
         return (struct former_file_facts){.relation = UNRELATED};
     }
 
+    bool is_current = !old.doubts.is_unhealthy && !old.doubts.is_offline;
     return (struct former_file_facts){.relation = find_relation(&old, &new, unverified),
-                                      .is_unhealthy = old.doubts.is_unhealthy,
+                                      .is_current = is_current,
                                       .snapshot = old.state.snapshot.index};
 }
 
@@ -287,7 +288,7 @@ bool keep_former_file(const char *file, int backup_fd, const struct doubts *doub
         return keep_numbered(file, file, &found, doubts);
     }
 
-    if (doubts->is_unhealthy && !found.is_unhealthy) {
+    if (doubts->is_unhealthy && found.is_current) {
         return keep_healthy(file, backup_fd, doubts);
     }
     return true;

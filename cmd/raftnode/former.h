@@ -6,7 +6,7 @@
  * An earlier backup stays too if the new one is in doubt:
  * - If it is from before a state that was not verified, it becomes FILE.former.N. Three such files
  *   are kept (log/retention.h), and .FILE.unverified lists them.
- * - If only the new backup is from an unhealthy node, it becomes FILE.healthy.
+ * - If its node was seen to be current, and that of the new one is not, it becomes FILE.healthy.
  */
 #ifndef RAFTNODE_FORMER_H
 #define RAFTNODE_FORMER_H
@@ -20,6 +20,7 @@ struct doubts {
     raft_index unverified;    /* an earlier snapshot whose data it may lack; 0 = none */
     char directory[PATH_MAX]; /* of the node that has saved that snapshot */
     bool is_unhealthy;        /* its node was stopped, or has not confirmed that it is current */
+    bool is_offline;          /* its node was not asked */
 };
 
 /* Gives the file another name and warns, unless the closed store in `backup_fd` supersedes it. The

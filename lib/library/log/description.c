@@ -14,7 +14,10 @@ struct record {
 static_assert(sizeof(struct record) == 112, "no padding");
 
 static const char record_name[] = "description";
-static const char unhealthy_name[] = "unhealthy"; /* only its presence counts */
+
+/* Only the presence of these records counts. */
+static const char *const mark_names[] = {
+    [RAFT_LOG_UNHEALTHY] = "unhealthy", [RAFT_LOG_OFFLINE] = "offline"};
 
 static struct raft_store *find_store(struct raft_log *log)
 {
@@ -43,17 +46,17 @@ enum raft_error raft_log_describe(struct raft_log *log,
     return put_record(log, record_name, (struct raft_span){&record, sizeof record});
 }
 
-enum raft_error raft_log_mark_unhealthy(struct raft_log *log)
+enum raft_error raft_log_mark(struct raft_log *log, enum raft_log_mark mark)
 {
-    return put_record(log, unhealthy_name, (struct raft_span){"1", 1});
+    return put_record(log, mark_names[mark], (struct raft_span){"1", 1});
 }
 
-bool raft_log_is_unhealthy(struct raft_log *log)
+bool raft_log_has_mark(struct raft_log *log, enum raft_log_mark mark)
 {
     struct raft_table_view *view = NULL;
     struct raft_span bytes = {0};
     bool is_marked = raft_table_view_open(find_store(log)->table, &view) == RAFT_OK &&
-                     raft_table_view_named(view, unhealthy_name, &bytes) == RAFT_OK;
+                     raft_table_view_named(view, mark_names[mark], &bytes) == RAFT_OK;
     raft_table_view_close(&view);
     return is_marked;
 }

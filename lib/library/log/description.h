@@ -24,8 +24,9 @@ enum raft_error raft_log_describe(struct raft_log *log,
 /* Reads the description of such a log. Its texts are printable ASCII. */
 struct raft_log_description raft_log_read_description(struct raft_log *log);
 
-/* Store and test the mark of a backup whose node was not seen to be current. */
-enum raft_error raft_log_mark_unhealthy(struct raft_log *log) RAFT_MUST_USE;
-bool raft_log_is_unhealthy(struct raft_log *log);
+/* The marks of a backup whose node was not seen to be current: it failed the test, or had none. */
+enum raft_log_mark { RAFT_LOG_UNHEALTHY, RAFT_LOG_OFFLINE };
+enum raft_error raft_log_mark(struct raft_log *log, enum raft_log_mark mark) RAFT_MUST_USE;
+bool raft_log_has_mark(struct raft_log *log, enum raft_log_mark mark);
 
 #endif

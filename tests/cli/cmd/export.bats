@@ -366,6 +366,14 @@ SH
   done
 }
 
+@test "export: the manual's restore of containers ends a script if the backup is damaged" {
+  echo damaged > shop.backup
+  for block in 3 5; do
+    line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -E 's/(docker|kubectl) /false /')
+    run -65 bash -ec "$line; echo the script goes on"
+  done
+}
+
 @test "export: what an engine cannot run is refused, with the reason" {
   run -2 raftctl export compose -f shop.yaml -o c --image '$HOME'
   assert_output --partial '--image: invalid image "$HOME"'

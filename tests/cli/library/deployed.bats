@@ -117,6 +117,7 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   run -0 back_up other --offline
   stop 1
   run -11 back_up other
+  assert [ ! -e other.healthy ] # Nobody has seen that the node was current.
   run -0 back_up other --offline
 }
 
@@ -158,7 +159,7 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   local nightly
   nightly=$(read_program raftctl-hosts.7 'BACK UP' 2 | sed 's,/etc/raftctl/,,; s,/var/lib/raftctl/shop/,,')
   stop 1
-  run -11 bash -ec "$nightly"
+  run -11 bash -ec "$nightly; echo the script goes on"
   assert [ -e nightly/shop-old.backup ]
   rm nightly/shop-2*.backup
 

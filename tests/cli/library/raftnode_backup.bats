@@ -270,6 +270,8 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_output --partial "is in the data directory of a node"
   run -64 raftnode --spec "$SPEC" --data "$DATA" --backup "$SPEC"
   assert_output --partial "is the file of --spec"
+  run -64 raftnode --data "$DATA" --backup "$DATA/../key"
+  assert_output --partial "may be a cluster's key"
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
   echo half | tee new/data.mdb.part > new/data.mdb.new # as after kill -9
