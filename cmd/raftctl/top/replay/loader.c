@@ -165,8 +165,13 @@ void top_loader_watch(struct top_loader *loader, const struct raft_paths *paths,
         return;
     }
 
-    /* A user who steps through a replay has now turned to something else. */
-    if (model->replay.state == TOP_REPLAY_STEPPING) {
+    /* The user has turned to something else, which must not wait for older replays. Only an
+     * election that is playing takes precedence over a write. */
+    loader->must_play[RAFT_SCRIPT_WRITE] = false;
+    loader->must_play[RAFT_SCRIPT_REPAIR] = false;
+    bool plays_election =
+        model->replay.kind == RAFT_SCRIPT_ELECTION && model->replay.state == TOP_REPLAY_PLAYING;
+    if (kind == RAFT_SCRIPT_REPAIR || !plays_election) {
         model->replay.state = TOP_REPLAY_ENDED;
     }
 

@@ -6,8 +6,9 @@
  * again a few times. One that was won before the dashboard opened does not play by itself. In a
  * frozen cluster nothing plays by itself, and an election is read before it is won.
  *
- * A write or a repair is watched from the key that causes it. A new election interrupts any replay,
- * and the others wait for the end of the one that is on the screen.
+ * A write or a repair is watched from the key that causes it, and that key ends older replays. A
+ * new election interrupts any replay, and the others wait for the end of the one that is on the
+ * screen.
  */
 #ifndef RAFTCTL_TOP_LOADER_H
 #define RAFTCTL_TOP_LOADER_H
