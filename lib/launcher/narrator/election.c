@@ -417,7 +417,7 @@ static const struct raft_script_look looks[][2] = {
     [RAFT_PLAN_APPEND] = {{"append", 'A', RAFT_TONE_DATA | RAFT_TONE_STRONG, false}},
 };
 
-static const struct raft_script_look late_looks[][2] = {
+static const struct raft_script_look late_looks[RAFT_PLAN_APPEND + 1][2] = {
     [RAFT_PLAN_YES] = {{"late yes", 'L', RAFT_TONE_FAINT, true},
                        {"late", 'L', RAFT_TONE_FAINT, true}},
     [RAFT_PLAN_NO] = {{"late no", 'l', RAFT_TONE_FAINT, true},
@@ -501,6 +501,7 @@ static void measure(struct raft_script *script, const struct raft_election_recor
     if (last != NULL && !script->is_open && last->new_leader.term == record->election.term &&
         last->timing != RAFT_FAILOVER_UNTIMED) {
         script->is_failover = true;
+        script->is_handover = last->cause == RAFT_FAILOVER_TRANSFER;
         script->is_approximate = last->timing == RAFT_FAILOVER_APPROXIMATE;
         script->duration_us = last->duration_us;
     }

@@ -13,8 +13,9 @@
 #include "narrator/reasons.h"
 
 #define TEXT        RAFT_SPEECH(story->step->text)
+#define OUTCOME     RAFT_SPEECH(story->step->result)
 #define SAY(...)    raft_say(TEXT, __VA_ARGS__)
-#define RESULT(...) raft_say(RAFT_SPEECH(story->step->result), __VA_ARGS__)
+#define RESULT(...) raft_say(OUTCOME, __VA_ARGS__)
 
 enum role { FOLLOWER, LEARNER, TIMED_OUT, PRE_CANDIDATE, CANDIDATE, LEADER, CUT_OFF, DOWN, PAUSED };
 
@@ -24,7 +25,6 @@ struct actor {
     const struct raft_plan_campaign *campaign; /* its own last one; NULL = none */
     const struct raft_plan_campaign *chosen;   /* that it has voted for; NULL = none */
     uint32_t votes;                            /* in its present round */
-    uint32_t counted;                          /* the others whose votes are among those */
     uint32_t awaited;                          /* votes that it will still count in that round */
 };
 
@@ -150,6 +150,13 @@ static bool was_cut_off(const struct story *story)
 
 static void tell_loss(struct story *story, const struct raft_elected *former, struct actor *actor)
 {
+    if (former->ending.kind == RAFT_ENDING_STEPPED_DOWN && !was_cut_off(story)) {
+        raft_say_step_down(TEXT, former->id, former->term, true);
+        RESULT("%s", raft_reasons_step_down(1 + (uint64_t)former->ending.reason));
+        actor->role = FOLLOWER;
+        return;
+    }
+
     SAY("n%u led term %" PRIu64 ".", former->id, former->term);
     if (was_cut_off(story)) {
         RESULT("The leader is lost: it is cut off from the majority.");
@@ -300,7 +307,9 @@ static void begin_round(struct story *story, const struct raft_plan_message *req
 static void tell_requests(struct story *story, bool is_pre)
 {
     const struct raft_plan *plan = story->plan;
-    uint32_t askers = 0;
+    const struct raft_plan_message *request = nullptr;
+    uint32_t asked = 0;
+    bool is_new = false;
     for (size_t i = 0; i < plan->messages_count; i++) {
         const struct raft_plan_message *message = &plan->messages[i];
         if (message->leaves != story->number || message->kind != RAFT_PLAN_REQUEST ||
@@ -308,19 +317,27 @@ static void tell_requests(struct story *story, bool is_pre)
             continue;
         }
 
-        askers |= 1U << message->from;
+        request = message;
+        asked |= 1U << message->to;
         if (!is_in_round(story, message)) {
             begin_round(story, message);
+            is_new = true;
         }
     }
-    if (askers == 0) {
+    if (request == nullptr) {
         return;
     }
 
-    struct raft_nodes_text names = name_nodes(story, askers);
-    const struct raft_said_request request = {.is_pre = is_pre,
-                                              .term = story->actors[__builtin_ctz(askers)].term};
-    raft_say_request(TEXT, (struct raft_subject){names.text, is_one(askers)}, request);
+    /* A step has only one candidate. It repeats the requests that have got no answer. */
+    const struct raft_nodes_text name = name_nodes(story, 1U << request->from);
+    if (!is_new) {
+        SAY("%s goes on asking %s for %s.", name.text, name_nodes(story, asked).text,
+            is_pre ? "pre-votes" : "votes");
+        return;
+    }
+
+    const struct raft_said_request said = {.is_pre = is_pre, .term = request->term};
+    raft_say_request(TEXT, (struct raft_subject){name.text, true}, said);
     raft_say_why_request(TEXT, is_pre);
 }
 
@@ -443,12 +460,9 @@ static void tell_appends(struct story *story)
 
 static void tell_win(struct story *story, const struct actor *actor)
 {
-    bool counts_itself = actor->votes > (uint32_t)__builtin_popcount(actor->counted);
-    const char *itself = is_one(actor->counted) ? "itself and " : "itself, ";
-    char count[32];
-    RESULT("n%u wins with %s%s: %s is a majority.", actor->campaign->candidacy.id,
-           counts_itself ? itself : "", name_nodes(story, actor->counted).text,
-           write_count(actor, " of ", count));
+    const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
+    raft_say_win(OUTCOME, candidacy->id, candidacy->term, false);
+    raft_say_why_won(OUTCOME, actor->votes, actor->campaign->voters, true);
 }
 
 /* Returns whether the vote completes a majority of pre-votes. */
@@ -458,7 +472,6 @@ static bool count_vote(struct story *story, const struct raft_plan_message *mess
     const struct raft_candidacy *candidacy = &actor->campaign->candidacy;
 
     actor->votes++;
-    actor->counted |= 1U << message->from;
     if (--actor->awaited > 0) {
         return false;
     }
@@ -531,6 +544,29 @@ static void tell_arrivals(struct story *story)
     }
 }
 
+/* Names the requests or the answers that arrive in a step in which nothing else happens. */
+static void tell_stragglers(struct story *story, bool are_answers)
+{
+    const struct raft_plan *plan = story->plan;
+    uint32_t senders = 0;
+    uint32_t receivers = 0;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        bool is_answer = message->kind == RAFT_PLAN_YES || message->kind == RAFT_PLAN_NO;
+        if (message->ends == story->number && message->fate == RAFT_SCRIPT_ARRIVES &&
+            is_answer == are_answers) {
+            senders |= 1U << message->from;
+            receivers |= 1U << message->to;
+        }
+    }
+
+    if (senders != 0) {
+        SAY(is_one(senders) ? "An earlier message from %s reaches %s."
+                            : "Earlier messages from %s reach %s.",
+            name_nodes(story, senders).text, name_nodes(story, receivers).text);
+    }
+}
+
 /* Returns the last step in which a request or an answer of this term's votes leaves. */
 static uint32_t find_last_step(const struct raft_plan *plan, raft_term term)
 {
@@ -562,11 +598,14 @@ static void tell_failure(struct story *story)
         return;
     }
 
-    RESULT("%s", round.result == RAFT_RESULT_SPLIT ? "Split vote: nobody" : "Nobody");
-    if (round.voters != 0) {
-        RESULT("gets the %u votes needed.", round.voters / 2 + 1);
+    if (round.result == RAFT_RESULT_SPLIT) {
+        char split[RAFT_REASONS_TEXT];
+        raft_reasons_round(story->record->elections, &round, split, sizeof split);
+        RESULT("%s", split);
+    } else if (round.voters != 0) {
+        RESULT("Nobody gets the %u votes needed.", round.voters / 2 + 1);
     } else {
-        RESULT("gets a majority.");
+        RESULT("Nobody gets a majority.");
     }
 }
 
@@ -645,7 +684,8 @@ void raft_election_plan_narrate(struct raft_plan *plan, const struct raft_electi
         describe_actors(&story, story.step->after);
 
         if (story.step->text[0] == '\0' && story.step->result[0] == '\0') {
-            raft_say(RAFT_SPEECH(story.step->text), "A delayed message arrives.");
+            tell_stragglers(&story, false);
+            tell_stragglers(&story, true);
         }
     }
 

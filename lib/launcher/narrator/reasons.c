@@ -11,6 +11,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "narrator/say.h"
 #include "view/contact.h"
 #include "view/traffic.h"
 
@@ -265,7 +266,7 @@ static bool explain_split(const struct present *present, struct raft_reason *rea
 
     reason->kind = RAFT_REASON_SPLIT;
     raft_reasons_split(present->list, votes, present->count, view->quorum, reason->text);
-    MORE("Each candidate retries after a random timeout.");
+    raft_say_retry(RAFT_SPEECH(reason->more));
     return true;
 }
 
@@ -422,8 +423,8 @@ static void explain_previous_leader(const struct raft_elected *leader, struct ra
 {
     bool is_down = leader->ending.kind == RAFT_ENDING_PROCESS;
     if (leader->ending.kind == RAFT_ENDING_STEPPED_DOWN) {
-        MORE("n%u has stopped leading term %" PRIu64 ". %s", leader->id, leader->term,
-             raft_reasons_step_down(1 + (uint64_t)leader->ending.reason));
+        raft_say_step_down(RAFT_SPEECH(reason->more), leader->id, leader->term, true);
+        MORE(" %s", raft_reasons_step_down(1 + (uint64_t)leader->ending.reason));
     } else if (is_down || leader->ending.kind == RAFT_ENDING_PAUSED) {
         MORE("n%u led term %" PRIu64 " until it %s.", leader->id, leader->term,
              is_down ? "went down" : "was paused");

@@ -59,7 +59,7 @@ const char *raft_reasons_step_down(uint64_t reason);
 
 /* -- the past (reasons_elections.c) -------------------------------------------------------------*/
 
-/* Writes "Split vote in term 8: n2 has 2, n1 has 2; a leader needs 3."; quorum 0 = unknown.
+/* Writes "Split vote in term 8: n1 has 2, n2 has 2; a leader needs 3."; quorum 0 = unknown.
  */
 void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_t votes[],
                         uint32_t count, uint32_t quorum, char text[RAFT_REASONS_TEXT]);

@@ -5,11 +5,11 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/text.h"
 #include "narrator/reasons.h"
+#include "narrator/say.h"
 
 void raft_reasons_start(const struct raft_candidacy *candidacy, char *text, size_t bytes)
 {
@@ -95,19 +95,14 @@ void raft_reasons_refusal(const struct raft_elections *elections,
 void raft_reasons_split(const struct raft_candidacy *const list[], const uint32_t votes[],
                         uint32_t count, uint32_t quorum, char text[RAFT_REASONS_TEXT])
 {
-    (void)snprintf(text, RAFT_REASONS_TEXT, "Split vote in term %" PRIu64 ":",
-                   count > 0 ? list[0]->term : 0);
-
+    struct raft_said_tally tallies[RAFT_NODES_MAX];
     for (uint32_t i = 0; i < count; i++) {
-        if (strlen(text) + 64 > RAFT_REASONS_TEXT) { /* The end of the sentence needs room. */
-            raft_text_append_more(text, RAFT_REASONS_TEXT, ", ", count - i);
-            break;
-        }
-        raft_text_append(text, RAFT_REASONS_TEXT, "%s n%u has %u", i > 0 ? "," : "", list[i]->id,
-                         votes[i]);
+        tallies[i] = (struct raft_said_tally){list[i]->id, votes[i]};
     }
 
-    raft_text_append(text, RAFT_REASONS_TEXT, quorum != 0 ? "; a leader needs %u." : ".", quorum);
+    text[0] = '\0';
+    raft_say_split((struct raft_speech){text, RAFT_REASONS_TEXT}, count > 0 ? list[0]->term : 0,
+                   tallies, count, quorum);
 }
 
 /* Adds "n3 refused: it has voted for n2." for each refusal, and names the votes of full disks.

@@ -547,7 +547,10 @@ static void tell_end(const struct repair *repair)
                  name_conflict(repair).text, repair->conflict, find_replacement(repair));
     } else if (repair->has_deleted) {
         raft_say(RESULT, "It has deleted %s.", name_conflict(repair).text);
-    } else if (repair->is_done && !repair->script->is_incomplete && repair->snapshot == 0) {
+    } else if (repair->snapshot != 0) {
+        raft_say(RESULT, "A snapshot has replaced its log up to entry %" PRIu64 ".",
+                 repair->snapshot);
+    } else if (repair->is_done && !repair->script->is_incomplete) {
         raft_say(RESULT, "It was only behind, so no entry was deleted.");
     }
 }

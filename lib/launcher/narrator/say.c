@@ -5,6 +5,7 @@
 #include "narrator/say.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -116,6 +117,103 @@ void raft_say_why_refused(struct raft_speech speech, bool is_one, struct raft_sa
     case RAFT_VOTE_REASON_REPAIRING:
         raft_say(speech, "%s lost entries that n%u may lack.", who, refusal.candidate);
         break;
+    }
+}
+
+void raft_say_logs(struct raft_speech speech, bool is_one, raft_id candidate, const char *last,
+                   enum raft_said_logs logs)
+{
+    static const char *const ends[] = {
+        [RAFT_LOGS_NOT_LONGER] = "has the same last term, and no more entries.",
+        [RAFT_LOGS_EMPTY] = "is empty, so it is less up-to-date.",
+        [RAFT_LOGS_LOWER_TERM] = "ends with a lower term, so it is less up-to-date.",
+        [RAFT_LOGS_LOWER_TERM_LONGER] = ("is longer, but ends with a lower term, and the last term "
+                                         "matters more than the length."),
+        [RAFT_LOGS_LONGER] = "ends with the same term and is longer, so it is more up-to-date.",
+        [RAFT_LOGS_HIGHER_TERM] = "ends with a higher term, so it is more up-to-date."};
+    const char *whose = is_one ? "The voter’s" : "Each voter’s";
+
+    if (last == nullptr) {
+        raft_say(speech, "The log of n%u is empty. %s log is %s.", candidate, whose,
+                 logs == RAFT_LOGS_NOT_LONGER ? "empty too" : "more up-to-date");
+    } else {
+        raft_say(speech, "The log of n%u ends at %s. %s log %s", candidate, last, whose,
+                 ends[logs]);
+    }
+}
+
+static int compare_candidates(const void *a, const void *b)
+{
+    const struct raft_said_tally *one = a;
+    const struct raft_said_tally *other = b;
+    return one->candidate < other->candidate ? -1 : 1;
+}
+
+void raft_say_split(struct raft_speech speech, raft_term term, struct raft_said_tally list[],
+                    uint32_t count, uint32_t quorum)
+{
+    qsort(list, count, sizeof *list, compare_candidates);
+    raft_say(speech, "Split vote in term %" PRIu64 ":", term);
+
+    for (uint32_t i = 0; i < count; i++) {
+        /* The end of the sentence needs room. */
+        if (strlen(speech.text) + 64 > speech.bytes) {
+            raft_text_append_more(speech.text, speech.bytes, ", ", count - i);
+            break;
+        }
+        raft_text_append(speech.text, speech.bytes, "%s n%u has %u", i > 0 ? "," : "",
+                         list[i].candidate, list[i].votes);
+    }
+
+    raft_text_append(speech.text, speech.bytes, quorum != 0 ? "; a leader needs %u." : ".", quorum);
+}
+
+void raft_say_retry(struct raft_speech speech)
+{
+    raft_say(speech, "Each candidate retries after a random timeout.");
+}
+
+void raft_say_why_retry(struct raft_speech speech)
+{
+    raft_say(speech,
+             "The timeouts differ, so one node is likely to start the next election first.");
+}
+
+void raft_say_win(struct raft_speech speech, raft_id leader, raft_term term, bool is_unelected)
+{
+    raft_say(speech, "n%u %s the leader", leader, is_unelected ? "acts as" : "becomes");
+    raft_text_append(speech.text, speech.bytes, term != 0 ? " of term %" PRIu64 "." : ".", term);
+}
+
+void raft_say_why_won(struct raft_speech speech, uint64_t votes, uint64_t voters, bool is_brief)
+{
+    if (voters == 0) {
+        raft_say(speech, "It has received %" PRIu64 " vote%s.", votes, raft_plural(votes));
+    } else if (votes > voters / 2) {
+        raft_say(speech, "It has received %" PRIu64 " of %" PRIu64 " votes.", votes, voters);
+        raft_say(speech, "That is a majority%s.", is_brief ? "" : ", so it needs no more answers");
+    } else {
+        raft_say(speech, "Only %" PRIu64 " of %" PRIu64 " votes for it were seen.", votes, voters);
+    }
+}
+
+void raft_say_unelected(struct raft_speech speech)
+{
+    raft_say(speech, "It was not seen asking for votes in this term.");
+}
+
+void raft_say_step_down(struct raft_speech speech, raft_id leader, raft_term term, bool is_past)
+{
+    raft_say(speech, "n%u %s leading", leader, is_past ? "has stopped" : "stops");
+    raft_text_append(speech.text, speech.bytes, term != 0 ? " term %" PRIu64 "." : ".", term);
+}
+
+void raft_say_unseen_step_down(struct raft_speech speech, bool has_higher_term)
+{
+    if (has_higher_term) {
+        raft_say(speech, "It is now in a higher term, and may have stopped earlier.");
+    } else {
+        raft_say(speech, "The time and the reason are unknown.");
     }
 }
 

@@ -51,12 +51,47 @@ struct raft_said_refusal {
     bool is_own_vote;  /* the only voter is `voted_for` */
 };
 
+/* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
+enum raft_said_logs {
+    RAFT_LOGS_UNKNOWN,
+    RAFT_LOGS_NOT_LONGER, /* the same term */
+    RAFT_LOGS_EMPTY,      /* and that of the candidate is not */
+    RAFT_LOGS_LOWER_TERM,
+    RAFT_LOGS_LOWER_TERM_LONGER,
+    RAFT_LOGS_LONGER, /* the same term */
+    RAFT_LOGS_HIGHER_TERM
+};
+
+struct raft_said_tally {
+    raft_id candidate;
+    uint32_t votes;
+};
+
 void raft_say_request(struct raft_speech speech, struct raft_subject candidates,
                       struct raft_said_request request);
 void raft_say_why_request(struct raft_speech speech, bool is_pre);
 void raft_say_answer(struct raft_speech speech, struct raft_subject voters,
                      struct raft_said_answer answer);
 void raft_say_why_refused(struct raft_speech speech, bool is_one, struct raft_said_refusal refusal);
+
+/* `last` names the candidate's last entry; nullptr = its log is empty. */
+void raft_say_logs(struct raft_speech speech, bool is_one, raft_id candidate, const char *last,
+                   enum raft_said_logs logs);
+
+/* Sorts the list, and names as many candidates as fit. A quorum of 0 is unknown. */
+void raft_say_split(struct raft_speech speech, raft_term term, struct raft_said_tally list[],
+                    uint32_t count, uint32_t quorum);
+void raft_say_retry(struct raft_speech speech);
+void raft_say_why_retry(struct raft_speech speech);
+
+/* In these, a term or a number of voters of 0 is unknown. */
+void raft_say_win(struct raft_speech speech, raft_id leader, raft_term term, bool is_unelected);
+void raft_say_why_won(struct raft_speech speech, uint64_t votes, uint64_t voters, bool is_brief);
+void raft_say_unelected(struct raft_speech speech);
+void raft_say_step_down(struct raft_speech speech, raft_id leader, raft_term term, bool is_past);
+
+/* For a leader that does not report why it steps down. For others, see raft_reasons_step_down(). */
+void raft_say_unseen_step_down(struct raft_speech speech, bool has_higher_term);
 
 /* -- logs -------------------------------------------------------------------------------------- */
 

@@ -108,6 +108,7 @@ struct raft_script {
     bool is_incomplete; /* messages that belong to it may not have been recorded */
     bool is_open;       /* the election or the write has no result yet */
     bool is_failover;   /* an election whose duration counts from the loss of the former leader */
+    bool is_handover;   /* a failover that this leader has asked for */
     bool is_approximate;
     uint64_t duration_us; /* of an election that was won */
     uint32_t nodes_count;

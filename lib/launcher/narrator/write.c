@@ -625,7 +625,12 @@ static void tell_wait(struct write *write)
                  name_count(write, write->stored).text);
     }
     if (awaited != 0 && !has_majority(write)) {
-        raft_say(RESULT, "It waits for %s.", name_awaited(write, awaited).text);
+        raft_say(RESULT, "It");
+        if (knows_majority(write->view)) {
+            uint32_t missing = write->view->quorum - count_bits(write->stored);
+            raft_say(RESULT, "needs %u more cop%s, and", missing, missing == 1 ? "y" : "ies");
+        }
+        raft_say(RESULT, "waits for %s.", name_awaited(write, awaited).text);
     }
 
     const struct raft_view_node *leader = &write->view->nodes[write->place];

@@ -5,6 +5,7 @@
 #ifndef RAFT_RECORDING_FACT_H
 #define RAFT_RECORDING_FACT_H
 
+#include "narrator/say.h"
 #include "recording/scene.h"
 
 /* The kinds of facts, with their names in JSON. All facts of one step have the same kind. The order
@@ -64,17 +65,6 @@ enum raft_fact_cause {
     RAFT_FACT_PORT_CLOSED
 };
 
-/* The end of a voter's log, compared with that of the candidate (Raft paper 5.4.1). */
-enum raft_fact_logs {
-    RAFT_FACT_LOGS_UNKNOWN,
-    RAFT_FACT_NOT_LONGER, /* the same term */
-    RAFT_FACT_EMPTY,      /* and that of the candidate is not */
-    RAFT_FACT_LOWER_TERM,
-    RAFT_FACT_LOWER_TERM_LONGER,
-    RAFT_FACT_LONGER, /* the same term */
-    RAFT_FACT_HIGHER_TERM
-};
-
 /* Faults of disks and clocks are told in the same steps as those of the network. */
 enum raft_fact_device {
     RAFT_FACT_LINKS,
@@ -101,7 +91,7 @@ struct raft_fact {
         uint32_t device;        /* NETWORK: enum raft_fact_device */
         uint32_t cause;         /* ASK: enum raft_fact_cause */
         uint32_t voted_for;     /* ANSWER, if it has voted already; 0 = not known */
-        uint32_t logs;          /* other ANSWERs: enum raft_fact_logs */
+        uint32_t logs;          /* other ANSWERs: enum raft_said_logs */
         uint32_t was_committed; /* DELETE: enum raft_scene_answer */
         uint32_t dropped_by;    /* DROP: id of a breakpoint; 0 = it was held, and a user did it */
         uint32_t role;          /* ROLE: enum raft_scene_role; 0 = not known */

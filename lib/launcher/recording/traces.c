@@ -74,48 +74,48 @@ static bool knows_last_term(const struct raft_terms *log)
 }
 
 /* Compares the ends of two logs: first their terms, then their lengths (Raft paper 5.4.1). */
-static enum raft_fact_logs compare_ends(const struct raft_terms *voter,
+static enum raft_said_logs compare_ends(const struct raft_terms *voter,
                                         const struct raft_terms *candidate)
 {
     bool is_longer = voter->last > candidate->last;
 
     if (raft_terms_last(voter) > raft_terms_last(candidate)) {
-        return RAFT_FACT_HIGHER_TERM;
+        return RAFT_LOGS_HIGHER_TERM;
     }
     if (raft_terms_last(voter) == raft_terms_last(candidate)) {
-        return is_longer ? RAFT_FACT_LONGER : RAFT_FACT_NOT_LONGER;
+        return is_longer ? RAFT_LOGS_LONGER : RAFT_LOGS_NOT_LONGER;
     }
     if (voter->last == 0) {
-        return RAFT_FACT_EMPTY;
+        return RAFT_LOGS_EMPTY;
     }
-    return is_longer ? RAFT_FACT_LOWER_TERM_LONGER : RAFT_FACT_LOWER_TERM;
+    return is_longer ? RAFT_LOGS_LOWER_TERM_LONGER : RAFT_LOGS_LOWER_TERM;
 }
 
 /* Compares the voter's log with that of the candidate. The result is unknown if the scene lacks one
  * of them, or if they do not explain the answer. */
-static enum raft_fact_logs compare_logs(const struct raft_fact *fact,
+static enum raft_said_logs compare_logs(const struct raft_fact *fact,
                                         const struct raft_scene_node *voter,
                                         const struct raft_scene_node *candidate)
 {
     if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate)) {
-        return RAFT_FACT_LOGS_UNKNOWN;
+        return RAFT_LOGS_UNKNOWN;
     }
     if (!knows_last_term(&voter->log) || !knows_last_term(&candidate->log)) {
-        return RAFT_FACT_LOGS_UNKNOWN;
+        return RAFT_LOGS_UNKNOWN;
     }
 
     /* After its election a node may have another log than its request described. */
     if (candidate->role != RAFT_SCENE_CANDIDATE && raft_terms_last(&candidate->log) >= fact->term) {
-        return RAFT_FACT_LOGS_UNKNOWN;
+        return RAFT_LOGS_UNKNOWN;
     }
 
     /* A newer log is a reason for any refusal, and any other log explains only a yes. */
-    enum raft_fact_logs logs = compare_ends(&voter->log, &candidate->log);
-    bool has_newer_log = logs == RAFT_FACT_LONGER || logs == RAFT_FACT_HIGHER_TERM;
+    enum raft_said_logs logs = compare_ends(&voter->log, &candidate->log);
+    bool has_newer_log = logs == RAFT_LOGS_LONGER || logs == RAFT_LOGS_HIGHER_TERM;
     bool is_refused = fact->refusal == REFUSAL(LOG) || fact->refusal == REFUSAL(LEADER) ||
                       fact->refusal == REFUSAL(TERM);
     bool explains = has_newer_log ? is_refused : fact->refusal == 0;
-    return explains ? logs : RAFT_FACT_LOGS_UNKNOWN;
+    return explains ? logs : RAFT_LOGS_UNKNOWN;
 }
 
 static bool is_same_answer(const struct raft_fact *before, const struct raft_fact *answer)

@@ -221,7 +221,7 @@
     data.nodes.push({ id: "n99", spans: [[0, "follower"], [2, "paused"], [7, "follower"], [9, "down"]] });
     check("a pause has its end", [2, 8, 9].map((ms) => String(describeFailure([ms, "n99"]).end_ms)).join(), "7,undefined,null");
     data.nodes.pop();
-    check("why there was no leader", /Split vote in term 1: n1 gets 2 votes, n2 gets 2 votes.*Then n\d led term 2/.test(text("leaderless")), true);
+    check("why there was no leader", /Split vote in term 1: n1 has 2, n2 has 2; a leader needs 3.*Then n\d led term 2/.test(text("leaderless")), true);
     [...document.querySelectorAll("#elections button")].filter((button) => button.textContent === "Replay")[1].click();
     check("the recording of the report", now.film.title, data.title);
     check("the step of an election", now.film.steps[now.goal].say.includes(`election for term ${election.term}`), true);

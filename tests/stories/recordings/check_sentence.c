@@ -24,12 +24,12 @@ static const char *check_logs(uint32_t way, const struct raft_terms *voter,
     raft_term own = raft_terms_last(voter);
     raft_term other = raft_terms_last(candidate);
     bool is_longer = voter->last > candidate->last;
-    REQUIRE(way != RAFT_FACT_NOT_LONGER || (own == other && !is_longer));
-    REQUIRE(way != RAFT_FACT_LONGER || (own == other && is_longer));
-    REQUIRE(way != RAFT_FACT_EMPTY || (voter->last == 0 && candidate->last > 0));
-    REQUIRE(way != RAFT_FACT_LOWER_TERM || own < other);
-    REQUIRE(way != RAFT_FACT_LOWER_TERM_LONGER || (own < other && is_longer));
-    REQUIRE(way != RAFT_FACT_HIGHER_TERM || own > other);
+    REQUIRE(way != RAFT_LOGS_NOT_LONGER || (own == other && !is_longer));
+    REQUIRE(way != RAFT_LOGS_LONGER || (own == other && is_longer));
+    REQUIRE(way != RAFT_LOGS_EMPTY || (voter->last == 0 && candidate->last > 0));
+    REQUIRE(way != RAFT_LOGS_LOWER_TERM || own < other);
+    REQUIRE(way != RAFT_LOGS_LOWER_TERM_LONGER || (own < other && is_longer));
+    REQUIRE(way != RAFT_LOGS_HIGHER_TERM || own > other);
     return NULL;
 }
 

@@ -175,9 +175,10 @@ static void draw_title(const struct top_model *model, struct top_frame *frame,
     } else if (script->is_open) {
         snprintf(text, sizeof text, "Votes: replay of the election so far");
     } else {
+        const char *change = script->is_handover ? "handover" : "failover";
         snprintf(text, sizeof text, "Votes: replay of a %s %s",
                  top_words_failover(model, script->duration_us, script->is_approximate, time),
-                 script->is_failover ? "failover" : "election");
+                 script->is_failover ? change : "election");
     }
     top_pane_border(frame, box, text, true);
 

@@ -77,30 +77,6 @@ void raft_describe_ask(const struct raft_recording *recording, struct raft_descr
     }
 }
 
-/* Compares the ends of the logs of voter and candidate (Raft paper 5.4.1). */
-static void compare_logs(const struct raft_fact *fact, const struct raft_scene_node *candidate,
-                         const char *whose, struct raft_describe *out)
-{
-    static const char *const ends[] = {
-        [RAFT_FACT_NOT_LONGER] = "has the same last term, and no more entries.",
-        [RAFT_FACT_EMPTY] = "is empty, so it is less up-to-date.",
-        [RAFT_FACT_LOWER_TERM] = "ends with a lower term, so it is less up-to-date.",
-        [RAFT_FACT_LOWER_TERM_LONGER] = ("is longer, but ends with a lower term, and the last term "
-                                         "matters more than the length."),
-        [RAFT_FACT_LONGER] = "ends with the same term and is longer, so it is more up-to-date.",
-        [RAFT_FACT_HIGHER_TERM] = "ends with a higher term, so it is more up-to-date."};
-    char entry[RAFT_SCENE_ENTRIES];
-    raft_index last = candidate->log.last;
-
-    if (last == 0) {
-        WHY("The log of n%u is empty. %s log is %s.", fact->peer, whose,
-            fact->refusal == 0 ? "empty too" : "more up-to-date");
-    } else {
-        WHY("The log of n%u ends at %s. %s log %s", fact->peer,
-            raft_scene_entries(&candidate->log, last, last, entry), whose, ends[fact->logs]);
-    }
-}
-
 /* Adds nothing for a user's program, which reports no reason for a refusal. */
 static void explain_refusal(const struct raft_fact *fact, bool is_one, struct raft_describe *out)
 {
@@ -152,17 +128,20 @@ static void explain_answer(const struct raft_recording *recording, bool is_one,
     }
 
     /* `logs` shares a union with `voted_for`, so it is not valid after a refusal for VOTED. */
-    if (is_refused_for(fact, RAFT_VOTE_REASON_VOTED) || fact->logs == RAFT_FACT_LOGS_UNKNOWN) {
+    if (is_refused_for(fact, RAFT_VOTE_REASON_VOTED) || fact->logs == RAFT_LOGS_UNKNOWN) {
         explain_reason(recording, is_one, out);
         return;
     }
 
     if (fact->refusal != 0 && !is_refused_for(fact, RAFT_VOTE_REASON_LOG)) {
         explain_reason(recording, is_one, out);
-        WHY(" ");
     }
-    const struct raft_scene_node *candidate = raft_scene_find(&recording->past, fact->peer);
-    compare_logs(fact, candidate, is_one ? "The voter’s" : "Each voter’s", out);
+
+    const struct raft_terms *log = &raft_scene_find(&recording->past, fact->peer)->log;
+    char entry[RAFT_SCENE_ENTRIES];
+    const char *last =
+        log->last != 0 ? raft_scene_entries(log, log->last, log->last, entry) : nullptr;
+    raft_say_logs(REASON, is_one, fact->peer, last, (enum raft_said_logs)fact->logs);
 }
 
 /* A vote is stored before it is sent, so the trouble of a disk explains why it arrives late or
@@ -201,9 +180,9 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
 {
     const struct raft_scene *scene = &recording->past;
     raft_term term = recording->facts.list[0].term;
+    struct raft_said_tally list[RAFT_NODES_MAX];
     uint32_t count = 0;
 
-    SAY("Split vote in term %" PRIu64 ": ", term);
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *candidate = &scene->nodes[i];
         uint32_t votes = 0;
@@ -214,49 +193,42 @@ void raft_describe_split(const struct raft_recording *recording, struct raft_des
             }
         }
         if (votes > 0) {
-            SAY("%sn%u gets %u vote%s", count++ > 0 ? ", " : "", candidate->id, votes,
-                raft_plural(votes));
+            list[count++] = (struct raft_said_tally){candidate->id, votes};
         }
     }
 
-    SAY(".");
-    WHY("A leader needs %u%s.", raft_scene_quorum(scene),
-        !raft_scene_is_own(&scene->nodes[0])
-            ? ""
-            : ", so no candidate can win this term. Each node picks a new random timeout, so one "
-              "of them is likely to start the next election first");
+    raft_say_split(SAID, term, list, count, raft_scene_quorum(scene));
+    if (raft_scene_is_own(&scene->nodes[0])) {
+        raft_say_retry(REASON);
+        raft_say_why_retry(REASON);
+    }
 }
 
 void raft_describe_won(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
-    bool is_majority = fact->votes > fact->voters / 2;
-
-    SAY("n%u %s the leader", fact->node, fact->is_unelected ? "acts as" : "becomes");
-    SAY(fact->term != 0 ? " of term %" PRIu64 "." : ".", fact->term);
-    WHY("%s", fact->is_unelected ? "It was not seen asking for votes in this term." : "");
+    raft_say_win(SAID, fact->node, fact->term, fact->is_unelected);
+    if (fact->is_unelected) {
+        raft_say_unelected(REASON);
+    }
 
     /* A joint configuration has no single majority, and 0 votes means that they were not read. */
-    if (recording->past.hides_majorities || fact->votes == 0) {
-        return;
+    if (!recording->past.hides_majorities && fact->votes != 0) {
+        raft_say_why_won(REASON, fact->votes, fact->voters, false);
     }
-    WHY(is_majority ? "It has received %" PRIu64 " of %" PRIu64 " votes. That is a majority, so it "
-                      "needs no more answers."
-                    : "Only %" PRIu64 " of %" PRIu64 " votes for it were seen.",
-        fact->votes, fact->voters);
 }
 
 void raft_describe_leave(const struct raft_recording *recording, struct raft_describe *out)
 {
     const struct raft_fact *fact = &recording->facts.list[0];
     bool knows_why = raft_scene_is_own(raft_scene_find(&recording->past, fact->node));
-    SAY("n%u %s leading", fact->node, knows_why ? "stops" : "has stopped");
-    SAY(fact->term != 0 ? " term %" PRIu64 "." : ".", fact->term);
+    raft_say_step_down(SAID, fact->node, fact->term, !knows_why);
 
-    const char *unseen = fact->step_down == 1 + RAFT_STEP_DOWN_TERM
-                             ? "It is now in a higher term, and may have stopped earlier."
-                             : "The time and the reason are unknown.";
-    WHY("%s", knows_why ? raft_reasons_step_down(fact->step_down) : unseen);
+    if (knows_why) {
+        WHY("%s", raft_reasons_step_down(fact->step_down));
+    } else {
+        raft_say_unseen_step_down(REASON, fact->step_down == 1 + RAFT_STEP_DOWN_TERM);
+    }
 }
 
 void raft_describe_role(const struct raft_recording *recording, struct raft_describe *out)

@@ -196,7 +196,7 @@ static void votes_are_split_when_no_candidate_can_win(void **state)
     nodes[3].node.vote = 2;
     expect(RAFT_REASON_VOTES, "has 1 vote for term 3 and needs 3"); /* n5 can decide it. */
     nodes[4].process = RAFT_SHM_PROCESS_DOWN;
-    expect(RAFT_REASON_SPLIT, "term 3: n2 has 2, n1 has 2; a leader needs 3.");
+    expect(RAFT_REASON_SPLIT, "term 3: n1 has 2, n2 has 2; a leader needs 3.");
     nodes[3].node.term = 2; /* That vote is of another election. */
     expect(RAFT_REASON_VOTES, "n1 has 1 vote for term 3 and needs 3");
 }

@@ -195,7 +195,7 @@ static void a_write_that_cannot_commit_names_whom_it_waits_for(void **state)
     answer(2, true, 7);
     (void)raft_write_narrate(&script, &watch, &view, (struct raft_write_reply){.node = 0});
     assert_true(script.is_open);
-    EXPECT("not committed", "2 of 5", "n3 and n4 (down); n5 (paused)");
+    EXPECT("not committed", "2 of 5", "1 more copy", "n3 and n4 (down); n5 (paused)");
     assert_null(strstr(render(), "ok]"));
 
     /* With a second entry, it is not known which one is this write. */
@@ -302,6 +302,9 @@ static void a_snapshot_replaces_a_conflicting_log(void **state)
     assert_true(narrate_repair((struct raft_runs){3, 2, {{1, 1}, {3, 2}}}));
     EXPECT("n4 deletes entry 3 of term 2", "[4>1 stored 6]",
            "snapshot of everything up to entry 6");
+
+    assert_true(narrate_repair((struct raft_runs){2, 1, {{1, 1}}}));
+    EXPECT("now matches", "snapshot has replaced its log up to entry 6");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)

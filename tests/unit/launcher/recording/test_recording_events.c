@@ -90,12 +90,12 @@ static void logs_with_an_unknown_last_term_explain_no_vote(void **state)
     raft_scene_append(&nodes[1], 1, 1, 1);
     assert_true(
         TELL(TRACE, 1, .trace.code = RAFT_TRACE_VOTE_GRANTED, .trace.peer = 2, .trace.term = 3));
-    assert_int_equal(fact->logs, RAFT_FACT_EMPTY);
+    assert_int_equal(fact->logs, RAFT_LOGS_EMPTY);
 
     raft_scene_install(&nodes[0], &(struct raft_snapshot){.index = 1, .term = 0}, false);
     assert_true(
         TELL(TRACE, 1, .trace.code = RAFT_TRACE_VOTE_GRANTED, .trace.peer = 2, .trace.term = 4));
-    assert_int_equal(fact->logs, RAFT_FACT_LOGS_UNKNOWN);
+    assert_int_equal(fact->logs, RAFT_LOGS_UNKNOWN);
 }
 
 static void only_a_fault_between_nodes_makes_the_links_bad(void **state)

@@ -4,6 +4,7 @@
  * keys. `bin/soak replays` compares it with the traces of real clusters.
  */
 #include "narrator/election.h"
+#include "top/replay/loader.h"
 #include "top/replay/pane.h"
 #include "unit/cmd/raftctl/top/top_fixture.h"
 
@@ -291,6 +292,67 @@ static void repeated_requests_and_attempts_are_drawn_once(void **state)
     assert_int_equal(script->steps_count, 8);
 }
 
+static uint32_t count_steps(const char *words)
+{
+    uint32_t steps = 0;
+    for (uint32_t i = 0; i < script->steps_count; i++) {
+        steps += strstr(script->steps[i].text, words) != nullptr;
+    }
+    return steps;
+}
+
+/* The first request reaches only n2. */
+static void a_repeated_request_begins_no_second_election(void **state)
+{
+    (void)state;
+    begin(5);
+    time_out(1, 8, VOTE);
+    count(answer(find_last(1, 2), true), 2);
+    ask(1, 8, VOTE);
+    count(answer(find_last(1, 4), true), 3);
+    load();
+    assert_int_equal(count_steps("begins an election"), 1);
+    assert_int_equal(count_steps("goes on asking n4 "), 1);
+}
+
+/* n4 gets the request of n5 only after it has answered two rounds of n1. */
+static void a_step_with_only_an_arrival_names_its_nodes(void **state)
+{
+    (void)state;
+    begin(5);
+    time_out(5, 8, PRE_VOTE);
+    pass_pre_vote();
+    count(answer(find_last(1, 4), true), 2);
+    arrive(find_last(5, 4));
+    load();
+    assert_int_equal(count_steps("from n5 reaches n4"), 1);
+}
+
+static void a_transfer_is_called_a_handover(void **state)
+{
+    (void)state;
+    elect_plainly();
+    struct raft_failovers *failovers = &tf_model.timeline.failovers;
+    failovers->list[failovers->count - 1].cause = RAFT_FAILOVER_TRANSFER;
+    load();
+    tf_expect(120, 40, "s handover -", true);
+}
+
+static void a_repair_does_not_wait_for_older_replays(void **state)
+{
+    (void)state;
+    static const struct raft_paths nowhere = {.run = "/nonexistent", .data = "/nonexistent"};
+    struct top_loader loader = {};
+    elect_plainly();
+    top_loader_watch(&loader, &nowhere, &tf_model, RAFT_SCRIPT_WRITE, "put a b");
+    assert_int_equal(tf_model.replay.state, TOP_REPLAY_PLAYING);
+
+    loader.must_play[RAFT_SCRIPT_WRITE] = true;
+    top_loader_watch(&loader, &nowhere, &tf_model, RAFT_SCRIPT_REPAIR, "heal");
+    assert_int_equal(tf_model.replay.state, TOP_REPLAY_ENDED);
+    assert_false(loader.must_play[RAFT_SCRIPT_WRITE]);
+}
+
 /* n5 gets the pre-vote only after the request for its vote, although all times are equal. */
 static void a_node_receives_in_its_own_order(void **state)
 {
@@ -460,6 +522,10 @@ int main(void)
         cmocka_unit_test(a_split_vote_shows_all_its_terms),
         cmocka_unit_test(each_step_shows_one_candidate),
         cmocka_unit_test(repeated_requests_and_attempts_are_drawn_once),
+        cmocka_unit_test(a_repeated_request_begins_no_second_election),
+        cmocka_unit_test(a_step_with_only_an_arrival_names_its_nodes),
+        cmocka_unit_test(a_transfer_is_called_a_handover),
+        cmocka_unit_test(a_repair_does_not_wait_for_older_replays),
         cmocka_unit_test(a_node_receives_in_its_own_order),
         cmocka_unit_test(a_win_without_its_recorded_votes_has_no_replay),
         cmocka_unit_test(it_plays_once_in_five_seconds_and_the_present_returns),

@@ -274,11 +274,11 @@ static void test_split_vote(void **state)
     ask(2, false, 4, 4);
     expect_why("n2 asks for votes in term 8: it has 2 and needs 3.", "");
     stop_node(5, RAFT_SHM_PROCESS_DOWN);
-    expect_why("Split vote in term 8: n2 has 2, n1 has 2; a leader needs 3.", "");
+    expect_why("Split vote in term 8: n1 has 2, n2 has 2; a leader needs 3.", "");
     begin_leaderless(4);
     ask(1, false, 3, 3);
     ask(2, false, 4, 4);
-    expect_why("Split vote in term 8: n2 has 2, n1 has 2; a leader needs 3.", "");
+    expect_why("Split vote in term 8: n1 has 2, n2 has 2; a leader needs 3.", "");
     tf_golden("top_split4_80x24", 80, 24);
     tf_golden("top_split4_60x14", 60, 14);
     tf_golden("top_split4_140x40", 140, 40);
