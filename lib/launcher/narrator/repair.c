@@ -511,7 +511,12 @@ static void tell_snapshot(struct repair *repair, const struct repair_exchange *e
 
     struct raft_script_step *step = add_step(repair, RAFT_TONE_PLAIN, "follower");
     raft_script_send(repair->script, step->leader, step->follower, RAFT_SCRIPT_ARRIVES, look);
-    raft_say(TEXT, "n%u offers its snapshot.", repair->leader->id);
+    if (exchange->count > 1) {
+        raft_say(TEXT, "n%u offers the same snapshot %u times.", repair->leader->id,
+                 exchange->count);
+    } else {
+        raft_say(TEXT, "n%u offers its snapshot.", repair->leader->id);
+    }
     raft_say_why_snapshot(RESULT);
 
     if (exchange->deletes) {

@@ -643,7 +643,7 @@ static void tell_wait(struct write *write)
 static void tell_summary(struct write *write, uint64_t counted)
 {
     struct raft_script_step *step = raft_script_add_step(write->script);
-    raft_say(TEXT, "The write is committed as %s.", name_entry(write).text);
+    raft_say(TEXT, "Summary: The write is committed as %s.", name_entry(write).text);
     if (write->commit != NULL) {
         show_reason(write, step, counted);
     } else {

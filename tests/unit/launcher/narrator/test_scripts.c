@@ -158,7 +158,8 @@ static void a_write_counts_the_answers_in_the_order_of_the_leader(void **state)
     assert_false(script.is_incomplete);
     EXPECT("[64>1 write]", "[1>5 entry 7]", "1 of 5", "[4>1 stored]", "2 of 5", "[2>1 stored]",
            "3 of 5: a majority", "n1 commits", "n1, n2 and n4 had stored", "[1>64 ok]",
-           "[3>1 stored][5>1 stored]", "5 of 5", "[1>2 commit 7]", "committed as entry 7");
+           "[3>1 stored][5>1 stored]", "5 of 5", "[1>2 commit 7]", "Summary",
+           "committed as entry 7");
 }
 
 static void a_leader_whose_disk_is_slow_does_not_count_itself(void **state)
@@ -292,7 +293,7 @@ static void a_snapshot_replaces_a_conflicting_log(void **state)
                                       .snapshot = {.index = 6, .term = TERM}});
     }
     assert_false(narrate_repair((struct raft_runs){3, 2, {{1, 1}, {3, 2}}}));
-    EXPECT("[1>4 snapshot 6 (3 times)]", "ends before n4 has caught up");
+    EXPECT("[1>4 snapshot 6 (3 times)]", "same snapshot 3 times", "ends before n4 has caught up");
     assert_int_equal(script.steps[0].logs.columns[1].cells[RAFT_SCRIPT_LEADER].mark,
                      RAFT_SCRIPT_IN_SNAPSHOT);
 
