@@ -359,8 +359,19 @@ static void take_leader(struct raft_reading_node *node, const struct raft_shm_ev
     }
 }
 
+/* A program or server has no trace for a change of members, so the list of its election would
+ * outlast that change. The supervisor's list stays current. */
+static bool shows_members(const struct raft_reading *reading, uint64_t code)
+{
+    if (code == RAFT_TRACE_WON) {
+        return !reading->is_inferred || reading->members.count == 0;
+    }
+    return code == RAFT_TRACE_CONFIG_ADOPTED || code == RAFT_TRACE_CONFIG_DROPPED;
+}
+
 /* A trace comes before the event that shows the new term. Substates in between have the old one. */
-static void take_trace(struct raft_reading_node *node, const struct raft_shm_event *event)
+static void take_trace(const struct raft_reading *reading, struct raft_reading_node *node,
+                       const struct raft_shm_event *event)
 {
     struct raft_reading_state *state = &node->state;
     uint64_t code = event->trace.code;
@@ -376,8 +387,7 @@ static void take_trace(struct raft_reading_node *node, const struct raft_shm_eve
         state->traced_term = event->trace.term;
         state->vote = (raft_id)event->trace.peer;
         state->vote_term = event->trace.term;
-    } else if (code == RAFT_TRACE_WON || code == RAFT_TRACE_CONFIG_ADOPTED ||
-               code == RAFT_TRACE_CONFIG_DROPPED) {
+    } else if (shows_members(reading, code)) {
         node->members = raft_shm_members_of(event);
     }
 }
@@ -509,7 +519,7 @@ static void take_node_event(struct raft_reading *reading, struct raft_reading_no
         take_leader(node, event);
         break;
     case RAFT_SHM_EVENT_TRACE:
-        take_trace(node, event);
+        take_trace(reading, node, event);
         break;
     case RAFT_SHM_EVENT_PROCESS:
         take_process(reading, node, event);

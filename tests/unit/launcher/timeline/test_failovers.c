@@ -290,6 +290,30 @@ static void learners_are_no_majority(void **state)
     assert_int_equal(timeline.failovers.list[0].no_majority_us, 700000);
 }
 
+static void the_removed_voters_of_a_server_are_not_missed(void **state)
+{
+    (void)state;
+    const struct raft_config config = {
+        3, {{1, RAFT_MEMBER_VOTER}, {2, RAFT_MEMBER_VOTER}, {3, RAFT_MEMBER_VOTER}}};
+    struct raft_shm_event events[] = {
+        {.type = RAFT_SHM_EVENT_CLUSTER, .data.change = RAFT_SHM_CHANGE_BEGUN},
+        {.type = RAFT_SHM_EVENT_TRACE, .node = 1, .trace.code = RAFT_TRACE_WON}};
+    timeline.reading.is_inferred = true;
+    for (size_t i = 0; i < 2; i++) {
+        raft_shm_set_members(&events[i], &config);
+        add(10, events[i]);
+    }
+
+    for (raft_id id = 2; id <= 3; id++) {
+        add(100, (struct raft_shm_event){
+                     .type = RAFT_SHM_EVENT_CLUSTER,
+                     .node = id,
+                     .data = {.change = RAFT_SHM_CHANGE_MEMBER, .member_was = RAFT_MEMBER_VOTER}});
+        process(100, id, RAFT_SHM_PROCESS_DOWN);
+    }
+    assert_false(timeline.failovers.succession.is_out);
+}
+
 static void the_voters_of_another_node_do_not_count(void **state)
 {
     (void)state;
@@ -506,6 +530,7 @@ int main(void)
         cmocka_unit_test_setup(a_fault_that_the_leader_survives_does_not_count, set_up),
         cmocka_unit_test_setup(a_cut_in_one_direction_takes_the_majority, set_up),
         cmocka_unit_test_setup(learners_are_no_majority, set_up),
+        cmocka_unit_test_setup(the_removed_voters_of_a_server_are_not_missed, set_up),
         cmocka_unit_test_setup(the_voters_of_another_node_do_not_count, set_up),
         cmocka_unit_test_setup(without_an_act_the_time_counts_from_the_last_contact, set_up),
         cmocka_unit_test_setup(an_outage_goes_on_after_its_repair_until_the_leader_is_heard,
