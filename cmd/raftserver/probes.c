@@ -92,6 +92,14 @@ void probes_status(struct raft_node_status *status)
     members_status(status);
     raft_probe_hide_unprepared(&poller, status);
 
+    /* A server that was restored alone logs its election before it shows its cluster. */
+    if (status->core.role == RAFT_ROLE_LEADER && split_awaits_comparison() &&
+        raft_clock_ms() < start_ms + START_MS) {
+        status->core.role = RAFT_ROLE_FOLLOWER;
+        status->core.leader = 0;
+        status->unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER;
+    }
+
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         /* A server that raftctl has just started needs some time until its first answer. Until then
          * a failed probe does not make it silent. */

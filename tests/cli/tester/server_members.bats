@@ -123,12 +123,13 @@ await_change() {
   rm -r "$folder/n3.etcd"
   etcdctl snapshot restore backup.db --name n3 --data-dir "$folder/n3.etcd" --initial-cluster "n3=$url" \
     --initial-advertise-peer-urls "$url"
-  raftctl start n3
+  seq=$(seq_of start n3)
 
   until [[ $(raftctl status 2>&1) == *split*'n3: it belongs to a different cluster'* ]]; do poll_pause; done
   run -1 raftctl assert healthy
   run -1 raftctl assert converged
   assert_equal "$(raftctl get colour)" red
+  run -1 raftctl assert event 'n3 .*-> leader' --after "$seq" # It would count as a failover.
 
   # Without the others, it still does not pass for the cluster.
   raftctl kill n1 n2
