@@ -270,6 +270,33 @@ static void converged_compares_what_probes_show(void **state)
     }
 }
 
+static void probed_nodes_converge_while_clients_write(void **state)
+{
+    static const struct {
+        raft_time ms;
+        raft_index commits[3];
+        bool holds;
+    } looks[] = {{0, {12, 11, 10}, false},
+                 {500, {20, 19, 18}, false}, /* These writes may precede the wait. */
+                 {1000, {20, 20, 19}, false},
+                 {1200, {30, 29, 20}, false},
+                 {1400, {40, 41, 38}, true}};
+    char message[200] = "";
+    struct raft_condition *condition = parse("converged", 0, message, sizeof message);
+    (void)state;
+    for (size_t i = 0; i < sizeof looks / sizeof looks[0]; i++) {
+        struct raft_view_node *nodes = begin(3);
+        view.now += looks[i].ms * 1000;
+        for (uint32_t n = 0; n < 3; n++) {
+            nodes[n].node.unknown = RAFT_SHM_POLLED;
+            nodes[n].node.commit = looks[i].commits[n];
+            nodes[n].node.heard = view.now;
+        }
+        assert_int_equal(raft_condition_holds(condition, judge()), looks[i].holds);
+    }
+    raft_condition_free(&condition);
+}
+
 static void a_condition_on_a_node_uses_that_node(void **state)
 {
     (void)state;
@@ -473,6 +500,7 @@ int main(void)
         cmocka_unit_test(the_term_of_a_node_that_is_down_counts_too),
         cmocka_unit_test(converged_compares_each_field),
         cmocka_unit_test(converged_compares_what_probes_show),
+        cmocka_unit_test(probed_nodes_converge_while_clients_write),
         cmocka_unit_test(a_condition_on_a_node_uses_that_node),
         cmocka_unit_test(stable_needs_two_timeouts),
         cmocka_unit_test(all_includes_later_nodes_unless_it_is_removed),
