@@ -178,7 +178,7 @@ static int back_up_server(struct call *call, const struct raft_spec *spec)
     up_lock_data(&up);
 
     const char *file = is_stdout(call->argv[0]) ? "-" : call->argv[0];
-    const struct server_backup backup = server_backup_write(call, spec, file);
+    const struct server_backup backup = server_backup_write(call, spec, file, &up.lock);
     print_backup(call, backup.node, backup.is_complete);
     if (!backup.is_complete) {
         return complain(call, EXIT_INCONCLUSIVE,

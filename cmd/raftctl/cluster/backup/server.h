@@ -39,9 +39,9 @@ struct server_backup {
 };
 
 /* Saves the data of the running cluster as `file`, or prints it if that is "-". The caller holds
- * the lock of `up`. */
+ * the lock of `up`. Only for "-" it passes that as `lock`, which is closed before the output. */
 struct server_backup server_backup_write(struct call *call, const struct raft_spec *spec,
-                                         const char *file);
+                                         const char *file, int *lock);
 
 /* -- server_restore.c -- */
 

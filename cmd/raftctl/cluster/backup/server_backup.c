@@ -182,7 +182,7 @@ static int run_step(const struct call *call, const struct raft_spec *spec, raft_
 }
 
 struct server_backup server_backup_write(struct call *call, const struct raft_spec *spec,
-                                         const char *file)
+                                         const char *file, int *lock)
 {
     const struct raft_recipe *recipe = server_require_step(call, spec, "backup");
     refuse_target(call, file);
@@ -198,6 +198,12 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
     }
 
     int fd = run_step(call, spec, node);
+
+    /* The reader of a pipe may be slow, or may need the lock itself. */
+    if (strcmp(file, "-") == 0) {
+        raft_file_close(lock);
+    }
+
     bool is_stored =
         strcmp(file, "-") == 0 ? server_copy_file(fd, STDOUT_FILENO) : store(call, fd, file);
     if (!is_stored) {

@@ -307,7 +307,7 @@ static void restore_online(struct call *call, const struct raft_spec *spec, stru
     }
 
     const struct backup_path previous = backup_join(swap->kept, SERVER_BACKUP_NAME);
-    if (!server_backup_write(call, spec, previous.text).is_complete) {
+    if (!server_backup_write(call, spec, previous.text, nullptr).is_complete) {
         give_up(call, complain(call, EXIT_NO_LEADER,
                                "the leader was lost while the present data was saved"));
     }
