@@ -96,7 +96,12 @@ bool run_is_crash(const struct raft_shm_event *event)
         return false;
     }
 
-    if (event->data.down == RAFT_SHM_DOWN_BY_DISK) {
+    /* The supervisor has refused this start, as it does until a restored node is up. */
+    if (event->process.pid == 0) {
+        return false;
+    }
+
+    if (event->data.down == RAFT_SHM_DOWN_BY_DISK || event->data.down == RAFT_SHM_DOWN_BY_KILL) {
         return false;
     }
     if (event->data.down == RAFT_SHM_DOWN_BY_SIGNAL) {

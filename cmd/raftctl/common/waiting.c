@@ -322,7 +322,9 @@ static bool was_asked(const struct call *call, const struct raft_shm_event *even
 {
     struct raft_shm_service service;
     if (event->data.down != RAFT_SHM_DOWN_UNTOLD) {
-        return event->data.down == RAFT_SHM_DOWN_ASKED || event->data.down == RAFT_SHM_DOWN_BY_DISK;
+        return event->data.down == RAFT_SHM_DOWN_ASKED ||
+               event->data.down == RAFT_SHM_DOWN_BY_KILL ||
+               event->data.down == RAFT_SHM_DOWN_BY_DISK;
     }
     return !raft_shm_service_read(call->shm, slot, &service) || service.id != event->node ||
            service.exit_asked != 0;

@@ -62,6 +62,11 @@ void raft_child_note_survival(struct raft_supervisor *supervisor, struct raft_ch
     raft_child_publish(supervisor, child);
 }
 
+static bool has_died_of_kill(const struct raft_child *child)
+{
+    return child->sent_signal != 0 && child->exit_signal == child->sent_signal;
+}
+
 void raft_child_check_late_end(struct raft_child *child)
 {
     bool is_clean = child->exit_code == RAFT_EXIT_CLEAN_END;
@@ -71,7 +76,7 @@ void raft_child_check_late_end(struct raft_child *child)
     }
 
     /* Any signal can mean "shut down" to a program, as SIGUSR2 does to NATS. */
-    bool has_shut_down = is_clean && child->is_signalled;
+    bool has_shut_down = (is_clean && child->sent_signal != 0) || has_died_of_kill(child);
 
     /* The exit code of an adapter does not tell how its program has ended. */
     bool is_unknown = child->exit_code < 0 || child->exit_code == RAFT_SHM_EXIT_PROGRAM;
@@ -124,7 +129,7 @@ enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervis
                                           const struct raft_child *child)
 {
     if (raft_child_is_end_wanted(child)) {
-        return RAFT_SHM_DOWN_ASKED;
+        return has_died_of_kill(child) ? RAFT_SHM_DOWN_BY_KILL : RAFT_SHM_DOWN_ASKED;
     }
     if (is_explained_by_disk(supervisor, child)) {
         return RAFT_SHM_DOWN_BY_DISK;

@@ -23,6 +23,11 @@ static inline int raft_exit_after_program(int code, int signal)
         signal = code - 128;
     }
 
+    /* A program without a handler obeys these by dying. The others of `kill` ask for the exit. */
+    if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
+        return RAFT_EXIT_CLEAN_END;
+    }
+
     /* A program sends SIGABRT to itself, often after a failed system call. */
     if (signal != 0 && signal != SIGABRT) {
         return RAFT_EXIT_KILLED;

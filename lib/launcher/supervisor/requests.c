@@ -143,9 +143,8 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
     if (raft_child_is_deadly(request->signal)) {
         child->desired_up = false;
         child->end_asked = true;
-    } else {
-        child->is_signalled = true;
     }
+    child->sent_signal = request->signal;
 
     /* A node that waits for its start has no process, so the kill only cancels that start. */
     if (request->signal == SIGKILL || awaits_start) {

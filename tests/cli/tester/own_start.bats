@@ -150,10 +150,10 @@ for line in map(json.loads, open("inits")):
   assert_equal "$(raftctl status --json | json '["nodes"][0]["exit"]["asked"]')" True
 }
 
-@test "own nodes: a program that exits with 0 after a signal of kill has not crashed" {
+@test "own nodes: a program that exits with 0 after a signal of kill, or dies of it, has not crashed" {
   write_node "trap 'exit 0' USR2; trap 'exit 3' USR1" ""
   raftctl up 1 -d --restart never -- sh "$PWD/node.sh"
-  for row in USR2:True USR1:False; do
+  for row in USR2:True USR1:False HUP:True; do
     raftctl start all
     raftctl kill -s "${row%:*}" n1
     raftctl wait down n1 -t 60
