@@ -352,7 +352,7 @@ int sim_stories_report(struct call *call, const char *page)
     if (page == NULL) {
         return complain(
             call, EXIT_USAGE,
-            sim_is_story(call->argv[call->argc - 1])
+            call->argc > 1 && sim_is_story(call->argv[call->argc - 1])
                 ? "multiple stories require --report FILE; to run a single story, use --story %s"
                 : "unexpected argument \"%s\"; use -- PROGRAM to test a program, or --story FILE "
                   "to run a story",

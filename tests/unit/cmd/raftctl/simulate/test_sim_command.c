@@ -280,6 +280,7 @@ static void options_that_do_not_fit_are_refused(void **state)
         {"--story a --top --json -- x", "no JSON output"},
         {"--svg a --report b", "only one of --top"},
         {"--report a --at 1", "--at needs --top"},
+        {"a.story", "or --story FILE to run a story"},
         {"a.story b.story", "multiple stories require --report"},
         {"--for 1 --from a", "--from cannot be combined with"},
         {"--for 1 --churn", "--churn cannot be combined with"},
