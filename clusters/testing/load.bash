@@ -6,6 +6,17 @@
 source "${BASH_SOURCE[0]%/*}/raftctl.bash"
 unset -f raftctl
 
+# A bare `wait` discards the exit codes of the jobs, so this keeps the failures, as PID=EXIT_CODE, for the review.
+wait() {
+  local _raftctl_job
+  if (($# == 0)); then
+    for _raftctl_job in $(jobs -p); do
+      builtin wait "$_raftctl_job" || _RAFTCTL_DISCARDED+="$_raftctl_job=$?"$'\n'
+    done
+  fi
+  builtin wait "$@"
+}
+
 # In a home from setup_file or setup_suite, each test or file has a scope, which limits what it allows.
 # The trap has one line and calls no function, or bats would blame it for a failed teardown.
 _raftctl_enter_scope() {
@@ -21,7 +32,7 @@ _raftctl_enter_scope() {
   _RAFTCTL_LIST=$RAFTCTL_HOME/.test-jobs.$$
   _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "$(type -P raftctl)" review)
   "${_RAFTCTL_REVIEW[@]}" enter
-  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { LC_ALL=C jobs -l > "$_RAFTCTL_LIST" && "${_RAFTCTL_REVIEW[@]}" leave $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
+  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { LC_ALL=C jobs -l > "$_RAFTCTL_LIST" && "${_RAFTCTL_REVIEW[@]}" leave ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
 }
 
 _raftctl_put_in_path() {

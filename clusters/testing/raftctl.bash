@@ -101,7 +101,7 @@ _raftctl_finish() {
   local title=${BATS_TEST_FILENAME:-suite} words verdict status=0
   title=${title##*/}
   LC_ALL=C jobs -l > "$CLUSTER_HOME/.test-jobs"
-  mapfile -t words < <(sed -nE "$_RAFTCTL_JOBS" "$CLUSTER_HOME/.test-jobs")
+  mapfile -t words < <(printf %s "${_RAFTCTL_DISCARDED:-}" && sed -nE "$_RAFTCTL_JOBS" "$CLUSTER_HOME/.test-jobs")
   if _raftctl_has_failed; then
     words+=(--failed)
     grep -hs warning: "$CLUSTER_HOME"/.proxy.*/log >&2 || true

@@ -227,9 +227,11 @@ ATtest "expects" { raftctl assert down n1 3>&- & await_job; wait $! || [ $? = 1 
 ATtest "holds" { raftctl assert up n1 3>&- & await_job; }
 ATtest "long" { timeout 60 raftctl --cluster default assert no-leader 3>&- & await_job; }
 ATtest "ignores" { (raftctl assert no-leader || true) 3>&- & await_job; }
+ATtest "discards" { wait_for down n1 -t 0.1 3>&- & wait; }
+ATtest "joins" { raftctl assert up n1 3>&- & (raftctl assert no-leader || true) 3>&- & raftctl get none 3>&- & wait; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds,not ok 4 long,ok 5 ignores"
+  assert_equal "$(results)" "not ok 1 forgets,ok 2 expects,ok 3 holds,not ok 4 long,ok 5 ignores,not ok 6 discards,ok 7 joins"
   assert_line --regexp '^# .*assert down n1 failed unnoticed, with exit code 1'
 }
 
@@ -240,9 +242,11 @@ teardown_file() { cluster_down; }
 await_job() { tail --pid=$! -s 0.01 -f /dev/null; }
 ATtest "forgets" { raftctl assert down n1 3>&- & await_job; }
 ATtest "expects" { raftctl assert no-leader down n1 3>&- & await_job; wait $! || [ $? = 1 ]; }
+ATtest "discards" { raftctl assert paused n1 3>&- & wait; }
 END
   run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
-  assert_equal "$(results)" "ok 1 forgets,ok 2 expects,not ok 3 teardown_file failed"
+  assert_equal "$(results)" "ok 1 forgets,ok 2 expects,ok 3 discards,not ok 4 teardown_file failed"
+  assert_line --regexp '^# .*assert paused n1 failed unnoticed'
   assert_line --regexp '^# .*assert down n1 failed unnoticed'
   refute_line --regexp 'no-leader .*failed unnoticed'
 }
