@@ -33,6 +33,7 @@ struct client_room {
     uint8_t has_proxy;
     uint8_t is_runner;
     struct raft_shm_client_activities activities;
+    struct raft_link_queue queues[2 * RAFT_NODES_MAX]; /* see find_queue() */
 };
 
 void raft_shm_client_add(struct raft_shm *shm, uint32_t slot, const char *name)
@@ -117,6 +118,27 @@ bool raft_shm_client_has_activity(const struct raft_shm *shm, uint32_t slot,
         }
     }
     return false;
+}
+
+static size_t find_queue(uint32_t slot, uint32_t from, uint32_t to)
+{
+    return from == slot ? to : RAFT_NODES_MAX + from;
+}
+
+struct raft_link_queue raft_shm_client_read_queue(const struct raft_shm *shm, uint32_t slot,
+                                                  uint32_t from, uint32_t to)
+{
+    struct client_room room;
+    raft_shm_client_room_read(shm, slot, &room, sizeof room);
+    return room.queues[find_queue(slot, from, to)];
+}
+
+void raft_shm_client_write_queue(const struct raft_shm *shm, uint32_t slot, uint32_t from,
+                                 uint32_t to, const struct raft_link_queue *queue)
+{
+    size_t offset =
+        offsetof(struct client_room, queues) + find_queue(slot, from, to) * sizeof *queue;
+    raft_shm_client_room_write(shm, slot, offset, queue, sizeof *queue);
 }
 
 void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot)

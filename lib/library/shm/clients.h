@@ -54,6 +54,13 @@ void raft_shm_client_note_activity(const struct raft_shm *shm, uint32_t slot, ui
 bool raft_shm_client_has_activity(const struct raft_shm *shm, uint32_t slot,
                                   enum raft_shm_activity activity, uint64_t fault_id);
 
+/* The processes of a client share the queues of its thin links. There is no lock, because any of
+ * them may be paused: of two bursts that are queued at the same instant, one may go uncounted. */
+struct raft_link_queue raft_shm_client_read_queue(const struct raft_shm *shm, uint32_t slot,
+                                                  uint32_t from, uint32_t to);
+void raft_shm_client_write_queue(const struct raft_shm *shm, uint32_t slot, uint32_t from,
+                                 uint32_t to, const struct raft_link_queue *queue);
+
 /* Notes that the client has a proxy. Unlike `exec`, a proxy does not see all its connections. */
 void raft_shm_client_note_proxy(const struct raft_shm *shm, uint32_t slot);
 bool raft_shm_client_has_proxy(const struct raft_shm *shm, uint32_t slot);

@@ -150,7 +150,7 @@ void raft_shm_client_room_write(const struct raft_shm *shm, uint32_t slot, size_
 {
     int fd = open_for_writing(shm);
     ssize_t written = pwrite(fd, data, bytes, find_client_room(slot) + (off_t)offset);
-    (void)written; /* These bytes decide only warnings. */
+    (void)written; /* These bytes decide only warnings, and the share of a thin link. */
     raft_file_close(&fd);
 }
 

@@ -56,6 +56,21 @@ put_bytes() { head -c "$1" /dev/zero | tr '\0' x | raftctl put key - --at leader
   takes 390 raftctl exec app -- curl -sf --noproxy '*' -X PUT --data-binary @value "http://$(raftctl port)/kv/a"
 }
 
+get_in_two_processes() {
+  local get=(raftctl exec app -- curl -sf --noproxy '*' -o /dev/null "http://$(raftctl port)/kv/key")
+  "${get[@]}" &
+  "${get[@]}"
+  wait $!
+}
+
+@test "the processes of a named client share its bandwidth" {
+  cluster_up 1
+  put_bytes 100000
+  raftctl exec app -- true
+  raftctl link app bandwidth=1mbit
+  takes 1400 get_in_two_processes
+}
+
 @test "a server's stream and datagrams wait for the bandwidth, and dropped datagrams are counted" {
   require_pidfd_getfd
   echo '{nodes: 2, network: [{link: all, bandwidth: 1mbit}]}' > thin.yaml
