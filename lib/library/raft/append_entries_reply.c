@@ -125,6 +125,7 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
         return; /* The rejection is outdated. */
     } else {
         raft_effect_trace(r, RAFT_TRACE_APPEND_DENIED, peer->id, reply->index, reply->hint_index);
+        raft_peer_note_loss(r, peer);
     }
 
     /* Go on after the hint, but at least one entry earlier than the rejected append. */

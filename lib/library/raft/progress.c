@@ -26,6 +26,9 @@ enum { LARGE_FLIGHT_BYTES = 128 * 1024, SLOW_LINK_US_PER_BYTE = 1 };
  * after a rejected heartbeat has shown their loss, or if the peer is silent. */
 enum { COSTLY_BYTES = 8 * 1024 };
 
+/* A loss after acknowledgements as slow as this is taken for the overflow of a link's queue. */
+enum { CONGESTED_ACK_US = 100 * 1000, CONGESTED_US = 30 * 1000 * 1000 };
+
 static void add_peer(struct raft *r, const struct raft_member *member);
 static void drop_peer(struct raft *r, uint32_t slot);
 static void free_flight(struct raft *r, struct raft_peer *peer, raft_index index);
@@ -248,9 +251,23 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
     peer->behind = peer->behind && peer->next <= r->log_terms.last;
 }
 
+/* The peer has missed an append in flight. Many appends together can overflow a thin link, and then
+ * the heartbeats are lost too. So for a while, new entries wait until a large flight has arrived.
+ * They then form one large append, which the transport paces (comms/bulk.h). */
+void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer)
+{
+    if (raft_peer_has_large_flight(peer) && peer->ack_delay >= CONGESTED_ACK_US) {
+        peer->congested_until = r->now + CONGESTED_US;
+    }
+}
+
 /* Whether one more append may be in flight. */
 bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer)
 {
+    if (r->now < peer->congested_until && raft_peer_has_large_flight(peer)) {
+        return false;
+    }
+
     return peer->flight_count < r->limits.inflight_max &&
            peer->flight_bytes < r->limits.inflight_bytes_max;
 }

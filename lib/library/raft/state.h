@@ -72,6 +72,7 @@ struct raft_peer {
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
     raft_time ack_delay;        /* of its newest acknowledged append, which includes its write */
+    raft_time congested_until;  /* see raft_peer_note_loss() */
     uint32_t probe_bytes;       /* of the entries in the probe that is under way */
     struct raft_flight *flight; /* appends in flight: a ring of inflight_max */
     uint32_t flight_head;       /* the oldest */
@@ -238,6 +239,7 @@ void raft_peer_remove_old(struct raft *r);
 void raft_peer_reset(struct raft *r, struct raft_peer *peer);
 void raft_peer_probe(struct raft *r, struct raft_peer *peer, raft_index next);
 void raft_peer_forget(struct raft *r, struct raft_peer *peer, raft_index rest);
+void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer);
 bool raft_peer_has_large_flight(const struct raft_peer *peer);
 bool raft_peer_has_large_probe(const struct raft *r, const struct raft_peer *peer);
 void raft_peer_replicate(struct raft *r, struct raft_peer *peer);

@@ -183,11 +183,73 @@ static void large_entries_are_not_repeated_while_the_peer_answers(void **state)
     fx_finish(&fx);
 }
 
+static bool has_entries_for_peer(struct fx *fx)
+{
+    const struct raft_effect *batch = fx_batch_for(fx, 2);
+    return batch != NULL && batch->replicate.last_max > batch->replicate.prev_index;
+}
+
+/* Entry 2 is acknowledged after so many beats, and entry 3 is lost. Returns whether the leader then
+ * sends entry 5 while a large entry 4 is in flight. */
+static bool pipelines_after_loss(int beats)
+{
+    struct fx fx;
+    struct raft_effect batch;
+    fx_init(&fx, 1, 3);
+    fx.limits.inflight_max = 16;
+    fx.limits.inflight_bytes_max = 1 << 18;
+    fx_start(&fx, 1, NULL);
+    fx_lead(&fx);
+    fx_carry(&fx, 2);
+    fx_persist_all(&fx);
+
+    for (raft_index index = 2; index <= 3; index++) {
+        fx_propose(&fx, 1, PAYLOAD);
+        batch = *fx_batch_for(&fx, 2);
+        sent(&fx, &batch, index, 10000);
+    }
+    for (int beat = 0; beat < beats; beat++) {
+        fx_pass(&fx, FX_BEAT);
+        fx_ack(&fx, 2, fx_batch_for(&fx, 2)->replicate.id, 1);
+    }
+    fx_ack(&fx, 2, batch.replicate.id, 2);
+
+    fx_receive(&fx,
+               (struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY,
+                                     .from = 2,
+                                     .to = 1,
+                                     .term = fx.raft->term,
+                                     .id = batch.replicate.id,
+                                     .append_reply = {.index = 3, .hint_index = 2, .last = 2}});
+    batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 3, 10000);
+    fx_ack(&fx, 2, batch.replicate.id, 3);
+
+    fx_propose(&fx, 1, PAYLOAD);
+    batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 4, 10000);
+    fx_propose(&fx, 1, PAYLOAD);
+    bool pipelines = has_entries_for_peer(&fx);
+
+    fx_ack(&fx, 2, batch.replicate.id, 4);
+    assert_true(pipelines || has_entries_for_peer(&fx));
+    fx_finish(&fx);
+    return pipelines;
+}
+
+static void a_link_that_has_overflowed_gets_one_large_flight_at_a_time(void **state)
+{
+    (void)state;
+    assert_true(pipelines_after_loss(0));
+    assert_false(pipelines_after_loss(300000 / FX_BEAT));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_in_flight_are_bounded),
         cmocka_unit_test(large_entries_are_not_repeated_while_the_peer_answers),
+        cmocka_unit_test(a_link_that_has_overflowed_gets_one_large_flight_at_a_time),
         cmocka_unit_test(test_the_counters_are_reset_with_the_flight),
         cmocka_unit_test(test_a_commit_frees_the_quota),
         cmocka_unit_test(test_a_new_term_frees_the_quota),
