@@ -65,7 +65,7 @@ static int measure_right(int width)
 static int measure_links(const struct top_model *model)
 {
     int titles =
-        (int)sizeof "I Links to " + (int)model->view.nodes_count * top_pane_name_width(model);
+        (int)sizeof "I Links to " + (int)model->view.nodes_count * top_pane_link_width(model);
     return MAX(LINKS_WIDTH_MIN, titles + 2 * TOP_PANE_MARGIN);
 }
 

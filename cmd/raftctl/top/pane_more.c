@@ -3,23 +3,72 @@
  * Draws two panes of the dashboard: the links between the nodes, and the safety checks.
  */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/units.h"
 #include "top/panes.h"
 
-/* Shows the normal delay in milliseconds, or a mark if there is none or it does not fit. */
+enum { CELL_BYTES = 24, GRID_WIDTH_MAX = 60 };
+
+/* Writes the delay in milliseconds, and the bandwidth in bit/s if there is one: "30/1.5M". Returns
+ * the length. */
+static int format_normal_link(const struct raft_link *link, char text[CELL_BYTES])
+{
+    static const char *const prefixes[] = {"", "k", "M", "G"};
+    uint32_t ms = (link->quality[RAFT_LINK_DELAY] + US_PER_MS / 2) / US_PER_MS;
+    if (link->quality[RAFT_LINK_BANDWIDTH] == 0) {
+        return snprintf(text, CELL_BYTES, "%u", ms);
+    }
+
+    double rate = (double)link->quality[RAFT_LINK_BANDWIDTH] * RAFT_LINK_RATE_STEP;
+    size_t prefix = 0;
+    for (; rate >= 1000 && prefix < 3; prefix++) {
+        rate /= 1000;
+    }
+    return snprintf(text, CELL_BYTES, "%u/%.4g%s", ms, rate, prefixes[prefix]);
+}
+
+/* Returns the width that the normal links with a bandwidth need; 0 = there is none, or no room. */
+static int measure_thin_links(const struct raft_view *view)
+{
+    int width = 0;
+    for (uint32_t from = 0; from < view->nodes_count; from++) {
+        for (uint32_t to = 0; to < view->nodes_count; to++) {
+            char text[CELL_BYTES];
+            const struct raft_link link = raft_topology_between(
+                &view->topology, raft_faults_slot(&view->faults, view->nodes[from].id),
+                raft_faults_slot(&view->faults, view->nodes[to].id));
+            if (from != to && link.quality[RAFT_LINK_BANDWIDTH] != 0) {
+                int length = format_normal_link(&link, text);
+                width = MAX(width, length + 1);
+            }
+        }
+    }
+    return (int)view->nodes_count * width <= GRID_WIDTH_MAX ? width : 0;
+}
+
+int top_pane_link_width(const struct top_model *model)
+{
+    int thin = measure_thin_links(&model->view);
+    return MAX(thin, top_pane_name_width(model));
+}
+
+/* Shows a mark if the link has neither a delay nor a bandwidth, or if they do not fit. */
 static void draw_normal_link(const struct raft_link *link, int width, struct top_pen *pen)
 {
-    char text[16];
-    uint32_t ms = (link->quality[RAFT_LINK_DELAY] + US_PER_MS / 2) / US_PER_MS;
-    bool fits = snprintf(text, sizeof text, "%u", ms) < width;
-    top_pen_field(pen, TOP_DIM, fits && link->quality[RAFT_LINK_DELAY] != 0 ? text : "~", width);
+    char text[CELL_BYTES];
+    bool fits = format_normal_link(link, text) < width;
+    bool has_figure = (link->quality[RAFT_LINK_DELAY] | link->quality[RAFT_LINK_BANDWIDTH]) != 0;
+    top_pen_field(pen, TOP_DIM, fits && has_figure ? text : "~", width);
 }
 
 static const char *describe_marks(const struct raft_view *view)
 {
     if (view->faults.used != 0) {
         return "X = cut, ~ = slow or lossy";
+    }
+    if (measure_thin_links(view) > 0) {
+        return "normal delay in ms / bit/s";
     }
     return view->topology.count > 0 ? "normal delays in ms" : "";
 }
@@ -51,7 +100,7 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
     enum { TITLE_WIDTH = 6, ID_WIDTH = 3 }; /* "Links to " is as wide as "from n" and an id. */
     int key_width = box->key != 0 ? 2 : 0;
     const struct raft_view *view = &model->view;
-    int width = top_pane_name_width(model);
+    int width = top_pane_link_width(model);
 
     top_pane_border(frame, box, "Links", false);
     top_pane_note(frame, box, true, describe_marks(view));

@@ -495,6 +495,22 @@ static void the_links_pane_shows_normal_delays(void **state)
     check_shown(180, "normal delays in ms", true);
 }
 
+static void the_links_pane_shows_normal_bandwidths(void **state)
+{
+    const struct raft_link_ends there = {.all = UINT64_MAX, .from = 2, .to = 4};
+    const struct raft_link_ends back = {.all = UINT64_MAX, .from = 4, .to = 2};
+    const struct raft_link thin = {.quality[RAFT_LINK_BANDWIDTH] = 4000};
+    const struct raft_link far = {
+        .quality = {[RAFT_LINK_DELAY] = 137000, [RAFT_LINK_BANDWIDTH] = 15000}};
+    (void)state;
+    assert_true(raft_topology_add(&tf_model.view.topology, &there, &thin, 0));
+    assert_true(raft_topology_add(&tf_model.view.topology, &back, &far, 0));
+    tf_update();
+    check_shown(180, " 0/400k ", true);
+    check_shown(180, " 137/1.5M ", true);
+    check_shown(180, "normal delay in ms / bit/s", true);
+}
+
 static int count_cells(int y, uint8_t style, uint32_t rune)
 {
     int count = 0;
@@ -550,6 +566,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(each_value_is_in_the_row_of_its_node, set_up),
         cmocka_unit_test_setup(the_links_pane_shows_normal_delays, set_up),
+        cmocka_unit_test_setup(the_links_pane_shows_normal_bandwidths, set_up),
         cmocka_unit_test_setup(clients_and_their_faults_have_a_row_below_the_nodes, set_up),
         cmocka_unit_test_setup(what_is_unknown_is_a_dash, set_up),
         cmocka_unit_test_setup(only_entries_that_a_node_knows_to_be_committed_are_filled, set_up),
