@@ -175,8 +175,8 @@ bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t byte
 
     /* A whole datagram gets no report, so it would not show that the path has become thin. */
     uint32_t window = find_window(link);
-    if (link != NULL && bulk->now - link->measured >= MEASURED_US) {
-        window = MIN(window, WINDOW_FIRST);
+    if (link == NULL || link->window == 0 || bulk->now - link->measured >= MEASURED_US) {
+        window = MIN(window, WINDOW_FIRST / 2);
     }
     return bytes <= window * RAFT_BULK_NETWORK_BYTES;
 }

@@ -24,10 +24,10 @@ enum { LARGE_FLIGHT_BYTES = 128 * 1024, SLOW_LINK_US_PER_BYTE = 1 };
 
 /* On a thin link, so many bytes take longer than a heartbeat interval. They are sent again only
  * after a rejected heartbeat has shown their loss, or if the peer is silent. */
-enum { COSTLY_BYTES = 8 * 1024 };
+enum { COSTLY_BYTES = 1024 };
 
-/* A loss after acknowledgements as slow as this is taken for the overflow of a link's queue. */
-enum { CONGESTED_ACK_US = 100 * 1000, CONGESTED_US = 30 * 1000 * 1000 };
+/* A loss after appends have waited so long in a queue is taken for an overflow of that queue. */
+enum { CONGESTED_QUEUE_US = 100 * 1000, CONGESTED_US = 30 * 1000 * 1000 };
 
 static void add_peer(struct raft *r, const struct raft_member *member);
 static void drop_peer(struct raft *r, uint32_t slot);
@@ -200,8 +200,10 @@ bool raft_peer_acked(struct raft *r, struct raft_peer *peer, raft_index index, u
         raft_peer_snapshot(r, peer);
     } else if (moved && number == peer->probe) {
         raft_peer_probe(r, peer, peer->next); /* The peer stored only a part of the probe. */
-    } else if (raft_peer_has_large_probe(r, peer) && peer->match == peer->next - 1) {
-        /* The logs match, so the probe becomes the first append in flight. */
+    } else if (raft_peer_has_large_probe(r, peer) && peer->match == peer->next - 1 &&
+               number >= peer->probe) {
+        /* The logs match, so the probe becomes the first append in flight. After an older reply,
+         * the outdated rejections that follow it would each repeat the probe. */
         raft_peer_replicate(r, peer);
         raft_peer_sent(r, peer, peer->probed, peer->probe_bytes);
     }
@@ -252,11 +254,12 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
 }
 
 /* The peer has missed an append in flight. Many appends together can overflow a thin link, and then
- * the heartbeats are lost too. So for a while, new entries wait until a large flight has arrived.
- * They then form one large append, which the transport paces (comms/bulk.h). */
+ * the heartbeats are lost too. So for a while, new entries wait until the earlier ones have
+ * arrived. They then form one append, which the transport paces (comms/bulk.h). */
 void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer)
 {
-    if (raft_peer_has_large_flight(peer) && peer->ack_delay >= CONGESTED_ACK_US) {
+    bool has_queued = peer->ack_delay >= peer->base_trip + CONGESTED_QUEUE_US;
+    if (has_queued && raft_peer_has_large_flight(peer)) {
         peer->congested_until = r->now + CONGESTED_US;
     }
 }
@@ -264,7 +267,7 @@ void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer)
 /* Whether one more append may be in flight. */
 bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer)
 {
-    if (r->now < peer->congested_until && raft_peer_has_large_flight(peer)) {
+    if (r->now < peer->congested_until && peer->flight_count > 0) {
         return false;
     }
 
@@ -302,7 +305,14 @@ void raft_peer_start_timing(const struct raft *r, struct raft_peer *peer, uint64
 void raft_peer_answered(const struct raft *r, struct raft_peer *peer, uint64_t number)
 {
     if (number + 1 == peer->timed) {
-        raft_rto_add_sample(&peer->rto, r->now - peer->timed_at);
+        raft_time trip = r->now - peer->timed_at;
+        raft_rto_add_sample(&peer->rto, trip);
+
+        /* An idle link has no queue, so a longer round trip shows that the path has changed. */
+        bool is_idle = peer->match == r->log_terms.last;
+        if (is_idle || peer->base_trip == 0 || trip < peer->base_trip) {
+            peer->base_trip = trip;
+        }
     }
 
     if (number + 1 >= peer->timed) {
@@ -316,6 +326,11 @@ bool raft_peer_is_stuck(const struct raft *r, const struct raft_peer *peer)
     raft_time timeout = raft_peer_timeout(r, peer);
     if (peer->flight_bytes > LARGE_FLIGHT_BYTES) {
         timeout += peer->flight_bytes * SLOW_LINK_US_PER_BYTE;
+    }
+
+    /* A short silence is no sign of a loss, because the heartbeats may wait behind the entries. */
+    if (raft_peer_has_large_flight(peer) && timeout < r->options.election_timeout) {
+        timeout = r->options.election_timeout;
     }
 
     return peer->state == RAFT_PROGRESS_REPLICATE && peer->flight_count > 0 &&

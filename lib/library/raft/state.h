@@ -72,6 +72,7 @@ struct raft_peer {
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
     raft_time ack_delay;        /* of its newest acknowledged append, which includes its write */
+    raft_time base_trip;        /* its round trip without a queue; 0 = unknown */
     raft_time congested_until;  /* see raft_peer_note_loss() */
     uint32_t probe_bytes;       /* of the entries in the probe that is under way */
     struct raft_flight *flight; /* appends in flight: a ring of inflight_max */

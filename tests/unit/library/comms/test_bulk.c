@@ -419,6 +419,15 @@ static void a_thin_link_is_filled_but_its_queue_stays_short(void **state)
     assert_false(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 30000));
 }
 
+/* At 100 kbit/s, one such datagram would hold the heartbeats up beyond the default timeout. */
+static void a_path_is_measured_before_it_gets_a_large_datagram(void **state)
+{
+    struct fixture *fixture = *state;
+    assert_false(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 9000));
+    (void)count_datagrams(fixture, 9000);
+    assert_true(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 9000));
+}
+
 static void a_silent_receiver_is_given_up(void **state)
 {
     struct fixture *fixture = *state;
@@ -498,6 +507,7 @@ int main(void)
         CASE(a_restarted_receiver_gets_the_packet),
         CASE(a_restarted_sender_begins_anew),
         CASE(a_thin_link_is_filled_but_its_queue_stays_short),
+        CASE(a_path_is_measured_before_it_gets_a_large_datagram),
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),

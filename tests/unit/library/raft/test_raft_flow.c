@@ -183,15 +183,50 @@ static void large_entries_are_not_repeated_while_the_peer_answers(void **state)
     fx_finish(&fx);
 }
 
+static void heartbeats_that_wait_behind_entries_cause_no_second_copy(void **state)
+{
+    struct fx fx;
+
+    (void)state;
+    lead(&fx);
+    fx_propose(&fx, 1, PAYLOAD);
+    struct raft_effect batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 2, 5000);
+    for (int beat = 0; beat < 6; beat++) {
+        fx_pass(&fx, FX_BEAT);
+        assert_int_equal(fx_peer(&fx, 2)->state, RAFT_PROGRESS_REPLICATE);
+    }
+    fx_finish(&fx);
+}
+
+static void an_older_reply_does_not_end_a_large_probe(void **state)
+{
+    struct fx fx;
+    struct raft_event lost = {.type = RAFT_EVENT_UNREACHABLE, .unreachable = {.peer = 2}};
+
+    (void)state;
+    lead(&fx);
+    fx_propose(&fx, 1, PAYLOAD);
+    uint64_t older = fx_batch_for(&fx, 2)->replicate.id;
+    fx_step(&fx, &lost);
+    fx_pass(&fx, FX_BEAT);
+    struct raft_effect batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 2, 50000);
+
+    fx_ack(&fx, 2, older, 1);
+    assert_int_equal(fx_peer(&fx, 2)->state, RAFT_PROGRESS_PROBE);
+    fx_finish(&fx);
+}
+
 static bool has_entries_for_peer(struct fx *fx)
 {
     const struct raft_effect *batch = fx_batch_for(fx, 2);
     return batch != NULL && batch->replicate.last_max > batch->replicate.prev_index;
 }
 
-/* Entry 2 is acknowledged after so many beats, and entry 3 is lost. Returns whether the leader then
- * sends entry 5 while a large entry 4 is in flight. */
-static bool pipelines_after_loss(int beats)
+/* An idle round trip takes `trip`. Entry 2 waits for `queued` longer, and entry 3 is lost. Returns
+ * whether the leader then sends entry 5 while entry 4 is in flight. */
+static bool pipelines_after_loss(raft_time trip, raft_time queued)
 {
     struct fx fx;
     struct raft_effect batch;
@@ -203,12 +238,18 @@ static bool pipelines_after_loss(int beats)
     fx_carry(&fx, 2);
     fx_persist_all(&fx);
 
+    fx_pass(&fx, FX_BEAT);
+    batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 1, 0);
+    fx_pass(&fx, trip);
+    fx_ack(&fx, 2, batch.replicate.id, 1);
+
     for (raft_index index = 2; index <= 3; index++) {
         fx_propose(&fx, 1, PAYLOAD);
         batch = *fx_batch_for(&fx, 2);
         sent(&fx, &batch, index, 10000);
     }
-    for (int beat = 0; beat < beats; beat++) {
+    for (raft_time time = 0; time < trip + queued; time += FX_BEAT) {
         fx_pass(&fx, FX_BEAT);
         fx_ack(&fx, 2, fx_batch_for(&fx, 2)->replicate.id, 1);
     }
@@ -237,11 +278,11 @@ static bool pipelines_after_loss(int beats)
     return pipelines;
 }
 
-static void a_link_that_has_overflowed_gets_one_large_flight_at_a_time(void **state)
+static void a_link_that_has_overflowed_gets_one_append_at_a_time(void **state)
 {
     (void)state;
-    assert_true(pipelines_after_loss(0));
-    assert_false(pipelines_after_loss(300000 / FX_BEAT));
+    assert_true(pipelines_after_loss(120000, 0));
+    assert_false(pipelines_after_loss(1000, 300000));
 }
 
 int main(void)
@@ -249,7 +290,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bytes_in_flight_are_bounded),
         cmocka_unit_test(large_entries_are_not_repeated_while_the_peer_answers),
-        cmocka_unit_test(a_link_that_has_overflowed_gets_one_large_flight_at_a_time),
+        cmocka_unit_test(heartbeats_that_wait_behind_entries_cause_no_second_copy),
+        cmocka_unit_test(an_older_reply_does_not_end_a_large_probe),
+        cmocka_unit_test(a_link_that_has_overflowed_gets_one_append_at_a_time),
         cmocka_unit_test(test_the_counters_are_reset_with_the_flight),
         cmocka_unit_test(test_a_commit_frees_the_quota),
         cmocka_unit_test(test_a_new_term_frees_the_quota),
