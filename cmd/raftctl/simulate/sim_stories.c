@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/input.h"
 #include "base/process.h"
 #include "record/record_sim.h"
@@ -150,6 +151,7 @@ bool sim_is_for_program(const char *text)
 {
     static const char *const subjects[] = {"-- ", "-f ", "--file", "--like", "--lab", NULL};
     static const char *const options[] = {"tries=", NULL};
+    ASSERT(text != NULL);
 
     for (const char *line = text; *line != '\0'; line += strspn(line, "\n")) {
         line += strspn(line, " \t");
