@@ -197,13 +197,34 @@ static void find_exchanges(struct repair *repair)
     repair->has_deleted = false;
 }
 
+/* Returns the last entry of the follower that stays in its log. */
+static raft_index find_kept(const struct repair *repair)
+{
+    return repair->conflict != 0 ? repair->conflict - 1 : repair->log.last;
+}
+
+/* Returns the first entry that is new to the follower. If only its answers were lost, the leader
+ * sends entries that it already has. */
+static raft_index find_first_new(const struct repair *repair,
+                                 const struct repair_exchange *exchange)
+{
+    raft_index first = exchange->first.append.prev_index + 1;
+    raft_index last = MIN(find_kept(repair), exchange->end);
+    raft_term term = raft_runs_term(&repair->log, last);
+    bool had_them = last >= first && term != 0 && term == raft_runs_term(repair->leader_log, last);
+    return had_them ? last + 1 : first;
+}
+
 /* Under load, every follower gets entries all the time. */
 static bool was_repaired(const struct repair *repair)
 {
     bool was_absent = (repair->watch->absent >> repair->follower->slot & 1) != 0;
     for (size_t i = 0; i < repair->count; i++) {
         const struct repair_exchange *exchange = &repair->exchanges[i];
-        if (was_absent || exchange->kind != ENTRIES || exchange->deletes) {
+        if (exchange->kind != ENTRIES || exchange->deletes) {
+            return true;
+        }
+        if (was_absent && find_first_new(repair, exchange) <= exchange->end) {
             return true;
         }
     }
@@ -211,12 +232,6 @@ static bool was_repaired(const struct repair *repair)
 }
 
 /* -- the logs ---------------------------------------------------------------------------------- */
-
-/* Returns the last entry of the follower that stays in its log. */
-static raft_index find_kept(const struct repair *repair)
-{
-    return repair->conflict != 0 ? repair->conflict - 1 : repair->log.last;
-}
 
 /* Returns the index at which the leader's log ends in the pictures. */
 static raft_index find_leader_end(const struct repair *repair)
@@ -499,7 +514,15 @@ static void tell_entries(struct repair *repair, const struct repair_exchange *ex
     raft_text_format(name, sizeof name, "n%u", repair->follower->id);
     repair->filled = MAX(repair->filled, exchange->end);
     step = add_step(repair, RAFT_TONE_DATA, "stores");
-    raft_say_store(TEXT, (struct raft_subject){name, true}, entries.text, true);
+    raft_index first_new = find_first_new(repair, exchange);
+    if (first_new > first) {
+        raft_say(TEXT, "%s already has %s.", name,
+                 name_range(repair->leader_log, first, first_new - 1).text);
+    }
+    if (first_new <= exchange->end) {
+        raft_say_store(TEXT, (struct raft_subject){name, true},
+                       name_range(repair->leader_log, first_new, exchange->end).text, true);
+    }
     send_confirmation(repair, step, exchange);
 }
 

@@ -36,7 +36,8 @@ struct write {
     raft_term term;
     const struct raft_shm_message *commit; /* the leader's first record that shows it */
     bool is_leader_counted;                /* its own copy is on its disk, and it is a voter */
-    uint64_t stored; /* the voters with a copy, as far as the steps have got */
+    uint64_t stored;  /* the voters whose copy the leader knows of, as far as the steps have got */
+    uint64_t unheard; /* the voters with a copy whose ack has not reached the leader */
     struct entry_copy copies[RAFT_NODES_MAX]; /* by place */
 };
 
@@ -436,8 +437,9 @@ static struct raft_script_step *add_acks(struct write *write, uint64_t followers
         raft_script_send(write->script, place, write->place,
                          arrives ? RAFT_SCRIPT_ARRIVES : find_fate(write, copy->ack_sent),
                          ack_look);
-        if (arrives && is_voter(write, place)) {
-            write->stored |= bit(place);
+        if (is_voter(write, place)) {
+            write->stored |= arrives ? bit(place) : 0;
+            write->unheard |= arrives ? 0 : bit(place);
         }
     }
     return step;
@@ -532,8 +534,11 @@ static void tell_late_acks(struct write *write, uint64_t followers)
 {
     uint64_t counted = write->stored;
     struct raft_script_step *step = add_acks(write, followers);
+    if (write->unheard != 0) {
+        raft_say(TEXT, "No answer from %s has reached n%u.", name_nodes(write, write->unheard).text,
+                 write->leader);
+    }
     if (write->commit == NULL) {
-        raft_say(RESULT, "No such answer has reached n%u.", write->leader);
         return;
     }
 
@@ -542,10 +547,11 @@ static void tell_late_acks(struct write *write, uint64_t followers)
         raft_say(TEXT, "The disk of n%u has finished too.", write->leader);
         write->stored |= bit(write->place);
     }
-    if (write->stored != counted) {
+
+    uint64_t copies = write->stored | write->unheard;
+    if (copies != counted) {
         raft_say(RESULT, "The entry is stored on %s. The commit did not wait for %s.",
-                 name_count(write, write->stored).text,
-                 name_nodes(write, write->stored & ~counted).text);
+                 name_count(write, copies).text, name_nodes(write, copies & ~counted).text);
     }
 }
 
@@ -620,6 +626,9 @@ static void tell_wait(struct write *write)
     if (has_majority(write)) {
         raft_say(TEXT, "A majority has entry %" PRIu64 ", but no commit or reply was seen.",
                  write->index);
+    } else if (write->unheard != 0) {
+        raft_say(TEXT, "n%u has not committed entry %" PRIu64 ": it knows of copies on %s.",
+                 write->leader, write->index, name_count(write, write->stored).text);
     } else {
         raft_say(TEXT, "Entry %" PRIu64 " is not committed: it is stored on %s.", write->index,
                  name_count(write, write->stored).text);
@@ -628,7 +637,7 @@ static void tell_wait(struct write *write)
         raft_say(RESULT, "It");
         if (knows_majority(write->view)) {
             uint32_t missing = write->view->quorum - count_bits(write->stored);
-            raft_say(RESULT, "needs %u more cop%s, and", missing, missing == 1 ? "y" : "ies");
+            raft_say(RESULT, "needs %u more answer%s, and", missing, raft_plural(missing));
         }
         raft_say(RESULT, "waits for %s.", name_awaited(write, awaited).text);
     }

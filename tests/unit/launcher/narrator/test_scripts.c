@@ -196,7 +196,7 @@ static void a_write_that_cannot_commit_names_whom_it_waits_for(void **state)
     answer(2, true, 7);
     (void)raft_write_narrate(&script, &watch, &view, (struct raft_write_reply){.node = 0});
     assert_true(script.is_open);
-    EXPECT("not committed", "2 of 5", "1 more copy", "n3 and n4 (down); n5 (paused)");
+    EXPECT("not committed", "2 of 5", "1 more answer", "n3 and n4 (down); n5 (paused)");
     assert_null(strstr(render(), "ok]"));
 
     /* With a second entry, it is not known which one is this write. */
@@ -215,6 +215,25 @@ static void a_missing_answer_is_reported_and_not_invented(void **state)
     assert_true(script.is_incomplete);
     EXPECT("seen to be stored on 2 of 5");
     assert_null(strstr(render(), "majority"));
+}
+
+static void a_copy_whose_answer_is_lost_is_still_a_copy(void **state)
+{
+    (void)state;
+    send_entry();
+    answer(2, true, 7);
+    answer(3, true, 7);
+    watch.reader.count--; /* It does not arrive. */
+    (void)raft_write_narrate(&script, &watch, &view, (struct raft_write_reply){.node = 0});
+    EXPECT("n3 stores", "No answer from n3 has reached n1", "n1 has not committed entry 7",
+           "knows of copies on 2 of 5", "1 more answer");
+
+    answer(4, true, 7);
+    commit(true);
+    answer(5, true, 7);
+    (void)raft_write_narrate(&script, &watch, &view, confirmed);
+    EXPECT("n3 and n5 store", "No answer from n3 has reached n1", "stored on 5 of 5",
+           "did not wait for n3 and n5");
 }
 
 /* The leader has entries of term 1 up to 2, and of term 3 up to 6. */
@@ -271,6 +290,19 @@ static void a_follower_that_is_only_behind_deletes_nothing(void **state)
     EXPECT("n4 lacks entries 3 to 6", "no entry was deleted");
 }
 
+static void entries_that_the_follower_had_are_not_repaired(void **state)
+{
+    (void)state;
+    watch.absent = 1U << 3;
+    append(4, (struct raft_last){2, 1}, 4, 6);
+    answer(4, true, 6);
+    assert_true(narrate_repair((struct raft_runs){6, 2, {{1, 1}, {3, TERM}}}));
+    assert_int_equal(script.steps_count, 0);
+
+    (void)narrate_repair((struct raft_runs){5, 2, {{1, 1}, {3, TERM}}});
+    EXPECT("[1>4 entries 3-6]", "n4 already has entries 3 to 5", "n4 stores entry 6");
+}
+
 static void a_repair_is_not_settled_while_its_last_answer_travels(void **state)
 {
     (void)state;
@@ -318,8 +350,10 @@ int main(void)
         TEST(a_learner_and_an_older_answer_do_not_count),
         TEST(a_write_that_cannot_commit_names_whom_it_waits_for),
         TEST(a_missing_answer_is_reported_and_not_invented),
+        TEST(a_copy_whose_answer_is_lost_is_still_a_copy),
         TEST(a_repair_shows_rejections_once_and_the_deleted_entries),
         TEST(a_follower_that_is_only_behind_deletes_nothing),
+        TEST(entries_that_the_follower_had_are_not_repaired),
         TEST(a_repair_is_not_settled_while_its_last_answer_travels),
         TEST(a_snapshot_replaces_a_conflicting_log),
     };
