@@ -304,6 +304,20 @@ static void begin_round(struct story *story, const struct raft_plan_message *req
     actor->votes = counts_itself ? 1 : 0;
 }
 
+/* Has an earlier step begun the round of this request, or the round after it? */
+static bool has_begun(const struct story *story, const struct raft_plan_message *request)
+{
+    const struct raft_plan *plan = story->plan;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->kind == RAFT_PLAN_REQUEST && message->campaign == request->campaign &&
+            message->leaves < story->number && (request->is_pre || !message->is_pre)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void tell_requests(struct story *story, bool is_pre)
 {
     const struct raft_plan *plan = story->plan;
@@ -319,7 +333,7 @@ static void tell_requests(struct story *story, bool is_pre)
 
         request = message;
         asked |= 1U << message->to;
-        if (!is_in_round(story, message)) {
+        if (!is_in_round(story, message) && !has_begun(story, message)) {
             begin_round(story, message);
             is_new = true;
         }
@@ -330,6 +344,11 @@ static void tell_requests(struct story *story, bool is_pre)
 
     /* A step has only one candidate. It repeats the requests that have got no answer. */
     const struct raft_nodes_text name = name_nodes(story, 1U << request->from);
+    if (!is_in_round(story, request)) {
+        SAY("An earlier request of %s is on its way to %s.", name.text,
+            name_nodes(story, asked).text);
+        return;
+    }
     if (!is_new) {
         SAY("%s goes on asking %s for %s.", name.text, name_nodes(story, asked).text,
             is_pre ? "pre-votes" : "votes");

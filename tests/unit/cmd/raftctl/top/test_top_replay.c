@@ -315,6 +315,20 @@ static void a_repeated_request_begins_no_second_election(void **state)
     assert_int_equal(count_steps("goes on asking n4 "), 1);
 }
 
+/* The relay of a socket server may see the request to a silent node only after the win. */
+static void a_late_request_does_not_depose_the_winner(void **state)
+{
+    (void)state;
+    begin(5);
+    time_out(1, 8, VOTE);
+    struct raft_message_flow *request = find_last(1, 3);
+    win(8);
+    request->sent_order = ++order;
+    load();
+    assert_int_equal(count_steps("begins an election"), 1);
+    assert_string_equal(script->steps[script->steps_count - 1].after[0].status, "leader 3/5");
+}
+
 /* n4 gets the request of n5 only after it has answered two rounds of n1. */
 static void a_step_with_only_an_arrival_names_its_nodes(void **state)
 {
@@ -523,6 +537,7 @@ int main(void)
         cmocka_unit_test(each_step_shows_one_candidate),
         cmocka_unit_test(repeated_requests_and_attempts_are_drawn_once),
         cmocka_unit_test(a_repeated_request_begins_no_second_election),
+        cmocka_unit_test(a_late_request_does_not_depose_the_winner),
         cmocka_unit_test(a_step_with_only_an_arrival_names_its_nodes),
         cmocka_unit_test(a_transfer_is_called_a_handover),
         cmocka_unit_test(a_repair_does_not_wait_for_older_replays),
