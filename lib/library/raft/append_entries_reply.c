@@ -41,6 +41,7 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
         peer->moved = r->now; /* counts as progress, so that nothing is sent again */
     }
 
+    bool was_probed = peer->state == RAFT_PROGRESS_PROBE;
     if (!reply->ok) {
         step_back(r, peer, message);
     } else {
@@ -48,6 +49,11 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
             raft_commit_count(r);
         }
         raft_change_acked(r, peer);
+    }
+
+    /* A large probe that is still unanswered may be lost, and must not wait for another tick. */
+    if (was_probed) {
+        raft_replicate_verify_flight(r, peer);
     }
 
     raft_replicate_peer(r, peer);

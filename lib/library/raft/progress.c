@@ -254,8 +254,8 @@ void raft_peer_sent(struct raft *r, struct raft_peer *peer, raft_index last, uin
 }
 
 /* The peer has missed an append in flight. Many appends together can overflow a thin link, and then
- * the heartbeats are lost too. So for a while, new entries wait until the earlier ones have
- * arrived. They then form one append, which the transport paces (comms/bulk.h). */
+ * the heartbeats are lost too. So for a while, the measured rate limits the bytes in flight. The
+ * entries that wait then form one append, which the transport paces (comms/bulk.h). */
 void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer)
 {
     bool has_queued = peer->ack_delay >= peer->base_trip + CONGESTED_QUEUE_US;
@@ -264,10 +264,18 @@ void raft_peer_note_loss(const struct raft *r, struct raft_peer *peer)
     }
 }
 
+/* Whether the flight would cause a long queue at the rate of the newest acknowledged append. A lost
+ * reply or a slow disk looks like a queue too, but only until the next append is acknowledged. */
+static bool fills_link(const struct raft_peer *peer)
+{
+    raft_time transfer = peer->ack_delay > peer->base_trip ? peer->ack_delay - peer->base_trip : 0;
+    return peer->flight_bytes * transfer > (uint64_t)peer->ack_bytes * CONGESTED_QUEUE_US / 2;
+}
+
 /* Whether one more append may be in flight. */
 bool raft_peer_has_room(const struct raft *r, const struct raft_peer *peer)
 {
-    if (r->now < peer->congested_until && peer->flight_count > 0) {
+    if (r->now < peer->congested_until && fills_link(peer)) {
         return false;
     }
 
@@ -394,6 +402,7 @@ static void free_flight(struct raft *r, struct raft_peer *peer, raft_index index
 {
     while (peer->flight_count > 0 && peer->flight[peer->flight_head].last <= index) {
         peer->ack_delay = r->now - peer->flight[peer->flight_head].sent;
+        peer->ack_bytes = peer->flight[peer->flight_head].bytes;
         peer->flight_bytes -= peer->flight[peer->flight_head].bytes;
         peer->flight_head = (peer->flight_head + 1) % r->limits.inflight_max;
         peer->flight_count--;

@@ -59,6 +59,14 @@ void raft_replicate_peer(struct raft *r, struct raft_peer *peer)
     }
 }
 
+/* The peer rejects this heartbeat if it has missed an append in flight. */
+void raft_replicate_verify_flight(struct raft *r, struct raft_peer *peer)
+{
+    if (peer->state == RAFT_PROGRESS_REPLICATE && peer->flight_count > 0) {
+        send_heartbeat(r, peer, peer->next - 1);
+    }
+}
+
 void raft_replicate_all(struct raft *r)
 {
     for (uint32_t i = 0; i < r->as_leader.peers_count; i++) {

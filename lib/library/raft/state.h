@@ -72,6 +72,7 @@ struct raft_peer {
     bool behind;                /* it had to fetch a snapshot, and needs the entries after it */
     raft_time moved;            /* last progress of match, or first append in flight */
     raft_time ack_delay;        /* of its newest acknowledged append, which includes its write */
+    uint32_t ack_bytes;         /* of that append */
     raft_time base_trip;        /* its round trip without a queue; 0 = unknown */
     raft_time congested_until;  /* see raft_peer_note_loss() */
     uint32_t probe_bytes;       /* of the entries in the probe that is under way */
@@ -257,6 +258,7 @@ raft_time raft_peer_timeout(const struct raft *r, const struct raft_peer *peer);
 
 /* replicate.c */
 void raft_replicate_peer(struct raft *r, struct raft_peer *peer);
+void raft_replicate_verify_flight(struct raft *r, struct raft_peer *peer);
 void raft_replicate_all(struct raft *r);
 void raft_replicate_tick(struct raft *r);
 void raft_replicate_pass_full_peer(struct raft *r);

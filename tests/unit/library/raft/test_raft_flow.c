@@ -218,6 +218,27 @@ static void an_older_reply_does_not_end_a_large_probe(void **state)
     fx_finish(&fx);
 }
 
+static void a_lost_large_probe_is_noticed_before_the_next_tick(void **state)
+{
+    struct fx fx;
+    struct raft_event lost = {.type = RAFT_EVENT_UNREACHABLE, .unreachable = {.peer = 2}};
+
+    (void)state;
+    lead(&fx);
+    fx_propose(&fx, 1, PAYLOAD);
+    fx_step(&fx, &lost);
+    fx_pass(&fx, FX_BEAT);
+    struct raft_effect batch = *fx_batch_for(&fx, 2);
+    sent(&fx, &batch, 2, 50000);
+
+    fx_pass(&fx, FX_BEAT);
+    fx_ack(&fx, 2, fx_batch_for(&fx, 2)->replicate.id, 1);
+    const struct raft_effect *heartbeat = fx_batch_for(&fx, 2);
+    assert_non_null(heartbeat);
+    assert_int_equal(heartbeat->replicate.prev_index, 2);
+    fx_finish(&fx);
+}
+
 static bool has_entries_for_peer(struct fx *fx)
 {
     const struct raft_effect *batch = fx_batch_for(fx, 2);
@@ -225,8 +246,9 @@ static bool has_entries_for_peer(struct fx *fx)
 }
 
 /* An idle round trip takes `trip`. Entry 2 waits for `queued` longer, and entry 3 is lost. Returns
- * whether the leader then sends entry 5 while entry 4 is in flight. */
-static bool pipelines_after_loss(raft_time trip, raft_time queued)
+ * whether the leader then sends entry 5 while entry 4 is in flight. If the link `recovers`, entry 4
+ * is acknowledged at once, and the result is about entries 6 and 5. */
+static bool pipelines_after_loss(raft_time trip, raft_time queued, bool recovers)
 {
     struct fx fx;
     struct raft_effect batch;
@@ -266,13 +288,21 @@ static bool pipelines_after_loss(raft_time trip, raft_time queued)
     sent(&fx, &batch, 3, 10000);
     fx_ack(&fx, 2, batch.replicate.id, 3);
 
+    raft_index last = 4;
+    if (recovers) {
+        fx_propose(&fx, 1, PAYLOAD);
+        batch = *fx_batch_for(&fx, 2);
+        sent(&fx, &batch, last, 10000);
+        fx_ack(&fx, 2, batch.replicate.id, last++);
+    }
+
     fx_propose(&fx, 1, PAYLOAD);
     batch = *fx_batch_for(&fx, 2);
-    sent(&fx, &batch, 4, 10000);
+    sent(&fx, &batch, last, 10000);
     fx_propose(&fx, 1, PAYLOAD);
     bool pipelines = has_entries_for_peer(&fx);
 
-    fx_ack(&fx, 2, batch.replicate.id, 4);
+    fx_ack(&fx, 2, batch.replicate.id, last);
     assert_true(pipelines || has_entries_for_peer(&fx));
     fx_finish(&fx);
     return pipelines;
@@ -281,8 +311,14 @@ static bool pipelines_after_loss(raft_time trip, raft_time queued)
 static void a_link_that_has_overflowed_gets_one_append_at_a_time(void **state)
 {
     (void)state;
-    assert_true(pipelines_after_loss(120000, 0));
-    assert_false(pipelines_after_loss(1000, 300000));
+    assert_true(pipelines_after_loss(120000, 0, false));
+    assert_false(pipelines_after_loss(1000, 300000, false));
+}
+
+static void one_late_reply_does_not_slow_a_fast_link_down(void **state)
+{
+    (void)state;
+    assert_true(pipelines_after_loss(1000, 300000, true));
 }
 
 int main(void)
@@ -292,7 +328,9 @@ int main(void)
         cmocka_unit_test(large_entries_are_not_repeated_while_the_peer_answers),
         cmocka_unit_test(heartbeats_that_wait_behind_entries_cause_no_second_copy),
         cmocka_unit_test(an_older_reply_does_not_end_a_large_probe),
+        cmocka_unit_test(a_lost_large_probe_is_noticed_before_the_next_tick),
         cmocka_unit_test(a_link_that_has_overflowed_gets_one_append_at_a_time),
+        cmocka_unit_test(one_late_reply_does_not_slow_a_fast_link_down),
         cmocka_unit_test(test_the_counters_are_reset_with_the_flight),
         cmocka_unit_test(test_a_commit_frees_the_quota),
         cmocka_unit_test(test_a_new_term_frees_the_quota),
