@@ -16,6 +16,7 @@
 #include "data/client_pool.h"
 #include "data/workload.h"
 #include "shm/gate.h"
+#include "shm/run.h"
 #include "spec/recipe.h"
 
 enum {
@@ -48,6 +49,7 @@ static void report(struct witness *witness)
     struct raft_json *request = raft_json_object();
     raft_json_add_string(request, "verb", "client");
     raft_json_add_string(request, "op", "report");
+    raft_json_add_count(request, "run", raft_shm_run(witness->pool.call->shm));
     raft_json_add_count(request, "pause_us", witness->pause_us);
 
     raft_lock(&witness->lock);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "shm/run.h"
 #include "supervisor/supervisor_state.h"
 #include "view/writers.h"
 
@@ -56,17 +57,22 @@ static void take_acks(struct raft_supervisor *supervisor, raft_time first, raft_
     reports->acked = last;
 }
 
-static uint64_t read_us(const struct raft_json *json, const char *key)
+static uint64_t read_count(const struct raft_json *json, const char *key)
 {
     return (uint64_t)MAX(raft_json_integer(json, key, 0), 0);
 }
 
 void raft_writers_take_report(struct raft_supervisor *supervisor, const struct raft_json *json)
 {
+    /* A client may outlive its run, as in a restore. Its writes and times belong to that run. */
+    if (read_count(json, "run") != raft_shm_run(supervisor->shm)) {
+        return;
+    }
+
     struct raft_writer_reports *reports = &supervisor->writers;
     raft_time now = raft_shm_now(supervisor->shm);
-    raft_time last = MIN(read_us(json, "last_us"), now);
-    uint64_t pause_us = read_us(json, "pause_us");
+    raft_time last = MIN(read_count(json, "last_us"), now);
+    uint64_t pause_us = read_count(json, "pause_us");
 
     raft_writers_poll(supervisor);
     bool is_first = reports->lease_end_ms == 0;
@@ -80,7 +86,7 @@ void raft_writers_take_report(struct raft_supervisor *supervisor, const struct r
     }
 
     if (last > reports->acked) {
-        take_acks(supervisor, MIN(read_us(json, "first_us"), last), last, pause_us);
+        take_acks(supervisor, MIN(read_count(json, "first_us"), last), last, pause_us);
     }
     check_wait(supervisor, now, pause_us);
 

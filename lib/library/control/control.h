@@ -20,7 +20,7 @@
  *       -> fault: "f3", id: 3
  *   heal {id | nodes | all: true, text} -> healed: a count
  *   client {op: signal, names, act (shm/event.h), text}: records a signal to these clients.
- *   client {op: report, pause_us, first_us, last_us}: see supervisor/writers.h. The last two
+ *   client {op: report, run, pause_us, first_us, last_us}: see supervisor/writers.h. The last two
  *       are the cluster times of a client's acknowledgements since its last report.
  *
  * Supervisor: member {op, ..}. In a frozen cluster, add and touch are refused with exit 5.
