@@ -55,6 +55,7 @@ static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 static struct raft_note_ports unanswered;
 static char ailment[RAFT_SHM_CAUSE_TEXT]; /* what the rule `unhealthy` finds; "" = nothing */
+static raft_time led_until; /* of the last answer with a role, if the node led then; else 0 */
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
 
@@ -196,6 +197,7 @@ static void tell_observers(void)
     bool is_new = now.core.role != poller.told.core.role || now.core.term != poller.told.core.term;
     if (is_new && now.core.role == RAFT_ROLE_LEADER && !probes.has_wire_facts) {
         note_leadership(now.core.term);
+        stale_tell_predecessors();
     }
 
     /* While messages give the state, the observers learn it from them (wire.c). */
@@ -321,6 +323,13 @@ static void add_after_start(struct raft_note_probed *note)
     }
 }
 
+static bool is_role_overdue(void)
+{
+    uint32_t index = probes_find_role();
+    return reading->sources[index].has_failed ||
+           (runs[index].is_asking && raft_clock_ms() >= runs[index].began_ms + RAFT_PROBE_CALM_MS);
+}
+
 void probes_write_note(void)
 {
     struct raft_note_probed note = {.probes_count = probes.recipe.probes_count,
@@ -346,6 +355,7 @@ void probes_write_note(void)
 
     has_noted_setup = probes.is_set_up;
     note.unanswered = unanswered;
+    note.led_until = is_role_overdue() ? led_until : 0;
 
     /* Until `setup` has succeeded the role is unknown, whatever the probes read. */
     if (!probes.is_set_up) {
@@ -575,6 +585,12 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     }
     bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
     raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
+    if (index == probes_find_role() && answer->failure == NULL) {
+        struct raft_node_status status = {};
+        probes_status(&status);
+        led_until = status.core.role == RAFT_ROLE_LEADER ? raft_shm_now(adapter.shm) : 0;
+    }
+
     update_cause(&inputs[index], answer, why_wrong);
     update_ailment();
     replicas_compare();

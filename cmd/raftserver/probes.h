@@ -164,6 +164,9 @@ void identity_add_to_note(struct raft_note_probed *note);
 /* Writes an event when this leader has lost the majority, and when it has one again. `told` is the
  * state that the events show. */
 void stale_check(const struct raft_node_status *told);
+/* Call it before the event of this node's election. Dates the end of each leader whose probe hangs,
+ * because that probe gives up too late to time the failover. */
+void stale_tell_predecessors(void);
 
 /* -- clients.c --------------------------------------------------------------------------------- */
 

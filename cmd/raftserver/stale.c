@@ -4,8 +4,11 @@
  * this in the records of all nodes. `raftctl timeline` and `report` read only events, so this file
  * writes an event when that state begins or ends.
  */
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "probes.h"
+#include "shm/timers.h"
 #include "view/view.h"
 
 enum { PATIENCE_MS = 1000 }; /* Each node is probed at its own moment. */
@@ -69,5 +72,32 @@ void stale_check(const struct raft_node_status *told)
         written = change;
         since_ms = 0;
         server_tell_change((struct raft_shm_event){.data.change = change}, texts[change]);
+    }
+}
+
+void stale_tell_predecessors(void)
+{
+    static struct raft_view view;
+    raft_view_read(adapter.shm, &view);
+
+    for (uint32_t i = 0; i < view.nodes_count; i++) {
+        const struct raft_view_node *node = &view.nodes[i];
+        struct raft_note_probed note;
+        (void)raft_note_probed_read(adapter.shm, node->slot, &note); /* Else led_until is 0. */
+
+        /* A kill or a pause has its own event. */
+        bool is_other_up = node->id != adapter.common.id && node->process == RAFT_SHM_PROCESS_UP;
+        if (!is_other_up || note.led_until == 0 || note.led_until >= view.now) {
+            continue;
+        }
+
+        const struct raft_shm_event event = {
+            .type = RAFT_SHM_EVENT_CLUSTER,
+            .node = node->id,
+            .data = {.change = RAFT_SHM_CHANGE_UNSURE,
+                     .heard_ago_us =
+                         (uint32_t)MIN(view.now - note.led_until, RAFT_SHM_NEVER_HEARD - 1)},
+            .text = "it was the leader when it last answered its probe"};
+        (void)raft_shm_event_write(adapter.shm, adapter.slot, &event);
     }
 }

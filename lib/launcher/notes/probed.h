@@ -51,6 +51,9 @@ struct raft_note_probed {
     char trouble[RAFT_SHM_CAUSE_TEXT];        /* why a probe gives no role */
     char ailment[RAFT_SHM_CAUSE_TEXT];        /* why the server calls itself unhealthy */
 
+    /* The cluster time of its last answer, if it led then and the next one is overdue; else 0. */
+    raft_time led_until;
+
     bool may_repeat_terms; /* the recipe has the rule `new_group` */
 
     /* The progress of `after_start`. A note outlasts the process that has written it. */

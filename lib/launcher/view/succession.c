@@ -126,8 +126,9 @@ static void update_voter(struct raft_succession *succession, const struct step *
                          const struct raft_reading_node *node, struct raft_succession_voter *voter)
 {
     bool did_support = voter->supports;
-    bool is_its_act = step->event->node == node->id && raft_shm_is_own_act(step->event);
-    uint32_t ago_us = is_its_act ? step->event->data.heard_ago_us : 0;
+    const struct raft_shm_event *event = step->event;
+    bool tells_contact = raft_shm_is_own_act(event) || event->data.change == RAFT_SHM_CHANGE_UNSURE;
+    uint32_t ago_us = event->node == node->id && tells_contact ? event->data.heard_ago_us : 0;
 
     if (node->state.role != node->before.role || node->state.term != node->before.term) {
         voter->has_lost = false;

@@ -533,3 +533,17 @@ END
   judge 0 '"verb":"del"=unknown' "$cas"':"1"=mismatch'
   judge 10 "$cas"':"2"=mismatch' '"verb":"get"=not_found'
 }
+
+@test "probes: a failover counts from the last answer of a leader whose probe fails" {
+  cat > recipe.yaml << 'END'
+run: sh -c 'echo 1 > leader; exec sleep 600' {port}
+probe: {command: sh -c 'cat leader || kill $$', leader: '^(\d)$'}
+END
+  cluster_up 3 -f recipe.yaml
+  wait_for healthy leader=n1
+  rm "$(raftctl port n1 --format '{folder}')/leader"
+  until config_has '^n1, .*it fails' > /dev/null; do poll_pause; done
+
+  sed -i s/1/2/ "$(raftctl port n2 --format '{folder}')/leader"
+  wait_for 'event cluster it was the leader when it last answered' --after 0
+}

@@ -353,6 +353,25 @@ static void pre_votes_date_an_outage_only_if_no_fault_follows_them(void **state)
     expect_list("[110 ms: n1 was killed; n2 commits][160 ms: n2 lost its leadership; n3 commits]");
 }
 
+static void a_leader_whose_probe_hangs_was_lost_at_its_last_answer(void **)
+{
+    for (int has_given_up = 0; has_given_up <= 1; has_given_up++) {
+        begin_run(false);
+        if (has_given_up) {
+            add(3000, (struct raft_shm_event){.type = RAFT_SHM_EVENT_LEADER,
+                                              .node = 1,
+                                              .leader.role_news = RAFT_SHM_ROLE_UNKNOWN});
+        }
+
+        add(3500, (struct raft_shm_event){
+                      .type = RAFT_SHM_EVENT_CLUSTER,
+                      .node = 1,
+                      .data = {.change = RAFT_SHM_CHANGE_UNSURE, .heard_ago_us = 2500000}});
+        elect(3500, 2);
+        expect_list("[2500 ms: n1 lost its leadership; n2 leads]");
+    }
+}
+
 static void only_a_transfer_that_fails_is_an_outage(void **state)
 {
     (void)state;
@@ -816,6 +835,7 @@ int main(void)
         TEST(a_slow_callback_is_the_cause_unless_a_fault_is),
         TEST(a_refused_pre_vote_is_no_outage),
         TEST(pre_votes_date_an_outage_only_if_no_fault_follows_them),
+        TEST(a_leader_whose_probe_hangs_was_lost_at_its_last_answer),
         TEST(only_a_transfer_that_fails_is_an_outage),
         TEST(a_commit_during_a_handover_ends_an_outage),
         TEST(a_handover_that_only_the_successor_reports_is_no_failover),
