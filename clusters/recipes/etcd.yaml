@@ -1,6 +1,7 @@
 # etcd 3.4 or later: raftctl up 3 --like etcd; etcdctl --endpoints "$(raftctl port)" endpoint status
 run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls http://{host}:{port} --listen-peer-urls http://{host}:{port} --advertise-client-urls http://{host}:{port2} --listen-client-urls http://{host}:{port2}
 package: apt-get install etcd-server etcd-client
+owner_only: true
 each: n{id}=http://{host}:{port}
 client: http://{host}:{port2}
 election_timeout_ms: 1000

@@ -4,6 +4,7 @@
 # Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
 run: nomad agent -config c.hcl
 package: micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad
+owner_only: true
 ignore_env: NOMAD_ CONSUL_ VAULT_
 each: '"{host}:{port3}"'
 files:
@@ -18,6 +19,7 @@ files:
     autopilot { cleanup_dead_servers = false, server_stabilization_time = "1s" }
     server {
       enabled = true
+      encrypt = "{gossip_key}"
       bootstrap_expect = {count}
       server_join { retry_join = [{all}], retry_interval = "1s" }
     }

@@ -8,6 +8,7 @@
 run: rabbitmq-server
 helper: sh -c 'umask 077 && { [ -s .erlang.cookie ] || od -An -N20 -tx1 -w20 /dev/urandom | tr -d " \n" > .erlang.cookie; } && exec epmd -address 127.0.0.1 -port {helper_port}'
 package: micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate rabbitmq
+owner_only: true
 each: cluster_formation.classic_config.nodes.{id} = n{id}@localhost
 join: "\n"
 ignore_env: RABBITMQ_ ERL_ HOME XDG_CONFIG_HOME

@@ -4,6 +4,7 @@
 # Variables such as VAULT_SEAL_TYPE or VAULT_RAFT_PATH would lead to another host or to the data of another Vault.
 run: vault server -config c.hcl
 package: micromamba create -n vault -c conda-forge vault && micromamba activate vault
+owner_only: true
 ignore_env: VAULT_
 each: 'retry_join { leader_api_addr = "http://{host}:{port2}" }'
 join: "\n"

@@ -203,6 +203,8 @@ static void stop_program(void)
 
     raft_relay_close(&server.relay);
     adapter_end_program();
+    (void)access_poll();
+    raft_door_close(&server.door);
 }
 
 static struct raft_node *create(void *context, const struct raft_node_options *options,
@@ -265,10 +267,16 @@ static void poll_parts(struct raft_node *node)
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
 
+    if (has_work && !access_poll()) {
+        adapter_publish_end(RAFT_SHM_EXIT_PROGRAM, "the process that guards its ports has ended");
+        adapter_end(RAFT_SHM_EXIT_PROGRAM);
+    }
+
     if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             enum raft_shm_exit reason =
                 server.is_removed ? RAFT_SHM_EXIT_REMOVED : RAFT_SHM_EXIT_PROGRAM;
+            raft_door_close(&server.door);
             adapter_publish_end(reason, text);
             adapter_end(reason);
         }

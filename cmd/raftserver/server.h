@@ -14,11 +14,13 @@
 
 #include "adapter.h"
 #include "notes/missed.h"
+#include "relay/door.h"
 #include "relay/relay.h"
 
 struct server {
     const struct parts *parts;
     struct raft_relay *relay; /* NULL: the server runs elsewhere, or its calls cannot be watched */
+    struct raft_door *door;   /* NULL: its ports admit every user */
     int ready;                /* epoll: readable when the program or a probe needs work */
     bool is_removed;          /* the program has ended because it is no member */
 };
@@ -32,6 +34,13 @@ const char *server_folder(void);
 /* Keeps the first text of each kind about traffic that faults miss. The commands that make faults
  * print it, also after a restart of the node. */
 void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text);
+
+/* access.c: whether the server gets a door. Reports it if the recipe wants one in vain. */
+bool access_needs_door(void);
+/* Opens server.door. calls: as for raft_door_open(). */
+enum raft_error access_open(int calls, char *message, size_t message_bytes) RAFT_MUST_USE;
+/* Writes the events for its refusals. Returns false if its process has ended. */
+bool access_poll(void);
 
 /* node.c: writes the event as one of this node, with the type CLUSTER. */
 void server_tell_change(struct raft_shm_event event, const char *text);

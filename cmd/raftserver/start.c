@@ -98,6 +98,7 @@ static enum raft_error open_relay(struct parts *parts, int socket_calls)
                                          .shm = adapter.shm,
                                          .decoder = probes.recipe.taps_traffic ? traffic_open()
                                                                                : wire_open(),
+                                         .door = server.door,
                                          .report = report_missed,
                                          .unanswered = probes_note_unanswered,
                                          .stepped = server_rest};
@@ -194,9 +195,41 @@ static void add_hint(struct parts *parts)
     }
 }
 
+/* Starts the program with its relay and its door, as far as it can have them. */
+static enum raft_error launch_watched(struct launch *launch)
+{
+    struct parts *parts = launch->parts;
+    char why[RAFT_SHM_DETAIL];
+    bool has_door = access_needs_door();
+    bool has_relay = !has_door || raft_sockets_test(why, sizeof why);
+
+    int calls = has_door
+                    ? raft_sockets_watch_guarded(launch_program, launch, has_relay, why, sizeof why)
+                    : raft_sockets_watch(launch_program, launch, why, sizeof why);
+    if (has_door && calls < 0) {
+        return raft_text_fail(parts->message, sizeof parts->message, RAFT_LIMIT, "%s", why);
+    }
+
+    if (launch->error != RAFT_OK) {
+        raft_file_close(&calls);
+        return launch->error;
+    }
+
+    enum raft_error error = RAFT_OK;
+    if (has_door) {
+        error = access_open(has_relay ? -1 : calls, parts->message, sizeof parts->message);
+    }
+
+    if (!has_relay || calls < 0) {
+        server_note_missed(RAFT_NOTE_NO_RELAY, RAFT_NOTE_NOT_OF_RELAY, why);
+        adapter_tell(&adapter.common, 0, why);
+        return error;
+    }
+    return error == RAFT_OK ? open_relay(parts, calls) : error;
+}
+
 static enum raft_error run_program(struct parts *parts, const struct raft_recipe_words *words)
 {
-    char why[RAFT_SHM_DETAIL];
     struct launch launch = {.parts = parts, .end_file = adapter_check_folder(true)};
     enum raft_error error =
         raft_recipe_prepare(words, &launch.command, parts->message, sizeof parts->message);
@@ -215,18 +248,8 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     parts->spec.election_timeout = election_timeout;
 
     lines_block_sigterm();
-    int socket_calls = raft_sockets_watch(launch_program, &launch, why, sizeof why);
+    error = launch_watched(&launch);
     free(launch.command);
-
-    error = launch.error;
-    if (error != RAFT_OK) {
-        raft_file_close(&socket_calls);
-    } else if (socket_calls >= 0) {
-        error = open_relay(parts, socket_calls);
-    } else {
-        server_note_missed(RAFT_NOTE_NO_RELAY, RAFT_NOTE_NOT_OF_RELAY, why);
-        adapter_tell(&adapter.common, 0, why);
-    }
 
     if (error == RAFT_OK) {
         adapter_note_clock();
@@ -241,6 +264,7 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
     if (error != RAFT_OK) {
         raft_relay_close(&server.relay);
         adapter_end_program();
+        raft_door_close(&server.door);
     }
 
     return error;

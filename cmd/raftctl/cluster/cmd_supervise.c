@@ -8,10 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "common/command.h"
 #include "common/node_program.h"
 #include "process/process.h"
+#include "relay/door.h"
 #include "spec/spec.h"
 #include "supervisor/process_log.h"
 #include "supervisor/supervisor.h"
@@ -38,28 +40,76 @@ static const struct option_row rows[] = {
     {.kind = OPTION_END},
 };
 
+struct helper_start {
+    struct raft_program_options options;
+    struct raft_program *program; /* NULL = it has not started */
+    char *why;
+    size_t why_bytes;
+};
+
+static struct raft_door *helper_door;
+
+static void launch_helper(void *context)
+{
+    struct helper_start *start = context;
+    if (raft_program_start(&start->options, &start->program, start->why, start->why_bytes) !=
+        RAFT_OK) {
+        start->program = NULL;
+    }
+}
+
+static void launch_helper_with_door(struct helper_start *start)
+{
+    int calls =
+        raft_sockets_watch_guarded(launch_helper, start, false, start->why, start->why_bytes);
+    if (start->program == NULL) {
+        raft_file_close(&calls);
+        return;
+    }
+
+    helper_door = raft_door_open(calls, start->options.output);
+    if (helper_door == NULL) {
+        raft_text_format(start->why, start->why_bytes,
+                         "cannot start the process that guards its ports: %s", strerror(errno));
+        raft_program_end(&start->program);
+    }
+}
+
 static struct raft_program *start_helper(const struct raft_helper_launch *how, char *why,
                                          size_t bytes)
 {
-    const struct raft_program_options options = {.argv = how->argv,
-                                                 .environment = how->environment,
-                                                 .folder = how->folder,
-                                                 .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
-                                                 .output = how->output,
-                                                 .errors = how->output};
-    if (options.input < 0) {
+    struct helper_start start = {.options = {.argv = how->argv,
+                                             .environment = how->environment,
+                                             .folder = how->folder,
+                                             .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
+                                             .output = how->output,
+                                             .errors = how->output},
+                                 .why = why,
+                                 .why_bytes = bytes};
+    if (start.options.input < 0) {
         raft_text_format(why, bytes, "cannot open /dev/null: %s", strerror(errno));
         return NULL;
     }
 
-    struct raft_program *program = NULL;
-    enum raft_error error = raft_program_start(&options, &program, why, bytes);
-    close(options.input);
-    return error == RAFT_OK ? program : NULL;
+    /* Where no door works, the nodes say that the ports are open. */
+    if (how->admits_only_owner && raft_door_test(why, bytes)) {
+        launch_helper_with_door(&start);
+    } else {
+        launch_helper(&start);
+    }
+
+    close(start.options.input);
+    return start.program;
+}
+
+static void end_helper(struct raft_program **program)
+{
+    raft_program_end(program);
+    raft_door_close(&helper_door);
 }
 
 static const struct raft_helper_runner runner = {start_helper, raft_program_fd,
-                                                 raft_program_has_ended, raft_program_end};
+                                                 raft_program_has_ended, end_helper};
 
 static int run_supervise(struct call *call)
 {

@@ -87,6 +87,15 @@ static bool uses_port(const char *format, uint32_t index)
     return strstr(format, word) != NULL;
 }
 
+static bool accepts_any_user(const struct raft_spec *spec)
+{
+    static struct raft_recipe recipe;
+    char why[256];
+    return raft_spec_has_servers(spec) &&
+           raft_recipe_read(spec, "recipe", &recipe, why, sizeof why) == RAFT_OK &&
+           !raft_recipe_admits_only_owner(&recipe, spec);
+}
+
 /* Opens an entrance for each port in the format, and gives the node the entrances' addresses. */
 static void forward_node(const struct call *call, struct raft_relay *relay,
                          const struct addresses *addresses, struct raft_spec_node *node)
@@ -99,7 +108,7 @@ static void forward_node(const struct call *call, struct raft_relay *relay,
 
         const struct raft_relay_destination to = {node->id, node->slot, server->host,
                                                   server->ports[i],
-                                                  raft_spec_has_servers(&addresses->spec)};
+                                                  accepts_any_user(&addresses->spec)};
         server->ports[i] = raft_relay_open_entrance(relay, &to);
         if (server->ports[i] == 0) {
             fatal(call, EXIT_FALSE, "cannot open a port for n%u: %s", node->id, strerror(errno));

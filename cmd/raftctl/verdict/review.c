@@ -56,8 +56,8 @@ static void review_result(const struct call *call, uint64_t run, enum raft_live_
     }
 }
 
-static void review_crashes(const struct call *call, uint64_t run,
-                           const struct raft_archive_source *source)
+static void review_events(const struct call *call, uint64_t run,
+                          const struct raft_archive_source *source)
 {
     struct raft_archive *archive = raft_archive_open(source);
     struct raft_archive_item item;
@@ -68,6 +68,17 @@ static void review_crashes(const struct call *call, uint64_t run,
             raft_shm_event_text(&item.event, text, sizeof text);
             test_record(TEST_CRASHES, "n%u of cluster %s crashed: %s", item.event.node,
                         call->paths.name, text);
+        }
+
+        if (item.kind == RAFT_ARCHIVE_EVENT &&
+            item.event.data.change == RAFT_SHM_CHANGE_UNKNOWN_USER &&
+            is_new(call, run, "refusal", item.event.seq)) {
+            char text[RAFT_SHM_SENTENCE];
+            raft_shm_event_text(&item.event, text, sizeof text);
+            test_record(TEST_WARNINGS,
+                        "raftctl: warning: n%u of cluster %s: %s; let the client wait for the "
+                        "response, or use up --http-open",
+                        item.event.node, call->paths.name, text);
         }
     }
     raft_archive_close(&archive);
@@ -80,7 +91,7 @@ static void review_finished_run(const struct call *call, uint64_t run)
     }
 
     const struct raft_archive_source source = {.data = call->paths.data, .run = run};
-    review_crashes(call, run, &source);
+    review_events(call, run, &source);
 
     struct raft_archive_end *end = raft_archive_read_end(&source);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
@@ -173,7 +184,7 @@ static void review_present_run(const struct call *call)
 {
     uint64_t run = raft_shm_run(call->shm);
     const struct raft_archive_source source = run_present(call);
-    review_crashes(call, run, &source);
+    review_events(call, run, &source);
 
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);

@@ -762,6 +762,8 @@ static const struct raft_fields_row rows[] = {
      .about = "The largest number of nodes that the server supports."},
     {"sync_at_up", RAFT_FIELD_BOOL, RECIPE(sync_at_up),
      .about = "Treat everything that the servers write before up returns as synced."},
+    {"owner_only", RAFT_FIELD_BOOL, RECIPE(owner_only),
+     .about = "Refuse all users but the cluster's owner and root on the servers' TCP ports."},
     {"env", .take = take_env, .shape = &pairs_shape,
      .about = "Environment variables for the server."},
     {"fixed", TEXT((raft_recipe, fixed)), .wanted = "flags, such as '--name --data-dir'",
@@ -818,6 +820,10 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     if (!fields.failed && recipe->add_args[0] != 0) {
         check_command(&fields, raft_tree_find(root, "add_args"));
         raft_recipe_check_value(&fields, raft_tree_find(root, "add_args"), RAFT_RECIPE_IN_NODE);
+    }
+
+    if (error == RAFT_OK && !fields.failed && raft_tree_find(root, "owner_only") == NULL) {
+        recipe->owner_only = raft_recipe_was_bundled(recipe);
     }
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;

@@ -37,6 +37,7 @@ enum {
 };
 
 #define RAFT_RECIPE_SHARED_FOLDER "nodes-shared" /* beside the folders of the nodes */
+#define RAFT_RECIPE_GOSSIP_KEY    "gossip.key"   /* in that folder */
 #define RAFT_RECIPE_HELPER_LOG    "helper.log"   /* in the same place */
 
 #define RAFT_RECIPE_NO_GRPC_TLS                                                                    \
@@ -193,6 +194,7 @@ struct raft_recipe {
     bool all_vote;
     bool auto_join; /* a new server becomes a member without an add step */
     bool sync_at_up;
+    bool owner_only;
     uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
     char fixed[RAFT_RECIPE_TEXT_BYTES]; /* flags that must not change, with blanks */
@@ -216,6 +218,19 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
 
 /* Returns what the nodes of a cluster cannot do, as a mask of shm/node_kinds.h. */
 uint32_t raft_recipe_lacks(const struct raft_spec *spec);
+
+/* Whether the ports of the servers and the helper refuse all users but the owner and root. */
+static inline bool raft_recipe_admits_only_owner(const struct raft_recipe *recipe,
+                                                 const struct raft_spec *spec)
+{
+    return recipe->owner_only && !spec->http_open;
+}
+
+/* Whether a recipe without the key owner_only is one that an earlier release has installed. */
+bool raft_recipe_was_bundled(const struct raft_recipe *recipe);
+
+/* Writes {gossip_key} into the shared folder, unless it is there. False: errno and `path`. */
+bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
 
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);

@@ -31,6 +31,7 @@ static const struct {
     [RAFT_WORD_FOLDER] = {"{folder}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_SHARED_FOLDER] = {"{shared_folder}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_HELPER_PORT] = {"{helper_port}", RAFT_WORD_OF_CLUSTER},
+    [RAFT_WORD_GOSSIP_KEY] = {"{gossip_key}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_ALL] = {"{all}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_PEERS] = {"{peers}", RAFT_WORD_OF_CLUSTER},
     [RAFT_WORD_KEY] = {"{key}", RAFT_WORD_OF_CLIENT},

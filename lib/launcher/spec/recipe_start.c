@@ -38,11 +38,15 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     return is_written;
 }
 
+static bool uses_word(const struct raft_recipe_words *words, const char *word)
+{
+    return strstr(raft_command_of(words->spec, words->node).line, word) != NULL ||
+           strstr(words->spec->recipe, word) != NULL;
+}
+
 static bool uses_shared_folder(const struct raft_recipe_words *words)
 {
-    return words->recipe->kept_count > 0 ||
-           strstr(raft_command_of(words->spec, words->node).line, "{shared_folder}") != NULL ||
-           strstr(words->spec->recipe, "{shared_folder}") != NULL;
+    return words->recipe->kept_count > 0 || uses_word(words, "{shared_folder}");
 }
 
 bool raft_recipe_has_own_hosts(const struct raft_spec *spec)
@@ -69,6 +73,10 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     if (is_fine && uses_shared_folder(words)) {
         raft_recipe_shared_path(words->folder, "", path);
         is_fine = mkdir(path, 0700) == 0 || errno == EEXIST;
+    }
+
+    if (is_fine && uses_word(words, "{gossip_key}")) {
+        is_fine = raft_recipe_make_gossip_key(words->folder, path);
     }
 
     for (uint32_t i = 0; is_fine && i < words->recipe->files.count; i++) {

@@ -264,6 +264,18 @@ static void write_node_list(FILE *out, const struct raft_recipe_words *words, bo
     }
 }
 
+/* A simulation must repeat and has no real ports, so it gets a fixed key. */
+static void write_gossip_key(FILE *out, const struct raft_recipe_words *words)
+{
+    char path[PATH_MAX];
+    char key[64] = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
+    if (words->kept == NULL) {
+        raft_recipe_shared_path(find_folder(words), RAFT_RECIPE_GOSSIP_KEY, path);
+        (void)raft_file_read(path, key, sizeof key); /* raft_recipe_prepare() has written it. */
+    }
+    fputs(key, out);
+}
+
 static void write_cluster_word(FILE *out, const struct raft_recipe_words *words,
                                enum raft_word word)
 {
@@ -275,6 +287,8 @@ static void write_cluster_word(FILE *out, const struct raft_recipe_words *words,
         fputs(path, out);
     } else if (word == RAFT_WORD_HELPER_PORT) {
         fprintf(out, "%u", words->spec->helper_port);
+    } else if (word == RAFT_WORD_GOSSIP_KEY) {
+        write_gossip_key(out, words);
     } else if (word == RAFT_WORD_ELECTION_TIMEOUT) {
         fprintf(out, "%" PRIu64, words->spec->election_timeout / US_PER_MS);
     } else if (word == RAFT_WORD_HEARTBEAT) {

@@ -251,6 +251,7 @@ static const struct raft_fields_row rows[] = {
     {"all_vote", OF_RECIPE},
     {"max_nodes", OF_RECIPE},
     {"sync_at_up", OF_RECIPE},
+    {"owner_only", OF_RECIPE},
     {"env", OF_RECIPE},
     {"fixed", OF_RECIPE},
     {"backup", OF_RECIPE},

@@ -35,6 +35,7 @@ struct raft_helper_launch {
     char *const *environment;
     const char *folder;
     int output; /* its stdout and stderr */
+    bool admits_only_owner;
 };
 
 /* Runs the helper of a recipe (helper.h) so that it cannot outlive this process. These are the

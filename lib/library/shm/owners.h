@@ -25,13 +25,20 @@ struct raft_shm_port {
     uint16_t protocol; /* enum raft_shm_protocol */
 };
 
+/* The secret that leads a connection past the door of a port (relay/door.h). All 0 = none. */
+struct raft_shm_pass {
+    uint8_t bytes[7];
+};
+
 struct raft_shm_claim {
     struct in6_addr ip; /* that it is bound to */
     uint64_t made;      /* raft_clock_ns(); 0 = this place and all later ones are unused */
     raft_id node;       /* it stays when the node ends */
     pid_t pid;          /* of the node; the claim ends with it. 0 = there is no claim */
     bool is_any;        /* the program has asked for all interfaces */
+    struct raft_shm_pass pass;
 };
+static_assert(sizeof(struct raft_shm_claim) == 40, "nodes of two releases may share a table");
 
 /* Returns false if the file cannot grow. */
 bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,

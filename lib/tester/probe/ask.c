@@ -66,6 +66,7 @@ struct raft_probe {
      */
     uint64_t dropping_until_ms;
     bool has_tls_answer;
+    raft_probe_preparer *prepare; /* NULL = none */
     CURLM *multi;
     struct ask *asks;
     struct raft_probe_session *idle_sessions;
@@ -108,6 +109,22 @@ struct raft_probe *raft_probe_open(void)
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
     curl_multi_setopt(probe->multi, CURLMOPT_SOCKETDATA, probe);
     return probe;
+}
+
+void raft_probe_prepare_sockets(struct raft_probe *probe, raft_probe_preparer *prepare)
+{
+    probe->prepare = prepare;
+}
+
+static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *to)
+{
+    const struct raft_probe *probe = context;
+    (void)purpose;
+    int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+    if (fd >= 0 && probe->prepare != NULL) {
+        probe->prepare(fd, &to->addr, to->addrlen);
+    }
+    return fd;
 }
 
 int raft_probe_fd(const struct raft_probe *probe)
@@ -282,6 +299,8 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     curl_easy_setopt(ask->easy, CURLOPT_QUICK_EXIT, 1L); /* Do not wait for a name server. */
 #endif
     curl_easy_setopt(ask->easy, CURLOPT_PRIVATE, ask);
+    curl_easy_setopt(ask->easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
+    curl_easy_setopt(ask->easy, CURLOPT_OPENSOCKETDATA, probe);
 
     limit_reuse(probe, ask);
 

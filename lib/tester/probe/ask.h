@@ -16,6 +16,7 @@
 enum { RAFT_PROBE_ANSWER_MAX = 2 << 20, RAFT_PROBE_HEADERS = 10 };
 
 struct raft_probe;
+struct sockaddr;
 
 /* Its texts are valid until the callback returns. */
 struct raft_probe_answer {
@@ -51,6 +52,10 @@ struct raft_probe_request {
 
 struct raft_probe *raft_probe_open(void);         /* NULL: errno has the reason */
 void raft_probe_close(struct raft_probe **probe); /* NULL is allowed */
+
+/* Sets a function that gets each new TCP socket before it connects to this address. */
+typedef void raft_probe_preparer(int fd, const struct sockaddr *address, size_t bytes);
+void raft_probe_prepare_sockets(struct raft_probe *probe, raft_probe_preparer *prepare);
 
 void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *request);
 

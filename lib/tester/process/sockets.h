@@ -36,6 +36,12 @@ int raft_sockets_watch_client(void (*start)(void *context), void *context, char 
 int raft_sockets_watch_script(void (*start)(void *context), void (*serve)(void *context, int calls),
                               void *context, char *why, size_t why_bytes);
 
+/* As raft_sockets_watch(), for a program with a door (relay/door.h). It gets no MPTCP sockets, and
+ * so uses TCP. Without has_relay, only socket, bind, listen and connect are stopped, and the filter
+ * is set even if descriptors cannot be copied. Without a filter it does not call `start`. */
+int raft_sockets_watch_guarded(void (*start)(void *context), void *context, bool has_relay,
+                               char *why, size_t why_bytes);
+
 /* Tries whether raft_sockets_watch() works here. */
 bool raft_sockets_test(char *why, size_t why_bytes);
 
@@ -56,6 +62,11 @@ void raft_sockets_answer(int calls, const struct raft_sockets_call *call, int64_
 /* Returns a copy of the socket in the call's first argument. The caller closes it. -1: see
  * errno. */
 int raft_sockets_copy(const struct raft_sockets_call *call);
+
+/* Adds a copy of `fd` to the process of a stopped call. Returns its number there; -1: see errno. */
+int raft_sockets_give(int calls, const struct raft_sockets_call *call, int fd, bool closes_at_exec);
+/* Tries whether that works here. It needs Linux 5.9. */
+bool raft_sockets_can_give(void);
 
 /* Returns whether a process listens on a TCP port, or has a UDP port that is not connected. Returns
  * false without the permission to trace it. */

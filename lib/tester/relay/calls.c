@@ -42,7 +42,7 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
         raft_relay_claim(relay, &port, is_any);
     }
 
-    int result = port.protocol == RAFT_SHM_TCP ? listen(call->fd, (int)call->made.arguments[1])
+    int result = port.protocol == RAFT_SHM_TCP ? raft_relay_make_listener(call, &port)
                                                : bind(call->fd, &call->name.any, call->name.bytes);
     if (result != 0) {
         int error = errno;
@@ -86,6 +86,9 @@ static int64_t make_bind(struct raft_relay_call *call)
 
     if (port->port != 0) { /* A restart must not wait for old connections in TIME_WAIT. */
         setsockopt(call->fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    }
+    if (port->port != 0 && call->relay->options.door != NULL) { /* Its front may still be there. */
+        setsockopt(call->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
     }
     if (bind(call->fd, &call->name.any, call->name.bytes) != 0) {
         return -errno;
@@ -160,6 +163,9 @@ static int64_t connect_tcp(struct raft_relay_call *call, struct raft_relay_targe
     int result = 0;
     if (!raft_relay_is_peer(call->relay, &target)) {
         const struct raft_relay_name name = name_target(call, &target);
+        if (target.node != 0) {
+            raft_relay_show_pass(call->relay, call->fd, &name.any, name.bytes);
+        }
         result = raft_relay_connect(call->fd, &name);
         target = raft_relay_find_owner(call->relay, &call->port);
         /* A node may have opened this port just now. Then AF_UNSPEC undoes the connect. */

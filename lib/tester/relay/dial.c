@@ -108,9 +108,10 @@ static int open_far(const struct raft_shm_port *source, const struct raft_shm_po
 }
 
 /* Returns 0 or an errno. */
-static int connect_far(int fd, const struct raft_shm_port *to)
+static int connect_far(const struct raft_relay *relay, int fd, const struct raft_shm_port *to)
 {
     const struct raft_relay_name name = raft_relay_make_name(fd, to);
+    raft_relay_show_pass(relay, fd, &name.any, name.bytes);
     int error = connect(fd, &name.any, name.bytes) == 0 ? 0 : errno;
 
     /* On this machine a refusal has arrived when connect() returns. */
@@ -139,7 +140,7 @@ static struct far_end dial(const struct raft_relay *relay,
         return (struct far_end){.fd = fd, .is_half_open = true};
     }
 
-    int error = connect_far(fd, &peer->port);
+    int error = connect_far(relay, fd, &peer->port);
     if (error != 0) {
         close(fd);
     }
@@ -155,7 +156,7 @@ void raft_relay_finish_handshake(struct raft_relay_connection *connection)
     }
 
     connection->is_reset = raft_relay_has_moved(relay, &target) ||
-                           connect_far(connection->local.watch.fd, &target.port) != 0;
+                           connect_far(relay, connection->local.watch.fd, &target.port) != 0;
     connection->is_half_open = connection->is_reset;
 }
 

@@ -307,7 +307,10 @@ bool raft_relay_is_same_port(const struct raft_shm_port *one, const struct raft_
 struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct raft_shm_port *port,
                                          bool is_any)
 {
+    const struct raft_shm_claim former =
+        raft_shm_claim_read(relay->options.shm, relay->options.slot, port);
     const struct raft_shm_claim claim = {.ip = port->ip,
+                                         .pass = former.pass,
                                          .made = raft_clock_ns(),
                                          .node = relay->options.self,
                                          .pid = getpid(),
@@ -350,6 +353,7 @@ void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
         if (is_all) { /* The node ends, and stays known as the last owner. */
             ended = raft_shm_claim_read(relay->options.shm, relay->options.slot, &own->port);
             ended.pid = 0;
+            ended.pass = (struct raft_shm_pass){};
         }
         raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port, &ended);
 

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Gives the server a door (relay/door.h) if its recipe admits only the owner, and turns the door's
+ * refusals into events.
+ */
+#include <errno.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "probes.h"
+#include "relay/door.h"
+
+bool access_needs_door(void)
+{
+    char why[RAFT_SHM_DETAIL];
+    if (!raft_recipe_admits_only_owner(&probes.recipe, &server.parts->spec)) {
+        return false;
+    }
+
+    bool works = raft_door_test(why, sizeof why);
+    if (!works) {
+        adapter_tell(&adapter.common, 0, why);
+    }
+    return works;
+}
+
+static void show_pass(int fd, const struct sockaddr *address, size_t bytes)
+{
+    if (server.relay != nullptr) {
+        raft_relay_show_pass(server.relay, fd, address, bytes);
+    }
+}
+
+enum raft_error access_open(int calls, char *message, size_t message_bytes)
+{
+    server.door = raft_door_open(calls, -1);
+    if (server.door == nullptr) {
+        return raft_text_fail(message, message_bytes, RAFT_LIMIT,
+                              "cannot start the process that guards its ports: %s",
+                              strerror(errno));
+    }
+
+    lines_watch(server.ready, raft_door_fd(server.door));
+    raft_probe_prepare_sockets(probes.asker, show_pass);
+    return RAFT_OK;
+}
+
+bool access_poll(void)
+{
+    struct raft_door_refusal refusal;
+    enum raft_door_news news = RAFT_DOOR_QUIET;
+    while (server.door != nullptr &&
+           (news = raft_door_next(server.door, &refusal)) == RAFT_DOOR_REFUSED) {
+        struct raft_shm_event event = {};
+        event.data.change =
+            refusal.is_user_known ? RAFT_SHM_CHANGE_OTHER_USER : RAFT_SHM_CHANGE_UNKNOWN_USER;
+        server_tell_change(event, refusal.text);
+    }
+    return news != RAFT_DOOR_ENDED;
+}
