@@ -264,15 +264,12 @@ static void write_node_list(FILE *out, const struct raft_recipe_words *words, bo
     }
 }
 
-/* A simulation must repeat and has no real ports, so it gets a fixed key. */
 static void write_gossip_key(FILE *out, const struct raft_recipe_words *words)
 {
     char path[PATH_MAX];
-    char key[64] = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
-    if (words->kept == NULL) {
-        raft_recipe_shared_path(find_folder(words), RAFT_RECIPE_GOSSIP_KEY, path);
-        (void)raft_file_read(path, key, sizeof key); /* raft_recipe_prepare() has written it. */
-    }
+    char key[64];
+    raft_recipe_shared_path(find_folder(words), RAFT_RECIPE_GOSSIP_KEY, path);
+    (void)raft_file_read(path, key, sizeof key); /* It is empty until a real node starts. */
     fputs(key, out);
 }
 

@@ -1,0 +1,178 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# The ports of a recipe with owner_only: other users are refused, and the owner notices nothing.
+# bats file_tags=tester,needs:etcd
+load ../cli.bash
+
+setup() { require_processor && cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
+teardown() {
+  end_started "${persistent-}"
+  raftctl kill all &> /dev/null || true # A leader of etcd that is stopped alone waits 7 s for a successor.
+  cluster_down
+}
+
+programs=$CHECKOUT/tests/programs/servers
+stranger() { python3 "$programs/stranger.py" "$@"; }
+ask() { python3 "$programs/echo.py" ask "$@"; }
+await_port() { until ask "$1" "$2" 0 2> /dev/null; do poll_pause; done; }
+
+# echo_recipe [HOST]: the server listens there, and the helper on 127.0.0.1.
+echo_recipe() {
+  printf '%s\n' "run: python3 $programs/echo.py serve ${1:-127.0.0.1} {port} $PWD/received" 'owner_only: true' \
+    "helper: python3 $programs/echo.py serve 127.0.0.1 {helper_port} /dev/null" > recipe.yaml
+}
+
+up_echo() {
+  raftctl up 1 -d -f recipe.yaml
+  port=$(raftctl port n1 --format '{port}')
+  await_port "${1:-127.0.0.1}" "$port"
+}
+
+# The door is the younger child of the node's process.
+find_door() {
+  local pid
+  for pid in $(cluster_processes); do
+    [[ $(readlink "/proc/$pid/exe") != */raftserver || $(pgrep -c -P "$pid") != 2 ]] || pgrep -n -P "$pid"
+  done
+}
+
+# keeps_out SERVER CLIENT_PORT PORT..: the arguments are placeholders. A single ZooKeeper would open no peer port.
+keeps_out() {
+  require_root
+  raftctl up 3 -d -t 180 --like "$1"
+  local ports leaders
+  read -ra ports <<< "$(raftctl port --format "${*:2}" | tr ',\n' '  ')"
+  read -ra leaders <<< "$(raftctl port leader --format "${*:2}")"
+  stranger refused "${leaders[@]}"
+
+  python3 "$programs/stranger.py" persist "$1" "${ports[@]}" > tried 3>&- &
+  persistent=$!
+  until [[ -s tried ]]; do poll_pause; done
+  raftctl kill n1
+  raftctl start n1 -t 180
+  raftctl restart n2 -t 180
+  raftctl wait converged -t 180
+  kill "$persistent"
+  wait "$persistent"
+
+  until raftctl put owner 1; do poll_pause; done
+  run -1 raftctl get stranger
+  run -0 raftctl events
+  assert_output --regexp 'port [0-9]+ refused user 4242'
+
+  # The same request works once the ports are open.
+  raftctl kill all
+  raftctl down
+  raftctl up -d -t 180 --http-open
+  until stranger write "$1" "$(raftctl port leader --format "$2")" && raftctl get stranger; do poll_pause; done
+}
+
+@test "no port of etcd serves another user, also during restarts" {
+  keeps_out etcd '{port2}' '{port}'
+}
+
+@test "no port of NATS serves another user, also during restarts" {
+  type -P nats-server || skip "nats-server is not installed"
+  keeps_out nats '{port2}' '{port}' '{port3}'
+}
+
+@test "no port of ZooKeeper serves another user, also during restarts" {
+  [[ -e /usr/share/java/zookeeper.jar ]] || skip "ZooKeeper is not installed"
+  keeps_out zookeeper '{port}' '{port2}' '{port3}'
+}
+
+@test "a bundled recipe from before owner_only refuses other users, and a user's own recipe does not" {
+  require_root
+  grep -v '^owner_only:' "$CHECKOUT/clusters/recipes/etcd.yaml" > old.yaml
+  raftctl up 1 -d -f old.yaml
+  stranger refused "$(raftctl port n1 --format '{port2}')"
+  raftctl down --wipe --yes
+
+  grep -v '^package:' old.yaml > own.yaml
+  raftctl up 1 -d -f own.yaml
+  stranger write etcd "$(raftctl port n1 --format '{port2}')"
+}
+
+@test "a named client that has become another user is refused" {
+  require_root
+  require_pidfd_getfd
+  echo_recipe
+  up_echo
+  raftctl exec app -- python3 "$programs/echo.py" ask 127.0.0.1 "$port" 5
+  run raftctl exec app -- python3 "$programs/stranger.py" write etcd "$port"
+  assert_failure
+  run -1 grep POST received
+}
+
+@test "the helper and the server refuse other users, even without pidfd_getfd, with one event for many refusals" {
+  require_root
+  echo_recipe
+  "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" up 1 -d -f recipe.yaml
+  for port in $(raftctl port n1 --format '{port} {helper_port}'); do
+    await_port 127.0.0.1 "$port"
+    stranger refused "$port" "$port" "$port"
+  done
+
+  until raftctl events | grep 'refused user'; do poll_pause; done
+  assert_equal "$(raftctl events | grep -c 'refused user')" 1
+  assert grep -q 'refused user 4242' "$(raftctl path)/helper.log"
+}
+
+@test "a port on ::1 admits only the owner" {
+  python3 -c 'import socket; socket.socket(socket.AF_INET6).bind(("::1", 0))' || skip "this machine has no IPv6"
+  echo_recipe ::1
+  up_echo ::1
+  ask ::1 "$port" 100000
+  ((EUID != 0)) || stranger refused "v6:$port"
+}
+
+@test "the owner's bytes arrive whole, and a port that the server has closed refuses until it listens again" {
+  echo_recipe
+  up_echo
+  ask 127.0.0.1 "$port" 20000000
+
+  python3 "$programs/echo.py" tell 127.0.0.1 "$port" close
+  until ask 127.0.0.1 "$port" 0 2>&1 | grep ConnectionRefused; do poll_pause; done
+
+  rm received
+  await_port 127.0.0.1 "$port"
+  ((EUID != 0)) || stranger refused "$port"
+}
+
+@test "a paused server gets the request of a client that has given up" {
+  echo_recipe
+  up_echo
+  raftctl pause n1
+  python3 "$programs/echo.py" tell 127.0.0.1 "$port" late
+  raftctl resume n1
+  until grep late received; do poll_pause; done
+}
+
+@test "data of an unknown user is refused and fails a test, but a check of readiness does not" {
+  echo_recipe
+  up_echo
+  door=$(find_door)
+  send_and_close() {
+    kill -STOP "$door"
+    until [[ $(ps -o state= -p "$door") == T ]]; do poll_pause; done
+    printf %s "$1" > "/dev/tcp/127.0.0.1/$port"
+    kill -CONT "$door"
+    ask 127.0.0.1 "$port" 0
+  }
+
+  send_and_close ''
+  run -1 grep refused <(raftctl events)
+
+  send_and_close lost
+  until raftctl events | grep 'refused data of an unknown user'; do poll_pause; done
+  run -1 grep lost received
+  RAFTCTL_TEST_WARNINGS=$PWD/warnings raftctl down
+  assert grep -q 'n1 of cluster .* unknown user' warnings
+}
+
+@test "a server ends with its door" {
+  echo_recipe
+  up_echo
+  slay "$(find_door)"
+  until raftctl events | grep 'guards its ports has ended'; do poll_pause; done
+}
