@@ -36,7 +36,7 @@ find_door() {
   done
 }
 
-# keeps_out SERVER CLIENT_PORT PORT..: the arguments are placeholders. A single ZooKeeper would open no peer port.
+# keeps_out SERVER CLIENT_PORT PORT..: the arguments are placeholders. In ZooKeeper, only the leader has all ports open.
 keeps_out() {
   require_root
   raftctl up 3 -d -t 180 --like "$1"
@@ -166,8 +166,8 @@ keeps_out() {
   send_and_close lost
   until raftctl events | grep 'refused data of an unknown user'; do poll_pause; done
   run -1 grep lost received
-  RAFTCTL_TEST_WARNINGS=$PWD/warnings raftctl down
-  assert grep -q 'n1 of cluster .* unknown user' warnings
+  RAFTCTL_TEST_WARNINGS=$PWD/warnings run ! raftctl review end --start="$PWD" --title=unknown
+  assert_output --regexp 'warning: n1 of cluster .* unknown user'
 }
 
 @test "a server ends with its door" {
