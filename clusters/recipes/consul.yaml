@@ -3,7 +3,6 @@
 # An empty client_addr keeps Consul 1.14 and later from opening port 8503 on every node. Consul 1.7 rejects ports.grpc_tls.
 run: consul agent -server -node n{id} -data-dir data -bootstrap-expect {count} -bind {host} -config-file c.json {peers}
 package: micromamba create -n consul -c conda-forge consul && micromamba activate consul
-owner_only: true
 each: -retry-join={host}:{port3}
 join: ' '
 files: {c.json: '{"disable_update_check": true, "encrypt": "{gossip_key}", "retry_interval": "1s", "autopilot": {"cleanup_dead_servers": false},
@@ -24,3 +23,4 @@ auto_join: true
 # A running server would dispute that it has left, so it is asked to leave first.
 leave: {http: 'PUT {port2}/v1/agent/leave', ok: '200'}
 remove: {http: 'PUT {port2}/v1/agent/force-leave/n{member.id}', ok: '200'}
+owner_only: true

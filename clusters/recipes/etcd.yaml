@@ -1,7 +1,6 @@
 # etcd 3.4 or later: raftctl up 3 --like etcd; etcdctl --endpoints "$(raftctl port)" endpoint status
 run: etcd --name n{id} --initial-cluster {all} --initial-advertise-peer-urls http://{host}:{port} --listen-peer-urls http://{host}:{port} --advertise-client-urls http://{host}:{port2} --listen-client-urls http://{host}:{port2}
 package: apt-get install etcd-server etcd-client
-owner_only: true
 each: n{id}=http://{host}:{port}
 client: http://{host}:{port2}
 election_timeout_ms: 1000
@@ -46,3 +45,4 @@ remove: {http: 'POST {port2}/v3/cluster/member/remove', body: '{"ID":"{member.se
   refused: 'unhealthy cluster|not enough started|no leader|member not found'}
 # A removed etcd runs for up to a second, and panics if its status is requested then.
 removed: '(?s)the member has been permanently removed|removed member.*panic: failed to find local ID'
+owner_only: true

@@ -10,7 +10,6 @@
 # With no_responders, a put is rejected immediately while the stream has no leader.
 run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --no_advertise --routes {all}
 package: apt-get install nats-server
-owner_only: true
 env: {GOMAXPROCS: '1'}
 notice: 'the roles shown are those of the stream kv, which holds the data on at most five nodes'
 each: nats://{host}:{port}
@@ -38,3 +37,4 @@ setup:
     body: '{"name": "kv", "subjects": ["kv.>"], "num_replicas": {count}}'
     until: '"created"|"error"[\s\S]*"error".*\n'
     ok: '"created"'
+owner_only: true

@@ -4,7 +4,6 @@
 # Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
 run: nomad agent -config c.hcl
 package: micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad
-owner_only: true
 ignore_env: NOMAD_ CONSUL_ VAULT_
 each: '"{host}:{port3}"'
 files:
@@ -41,3 +40,4 @@ get: {http: 'GET {port2}/v1/var/{key}', value: .Items.value, missing: '404'}
 reads: stale
 fixed: -node -data-dir -region -bind -dev
 sync_at_up: true
+owner_only: true

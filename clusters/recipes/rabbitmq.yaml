@@ -8,7 +8,6 @@
 run: rabbitmq-server
 helper: sh -c 'umask 077 && { [ -s .erlang.cookie ] || od -An -N20 -tx1 -w20 /dev/urandom | tr -d " \n" > .erlang.cookie; } && exec epmd -address 127.0.0.1 -port {helper_port}'
 package: micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate rabbitmq
-owner_only: true
 each: cluster_formation.classic_config.nodes.{id} = n{id}@localhost
 join: "\n"
 ignore_env: RABBITMQ_ ERL_ HOME XDG_CONFIG_HOME
@@ -58,3 +57,4 @@ put: {http: 'POST {port3}/api/exchanges/%2F/amq.default/publish', ok: .routed,
   body: '{"routing_key": "jobs", "payload": "{value}", "payload_encoding": "string", "properties": {"delivery_mode": 2}}'}
 list: {http: 'POST {port3}/api/queues/%2F/jobs/get', body: '{"count": 1000000, "ackmode": "ack_requeue_true", "encoding": "auto"}',
   value: '"payload":"(\d+)"', ok: '(?s)\A(?:\[\]\z|.*"message_count":0,)'}
+owner_only: true

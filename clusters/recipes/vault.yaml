@@ -4,7 +4,6 @@
 # Variables such as VAULT_SEAL_TYPE or VAULT_RAFT_PATH would lead to another host or to the data of another Vault.
 run: vault server -config c.hcl
 package: micromamba create -n vault -c conda-forge vault && micromamba activate vault
-owner_only: true
 ignore_env: VAULT_
 each: 'retry_join { leader_api_addr = "http://{host}:{port2}" }'
 join: "\n"
@@ -64,3 +63,4 @@ restore:
 reads: stale
 auto_join: true
 remove: {http: 'POST {port2}/v1/sys/storage/raft/remove-peer', body: '{"server_id": "n{member.id}"}', ok: '204', refused: '307'}
+owner_only: true

@@ -2,9 +2,9 @@
 # It runs Zab, not Raft: the leader's epoch stands for the term. Each put and get starts a JVM. For a new key,
 # put starts a second one. The client replaces bytes that are not UTF-8 by U+FFFD, so get rejects any value that contains it.
 # maxSessionTimeout keeps the value that it has with the usual tickTime of 2000.
+# Its package implies owner_only.
 run: java -Xmx256m -XX:-UsePerfData -cp /usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg
 package: apt-get install zookeeper
-owner_only: true
 each: server.{id}={host}:{port2}:{port3}
 join: "\n"
 files: {data/myid: '{id}', zoo.cfg: "tickTime=500\nmaxSessionTimeout=40000\ninitLimit=20\nsyncLimit=4\ndataDir=./data\nclientPortAddress={host}\nclientPort={port}\nadmin.enableServer=false\n4lw.commands.whitelist=srvr,conf,ruok,mntr,isro\n{all}\n"}
