@@ -19,11 +19,11 @@ bool raft_recipe_was_bundled(const struct raft_recipe *recipe)
         "apt-get install nats-server",
         "apt-get install zookeeper",
         "micromamba create -n consul -c conda-forge consul && micromamba activate consul",
-        "micromamba create -n mongodb -c conda-forge mongodb pymongo && micromamba activate "
-        "mongodb",
+        ("micromamba create -n mongodb -c conda-forge mongodb pymongo && micromamba activate "
+         "mongodb"),
         "micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad",
-        "micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate "
-        "rabbitmq",
+        ("micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate "
+         "rabbitmq"),
         "micromamba create -n vault -c conda-forge vault && micromamba activate vault",
         "micromamba install -c conda-forge consul",
         "micromamba install -c conda-forge vault"};
