@@ -107,7 +107,7 @@ static int dial_program(const struct front *front, int client)
     int fd = socket(is_ipv4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     (void)setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &(int){is_ipv4}, sizeof(int));
     source.port = 0;
-    if (raft_relay_bind(fd, &source) != 0) {
+    if (fd < 0 || raft_relay_bind(fd, &source) != 0) {
         raft_file_close(&fd);
         return -1;
     }
