@@ -103,3 +103,4 @@ files:
                 respond_with(client.test.kv.find_one(dict(_id=key)))
         except pymongo.errors.PyMongoError as error:
             respond(unknown=str(error)) if may_have_written else respond(refused=str(error))
+owner_only: true
