@@ -1,12 +1,13 @@
 # Consul 1.7: raftctl up 3 --like consul; consul members -http-addr "$(raftctl port n1)"
 # It has no cas, because Consul compares indexes, not values.
 # An empty client_addr keeps Consul 1.14 and later from opening port 8503 on every node. Consul 1.7 rejects ports.grpc_tls.
-run: consul agent -server -node n{id} -data-dir data -bootstrap-expect {count} -bind {host} -config-file c.json {peers}
+run: consul agent -server -node n{id} -data-dir data -bootstrap-expect {count} -bind {host} -config-file c.json -config-file key.json {peers}
 package: micromamba create -n consul -c conda-forge consul && micromamba activate consul
 each: -retry-join={host}:{port3}
 join: ' '
-files: {c.json: '{"disable_update_check": true, "encrypt": "{gossip_key}", "retry_interval": "1s", "autopilot": {"cleanup_dead_servers": false},
-  "client_addr": "", "addresses": {"http": "{host}"}, "performance": {"raft_multiplier": 1}, "ports": {"server": {port}, "http": {port2}, "serf_lan": {port3}, "serf_wan": -1, "dns": -1}}'}
+files: {c.json: '{"disable_update_check": true, "retry_interval": "1s", "autopilot": {"cleanup_dead_servers": false},
+  "client_addr": "", "addresses": {"http": "{host}"}, "performance": {"raft_multiplier": 1}, "ports": {"server": {port}, "http": {port2}, "serf_lan": {port3}, "serf_wan": -1, "dns": -1}}',
+  key.json: '{"encrypt": "{gossip_key}"}'}
 client: http://{host}:{port2}
 tuning: 'unless you override it, the recipe sets raft_multiplier to 1 instead of 5, which shortens the timeouts of Consul'
 election_timeout_ms: 1000

@@ -2,7 +2,7 @@
 # put and get use Nomad's variables. It has no cas, because Nomad compares indexes, not values.
 # Reads can be stale: the leader answers from its own state without asking the other servers.
 # Only a client agent queries the metadata services of clouds. The address of Consul is a socket that does not exist.
-run: nomad agent -config c.hcl
+run: nomad agent -config c.hcl -config key.hcl
 package: micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad
 ignore_env: NOMAD_ CONSUL_ VAULT_
 each: '"{host}:{port3}"'
@@ -18,10 +18,10 @@ files:
     autopilot { cleanup_dead_servers = false, server_stabilization_time = "1s" }
     server {
       enabled = true
-      encrypt = "{gossip_key}"
       bootstrap_expect = {count}
       server_join { retry_join = [{all}], retry_interval = "1s" }
     }
+  key.hcl: 'server { encrypt = "{gossip_key}" }'
 client: http://{host}:{port2}
 tuning: 'the recipe keeps the Raft timeouts, shortens join retries (30 s to 1 s), keeps dead servers as voters, and turns off update checks and Consul'
 notice: 'the leader is the Raft leader, once it accepts requests; no client agent runs, so jobs are accepted but not placed'

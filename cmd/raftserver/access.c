@@ -19,7 +19,7 @@ bool access_needs_door(void)
 
     bool works = raft_door_test(why, sizeof why);
     if (!works) {
-        adapter_tell(&adapter.common, 0, why);
+        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_PORTS_OPEN}, why);
     }
     return works;
 }

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/quote.h"
 #include "common/disk_faults.h"
+#include "shm/event_text.h"
 #include "spec/recipe.h"
 
 enum { SYNC_MS = 30000 };
@@ -113,13 +114,36 @@ static bool has_same_setup(const struct raft_recipe *a, const struct raft_recipe
     return is_same;
 }
 
+/* Like an argument, a file may be added. The data may depend on the existing ones. */
+static bool keeps_files(const struct raft_recipe_pairs *wanted,
+                        const struct raft_recipe_pairs *stored)
+{
+    return wanted->count >= stored->count &&
+           memcmp(wanted->list, stored->list, stored->count * sizeof stored->list[0]) == 0;
+}
+
+/* `a` is the new recipe, and `b` the stored one. */
 static bool starts_same_servers(const struct raft_recipe *a, const struct raft_recipe *b)
 {
     return strcmp(a->each, b->each) == 0 && strcmp(a->join, b->join) == 0 &&
-           strcmp(a->helper, b->helper) == 0 &&
-           memcmp(&a->files, &b->files, sizeof a->files) == 0 &&
+           strcmp(a->helper, b->helper) == 0 && keeps_files(&a->files, &b->files) &&
            memcmp(a->base_ports, b->base_ports, sizeof a->base_ports) == 0 &&
            a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);
+}
+
+/* All nodes meet the same obstacle, so the first one speaks for them. */
+static void say_if_ports_are_open(const struct call *call)
+{
+    struct raft_shm_cursor cursor = {.next = 1};
+    struct raft_shm_event event;
+    while (raft_shm_event_next(call->shm, &cursor, &event)) {
+        if (event.data.change == RAFT_SHM_CHANGE_PORTS_OPEN) {
+            char text[RAFT_SHM_SENTENCE];
+            raft_shm_event_text(&event, text, sizeof text);
+            say(call, "%s", text);
+            return;
+        }
+    }
 }
 
 void up_say_notices(const struct call *call)
@@ -136,6 +160,7 @@ void up_say_notices(const struct call *call)
     if (recipe.notice[0] != 0) {
         say(call, "%s", recipe.notice);
     }
+    say_if_ports_are_open(call);
 }
 
 void up_sync_disks(struct call *call)

@@ -75,21 +75,17 @@ static const char *find_obstacle(void)
     }
 
     if (!raft_sockets_can_give()) {
-        return "raftctl cannot intercept socket calls here (that needs Linux 5.9, seccomp, and no "
-               "other program that intercepts them)";
+        return "seccomp is missing, in use, or older than Linux 5.9";
     }
 
-    return can_switch()
-               ? nullptr
-               : "this system lacks SO_REUSEPORT filters, or drops packets with IP options";
+    return can_switch() ? nullptr : "SO_REUSEPORT filters or IP options do not work here";
 }
 
 bool raft_door_test(char *why, size_t why_bytes)
 {
     const char *obstacle = find_obstacle();
     if (obstacle != nullptr) {
-        raft_text_format(why, why_bytes, "Its ports are open to every user of this machine: %s.",
-                         obstacle);
+        raft_text_format(why, why_bytes, "the servers' ports are open to every user: %s", obstacle);
     }
     return obstacle == nullptr;
 }

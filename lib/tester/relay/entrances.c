@@ -101,10 +101,15 @@ static bool is_permitted(struct raft_relay *relay, const struct raft_relay_entra
         return true;
     }
 
+    /* A check of readiness sends nothing, so it loses nothing. */
+    if (!is_known && recv(fd, &(char){0}, 1, MSG_PEEK) <= 0) {
+        return false;
+    }
+
     if (!is_known) {
         raft_relay_report(relay, RAFT_RELAY_UNKNOWN_USER,
-                          "refused a connection to n%u whose user is unknown; the client may have "
-                          "closed it already",
+                          "refused data for n%u whose user is unknown; let the client wait for the "
+                          "response before it closes the connection",
                           entrance->target.node);
         return false;
     }

@@ -125,7 +125,10 @@ play() {
   assert_output --partial 'reads a clock'
 }
 
-@test "service: a probe is refused, and so is get without put" {
+@test "service: owner_only and a probe are refused, and so is get without put" {
+  describe '' 'owner_only: true'
+  run -2 raftctl up -d -f store.yaml
+  assert_output --partial 'omit owner_only'
   describe '' "probe: {file: log, role: 'is (\\w+)'}"
   run -2 raftctl up -d -f store.yaml
   assert_output --partial 'omit probe'

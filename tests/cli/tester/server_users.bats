@@ -36,6 +36,15 @@ find_door() {
   done
 }
 
+# send_and_close PID TEXT: that process is stopped meanwhile, so it finds a socket that is already closed.
+send_and_close() {
+  kill -STOP "$1"
+  until [[ $(ps -o state= -p "$1") == T ]]; do poll_pause; done
+  printf %s "$2" > "/dev/tcp/127.0.0.1/$port"
+  kill -CONT "$1"
+  ask 127.0.0.1 "$port" 0
+}
+
 # keeps_out SERVER CLIENT_PORT PORT..: the arguments are placeholders. In ZooKeeper, only the leader has all ports open.
 keeps_out() {
   require_root
@@ -152,18 +161,10 @@ keeps_out() {
   echo_recipe
   up_echo
   door=$(find_door)
-  send_and_close() {
-    kill -STOP "$door"
-    until [[ $(ps -o state= -p "$door") == T ]]; do poll_pause; done
-    printf %s "$1" > "/dev/tcp/127.0.0.1/$port"
-    kill -CONT "$door"
-    ask 127.0.0.1 "$port" 0
-  }
-
-  send_and_close ''
+  send_and_close "$door" ''
   run -1 grep refused <(raftctl events)
 
-  send_and_close lost
+  send_and_close "$door" lost
   until raftctl events | grep 'refused data of an unknown user'; do poll_pause; done
   run -1 grep lost received
   RAFTCTL_TEST_WARNINGS=$PWD/warnings run ! raftctl review end --start="$PWD" --title=unknown
@@ -175,4 +176,47 @@ keeps_out() {
   up_echo
   slay "$(find_door)"
   until raftctl events | grep 'guards its ports has ended'; do poll_pause; done
+}
+
+@test "a proxy's refusal of data of an unknown user fails a test, but a check of readiness does not" {
+  echo_recipe
+  up_echo
+  mkfifo ready
+  RAFTCTL_TEST_WARNINGS=$PWD/warnings "$RAFTCTL_BIN" proxy app --format '{port}' > ready 2> said 3>&- &
+  persistent=$!
+  read -r port < ready
+
+  send_and_close "$persistent" ''
+  run -1 grep refused said
+
+  send_and_close "$persistent" lost
+  run -1 grep lost received
+  assert grep -q 'warning: app: refused data' warnings
+}
+
+@test "up says that the ports are open where they cannot be guarded" {
+  require_pidfd_getfd
+  echo_recipe
+  run -0 raftctl up 1 -d -f recipe.yaml
+  refute_output --partial 'are open'
+
+  # exec already intercepts the socket calls of its command.
+  run -0 raftctl exec app -- "$RAFTCTL_BIN" -c inner up 2 -d -f recipe.yaml
+  assert_equal "$(grep -c 'ports are open to every user: .*5\.9$' <<< "$output")" 1
+}
+
+@test "a cluster of Consul or Nomad from before the gossip key takes the installed recipe" {
+  mkdir fake && ln -s /bin/false fake/consul && ln -s /bin/false fake/nomad
+  PATH=$PWD/fake:$PATH
+  for name in consul nomad; do
+    sed -E "/^owner_only/d; /^  key\.hcl/d; s/^  key\.json.*/  }/; s/ -config(-file)? key\.\w+//; s/}}',$/}}'/" \
+      "$CHECKOUT/clusters/recipes/$name.yaml" > old.yaml
+    run -1 grep gossip_key old.yaml
+    run -1 raftctl up 1 -d -c default -f old.yaml
+    raftctl down
+    rm "$(raftctl path)/unstarted" # With this marker, up would replace the cluster.
+    run -1 raftctl up -d -c default -f "$CHECKOUT/clusters/recipes/$name.yaml"
+    assert_output --partial 'now uses the updated recipe'
+    raftctl down --wipe --yes
+  done
 }
