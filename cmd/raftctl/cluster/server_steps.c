@@ -17,9 +17,9 @@ enum { PROBE_WAIT_MS = 50 };
 void server_steps_refuse_missing(const struct call *call, const char *name)
 {
     fatal(call, EXIT_USAGE,
-          "the recipe of cluster %s has no %s step; run raftctl down, and then raftctl up -f "
-          "with a recipe that has one, which keeps the data (raftctl config --like NAME prints "
-          "the path of a bundled recipe)",
+          "cluster %s runs socket servers, and its recipe has no %s step; run raftctl down, and "
+          "then raftctl up -f with a recipe that has one, which keeps the data (raftctl config "
+          "--like NAME prints the path of a bundled recipe)",
           call->paths.name, name);
 }
 
