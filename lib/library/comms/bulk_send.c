@@ -315,7 +315,10 @@ static void adapt_window(const struct raft_bulk *bulk, struct raft_bulk_link *li
 
     /* A token bucket passes the first fragments of a burst at any speed. */
     fitting = MIN(fitting, GROWTH_MAX * flight);
-    link->window = (uint32_t)MIN(MAX(window, fitting), WINDOW_MAX);
+
+    /* The first measurement replaces WINDOW_FIRST, which is only a guess. */
+    fitting = MAX(fitting, WINDOW_MIN);
+    link->window = (uint32_t)MIN(MAX(link->window, fitting), WINDOW_MAX);
 }
 
 void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *from,
@@ -396,6 +399,10 @@ void raft_bulk_queue_repeat(struct raft_bulk *bulk, struct raft_bulk_link *link)
         raft_bulk_queue_drop(bulk, link);
         return;
     }
+
+    /* The first window may have overflowed a thin path. Repeated fragments give no round trip, so
+     * nothing else would shrink it. */
+    link->window = MAX(link->window, WINDOW_MIN);
 
     /* Expires all fragments in flight: shorten_backoff() may have shortened the wait. */
     raft_fragment_out_expire(&link->queue->out, bulk->now);

@@ -20,6 +20,7 @@
 #include "comms/fragment.h"
 
 enum { SIDES = 2, FLIGHT_MAX = 4096, LARGE = 1 << 20, PART = 1280, PACKETS = 4 };
+enum { QUEUE_US = 300000 }; /* A thin link drops what would wait longer. */
 
 struct flight {
     raft_time at; /* 0 = this place is free */
@@ -62,6 +63,9 @@ static void carry(struct fixture *fixture, const struct flight *flight)
 {
     if (raft_random_below(&fixture->random, 100) < fixture->loss ||
         (fixture->path_bytes != 0 && flight->bytes > fixture->path_bytes)) {
+        return;
+    }
+    if (flight->to == 1 && fixture->busy > fixture->now + QUEUE_US) {
         return;
     }
     uint32_t place = 0;
@@ -419,6 +423,24 @@ static void a_thin_link_is_filled_but_its_queue_stays_short(void **state)
     assert_false(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 30000));
 }
 
+static void a_first_window_that_overflows_a_thin_link_shrinks(void **state)
+{
+    static const raft_time queues[] = {0, QUEUE_US};
+    struct fixture *fixture = *state;
+    const uint32_t fragments = 40;
+    fixture->part_us = 80000;
+
+    for (size_t i = 0; i < sizeof queues / sizeof queues[0]; i++) {
+        open_side(fixture, 0);
+        fixture->life++;
+        fixture->busy = fixture->now + queues[i];
+        raft_time began = fixture->busy;
+
+        (void)count_datagrams(fixture, fragments * PART);
+        assert_in_range(fixture->now - began, 0, fragments * fixture->part_us * 120 / 100);
+    }
+}
+
 /* At 100 kbit/s, one such datagram would hold the heartbeats up beyond the default timeout. */
 static void a_path_is_measured_before_it_gets_a_large_datagram(void **state)
 {
@@ -508,6 +530,7 @@ int main(void)
         CASE(a_restarted_sender_begins_anew),
         CASE(a_thin_link_is_filled_but_its_queue_stays_short),
         CASE(a_path_is_measured_before_it_gets_a_large_datagram),
+        CASE(a_first_window_that_overflows_a_thin_link_shrinks),
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),
