@@ -370,7 +370,7 @@ SH
   echo damaged > shop.backup
   for block in 3 5; do
     line=$(read_program raftctl-hosts.7 "IN CONTAINERS" "$block" | sed -E 's/(docker|kubectl) /false /')
-    run -65 bash -ec "$line; echo the script goes on"
+    PATH=${RAFTCTL_BIN%/*}:$PATH run -65 bash -ec "$line; echo the script goes on"
   done
 }
 

@@ -136,10 +136,11 @@ static void the_present_has_what_each_node_hears(void **state)
     web.acts[3] = (struct web_act){.number = 5, .command = "kill n2", .output = "no"};
     ask("GET /now" KEY "\r\n", false);
     expect_output("\r\n\r\n{'run':0,'runs':false,'started_ms':0,'exists':false,"
-                  "'is_elsewhere':false,'frozen':true,'cluster_time_ms':7,"
+                  "'is_elsewhere':false,'frozen':true,'cluster_time_ms':7,'length_ms':0,"
                   "'nodes':[{'id':'n2','process':'up','hears':'n6','frozen':false},"
                   "{'id':'n4','process':'up','hears':null,'frozen':true},"
                   "{'id':'n6','process':'paused','hears':null,'frozen':false}],"
+                  "'network':[],'faults':[],"
                   "'logs':[{'id':'n2','last':9,'last_term':2,'commit':8}],'program':'','timing':'',"
                   "'can_control':true,'can_manage':false,"
                   "'acts':[{'error':'raftctl kill n2: no','number':5,'running':false}]}\n");
