@@ -300,10 +300,14 @@ static int advance(struct member_attempt *attempt, bool starts_node)
     struct raft_note_probed note;
     bool is_removal = attempt->step == RAFT_RECIPE_REMOVE;
 
-    if (raft_view_find(call->view, attempt->id) == NULL) {
-        return is_removal
-                   ? EXIT_DONE
-                   : complain(call, EXIT_FALSE, "n%u was removed from the cluster", attempt->id);
+    bool has_left = raft_view_find(call->view, attempt->id) == NULL;
+    if (has_left && !is_removal) {
+        return complain(call, EXIT_FALSE, "n%u was removed from the cluster", attempt->id);
+    }
+
+    /* A removed server may exit before the next probe. Until then it counts towards the quorum. */
+    if (has_left) {
+        return raft_config_flags(&call->view->config, attempt->id) == 0 ? EXIT_DONE : PENDING;
     }
 
     int code = starts_node ? keep_running(attempt) : PENDING;

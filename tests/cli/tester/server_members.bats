@@ -15,9 +15,11 @@ teardown() {
   cluster_down
 }
 
-# Prints "NAME=IS_LEARNER" for each member that etcd lists.
+# Prints "NAME=IS_LEARNER" for each member that etcd lists. A new member publishes its name after it has joined.
 etcd_members() {
-  etcdctl --endpoints "$(raftctl port leader)" member list | awk -F ', ' '{ print $3 "=" $6 }' | sort | xargs
+  local members
+  while members=$(etcdctl --endpoints "$(raftctl port leader)" member list) && [[ $members == *unstarted* ]]; do poll_pause; done
+  awk -F ', ' '{ print $3 "=" $6 }' <<< "$members" | sort | xargs
 }
 own_members() { raftctl member ls | awk 'NR > 2 { print $1 "=" $2 }' | tr -d , | xargs; }
 
@@ -106,6 +108,7 @@ await_change() {
   await_change --keys-only 0 : # The keys of chaos are numbers.
 
   raftctl member replace n1
+  raftctl assert leader=n2
   await_change load
   await_change --keys-only 0 :
   until grep 'n1 was removed' said; do poll_pause; done
