@@ -75,7 +75,7 @@ END
 }
 
 @test "a stopped cluster takes other requests and headers, and keeps its data" {
-  printf '%s\n' 'run: tail -f /dev/null' "put: {command: 'ln -s {value} {folder}/{key}', ok: '^'}" > old.yaml
+  printf '%s\n' 'run: tail -f /dev/null' 'files: {conf: b}' "put: {command: 'ln -s {value} {folder}/{key}', ok: '^'}" > old.yaml
   printf '%s\n' "$(< old.yaml)" "get: {command: 'readlink {folder}/{key}', value: '(.+)'}" 'headers: {A: hush}' > new.yaml
   raftctl up 1 -d -f old.yaml
   raftctl put a blue
@@ -83,7 +83,7 @@ END
   assert_output --partial 'which keeps the data'
   raftctl down
   run -2 raftctl up 2 -d -f new.yaml
-  run -2 raftctl up -d -f - <<< "$(< new.yaml)"$'\nfiles: {a: b}'
+  run -2 raftctl up -d -f - < <(sed 's/conf: b/conf: c/' new.yaml)
   raftctl up -d -f new.yaml
   assert_equal "$(raftctl get a)" blue
   run -2 raftctl up -d -f old.yaml

@@ -55,7 +55,7 @@ with_steps() {
   raftctl restore "$previous" --yes
   assert_equal "$(read_colour n1)" red
 
-  head -c 60000 /dev/zero | tr '\0' x | xargs raftctl put filler # The backup then exceeds a pipe.
+  head -c 60000 /dev/zero | tr '\0' x | raftctl put filler - # The backup then exceeds a pipe.
   raftctl backup - | raftctl restore - --yes
   assert_equal "$(read_colour n1)" red
 

@@ -56,7 +56,7 @@ logged_timing() {
 }
 
 @test "config and bench failover store the election timeout of a variable" {
-  run -0 env ETCD_ELECTION_TIMEOUT=600 raftctl config --like etcd --json
+  ETCD_ELECTION_TIMEOUT=600 run -0 raftctl config --like etcd --json
   assert_equal "$(json '["election_timeout_ms"]' <<< "$output")" 600
 
   ETCD_ELECTION_TIMEOUT=600 raftctl up 3 -d --like etcd
