@@ -35,7 +35,7 @@ const char *server_folder(void);
  * print it, also after a restart of the node. */
 void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text);
 
-/* access.c: whether the server gets a door. Reports it if the recipe wants one in vain. */
+/* access.c: whether the server gets a door. Says so if a required one cannot work here. */
 bool access_needs_door(void);
 /* Opens server.door. calls: as for raft_door_open(). */
 enum raft_error access_open(int calls, char *message, size_t message_bytes) RAFT_MUST_USE;

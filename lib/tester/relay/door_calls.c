@@ -35,7 +35,9 @@ static void keep(int fd, ino_t inode)
     static uint64_t count;
     struct kept_socket *oldest = &kept[0];
     for (int i = 1; i < KEPT_MAX; i++) {
-        oldest = kept[i].number < oldest->number ? &kept[i] : oldest;
+        if (kept[i].number < oldest->number) {
+            oldest = &kept[i];
+        }
     }
 
     forget(oldest);
