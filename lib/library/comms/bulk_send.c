@@ -313,6 +313,11 @@ static void adapt_window(const struct raft_bulk *bulk, struct raft_bulk_link *li
         fitting = MAX(fitting, 2 * flight);
     }
 
+    /* On a long path, the smallest window would never reach the next whole fragment. */
+    if (flight == WINDOW_MIN) {
+        fitting = MAX(fitting, WINDOW_MIN + 1);
+    }
+
     /* A token bucket passes the first fragments of a burst at any speed. */
     fitting = MIN(fitting, GROWTH_MAX * flight);
 

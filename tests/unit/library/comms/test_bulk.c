@@ -441,6 +441,17 @@ static void a_first_window_that_overflows_a_thin_link_shrinks(void **state)
     }
 }
 
+/* The first timeout comes before the first report, and leaves the smallest window. */
+static void the_smallest_window_grows_on_a_long_link(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->delay = 250000;
+    raft_time began = fixture->now;
+
+    (void)count_datagrams(fixture, LARGE);
+    assert_in_range(fixture->now - began, 0, 20 * 2 * fixture->delay);
+}
+
 /* At 100 kbit/s, one such datagram would hold the heartbeats up beyond the default timeout. */
 static void a_path_is_measured_before_it_gets_a_large_datagram(void **state)
 {
@@ -531,6 +542,7 @@ int main(void)
         CASE(a_thin_link_is_filled_but_its_queue_stays_short),
         CASE(a_path_is_measured_before_it_gets_a_large_datagram),
         CASE(a_first_window_that_overflows_a_thin_link_shrinks),
+        CASE(the_smallest_window_grows_on_a_long_link),
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),
