@@ -10,7 +10,7 @@
 
 enum {
     LOOK_MS = 10,
-    ANSWER_MS = 10000, /* for the first answer: a callback of the app may keep the node busy */
+    ANSWER_MS = 10000, /* for an answer: a callback of the app may keep the node busy */
 
     /* After that, the limit allows for several split votes and for a busy machine. */
     CONFIRM_MS = 5000,
@@ -32,13 +32,13 @@ static const char *explain(uint32_t obstacle)
     return obstacle < sizeof texts / sizeof texts[0] ? texts[obstacle] : "see its log";
 }
 
-/* Waits until the node shows a higher number of confirmations than *seen, which is -1 at first. A
- * node that restarts counts from 0 again. */
-static bool await_count(int fd, uint64_t limit_ms, int64_t *seen)
+/* Waits until the gauge shows a higher number than *seen, which is -1 at first. A node that
+ * restarts counts from 0 again. */
+static bool await_count(int fd, enum raft_gauge gauge, uint64_t limit_ms, int64_t *seen)
 {
     for (uint64_t deadline_ms = raft_clock_ms() + limit_ms; raft_clock_ms() < deadline_ms;) {
         uint32_t count = 0;
-        if (raft_inquiry_read(fd, RAFT_GAUGE_CONFIRMATIONS, &count)) {
+        if (raft_inquiry_read(fd, gauge, &count)) {
             bool has_grown = count > *seen;
             *seen = count;
             if (has_grown) {
@@ -61,20 +61,48 @@ static uint32_t read_gauge(int fd, enum raft_gauge gauge, uint32_t fallback)
     return value;
 }
 
-static const char *await_confirmations(int fd)
+/* Only a change shows that the node runs, because its gauges may be left from an earlier answer. */
+static bool await_answer(int fd)
 {
     int64_t seen = -1;
-    if (!await_count(fd, ANSWER_MS, &seen)) {
+    if (!await_count(fd, RAFT_GAUGE_ANSWERS, ANSWER_MS, &seen)) {
+        return false;
+    }
+
+    return await_count(fd, RAFT_GAUGE_ANSWERS, ANSWER_MS, &seen);
+}
+
+static bool await_confirmations(int fd)
+{
+    uint64_t timeout_ms = read_gauge(fd, RAFT_GAUGE_ELECTION_TIMEOUT_MS, 0);
+    uint64_t limit_ms = CONFIRM_MS + CONFIRM_ELECTION_TIMEOUTS * timeout_ms;
+
+    /* The first round only reads the number to count from. */
+    int64_t seen = -1;
+    for (int i = 0; i <= CONFIRMATIONS; i++) {
+        if (!await_count(fd, RAFT_GAUGE_CONFIRMATIONS, limit_ms, &seen)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static const char *find_doubt(int fd)
+{
+    if (!await_answer(fd)) {
         return "it does not respond; it may be paused or frozen, or run a version before 0.14";
     }
 
-    uint64_t timeout_ms = read_gauge(fd, RAFT_GAUGE_ELECTION_TIMEOUT_MS, 0);
-    for (int i = 0; i < CONFIRMATIONS; i++) {
-        if (!await_count(fd, CONFIRM_MS + CONFIRM_ELECTION_TIMEOUTS * timeout_ms, &seen)) {
-            return explain(read_gauge(fd, RAFT_GAUGE_OBSTACLE, UINT32_MAX));
-        }
+    if (await_confirmations(fd)) {
+        return NULL;
     }
-    return NULL;
+
+    /* The obstacle is outdated if the node has stopped since. */
+    if (!await_answer(fd)) {
+        return "it has stopped responding; it may be paused or frozen, or have exited";
+    }
+
+    return explain(read_gauge(fd, RAFT_GAUGE_OBSTACLE, UINT32_MAX));
 }
 
 const char *await_current(const char *data)
@@ -86,7 +114,7 @@ const char *await_current(const char *data)
         return "it cannot be asked, because its file owner.lock cannot be opened and locked";
     }
 
-    const char *doubt = await_confirmations(fd);
+    const char *doubt = find_doubt(fd);
     raft_file_close(&fd);
     return doubt;
 }

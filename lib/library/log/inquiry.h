@@ -21,7 +21,9 @@ enum raft_gauge {
     /* Counts the checks that found the store current. A check begins after the previous one. */
     RAFT_GAUGE_CONFIRMATIONS,
     RAFT_GAUGE_ELECTION_TIMEOUT_MS,
-    RAFT_GAUGE_OBSTACLE /* enum raft_obstacle */
+    RAFT_GAUGE_OBSTACLE, /* enum raft_obstacle */
+    /* Counts how often the node has set its gauges. A node that hangs still shows its last ones. */
+    RAFT_GAUGE_ANSWERS
 };
 
 /* The likely reason if the checks fail. */

@@ -84,6 +84,7 @@ static void answer(struct raft_server *server)
     raft_inquiry_show(inquiries->fd, RAFT_GAUGE_OBSTACLE,
                       find_obstacle(server, status.core.leader));
     raft_inquiry_show(inquiries->fd, RAFT_GAUGE_CONFIRMATIONS, inquiries->confirmations);
+    raft_inquiry_show(inquiries->fd, RAFT_GAUGE_ANSWERS, ++inquiries->answers);
 
     if (inquiries->phase == RAFT_CHECK_IDLE) {
         inquiries->phase = RAFT_CHECK_READING;

@@ -22,6 +22,7 @@ struct raft_server_inquiries {
     enum raft_check_phase phase;
     raft_index index; /* in RAFT_CHECK_STORING: the entry that must become durable */
     uint32_t confirmations;
+    uint32_t answers;
 };
 
 void raft_inquiries_init(struct raft_server *server);

@@ -137,16 +137,27 @@ back_up() { raftnode --spec shop/cluster.json --data n1 --backup "$@"; }
   raftnode --dump shop.backup | grep 'put shape round'
 }
 
-@test "deployed: the backup of a node that hangs exits with 11" {
-  export_nodes 1
-  start 1
+# n1 shows its answer to a backup as locks of an open file description.
+is_answering() { grep "OFDLCK.*WRITE.*:$(stat -c %i n1/owner.lock) " /proc/locks; }
+
+@test "deployed: the backup of a node that hangs exits with 11, and does not repeat the node's last answer" {
+  export_nodes '1 2'
+  start 1 2
   await ask 1 kv/colour -X PUT -d green
-  back_up shop.backup
+  stop 2
+
+  back_up first.backup 2> interrupted 3>&- &
+  local first=$! code=0
+  await is_answering
   kill -STOP "${PIDS[1]}"
   run back_up shop.backup
+  wait "$first" || code=$?
   kill -CONT "${PIDS[1]}"
+
   assert_failure 11
-  assert_output --partial 'does not respond'
+  assert_output --partial 'paused or frozen'
+  assert_equal "$code" 11
+  grep 'paused or frozen' interrupted
 }
 
 @test "deployed: the manual's nightly backup prunes old files, and its drill leaves production alone" {
