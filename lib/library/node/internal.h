@@ -125,6 +125,7 @@ struct raft_native {
 
     struct raft_snapshot stored;  /* the newest durable one */
     bool is_stored_detailed;      /* its sessions are (snapshot/format.h) */
+    raft_time format_query_at;    /* the earliest time to query silent members again */
     struct raft_config_at loaded; /* the configuration of the snapshot found at the start */
     struct raft_node_recovery recovery;
     struct raft_node_verify verify;

@@ -5,12 +5,17 @@
 #include "node/change.h"
 #include "node/internal.h"
 
-/* Uses the last features that were heard, which still apply while the peer is down. */
-static bool needs_short_format(const struct raft_native *node, raft_id peer)
+/* Returns the last features that were heard, which still apply while the peer is down. 0 = none. */
+static uint64_t find_features(const struct raft_native *node, raft_id peer)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peer);
-    return peer_info != NULL && peer_info->features != 0 &&
-           (peer_info->features & RAFT_FEATURE_DETAILS) == 0;
+    return peer_info != NULL ? peer_info->features : 0;
+}
+
+static bool needs_short_format(const struct raft_native *node, raft_id peer)
+{
+    uint64_t features = find_features(node, peer);
+    return features != 0 && (features & RAFT_FEATURE_DETAILS) == 0;
 }
 
 /* Lists the members that need the short format, and returns their number. */
@@ -45,6 +50,24 @@ enum raft_sessions_format raft_node_format_choose(struct raft_native *node)
     }
 
     return count > 0 ? RAFT_SESSIONS_SHORT : RAFT_SESSIONS_DETAILED;
+}
+
+void raft_node_format_query_silent(struct raft_native *node)
+{
+    if (!node->options.compares || !node->is_stored_detailed || node->now < node->format_query_at) {
+        return;
+    }
+
+    node->format_query_at = node->now + node->options.core.election_timeout;
+
+    struct raft_status status;
+    raft_status(node->core, &status);
+    for (uint32_t i = 0; i < status.config.count; i++) {
+        raft_id peer = status.config.members[i].id;
+        if (peer != node->options.core.id && find_features(node, peer) == 0) {
+            raft_node_state_query(node, peer);
+        }
+    }
 }
 
 bool raft_node_format_is_too_new(const struct raft_native *node)

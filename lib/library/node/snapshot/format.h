@@ -17,6 +17,10 @@ struct raft_native;
 /* Returns the format for a snapshot that begins now. */
 enum raft_sessions_format raft_node_format_choose(struct raft_native *node);
 
+/* Call it while the node follows a leader. It keeps asking the members that were never heard for
+ * their features, because a follower announces itself to the other followers only once. */
+void raft_node_format_query_silent(struct raft_native *node);
+
 /* Returns whether a member cannot read the stored snapshot. */
 bool raft_node_format_is_too_new(const struct raft_native *node);
 
