@@ -8,7 +8,7 @@
 #   find_missing   prints what must be installed first, or nothing
 #   write_steadily writes through the server's own client until it is killed, and prints a line for each acknowledgement
 #   check_more     runs the checks that only this server needs; it starts and removes its own clusters
-# It may also set chaos_options.
+# It may also set chaos_options, and writes_min for the writes that a run of chaos must check.
 
 # shellcheck source=tests/soak/common.bash
 source "$(dirname "$0")/common.bash"
@@ -41,7 +41,7 @@ check_chaos() {
     }
     kept=$(count_writes "$work/chaos" kept)
     echo "recipes: run $run of chaos on $name checked $kept acknowledged writes"
-    [[ $kept -ge 300 ]] || fail "recipes: chaos must check at least 300 writes"
+    [[ $kept -ge $writes_min ]] || fail "recipes: chaos must check at least $writes_min writes"
     "$raftctl" down --wipe --yes
   done
 }
@@ -51,6 +51,7 @@ names=("$@")
 for name in "${names[@]}"; do
   [[ -f $here/$name.bash ]] || fail "recipes: there is no test for $name in $here"
   chaos_options=(--for 60)
+  writes_min=300
   # shellcheck source=/dev/null
   source "$here/$name.bash"
 

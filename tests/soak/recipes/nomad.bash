@@ -4,7 +4,7 @@
 
 find_missing() { type -P nomad > /dev/null || echo nomad; }
 
-write_steadily() { exec python3 "$here/nomad.py" "$("$raftctl" port)"; }
+write_steadily() { exec python3 "$here/rest.py" "$("$raftctl" port)" PUT /v1/var/stopwatch '{"Items": {"time": "TIME"}}'; }
 
 check_more() {
   # shellcheck disable=SC2016 # The command of the test expands the variable.

@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: MIT
+# ZooKeeper's part of bin/soak recipes.
+# shellcheck shell=bash disable=SC2034,SC2154 # recipes.sh sets and reads the variables.
+
+writes_min=20 # Each request of chaos starts a JVM.
+
+find_missing() {
+  if [[ ! -e /usr/share/java/zookeeper.jar ]]; then
+    echo zookeeper
+  elif ! /usr/bin/python3 -c 'import kazoo' 2> /dev/null; then
+    echo python3-kazoo
+  fi
+}
+
+write_steadily() { exec /usr/bin/python3 "$here/zookeeper.py" "$("$raftctl" port)"; }
+
+check_more() {
+  # shellcheck disable=SC2016 # The command of the test expands the variable.
+  "$raftctl" test -t 180 --like zookeeper -- sh -c '/usr/share/zookeeper/bin/zkCli.sh -server "$RAFTCTL_ADDRESSES" create /soak' ||
+    fail "recipes: ZooKeeper's own client cannot write under raftctl test"
+}
