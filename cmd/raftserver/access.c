@@ -33,7 +33,7 @@ static void show_pass(int fd, const struct sockaddr *address, size_t bytes)
 
 enum raft_error access_open(int calls, char *message, size_t message_bytes)
 {
-    server.door = raft_door_open(calls, -1);
+    server.door = raft_door_open(calls);
     if (server.door == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                               "cannot start the process that guards its ports: %s",
@@ -51,10 +51,7 @@ bool access_poll(void)
     enum raft_door_news news = RAFT_DOOR_QUIET;
     while (server.door != nullptr &&
            (news = raft_door_next(server.door, &refusal)) == RAFT_DOOR_REFUSED) {
-        struct raft_shm_event event = {};
-        event.data.change =
-            refusal.is_user_known ? RAFT_SHM_CHANGE_OTHER_USER : RAFT_SHM_CHANGE_UNKNOWN_USER;
-        server_tell_change(event, refusal.text);
+        server_tell_change((struct raft_shm_event){.data.change = refusal.change}, refusal.text);
     }
     return news != RAFT_DOOR_ENDED;
 }

@@ -67,7 +67,7 @@ static void launch_helper_with_door(struct helper_start *start)
         return;
     }
 
-    helper_door = raft_door_open(calls, start->options.output);
+    helper_door = raft_door_open(calls);
     if (helper_door == NULL) {
         raft_text_format(start->why, start->why_bytes,
                          "cannot start the process that guards its ports: %s", strerror(errno));
@@ -108,8 +108,37 @@ static void end_helper(struct raft_program **program)
     raft_door_close(&helper_door);
 }
 
-static const struct raft_helper_runner runner = {start_helper, raft_program_fd,
-                                                 raft_program_has_ended, end_helper};
+static int find_door_fd(void)
+{
+    return helper_door != nullptr ? raft_door_fd(helper_door) : -1;
+}
+
+static enum raft_helper_news poll_door(enum raft_shm_change *change, char text[RAFT_SHM_TEXT])
+{
+    if (helper_door == nullptr) {
+        return RAFT_HELPER_QUIET;
+    }
+
+    struct raft_door_refusal refusal;
+    switch (raft_door_next(helper_door, &refusal)) {
+    case RAFT_DOOR_QUIET:
+        break;
+    case RAFT_DOOR_REFUSED:
+        *change = refusal.change;
+        memcpy(text, refusal.text, sizeof refusal.text);
+        return RAFT_HELPER_REFUSED;
+    case RAFT_DOOR_ENDED:
+        return RAFT_HELPER_DOOR_ENDED;
+    }
+    return RAFT_HELPER_QUIET;
+}
+
+static const struct raft_helper_runner runner = {.start = start_helper,
+                                                 .fd = raft_program_fd,
+                                                 .has_ended = raft_program_has_ended,
+                                                 .end = end_helper,
+                                                 .door_fd = find_door_fd,
+                                                 .poll_door = poll_door};
 
 static int run_supervise(struct call *call)
 {

@@ -76,9 +76,9 @@ static void review_events(const struct call *call, uint64_t run,
             char text[RAFT_SHM_SENTENCE];
             raft_shm_event_text(&item.event, text, sizeof text);
             test_record(TEST_WARNINGS,
-                        "raftctl: warning: n%u of cluster %s: %s; let the client wait for the "
-                        "response, or use up --http-open",
-                        item.event.node, call->paths.name, text);
+                        "raftctl: warning: cluster %s: %s; let the client wait for the response, "
+                        "or use up --http-open",
+                        call->paths.name, text);
         }
     }
     raft_archive_close(&archive);

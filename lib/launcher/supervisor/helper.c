@@ -38,9 +38,29 @@ static void report(struct raft_supervisor *supervisor, const char *text)
     raft_supervisor_report(supervisor, &event, "%s", text);
 }
 
+/* Reports the refusals of the helper's door. Returns false if the door has ended. */
+static bool poll_door(struct raft_supervisor *supervisor)
+{
+    enum raft_shm_change change;
+    char text[RAFT_SHM_TEXT];
+    enum raft_helper_news news;
+    while ((news = supervisor->options->runner->poll_door(&change, text)) == RAFT_HELPER_REFUSED) {
+        const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .data.change = change};
+        raft_supervisor_report(supervisor, &event, "the helper's %s", text);
+    }
+    return news != RAFT_HELPER_DOOR_ENDED;
+}
+
 /* Returns false if the helper still runs. Otherwise frees it, and writes how it has ended. */
 static bool reap(struct raft_supervisor *supervisor, char *text, size_t bytes)
 {
+    /* Without its door, the helper's ports would answer no one. */
+    if (!poll_door(supervisor)) {
+        raft_text_format(text, bytes, "lost the process that guards its ports");
+        raft_helper_end(supervisor);
+        return true;
+    }
+
     int code;
     int signal;
     if (!supervisor->options->runner->has_ended(supervisor->helper.program, &code, &signal)) {
@@ -220,6 +240,11 @@ int raft_helper_fd(const struct raft_supervisor *supervisor)
 {
     const struct raft_program *program = supervisor->helper.program;
     return program != NULL ? supervisor->options->runner->fd(program) : -1;
+}
+
+int raft_helper_door_fd(const struct raft_supervisor *supervisor)
+{
+    return supervisor->helper.program != nullptr ? supervisor->options->runner->door_fd() : -1;
 }
 
 /* The nodes must not use another program that has the helper's port. */

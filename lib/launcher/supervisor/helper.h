@@ -19,13 +19,16 @@ bool raft_helper_ensure(struct raft_supervisor *supervisor);
 /* A start ends in raft_helper_poll(). If it has failed, supervisor->helper.failure says why. */
 bool raft_helper_is_starting(const struct raft_supervisor *supervisor);
 
-/* Returns when raft_helper_poll() is due; 0 = only when the descriptor is readable. */
+/* Returns when raft_helper_poll() is due; 0 = only when a descriptor is readable. */
 uint64_t raft_helper_next(const struct raft_supervisor *supervisor, uint64_t now);
 
 /* Returns a descriptor that is readable when the helper has ended; -1 = none runs. */
 int raft_helper_fd(const struct raft_supervisor *supervisor);
 
-/* Advances a start, and reports the end of the helper. */
+/* Returns a descriptor that is readable when the helper's door has news; -1 = it has no door. */
+int raft_helper_door_fd(const struct raft_supervisor *supervisor);
+
+/* Advances a start, and reports the end of the helper and the connections that were refused. */
 void raft_helper_poll(struct raft_supervisor *supervisor, uint64_t now);
 
 /* Kills the helper with its descendants. None need be running. */

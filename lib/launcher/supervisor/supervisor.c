@@ -30,7 +30,7 @@ enum {
     EDITS_MS = 200,   /* poll interval for edited nodes, while some are frozen */
     ADOPTED_MS = 10,  /* poll interval while an adopted node is starting */
     WAIT_MAX_MS = 60000,
-    DESCRIPTORS_MAX = 7 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
+    DESCRIPTORS_MAX = 8 + 2 * RAFT_NODES_MAX /* see fill_poll_set() */
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
@@ -291,6 +291,7 @@ static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *w
     add_descriptor(waiting, supervisor->waking, NULL);
     add_descriptor(waiting, supervisor->run_record.fd, NULL);
     add_descriptor(waiting, raft_helper_fd(supervisor), NULL);
+    add_descriptor(waiting, raft_helper_door_fd(supervisor), NULL);
     add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_child *child = &supervisor->children[i];
@@ -309,7 +310,8 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
         handle_owner_end(supervisor);
     } else if (fd == supervisor->waking) {
         raft_waking_poll(fd, supervisor->shm);
-    } else if (fd == supervisor->run_record.fd || fd == raft_helper_fd(supervisor)) {
+    } else if (fd == supervisor->run_record.fd || fd == raft_helper_fd(supervisor) ||
+               fd == raft_helper_door_fd(supervisor)) {
         return; /* The end of the turn reads it. */
     } else if (child == NULL) {
         serve_clients(supervisor);

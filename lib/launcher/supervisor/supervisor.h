@@ -21,6 +21,7 @@
 #ifndef RAFT_SUPERVISOR_H
 #define RAFT_SUPERVISOR_H
 
+#include "shm/event.h"
 #include "spec/paths.h"
 #include "supervisor/owner.h"
 
@@ -38,14 +39,19 @@ struct raft_helper_launch {
     bool admits_only_owner;
 };
 
+enum raft_helper_news { RAFT_HELPER_QUIET, RAFT_HELPER_REFUSED, RAFT_HELPER_DOOR_ENDED };
+
 /* Runs the helper of a recipe (helper.h) so that it cannot outlive this process. These are the
- * functions of process/process.h, which lies in a higher layer. */
+ * functions of process/process.h and relay/door.h, which lie in a higher layer. */
 struct raft_helper_runner {
     /* NULL: `why` says why it did not start. */
     struct raft_program *(*start)(const struct raft_helper_launch *how, char *why, size_t bytes);
     int (*fd)(const struct raft_program *program);
     bool (*has_ended)(const struct raft_program *program, int *code, int *signal);
     void (*end)(struct raft_program **program);
+    int (*door_fd)(void); /* -1 = the helper has no door */
+    /* Sets both arguments if the door has refused a connection. */
+    enum raft_helper_news (*poll_door)(enum raft_shm_change *change, char text[RAFT_SHM_TEXT]);
 };
 
 struct raft_supervisor_options {

@@ -106,7 +106,7 @@ static void keep_descriptors(int *fds, int count)
     raft_process_close(first + count, INT_MAX);
 }
 
-[[noreturn]] static void run_child(int requests, int refusals, int calls, int log)
+[[noreturn]] static void run_child(int requests, int refusals, int calls)
 {
     /* It ends when its parent closes `requests`, so that it outlasts a program that is stopping. */
     sigset_t signals;
@@ -120,12 +120,12 @@ static void keep_descriptors(int *fds, int count)
         (void)setrlimit(RLIMIT_NOFILE, &files);
     }
 
-    int fds[] = {requests, refusals, calls, log};
+    int fds[] = {requests, refusals, calls};
     keep_descriptors(fds, sizeof fds / sizeof fds[0]);
-    raft_door_run(fds[0], fds[1], fds[2], fds[3]);
+    raft_door_run(fds[0], fds[1], fds[2]);
 }
 
-struct raft_door *raft_door_open(int calls, int log)
+struct raft_door *raft_door_open(int calls)
 {
     int requests[2] = {-1, -1};
     int refusals[2] = {-1, -1};
@@ -133,7 +133,7 @@ struct raft_door *raft_door_open(int calls, int log)
                        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, refusals) == 0;
     pid_t pid = has_sockets ? fork() : -1;
     if (pid == 0) {
-        run_child(requests[1], refusals[1], calls, log);
+        run_child(requests[1], refusals[1], calls);
     }
 
     raft_file_close(&calls);

@@ -20,12 +20,13 @@
 #define RAFT_RELAY_DOOR_H
 
 #include "process/sockets.h"
+#include "shm/event.h"
 #include "shm/owners.h"
 
 struct raft_door;
 
 struct raft_door_refusal {
-    bool is_user_known;
+    enum raft_shm_change change; /* OTHER_USER or UNKNOWN_USER */
     char text[RAFT_SHM_TEXT];
 };
 
@@ -33,9 +34,8 @@ struct raft_door_refusal {
 bool raft_door_test(char *why, size_t why_bytes);
 
 /* calls: -1 if the program has a relay. Otherwise the descriptor of raft_sockets_watch_guarded(),
- * which it takes over. log: gets the refusals as text; -1 = raft_door_next() gets them. NULL: see
- * errno. */
-struct raft_door *raft_door_open(int calls, int log);
+ * which it takes over. NULL: see errno. */
+struct raft_door *raft_door_open(int calls);
 /* Passes on what the program has sent last, and ends the process. NULL is fine. */
 void raft_door_close(struct raft_door **door);
 

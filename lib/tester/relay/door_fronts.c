@@ -4,7 +4,6 @@
  * when the program no longer listens behind it.
  */
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
@@ -32,10 +31,10 @@ struct front {
 };
 
 static struct {
-    int epoll, refusals, log;
+    int epoll, refusals;
     int accounts; /* for raft_account_find() */
     struct front *fronts;
-    uint64_t quiet_until[2]; /* by is_user_known */
+    uint64_t quiet_until[2]; /* for unknown users, and for other ones */
     bool has_parent;
 } door;
 
@@ -57,33 +56,32 @@ void raft_door_watch(struct raft_door_watch *watch, uint32_t events)
 
 static void report(const struct raft_door_refusal *refusal)
 {
-    if (raft_clock_ms() < door.quiet_until[refusal->is_user_known]) {
+    uint64_t *quiet_until = &door.quiet_until[refusal->change == RAFT_SHM_CHANGE_OTHER_USER];
+    if (raft_clock_ms() < *quiet_until) {
         return;
     }
 
-    door.quiet_until[refusal->is_user_known] = raft_clock_ms() + REPORT_MS;
-    if (door.log >= 0) {
-        dprintf(door.log, "raftctl: %s\n", refusal->text);
-    } else {
-        (void)send(door.refusals, refusal, sizeof *refusal, MSG_DONTWAIT | MSG_NOSIGNAL);
-    }
+    *quiet_until = raft_clock_ms() + REPORT_MS;
+    (void)send(door.refusals, refusal, sizeof *refusal, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 static bool is_admitted(const struct front *front, int client)
 {
     uid_t user = 0;
-    struct raft_door_refusal refusal = {.is_user_known =
-                                            raft_account_find(door.accounts, client, &user)};
-    if (refusal.is_user_known && (user == 0 || user == geteuid())) {
+    bool is_user_known = raft_account_find(door.accounts, client, &user);
+    if (is_user_known && (user == 0 || user == geteuid())) {
         return true;
     }
 
-    if (refusal.is_user_known) {
+    struct raft_door_refusal refusal = {};
+    if (is_user_known) {
+        refusal.change = RAFT_SHM_CHANGE_OTHER_USER;
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused user %u: only the cluster's owner and root may connect",
                          front->port.port, user);
         report(&refusal);
     } else if (recv(client, &(char){0}, 1, MSG_PEEK) > 0) {
+        refusal.change = RAFT_SHM_CHANGE_UNKNOWN_USER;
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused data of an unknown user: the client has closed the "
                          "connection at once, or is on another machine",
@@ -298,13 +296,12 @@ static bool run_turn(int timeout_ms)
     return count > 0;
 }
 
-[[noreturn]] void raft_door_run(int requests, int refusals, int calls, int log)
+[[noreturn]] void raft_door_run(int requests, int refusals, int calls)
 {
     struct raft_door_watch of_requests = {.ready = serve_request, .fd = requests};
     struct raft_door_watch of_calls = {.ready = raft_door_take_calls, .fd = calls};
     door.epoll = epoll_create1(EPOLL_CLOEXEC);
     door.refusals = refusals;
-    door.log = log;
     door.accounts = -1;
     door.has_parent = true;
 

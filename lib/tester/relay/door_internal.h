@@ -34,7 +34,7 @@ int raft_door_open_front(int fd);
 bool raft_door_listen_behind(int front, int fd, const struct raft_door_request *request);
 
 /* door_fronts.c */
-[[noreturn]] void raft_door_run(int requests, int refusals, int calls, int log);
+[[noreturn]] void raft_door_run(int requests, int refusals, int calls);
 void raft_door_watch(struct raft_door_watch *watch, uint32_t events);
 /* Makes a socket of the program listen. Returns its front, which stays ours, or -errno. */
 int raft_door_guard(int fd, const struct raft_door_request *request);

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The ports of a recipe with owner_only: other users are refused, and the owner notices nothing.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=tester,needs:etcd,needs:ip
 load ../cli.bash
 
 setup() { require_processor && cluster_home && cd "$BATS_TEST_TMPDIR" || return; }
@@ -34,6 +34,11 @@ find_door() {
   for pid in $(cluster_processes); do
     [[ $(readlink "/proc/$pid/exe") != */raftserver || $(pgrep -c -P "$pid") != 2 ]] || pgrep -n -P "$pid"
   done
+}
+
+# The helper's door is the process that has a listener on the helper's port, and is no Python.
+find_helpers_door() {
+  ss -Hltnp "sport = $(raftctl port n1 --format '{helper_port}')" | grep -oP '\("(?!python)[^"]*",pid=\K\d+'
 }
 
 # send_and_close PID TEXT: that process is stopped meanwhile, so it finds a socket that is already closed.
@@ -122,9 +127,35 @@ keeps_out() {
     stranger refused "$port" "$port" "$port"
   done
 
-  until raftctl events | grep 'refused user'; do poll_pause; done
-  assert_equal "$(raftctl events | grep -c 'refused user')" 1
-  assert grep -q 'refused user 4242' "$(raftctl path)/helper.log"
+  until (($(raftctl events | grep -c 'refused user 4242') >= 2)); do poll_pause; done
+  assert_equal "$(raftctl events | grep -c 'refused user')" 2
+  raftctl events | grep "helper's port $port refused"
+}
+
+@test "a helper ends with its door, and returns with the next node" {
+  echo_recipe
+  up_echo
+  slay "$(find_helpers_door)"
+  until raftctl events | grep 'helper lost the process that guards'; do poll_pause; done
+
+  raftctl restart n1
+  await_port 127.0.0.1 "$(raftctl port n1 --format '{helper_port}')"
+}
+
+@test "a server that prefers MPTCP, as Go's servers do, refuses other users" {
+  require_root
+  unshare -n sysctl -qw net.mptcp.enabled=1 || skip "this system has no MPTCP in a network namespace"
+  echo_recipe
+  sed -i 's/echo.py serve /echo.py serve-mptcp /' recipe.yaml
+
+  export -f poll_pause
+  # shellcheck disable=SC2016 # The inner shell expands them.
+  unshare -n bash -ec 'ip link set lo up && sysctl -qw net.mptcp.enabled=1
+    "$RAFTCTL_BIN" up 1 -d -f recipe.yaml
+    for port in $("$RAFTCTL_BIN" port n1 --format "{port} {helper_port}"); do
+      until python3 "$0/echo.py" ask 127.0.0.1 "$port" 5; do poll_pause; done
+      python3 "$0/stranger.py" refused "$port"
+    done' "$programs" 3>&-
 }
 
 @test "a port on ::1 admits only the owner" {
@@ -168,7 +199,7 @@ keeps_out() {
   until raftctl events | grep 'refused data of an unknown user'; do poll_pause; done
   run -1 grep lost received
   RAFTCTL_TEST_WARNINGS=$PWD/warnings run ! raftctl review end --start="$PWD" --title=unknown
-  assert_output --regexp 'warning: n1 of cluster .* unknown user'
+  assert_output --regexp "warning: cluster .* port $port .* unknown user"
 }
 
 @test "a server ends with its door" {

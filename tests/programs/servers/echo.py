@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: MIT
 """echo.py serve HOST PORT FILE   answers each connection with all that it has sent, and appends the first bytes to FILE.
                                   After "close" it listens again when FILE has been removed.
+echo.py serve-mptcp HOST PORT FILE   the same with Multipath TCP; like Go, it uses TCP if that is refused
 echo.py ask HOST PORT BYTES       sends so many random bytes, and checks the answer
 echo.py tell HOST PORT TEXT       sends the text, and closes as soon as it has been read"""
+import contextlib
 import os
 import socket
 import sys
@@ -33,8 +35,20 @@ if action == "tell":
             time.sleep(0.05)
     sys.exit()
 
+
+def listen():
+    family = socket.AF_INET6 if ":" in host else socket.AF_INET
+    if action == "serve-mptcp":
+        with contextlib.suppress(OSError):
+            listener = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_MPTCP)
+            listener.bind(address)
+            listener.listen()
+            return listener
+    return socket.create_server(address, family=family)
+
+
 while True:
-    with socket.create_server(address, family=socket.AF_INET6 if ":" in host else socket.AF_INET) as listener:
+    with listen() as listener:
         data = b""
         while data != b"close":
             try:
