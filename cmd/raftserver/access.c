@@ -4,11 +4,13 @@
  * refusals into events.
  */
 #include <errno.h>
+#include <libgen.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "probes.h"
 #include "relay/door.h"
+#include "spec/paths.h"
 
 bool access_needs_door(void)
 {
@@ -33,7 +35,13 @@ static void show_pass(int fd, const struct sockaddr *address, size_t bytes)
 
 enum raft_error access_open(int calls, char *message, size_t message_bytes)
 {
-    server.door = raft_door_open(calls);
+    /* The node's folder is in the cluster's. */
+    char folder[PATH_MAX];
+    char marker[PATH_MAX];
+    raft_text_format(folder, sizeof folder, "%s", adapter.common.folder);
+    raft_text_format(marker, sizeof marker, "%s/" RAFT_PATHS_REFUSED, dirname(folder));
+
+    server.door = raft_door_open(calls, marker);
     if (server.door == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                               "cannot start the process that guards its ports: %s",

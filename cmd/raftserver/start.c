@@ -69,6 +69,12 @@ void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const 
 
 static void report_missed(uint32_t kind, const char *text)
 {
+    if (raft_relay_is_unguarded(kind)) {
+        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_PORTS_OPEN},
+                           text);
+        return;
+    }
+
     enum raft_note_obstacle obstacle = RAFT_NOTE_OTHER;
     if (raft_relay_is_bypass(kind)) {
         obstacle = RAFT_NOTE_BYPASS;

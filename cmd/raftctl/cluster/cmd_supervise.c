@@ -48,6 +48,7 @@ struct helper_start {
 };
 
 static struct raft_door *helper_door;
+static char refused_marker[PATH_MAX];
 
 static void launch_helper(void *context)
 {
@@ -67,7 +68,7 @@ static void launch_helper_with_door(struct helper_start *start)
         return;
     }
 
-    helper_door = raft_door_open(calls);
+    helper_door = raft_door_open(calls, refused_marker);
     if (helper_door == NULL) {
         raft_text_format(start->why, start->why_bytes,
                          "cannot start the process that guards its ports: %s", strerror(errno));
@@ -160,6 +161,7 @@ static int run_supervise(struct call *call)
         fatal(call, EXIT_FALSE, "cannot find the path of this program in /proc/self/exe");
     }
 
+    raft_paths_refused(&call->paths, refused_marker, sizeof refused_marker);
     raft_process_log_start();
     struct raft_supervisor_options supervisor = {
         .paths = &call->paths,

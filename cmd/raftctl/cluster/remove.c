@@ -49,6 +49,7 @@ static bool is_raftctl_file(const char *name)
                                         "client-keys",
                                         "unstarted",
                                         RAFT_OWNER_EXIT_FILE,
+                                        RAFT_PATHS_REFUSED,
                                         RAFT_RECIPE_HELPER_LOG,
                                         RAFT_RECIPE_SHARED_FOLDER};
     static const char *const endings[] = {"",       ".new",   ".log", ".sock",    ".1",

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "archive/segments.h"
 #include "base/clock.h"
@@ -182,6 +183,11 @@ void review_doubts(const struct call *call)
 
 static void review_present_run(const struct call *call)
 {
+    /* The next refusal of data must become an event, even if there has just been one. */
+    char marker[PATH_MAX];
+    raft_paths_refused(&call->paths, marker, sizeof marker);
+    (void)unlink(marker);
+
     uint64_t run = raft_shm_run(call->shm);
     const struct raft_archive_source source = run_present(call);
     review_events(call, run, &source);

@@ -151,6 +151,11 @@ void raft_paths_clients(const struct raft_paths *paths, char *path, size_t bytes
     snprintf(path, bytes, "%s/clients", paths->data);
 }
 
+void raft_paths_refused(const struct raft_paths *paths, char *path, size_t bytes)
+{
+    snprintf(path, bytes, "%s/" RAFT_PATHS_REFUSED, paths->data);
+}
+
 enum raft_error raft_paths_read_key(const struct raft_paths *paths, struct raft_keys *keys,
                                     char *message, size_t message_bytes)
 {

@@ -24,6 +24,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "relay/door.h"
 #include "relay/internal.h"
 
 enum { CALLS_MAX = 64, CONTROL_BYTES = 1024, UDP_BYTES_MAX = 65507 };
@@ -453,10 +454,15 @@ static int64_t handle_unreadable(struct raft_relay_call *call)
         return -errno;
     }
 
-    if (errno != EFAULT && errno != EBADF && errno != ESRCH) {
-        raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
-                          "faults miss its traffic: its socket calls cannot be read (%s)",
-                          strerror(errno));
+    if (errno == EFAULT || errno == EBADF || errno == ESRCH) {
+        return RAFT_SOCKETS_PASS;
+    }
+
+    raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
+                      "faults miss its traffic: its socket calls cannot be read (%s)",
+                      strerror(errno));
+    if (call->made.number == SYS_listen && call->relay->options.door != NULL) {
+        raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_UNREADABLE);
     }
     return RAFT_SOCKETS_PASS;
 }
@@ -466,6 +472,9 @@ static int64_t make_call(struct raft_relay_call *call)
     if (call->made.number < 0) {
         raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
                           "faults miss the traffic of its 32-bit program");
+        if (call->relay->options.door != NULL) {
+            raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_32_BIT);
+        }
         return RAFT_SOCKETS_PASS;
     }
 

@@ -75,7 +75,7 @@ static const char *find_obstacle(void)
     }
 
     if (!raft_sockets_can_give()) {
-        return "seccomp is missing, in use, or older than Linux 5.9";
+        return "seccomp is in use (by raftctl test or exec), missing, or before Linux 5.9";
     }
 
     return can_switch() ? nullptr : "SO_REUSEPORT filters or IP options do not work here";
@@ -106,7 +106,7 @@ static void keep_descriptors(int *fds, int count)
     raft_process_close(first + count, INT_MAX);
 }
 
-[[noreturn]] static void run_child(int requests, int refusals, int calls)
+[[noreturn]] static void run_child(int requests, int refusals, int calls, const char *marker)
 {
     /* It ends when its parent closes `requests`, so that it outlasts a program that is stopping. */
     sigset_t signals;
@@ -122,10 +122,10 @@ static void keep_descriptors(int *fds, int count)
 
     int fds[] = {requests, refusals, calls};
     keep_descriptors(fds, sizeof fds / sizeof fds[0]);
-    raft_door_run(fds[0], fds[1], fds[2]);
+    raft_door_run(fds[0], fds[1], fds[2], marker);
 }
 
-struct raft_door *raft_door_open(int calls)
+struct raft_door *raft_door_open(int calls, const char *marker)
 {
     int requests[2] = {-1, -1};
     int refusals[2] = {-1, -1};
@@ -133,7 +133,7 @@ struct raft_door *raft_door_open(int calls)
                        socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, refusals) == 0;
     pid_t pid = has_sockets ? fork() : -1;
     if (pid == 0) {
-        run_child(requests[1], refusals[1], calls);
+        run_child(requests[1], refusals[1], calls, marker);
     }
 
     raft_file_close(&calls);

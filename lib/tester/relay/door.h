@@ -26,16 +26,22 @@
 struct raft_door;
 
 struct raft_door_refusal {
-    enum raft_shm_change change; /* OTHER_USER or UNKNOWN_USER */
+    /* OTHER_USER, UNKNOWN_USER, or PORTS_OPEN if the door cannot guard a port. */
+    enum raft_shm_change change;
     char text[RAFT_SHM_TEXT];
 };
+
+/* The texts of PORTS_OPEN for a program whose socket calls cannot be read. */
+#define RAFT_DOOR_32_BIT "ports may be open to every user: it is a 32-bit program"
+#define RAFT_DOOR_UNREADABLE                                                                       \
+    "ports may be open to every user: the program's file is unreadable, or it forbids debugging"
 
 /* Tries whether a door works here. If not, `why` says that the ports are open, and the reason. */
 bool raft_door_test(char *why, size_t why_bytes);
 
 /* calls: -1 if the program has a relay. Otherwise the descriptor of raft_sockets_watch_guarded(),
- * which it takes over. NULL: see errno. */
-struct raft_door *raft_door_open(int calls);
+ * which it takes over. marker: see raft_door_next(). NULL: see errno. */
+struct raft_door *raft_door_open(int calls, const char *marker);
 /* Passes on what the program has sent last, and ends the process. NULL is fine. */
 void raft_door_close(struct raft_door **door);
 
@@ -45,7 +51,9 @@ int raft_door_listen(const struct raft_door *door, int calls, const struct raft_
 
 /* The descriptor is readable when a refusal waits, or the process has ended. */
 int raft_door_fd(const struct raft_door *door);
-/* Takes a refusal without blocking. Each kind is reported at most once a minute. */
+/* Takes a refusal without blocking. Each kind is reported at most once a minute. Refused data also
+ * creates the file `marker`, and is reported at once if that file was missing. So a reader who
+ * deletes the file learns of the next refusal. */
 enum raft_door_news { RAFT_DOOR_QUIET, RAFT_DOOR_REFUSED, RAFT_DOOR_ENDED };
 enum raft_door_news raft_door_next(const struct raft_door *door, struct raft_door_refusal *refusal);
 

@@ -44,7 +44,7 @@ static void keep(int fd, ino_t inode)
     *oldest = (struct kept_socket){fd, inode, ++count};
 }
 
-/* Returns the socket in the call's first argument, or NULL. */
+/* Returns the socket in the call's first argument, or NULL. EACCES: the program hides it. */
 static struct kept_socket *find_kept(const struct raft_sockets_call *call)
 {
     char path[48];
@@ -109,7 +109,18 @@ static int64_t make_call(int calls, const struct raft_sockets_call *call)
         return make_socket(calls, call);
     }
 
-    struct kept_socket *place = call->number >= 0 ? find_kept(call) : nullptr;
+    if (call->number < 0) {
+        raft_door_report(&(struct raft_door_refusal){RAFT_SHM_CHANGE_PORTS_OPEN, RAFT_DOOR_32_BIT});
+        return RAFT_SOCKETS_PASS;
+    }
+
+    errno = 0;
+    struct kept_socket *place = find_kept(call);
+    if (call->number == SYS_listen && errno == EACCES) {
+        raft_door_report(
+            &(struct raft_door_refusal){RAFT_SHM_CHANGE_PORTS_OPEN, RAFT_DOOR_UNREADABLE});
+    }
+
     if (place == nullptr) {
         return RAFT_SOCKETS_PASS;
     }

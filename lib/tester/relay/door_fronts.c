@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -22,6 +23,8 @@ enum { EVENTS_MAX = 64, REPORT_MS = 60000 };
 enum { CHECK_MS = 100 };   /* No event says that the program has closed a listener. */
 enum { LAST_TURNS = 256 }; /* for the bytes that are left at the end */
 
+enum { CHANGES_COUNT = RAFT_SHM_CHANGE_PORTS_OPEN - RAFT_SHM_CHANGE_OTHER_USER + 1 };
+
 struct front {
     struct raft_door_watch watch; /* its fd is -1 once it is closed */
     struct front *next;
@@ -34,7 +37,8 @@ static struct {
     int epoll, refusals;
     int accounts; /* for raft_account_find() */
     struct front *fronts;
-    uint64_t quiet_until[2]; /* for unknown users, and for other ones */
+    const char *marker;
+    uint64_t quiet_until[CHANGES_COUNT];
     bool has_parent;
 } door;
 
@@ -54,9 +58,16 @@ void raft_door_watch(struct raft_door_watch *watch, uint32_t events)
 
 /* -- connections ------------------------------------------------------------------------------- */
 
-static void report(const struct raft_door_refusal *refusal)
+void raft_door_report(const struct raft_door_refusal *refusal)
 {
-    uint64_t *quiet_until = &door.quiet_until[refusal->change == RAFT_SHM_CHANGE_OTHER_USER];
+    uint64_t *quiet_until = &door.quiet_until[refusal->change - RAFT_SHM_CHANGE_OTHER_USER];
+
+    /* A test has begun or ended since the last report, so this refusal belongs to another one. */
+    if (refusal->change == RAFT_SHM_CHANGE_UNKNOWN_USER &&
+        mknod(door.marker, S_IFREG | 0600, 0) == 0) {
+        *quiet_until = 0;
+    }
+
     if (raft_clock_ms() < *quiet_until) {
         return;
     }
@@ -79,14 +90,14 @@ static bool is_admitted(const struct front *front, int client)
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused user %u: only the cluster's owner and root may connect",
                          front->port.port, user);
-        report(&refusal);
+        raft_door_report(&refusal);
     } else if (recv(client, &(char){0}, 1, MSG_PEEK) > 0) {
         refusal.change = RAFT_SHM_CHANGE_UNKNOWN_USER;
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused data of an unknown user: the client has closed the "
                          "connection at once, or is on another machine",
                          front->port.port);
-        report(&refusal);
+        raft_door_report(&refusal);
     }
     return false;
 }
@@ -296,12 +307,13 @@ static bool run_turn(int timeout_ms)
     return count > 0;
 }
 
-[[noreturn]] void raft_door_run(int requests, int refusals, int calls)
+[[noreturn]] void raft_door_run(int requests, int refusals, int calls, const char *marker)
 {
     struct raft_door_watch of_requests = {.ready = serve_request, .fd = requests};
     struct raft_door_watch of_calls = {.ready = raft_door_take_calls, .fd = calls};
     door.epoll = epoll_create1(EPOLL_CLOEXEC);
     door.refusals = refusals;
+    door.marker = marker;
     door.accounts = -1;
     door.has_parent = true;
 

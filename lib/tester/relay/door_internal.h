@@ -34,7 +34,8 @@ int raft_door_open_front(int fd);
 bool raft_door_listen_behind(int front, int fd, const struct raft_door_request *request);
 
 /* door_fronts.c */
-[[noreturn]] void raft_door_run(int requests, int refusals, int calls);
+[[noreturn]] void raft_door_run(int requests, int refusals, int calls, const char *marker);
+void raft_door_report(const struct raft_door_refusal *refusal);
 void raft_door_watch(struct raft_door_watch *watch, uint32_t events);
 /* Makes a socket of the program listen. Returns its front, which stays ours, or -errno. */
 int raft_door_guard(int fd, const struct raft_door_request *request);

@@ -35,6 +35,11 @@ bool raft_relay_is_refused_data(uint32_t kind)
     return kind == RAFT_RELAY_UNKNOWN_USER;
 }
 
+bool raft_relay_is_unguarded(uint32_t kind)
+{
+    return kind == RAFT_RELAY_UNGUARDED;
+}
+
 /* Finds the status of a path as the program sees it. */
 static bool stat_as_program(const struct raft_relay_call *call, struct raft_span path,
                             struct stat *status)

@@ -50,6 +50,11 @@ send_and_close() {
   ask 127.0.0.1 "$port" 0
 }
 
+# Takes a step at the bounds of a test that shares the cluster with others.
+review() { RAFTCTL_TEST_WARNINGS=$PWD/warnings RAFTCTL_TEST_SCOPE=1 raftctl review "$@"; }
+
+count_refusals() { raftctl events | grep -c 'refused data of an unknown user'; }
+
 # keeps_out SERVER CLIENT_PORT PORT..: the arguments are placeholders. In ZooKeeper, only the leader has all ports open.
 keeps_out() {
   require_root
@@ -202,6 +207,38 @@ keeps_out() {
   assert_output --regexp "warning: cluster .* port $port .* unknown user"
 }
 
+@test "a refusal that one test allows does not hide the refusal of the next test" {
+  echo_recipe
+  up_echo
+  door=$(find_door)
+  review enter
+  RAFTCTL_TEST_WARNINGS=$PWD/warnings RAFTCTL_TEST_SCOPE=1 raftctl allow warning
+  send_and_close "$door" lost
+  send_and_close "$door" lost
+  until (($(count_refusals) > 0)); do poll_pause; done
+  review leave
+
+  send_and_close "$door" lost
+  until (($(count_refusals) > 1)); do poll_pause; done
+  assert_equal "$(count_refusals)" 2
+  run -11 review end --start="$PWD" --title=later
+}
+
+@test "up says that the ports are open if the server forbids debugging" {
+  require_pidfd_getfd
+  local plainly=()
+  ((EUID != 0)) || plainly=(setpriv --bounding-set -sys_ptrace)
+  echo_recipe
+  sed -i '/^run/s/echo.py serve /echo.py serve-hidden /' recipe.yaml
+  echo "probe: {file: log, role: 'listens as (leader)'}" >> recipe.yaml
+
+  run -0 "${plainly[@]}" "$RAFTCTL_BIN" up 1 -d -f recipe.yaml
+  assert_output --partial 'open to every user'
+
+  "${plainly[@]}" "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" -c confined up 1 -d -f recipe.yaml
+  until raftctl -c confined events | grep 'open to every user'; do poll_pause; done
+}
+
 @test "a server ends with its door" {
   echo_recipe
   up_echo
@@ -222,7 +259,12 @@ keeps_out() {
 
   send_and_close "$persistent" lost
   run -1 grep lost received
-  assert grep -q 'warning: app: refused data' warnings
+  send_and_close "$persistent" lost
+  assert_equal "$(grep -c 'warning: app: refused data' warnings)" 1
+
+  review enter
+  send_and_close "$persistent" lost
+  assert_equal "$(grep -c 'warning: app: refused data' warnings)" 2
 }
 
 @test "up says that the ports are open where they cannot be guarded" {

@@ -2,9 +2,11 @@
 """echo.py serve HOST PORT FILE   answers each connection with all that it has sent, and appends the first bytes to FILE.
                                   After "close" it listens again when FILE has been removed.
 echo.py serve-mptcp HOST PORT FILE   the same with Multipath TCP; like Go, it uses TCP if that is refused
+echo.py serve-hidden HOST PORT FILE  the same in a process that forbids debugging
 echo.py ask HOST PORT BYTES       sends so many random bytes, and checks the answer
 echo.py tell HOST PORT TEXT       sends the text, and closes as soon as it has been read"""
 import contextlib
+import ctypes
 import os
 import socket
 import sys
@@ -47,8 +49,13 @@ def listen():
     return socket.create_server(address, family=family)
 
 
+if action == "serve-hidden":
+    PR_SET_DUMPABLE = 4
+    ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, *[ctypes.c_ulong(0)] * 4)
+
 while True:
     with listen() as listener:
+        print("listens as leader", flush=True)
         data = b""
         while data != b"close":
             try:
