@@ -355,7 +355,7 @@ static raft_id find_unfinished(const struct member_run *run)
     return 0;
 }
 
-/* Begins to add a node. cluster.json has it before the servers hear of it, so that the next command
+/* Begins to add a node. cluster.json has it before the servers are told, so that the next command
  * can continue with it. */
 static struct member_change begin_server_add(struct member_run *run)
 {

@@ -137,8 +137,8 @@ static struct raft_recipe_order make_order(const struct member_attempt *attempt,
         .step = RAFT_RECIPE_ORDER_MEMBER, .to = attempt->id, .member_step = step};
 }
 
-/* After a refusal, the other voters get every second turn. A leader of etcd may go on believing
- * that a member is unreachable, while its followers know better and forward the change. */
+/* After a refusal, the other voters get every second turn. A leader of etcd may still consider
+ * a member unreachable, while its followers know better and forward the change. */
 static raft_id choose_receiver(const struct member_attempt *attempt)
 {
     const struct raft_view *view = attempt->change->call->view;

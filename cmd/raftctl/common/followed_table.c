@@ -28,7 +28,7 @@ enum raft_error followed_table_open(struct followed_table *table, const struct r
     return raft_shm_open(path, false, &table->shm, message, message_bytes);
 }
 
-/* Without a table the time goes on from where it was: `ahead` is its offset from our clock. */
+/* Without a table the time continues from its last value: `ahead` is its offset from our clock. */
 uint64_t followed_table_time(const struct followed_table *table)
 {
     return table->shm != NULL ? raft_shm_wall(table->shm) : raft_clock_ns() + table->ahead;

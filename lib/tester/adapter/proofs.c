@@ -9,6 +9,7 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "adapter/internal.h"
 #include "base/assert.h"
@@ -84,8 +85,8 @@ static void note_append(struct raft_adapter *adapter, const struct raft_program_
             message->missing != 0 || term < reach->term || end < reach->index;
     }
 
-    reach->term = term > reach->term ? term : reach->term;
-    reach->index = end > reach->index ? end : reach->index;
+    reach->term = MAX(reach->term, term);
+    reach->index = MAX(reach->index, end);
 }
 
 void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,

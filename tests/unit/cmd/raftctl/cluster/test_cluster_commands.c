@@ -311,6 +311,8 @@ static void config_prints_each_setting(void **state)
     shell("printf '%s\\n' 'run: sh {port}' 'get: {command: \"a {key}\", value: b}' > a.yaml");
     expect(0, "config a.yaml",
            "a recipe for 3 servers with 0 probes, get; reads may be stale\nrun: sh ");
+    shell("printf '%s\\n' 'backup: {command: \"a {file}\"}' >> a.yaml");
+    expect(0, "config a.yaml", "get, backup; reads");
 }
 
 static void port_prints_the_port_that_clients_use(void **state)
