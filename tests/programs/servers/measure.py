@@ -29,7 +29,8 @@ from faults import raftctl
 RECIPES = pathlib.Path(__file__).resolve().parents[3] / "clusters/recipes"
 WORK = pathlib.Path(tempfile.mkdtemp(prefix="raftctl-measure."))
 os.environ["RAFTCTL_HOME"] = str(WORK / "home")
-ASKING = ("probe", "put", "get", "cas", "setup", "reads", "roles", "radix")
+ASKING = ("probe", "put", "get", "cas", "setup", "reads", "roles", "radix",
+          "transfer", "add", "add_args", "lookup", "promote", "leave", "remove", "removed", "auto_join", "all_vote")
 
 
 @contextlib.contextmanager
