@@ -39,6 +39,7 @@ static const struct option_line rows[] = {
     {"udp-fd", "N", KIND_FD, AT(udp_fd), "an already bound UDP socket (default: bind one)"},
     {"key", "FILE", KIND_TEXT, AT(key), "the cluster's shared key, or none; required with --spec"},
     {"fresh", NULL, KIND_FLAG, AT(fresh), "the cluster is new: hold an election immediately"},
+    {"alone", NULL, KIND_FLAG, AT(alone), "no other member runs or has data; needs --table"},
     {"start", "FILE", KIND_TEXT, AT(start),
      "the initial state of a fresh, empty node (start.json)"},
     {"lease-reads", NULL, KIND_FLAG, AT(lease_reads),
@@ -292,6 +293,11 @@ static bool check_options(const struct node_options *options, char *message, siz
 
     if (options->offline && options->backup == NULL) {
         return REFUSE("--offline needs --backup (see --help)");
+    }
+
+    /* Only a supervisor can know that. */
+    if (options->alone && options->table == NULL) {
+        return REFUSE("--alone needs --table (see --help)");
     }
 
     /* --dump needs no other option. */

@@ -31,6 +31,7 @@ struct node_options {
     int ready_fd; /* -1 = none */
     int udp_fd;   /* 0 = none: bind a socket */
     bool fresh;   /* the cluster is new: elect at once */
+    bool alone;   /* no other member runs or has data */
     bool lease_reads;
     bool json;
     bool lost;          /* with a dump: only what the disk has lost */

@@ -290,6 +290,7 @@ static void found_by_spec(const struct node_options *options, struct parts *part
 
     settings->copies = spec->copies;
     settings->has_launcher = is_founded_by_supervisor(options, spec);
+    settings->is_alone = options->alone;
     if (settings->has_launcher && options->fresh && is_founder) {
         settings->founded = spec->founded;
     }

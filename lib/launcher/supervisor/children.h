@@ -105,6 +105,9 @@ void raft_child_start_text(const struct raft_child *child, char *text, size_t by
 /* Did the node run before, and is its store gone? */
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child);
 
+/* Has this node just been restored, while no other node runs or has a store? */
+bool raft_store_is_alone(const struct raft_supervisor *supervisor, raft_id id);
+
 /* Is there a store that this user cannot use? */
 bool raft_store_is_unusable(const struct raft_supervisor *supervisor, struct raft_child *child);
 

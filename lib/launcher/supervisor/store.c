@@ -161,12 +161,41 @@ static bool may_start(struct raft_supervisor *supervisor, raft_id id, struct sto
     return may_start_empty(&supervisor->spec, count);
 }
 
+/* Returns the node that got the data of a restore, or 0. `path` gets the file that names it. */
+static raft_id find_recovered(const struct raft_supervisor *supervisor, char path[PATH_MAX])
+{
+    char name[16];
+    raft_text_format(path, PATH_MAX, "%s/" RAFT_SUPERVISOR_RECOVERED, supervisor->paths.data);
+    return raft_file_read(path, name, sizeof name) > 0 ? raft_text_node(name) : 0;
+}
+
+bool raft_store_is_alone(const struct raft_supervisor *supervisor, raft_id id)
+{
+    char path[PATH_MAX];
+    if (find_recovered(supervisor, path) != id) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
+        raft_id other = supervisor->spec.nodes[i].id;
+        if (other != id && has_store(supervisor, other)) {
+            return false;
+        }
+    }
+
+    for (uint32_t i = 0; i < supervisor->children_count; i++) {
+        const struct raft_child *other = &supervisor->children[i];
+        if (other->id != id && other->process.pidfd >= 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *child)
 {
     char path[PATH_MAX];
-    char name[16];
-    raft_text_format(path, sizeof path, "%s/" RAFT_SUPERVISOR_RECOVERED, supervisor->paths.data);
-    raft_id recovered = raft_file_read(path, name, sizeof name) > 0 ? raft_text_node(name) : 0;
+    raft_id recovered = find_recovered(supervisor, path);
 
     struct store_count count = {0};
     if (may_start(supervisor, child->id, &count)) {

@@ -109,6 +109,7 @@ struct raft_node_options {
     bool has_launcher;         /* no other node founds a cluster by itself */
     bool founds_late;          /* no founding until all members have folder ids (folders.h) */
     bool defers_folder;        /* the log gets `folder` only when a founded cluster is heard */
+    bool is_alone;             /* no other member runs or has data, so none can be a rival */
     /* Asked after each applied entry and each read. True: the host has other work, and the rest
      * waits for raft_node_work(). NULL = only the bytes of the entries limit a slice. */
     bool (*must_yield)(void *context);

@@ -48,6 +48,7 @@ static struct raft_node_options make_node_options(struct raft_server_plan *plan)
                                      .has_launcher = settings->has_launcher,
                                      .founds_late = settings->founds_late,
                                      .defers_folder = settings->defers_folder,
+                                     .is_alone = settings->is_alone,
                                      .check = true};
 
     if (settings->election_timeout_max != 0) {

@@ -53,6 +53,7 @@ struct raft_settings {
     bool has_launcher;
     bool founds_late;
     bool defers_folder;
+    bool is_alone;
     bool awaits_recovery;
     uint64_t power_cuts; /* that raftctl has injected; each counts as a boot */
 

@@ -32,6 +32,17 @@ up_with_backup() {
   assert [ ! -e "$DATA" ]
 }
 
+@test "a restored node skips the search for its former cluster only if no other node has data" {
+  up_with_backup 3
+  raftctl restore file --yes
+  grep -qzx -e --alone "/proc/$(node_pid n1)/cmdline"
+
+  raftctl down
+  printf n1 > "$DATA/recovered"
+  raftctl up -d
+  run -1 grep -qzx -e --alone "/proc/$(node_pid n1)/cmdline"
+}
+
 @test "restore stops nothing for a bad file, another cluster's data, or without confirmation" {
   up_with_backup 1
   pid=$(node_pid n1)

@@ -174,7 +174,7 @@ static void mark_empty_nodes(const struct call *call, const char *recovered)
     static struct raft_spec spec; /* large */
     must(call_spec(call, &spec));
 
-    /* This file only improves a message, so an error does not matter. */
+    /* This file only improves a message and shortens the start, so an error does not matter. */
     if (spec.nodes_count > 1) {
         (void)raft_file_replace(backup_join(call->paths.data, RAFT_SUPERVISOR_RECOVERED).text,
                                 (struct raft_span){recovered, strlen(recovered)}, 0);

@@ -16,9 +16,9 @@ raft_time raft_founding_silence_time(const struct raft_native *node)
 
 void raft_node_founding_begin(struct raft_native *node)
 {
-    /* With options.fresh, the caller knows that the cluster is new. */
-    node->founding.listens_until =
-        node->now + (node->options.fresh ? 0 : raft_founding_listen_time(node));
+    /* With these options, the caller knows that there is no other cluster to listen for. */
+    bool listens = !node->options.fresh && !node->options.is_alone;
+    node->founding.listens_until = node->now + (listens ? raft_founding_listen_time(node) : 0);
 
     bool asks_at_once = raft_founding_is_empty_founder(node) || node->founding.recovered.is_open;
     node->founding.due = node->now + (asks_at_once ? 0 : raft_founding_silence_time(node));

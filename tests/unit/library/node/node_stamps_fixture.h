@@ -30,6 +30,7 @@ static inline void adjust(struct raft_node_options *options)
     options->founding = wanted.founding;
     options->founds_late = wanted.founds_late;
     options->founder = wanted.founder;
+    options->is_alone = wanted.is_alone;
     options->others = wanted.others;
     options->copies = wanted.copies;
     if (wanted.core.election_timeout != 0) {

@@ -90,6 +90,21 @@ static void a_recovered_node_listens_and_yields_to_a_history_that_can_serve(void
     }
 }
 
+static void a_recovered_node_that_is_alone_leads_at_once_but_still_yields(void **state)
+{
+    (void)state;
+    begin_on(raft_folder_of_recovery(OURS), 1, 3, 1);
+    raft_node_destroy(&f->node);
+    raft_comms_destroy(&f->comms);
+    wanted.is_alone = true;
+    build(f, 3, 0);
+    complete_all(f);
+    assert_true(leads_at(1));
+
+    hear("l-");
+    assert_false(leads_at(T));
+}
+
 static void a_recovered_node_refuses_stale_reads_until_its_rival_is_emptied(void **state)
 {
     (void)state;
@@ -171,6 +186,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_recovered_node_listens_and_yields_to_a_history_that_can_serve),
+        cmocka_unit_test(a_recovered_node_that_is_alone_leads_at_once_but_still_yields),
         cmocka_unit_test(a_recovered_node_refuses_stale_reads_until_its_rival_is_emptied),
         cmocka_unit_test(a_recovered_node_does_not_serve_while_a_node_of_its_rival_restarts),
         cmocka_unit_test(founders_wait_while_a_failed_recovery_is_repeated),
