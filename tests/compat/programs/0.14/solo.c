@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT
- * One node in one program: solo DIRECTORY PORT deposits 42 in a bank that is kept in DIRECTORY.
- * Prints: balance 42
- */
+ * One node in one program: solo DIRECTORY PORT deposits 42 in a bank that is kept in DIRECTORY. */
 #include <pthread.h>
 #include <stdio.h>
 #include <sys/random.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MIT
- * Three nodes in one program: trio DIRECTORY PORT uses three ports, the first one is PORT.
- * Prints: ok, balance 42
- */
+ * Three nodes in one program: trio DIRECTORY PORT uses three ports, the first one is PORT. */
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT
  * One node with its own app: counter DIRECTORY PORT adds 1 to a counter that is kept in DIRECTORY.
- * Prints: counted 1
  */
 #include <pthread.h>
 #include <stdio.h>
