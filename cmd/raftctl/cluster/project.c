@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/backup/backup.h"
 #include "cluster/cluster_file.h"
 #include "cluster/clusters.h"
 
@@ -173,7 +172,7 @@ static bool destroys_data(const struct call *call)
     if (call->command == &command_down) {
         return options_given(&call->options, "wipe");
     }
-    return call->command == &command_restore;
+    return call->command == command_find("restore");
 }
 
 void project_choose(struct call *call)

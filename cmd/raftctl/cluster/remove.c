@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/backup/backup.h"
+#include "cluster/backup/swap.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"

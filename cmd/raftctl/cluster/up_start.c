@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "cluster/backup/backup.h"
+#include "cluster/backup/swap.h"
 #include "cluster/lab.h"
 #include "common/explain_traffic.h"
 #include "common/starter.h"

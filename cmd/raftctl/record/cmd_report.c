@@ -12,7 +12,6 @@
 #include "common/output_file.h"
 #include "common/run.h"
 #include "notes/run.h"
-#include "record/record_sim.h"
 #include "record/report.h"
 #include "recording/table.h"
 #include "shm/history.h"

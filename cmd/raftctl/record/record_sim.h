@@ -9,7 +9,7 @@
 #include "recording/recording.h"
 #include "view/view.h"
 
-enum { RECORD_SIM_MAX = 12, RECORDING_BYTES = 900000 }; /* bytes: of all recordings of a page */
+enum { RECORD_SIM_MAX = 12 };
 
 struct record_sim {
     struct raft_player *player;

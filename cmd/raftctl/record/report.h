@@ -14,6 +14,8 @@
 #include "timeline/elections.h"
 #include "timeline/timeline.h"
 
+enum { RECORDING_BYTES = 900000 }; /* for all recordings of a page */
+
 enum { REPORT_SAMPLES = 1000, REPORT_EVENTS = 20000 };
 
 /* The logs at one moment. */

@@ -1,34 +1,15 @@
 /* SPDX-License-Identifier: MIT
  *
  * The parts of `backup` and `restore`. raftnode reads and writes the logs; these commands choose
- * the node, and move the directories.
- *
- * A restore has one commit point, so a crash leaves either the old data or the restored data:
- *   1. raftnode recovers the source into restoring.new/ in the cluster's directory.
- *   2. The cluster stops, and restoring.new/ is renamed to restoring/. This commits the restore.
- *   3. The nodes' directories move to before-restore.N/, and the recovered one takes their place.
- * Step 3 can be repeated, and every command that uses the data completes it first. For a socket
- * server, step 1 makes a directory for every node (server.h).
+ * the node, and swap.h moves the directories.
  */
 #ifndef RAFTCTL_CLUSTER_BACKUP_H
 #define RAFTCTL_CLUSTER_BACKUP_H
 
+#include "cluster/backup/swap.h"
 #include "common/command.h"
 
-/* Names in the cluster's directory. A number follows RESTORE_KEPT. */
-#define RESTORE_STAGED    "restoring.new"
-#define RESTORE_COMMITTED "restoring"
-#define RESTORE_KEPT      "before-restore."
-#define RESTORE_SPEC                                                                               \
-    "cluster.json" /* for servers, also in those directories: whose data they have */
-
 extern const struct command command_backup, command_restore;
-
-struct backup_path {
-    char text[PATH_MAX];
-};
-
-struct backup_path backup_join(const char *directory, const char *name);
 
 /* -- the nodes' logs (logs.c) -- */
 
@@ -68,9 +49,6 @@ struct log_description {
  * Returns an exit code. */
 int log_describe(const char *path, struct log_description *about);
 
-/* Returns the id in a name such as "n2", or 0 for any other name. */
-raft_id backup_parse_node_name(const char *name);
-
 /* Runs raftnode --backup or --recover, which prints its own errors. `output` becomes its
  * stdout; -1 discards that. Returns an exit code. */
 int backup_run_raftnode(const struct call *call, char *const *argv, int output);
@@ -101,35 +79,5 @@ void source_check(const struct call *call, const struct restore_source *source,
 /* For a call whose cluster does not exist. If the argument is a backup, says how to create a
  * cluster for it, and ends the program. */
 void source_explain_missing_cluster(const struct call *call);
-
-/* -- the change of the directories (swap.c) -- */
-
-struct swap {
-    raft_id node;         /* gets the recovered log; 0 = the nodes are servers */
-    char log[PATH_MAX];   /* where to recover it */
-    char kept[PATH_MAX];  /* gets the present directories of the nodes */
-    uint32_t kept_number; /* follows RESTORE_KEPT */
-};
-
-/* Makes an empty staging directory, and chooses the paths. The caller holds the lock of `up`. An
- * error is fatal. */
-void swap_prepare(const struct call *call, raft_id node, struct swap *swap);
-
-/* Refuses the restore if the disk has no room for the recovered log on all nodes. */
-void swap_check_space(const struct call *call, const struct swap *swap,
-                      const struct raft_spec *spec);
-
-/* Deletes the staging directory, if there is one. */
-void swap_abandon(const struct call *call);
-
-/* Stores the description of the stopped cluster. An error is fatal. */
-void swap_write_spec(const struct call *call, const struct raft_spec *spec);
-
-/* Commits the restore of the stopped cluster, and moves the directories. An error is fatal. */
-void swap_commit(const struct call *call);
-
-/* Completes a restore that was interrupted after its commit, if there is one, and says so. An error
- * is fatal. */
-void swap_resume(const struct call *call);
 
 #endif

@@ -131,13 +131,6 @@ bool log_end_is_related(const struct log_end *end, const struct log_end *other)
     return end->founding == 0 || other->founding == 0 || end->founding == other->founding;
 }
 
-raft_id backup_parse_node_name(const char *name)
-{
-    uint64_t id = 0;
-    bool is_node = name[0] == 'n' && name[1] != '0' && raft_text_number(name + 1, &id);
-    return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
-}
-
 static void discard_output(void *context, struct raft_span piece)
 {
     (void)context;

@@ -5,7 +5,7 @@
  * number of the directory for the previous data. For servers, it contains every node's directory.
  * `kept` is deleted after the previous directories have left, and before the staged ones follow. So
  * as long as it is there, every node directory of the cluster is a previous one. */
-#include "cluster/backup/backup.h"
+#include "cluster/backup/swap.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -28,6 +28,13 @@ struct backup_path backup_join(const char *directory, const char *name)
     struct backup_path path;
     raft_text_format(path.text, sizeof path.text, "%s/%s", directory, name);
     return path;
+}
+
+raft_id backup_parse_node_name(const char *name)
+{
+    uint64_t id = 0;
+    bool is_node = name[0] == 'n' && name[1] != '0' && raft_text_number(name + 1, &id);
+    return is_node && id <= UINT32_MAX ? (raft_id)id : 0;
 }
 
 static void format_kept(const struct call *call, uint64_t number, char path[PATH_MAX])

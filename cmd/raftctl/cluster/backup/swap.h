@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Replaces the directories of the nodes with those that `restore` has prepared.
+ *
+ * A restore has one commit point, so a crash leaves either the old data or the restored data:
+ *   1. raftnode recovers the source into restoring.new/ in the cluster's directory.
+ *   2. The cluster stops, and restoring.new/ is renamed to restoring/. This commits the restore.
+ *   3. The nodes' directories move to before-restore.N/, and the recovered one takes their place.
+ * Step 3 can be repeated, and every command that uses the data completes it first. For a socket
+ * server, step 1 makes a directory for every node (backup/server.h).
+ */
+#ifndef RAFTCTL_CLUSTER_SWAP_H
+#define RAFTCTL_CLUSTER_SWAP_H
+
+#include "common/command.h"
+
+/* Names in the cluster's directory. A number follows RESTORE_KEPT. */
+#define RESTORE_STAGED    "restoring.new"
+#define RESTORE_COMMITTED "restoring"
+#define RESTORE_KEPT      "before-restore."
+#define RESTORE_SPEC                                                                               \
+    "cluster.json" /* for servers, also in those directories: whose data they have */
+
+struct backup_path {
+    char text[PATH_MAX];
+};
+
+struct backup_path backup_join(const char *directory, const char *name);
+
+/* Returns the id in a name such as "n2", or 0 for any other name. */
+raft_id backup_parse_node_name(const char *name);
+
+struct swap {
+    raft_id node;         /* gets the recovered log; 0 = the nodes are servers */
+    char log[PATH_MAX];   /* where to recover it */
+    char kept[PATH_MAX];  /* gets the present directories of the nodes */
+    uint32_t kept_number; /* follows RESTORE_KEPT */
+};
+
+/* Makes an empty staging directory, and chooses the paths. The caller holds the lock of `up`. An
+ * error is fatal. */
+void swap_prepare(const struct call *call, raft_id node, struct swap *swap);
+
+/* Refuses the restore if the disk has no room for the recovered log on all nodes. */
+void swap_check_space(const struct call *call, const struct swap *swap,
+                      const struct raft_spec *spec);
+
+/* Deletes the staging directory, if there is one. */
+void swap_abandon(const struct call *call);
+
+/* Stores the description of the stopped cluster. An error is fatal. */
+void swap_write_spec(const struct call *call, const struct raft_spec *spec);
+
+/* Commits the restore of the stopped cluster, and moves the directories. An error is fatal. */
+void swap_commit(const struct call *call);
+
+/* Completes a restore that was interrupted after its commit, if there is one, and says so. An error
+ * is fatal. */
+void swap_resume(const struct call *call);
+
+#endif
