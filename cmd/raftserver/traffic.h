@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * `wire: auto`: the state of a server comes from a copy of its traffic (lib/tester/traffic). The
+ * `wire: auto`: the state of a server comes from a copy of its traffic (lib/programs/traffic). The
  * traffic itself passes unchanged, whatever the readers make of it.
  *
  * If probes show the state of Raft, the traffic only adds the violations that it proves by itself.

@@ -37,11 +37,11 @@ choose() {
   skipped) choose_skipped ;;
   unit | conformance | story | regression | explore | power | recording | runtimes) labels+=("$part") ;;
   house | fuzz) checks+=("$part") ;;
-  cli) choose_files "$root"/tests/cli/{cmd,launcher,library,simulator,tester}/*.bats ;;
-  tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/simulator | cli/tester)
+  cli) choose_files "$root"/tests/cli/{cmd,launcher,library,programs,simulator}/*.bats ;;
+  tui | cli/tui | cli/cmd | cli/launcher | cli/library | cli/programs | cli/simulator)
     choose_files "$root/tests/cli/${part#cli/}"/*.bats
     ;;
-  library | launcher | simulator | tester | cmd)
+  library | launcher | observer | programs | simulator | cmd)
     labels+=("$part")
     choose_tagged -l "$part"
     ;;
@@ -91,7 +91,7 @@ list_needs() {
   echo build unit
   [[ ${#checks[@]} -eq 0 ]] || echo lint go git pytest
 
-  if [[ " ${labels[*]} " =~ \ (runtimes|tester)\  ]]; then
+  if [[ " ${labels[*]} " =~ \ (runtimes|programs|simulator)\  ]]; then
     [[ ! runtimes/go =~ ${pattern:-.} ]] || echo go
     [[ ! runtimes/nodejs =~ ${pattern:-.} ]] || echo nodejs
   fi

@@ -15,7 +15,7 @@
 
 #include <cmocka.h>
 
-#include "common/command.h"
+#include "command/command.h"
 
 static char output[16384];
 static FILE *output_former[2];

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/arguments.h"
-#include "common/command.h"
+#include "command/arguments.h"
+#include "command/command.h"
 
 static int run_completion(struct call *call);
 

@@ -10,9 +10,9 @@
 
 #include "app/apps.h"
 #include "check/audit.h"
-#include "cluster/clusters.h"
-#include "common/recipes.h"
 #include "lab/cmd_lab.h"
+#include "project/clusters.h"
+#include "project/recipes.h"
 #include "sim/workload.h"
 #include "simulate/sim_stories.h"
 #include "test/cmd_test.h"

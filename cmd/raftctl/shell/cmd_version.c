@@ -4,8 +4,8 @@
  */
 #include <stdio.h>
 
-#include "common/arguments.h"
-#include "common/command.h"
+#include "command/arguments.h"
+#include "command/command.h"
 
 static int run_version(struct call *call);
 

@@ -6,7 +6,7 @@
 
 #include "advice/phrases.h"
 #include "base/text.h"
-#include "common/command.h"
+#include "command/command.h"
 
 const struct command *command_find(const char *name)
 {

@@ -8,12 +8,12 @@
 
 #include "advice/advice.h"
 #include "base/assert.h"
-#include "cluster/cluster_file.h"
-#include "cluster/project.h"
-#include "common/arguments.h"
-#include "common/ignored_options.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "command/ignored_options.h"
 #include "help/cmd_help.h"
+#include "output/print.h"
+#include "project/cluster_file.h"
+#include "project/project.h"
 #include "test/home.h"
 
 static void parse_command_line(struct call *call, int argc, char **argv);

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_COMMAND_LINE_H
 #define RAFTCTL_COMMAND_LINE_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* argv has the words after the program's name. Returns the exit code, or ends the program. */
 int command_line_run(struct call *call, int argc, char **argv);

@@ -2,8 +2,8 @@
  *
  * The table of all commands, and the options that all of them have.
  */
-#include "cluster/backup/backup.h"
-#include "common/command.h"
+#include "backup/backup.h"
+#include "command/command.h"
 #include "failover/scratch.h"
 #include "inject/named_client.h"
 #include "test/cmd_test.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Starts the supervisor and the nodes. The programs of users are started by lib/tester/process.
+ * Starts the supervisor and the nodes. The programs of users are started by lib/programs/process.
  *
  * A new program has these descriptors only: /dev/null as stdin, its log file as stdout and stderr,
  * a pipe for its readiness line, and the sockets that it is given. Its signal mask and handlers are

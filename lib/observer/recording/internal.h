@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a recording, for the files of lib/launcher/recording only.
+ * The inside of a recording, for the files of lib/observer/recording only.
  *
  * The module uses these terms:
  * - A scene (scene.h) is the state of all nodes at one moment.

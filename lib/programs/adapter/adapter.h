@@ -2,9 +2,9 @@
  *
  * A node whose Raft runs in a user's own program, without the process of that program.
  *
- * The adapter passes messages between the network and the program, and lib/tester/rules reads the
+ * The adapter passes messages between the network and the program, and lib/programs/rules reads the
  * node's state from them. The program keeps its own log. A host runs the process and makes a kind
- * of node (node/kind.h) of these functions: cmd/raftadapter in real time, lib/tester/guest in
+ * of node (node/kind.h) of these functions: cmd/raftadapter in real time, lib/simulator/guest in
  * virtual time. The host's struct for a node begins with the adapter.
  *
  * adapter.c passes messages, requests.c translates the commands of clients, probe.c and

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The inside of a relay, for lib/tester/relay only. A "port" is an IP address with a port number
+ * The inside of a relay, for lib/programs/relay only. A "port" is an IP address with a port number
  * and a protocol, and a "name" is the same as a sockaddr. A "claim" is an entry of the status table
  * that says which node has a port (shm/owners.h). A "note" is a message between two relays.
  */

@@ -4,7 +4,7 @@
  * operation took place at the index where its command ran, or at its read index. The order respects
  * real time if this index is later than those of all operations that were answered before the call.
  * The order explains the result if the model, a second map that runs the same commands, gives the
- * same result. Both are checked at each answer. If one fails, lib/simulator/history searches the
+ * same result. Both are checked at each answer. If one fails, lib/observer/history searches the
  * whole history of that key for another order and finds the operations in conflict.
  */
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * A user's own program as the nodes of a simulated world.
  *
  * The guest joins three parts: the world (sim/guest.h) has the time, the network and the faults,
- * the adapter (adapter/adapter.h) reads and judges the messages, and lib/tester/virtual runs the
+ * the adapter (adapter/adapter.h) reads and judges the messages, and lib/simulator/virtual runs the
  * processes. A broken rule, the end of a program and a refusal all stop the world.
  *
  * If a program changes a file after it has sent a message, its turn ends before that, and the rest

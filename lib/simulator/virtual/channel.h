@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The memory that the driver (lib/tester/virtual) shares with one template and its current life
+ * The memory that the driver (lib/simulator/virtual) shares with one template and its current life
  * (cmd/raftshim). Only one side works at a time. It fills its fields, increments a counter, and
  * wakes the other side with a futex on that counter. Times are ns on the shim's monotonic clock.
  *

@@ -33,7 +33,7 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 
 @test "the manual has each key of the dashboard" {
   listed=$(sed -sn '/^| Key |/,/^$/p' "$ROOT"/man/raftctl-{dashboard,time}.7.md | cut -d '|' -f 2)
-  keys=$(sed -nE "s/^    \{'([^ 0])',.*/\1/p" "$ROOT/cmd/raftctl/top/keys.c")
+  keys=$(sed -nE "s/^    \{'([^ 0])',.*/\1/p" "$ROOT/cmd/raftctl/watch/top/keys.c")
   assert [ "$(wc -l <<< "$keys")" -ge 30 ]
   while read -r key; do
     [[ $listed == *"\`$key\`"* ]] || fail "the tables of keys lack $key"
@@ -53,7 +53,7 @@ manual() { cat "$ROOT/man/raftctl.1.md"; }
 
 @test "each command has a bats file" {
   for name in $(commands); do
-    run -0 grep -qs "raftctl.* $name" "$CHECKOUT"/tests/cli/{cmd,launcher,library,simulator,tester}/"$name.bats"
+    run -0 grep -qs "raftctl.* $name" "$CHECKOUT"/tests/cli/{cmd,launcher,library,programs,simulator}/"$name.bats"
   done
 }
 

@@ -3,7 +3,7 @@
 #
 # Thin links. Load makes everything slower, so a stopwatch checks only lower limits in real time. `bin/bench bandwidth`
 # measures the accuracy.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

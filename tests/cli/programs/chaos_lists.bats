@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # chaos checks a queue for lost messages through the list step of its recipe.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

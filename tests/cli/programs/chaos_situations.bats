@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # The planned situations of chaos accuse no correct Raft, and find planted mistakes.
 # test_chaos_situations.c has those that are about time.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 load ../probes.bash
 

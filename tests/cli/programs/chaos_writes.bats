@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # What chaos finds although all answers during the faults were right.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Wrong clocks, as the programs themselves and their clients see them.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # raftctl connect. See also connect_answers.bats, and hosts.bats for nodes in network namespaces.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 load ../probes.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # What raftctl connect concludes from the answers of servers: the cluster, its leader and its terms.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 load ../probes.bash
 

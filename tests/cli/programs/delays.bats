@@ -3,7 +3,7 @@
 #
 # A delayed link behaves like a real one. Load makes everything slower, so a stopwatch checks only lower limits. Other
 # tests give a message a long delay, and let it arrive by healing the link or by speeding up the cluster's clock.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

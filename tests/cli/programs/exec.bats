@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Named clients of raftctl's own nodes. exec_servers.bats has those of servers.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 load ../calm.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # exec --drop, and the last bytes of a client on a delayed link. `bin/soak drops` compares --drop with a real network.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { require_pidfd_getfd && cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

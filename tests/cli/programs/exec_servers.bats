@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Named clients of etcd, in situations that its users have reported.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 load ../cli.bash
 load ../docs.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Signals for a client. tui/exec_terminal.bats has those of a terminal.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { require_pidfd_getfd && cluster_home && cd "$BATS_TEST_TMPDIR" && cluster_up 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # A fault that misses a client says so.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { require_pidfd_getfd && cluster_home && cd "$BATS_TEST_TMPDIR" && cluster_up 2; }

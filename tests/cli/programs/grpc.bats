@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The grpc step against protoc, gRPC for Python and etcd. `bin/soak sockets` runs the searches.
-# bats file_tags=tester,needs:grpc
+# bats file_tags=programs,needs:grpc
 # shellcheck disable=SC1083,SC2154 # The braces are placeholders, and subjects.bash sets `subject`.
 load ../cli.bash
 load ../../programs/servers/virtual/subjects.bash

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Solutions of MIT's Raft lab. tests/programs/own/lab is a stand-in for one.
-# bats file_tags=tester,needs:go
+# bats file_tags=programs,needs:go
 load ../cli.bash
 
 setup() {

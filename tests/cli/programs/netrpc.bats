@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The netrpc step against Go's own net/rpc and encoding/gob.
-# bats file_tags=tester,needs:go
+# bats file_tags=programs,needs:go
 load ../cli.bash
 
 build() {

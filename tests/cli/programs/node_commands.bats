@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The programs and arguments of single nodes, and new arguments for a stopped cluster.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 # Each program appends its name and arguments to the file ran, and then opens its port.

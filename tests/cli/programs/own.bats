@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Nodes that are a program of the user.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Requests to a program of the user and its answers, and deaths while it starts.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

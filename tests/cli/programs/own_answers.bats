@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # What clients make of the answers of a user's program.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 # A store in memory without cas. If the file "answer" exists, its text is the answer to each request.

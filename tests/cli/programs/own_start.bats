@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # How a program of the user is started and stopped, and what becomes of its output.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() {

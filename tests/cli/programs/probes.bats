@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Roles and data of a server, read by its recipe; and chaos on it. The server is servers/http_raft.py.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 load ../probes.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # --link: the files of the user's project in each node's directory, and the hints that suggest it.
-# bats file_tags=tester
+# bats file_tags=programs
 # shellcheck disable=SC1083 # The braces are placeholders.
 load ../cli.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Named clients that connect through raftctl proxy, and the warnings about faults that miss a client.
-# bats file_tags=tester,needs:etcd,needs:pytest
+# bats file_tags=programs,needs:etcd,needs:pytest
 load ../cli.bash
 load ../calm.bash
 

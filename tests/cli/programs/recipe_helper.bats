@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The helper of a recipe: a process that all nodes need and none owns.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 # The helper and its child list their process ids in the file pids. A node exits unless it can reach the helper.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # A recipe means the same under `up` and in `sim`.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 # The request and its key, the server's response, and the outcome. The status 0 closes the connection instead.

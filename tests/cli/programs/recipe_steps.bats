@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Steps for servers that do not speak HTTP: binary requests, sessions, and rules with placeholders.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Recipes, with Debian's etcd and with a web server of Python. bin/soak servers runs all installed recipes.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 load ../cli.bash
 
 setup() {

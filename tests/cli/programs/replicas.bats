@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # A recipe's rules applied and digest, its steps snapshot and transfer, and probes beside decoded traffic.
 # The server is servers/replicas.py.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 STATE='applied: .applied, digest: .digest'

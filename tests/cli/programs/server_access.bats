@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Servers as people run them: TLS, headers, flags, their environment, and pytest.
-# bats file_tags=tester,needs:etcd,needs:pytest,needs:tls
+# bats file_tags=programs,needs:etcd,needs:pytest,needs:tls
 load ../cli.bash
 load ../probes.bash
 

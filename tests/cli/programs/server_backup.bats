@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # backup and restore through the steps of a recipe.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

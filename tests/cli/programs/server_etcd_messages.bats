@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Debian's etcd with `wire: etcd`: breakpoints, steps and the rules.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 
 load ../cli.bash
 

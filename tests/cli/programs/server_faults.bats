@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Faults on the traffic of servers with ports, and the start and end of such a server.
-# bats file_tags=tester,needs:ip
+# bats file_tags=programs,needs:ip
 load ../cli.bash
 load ../probes.bash
 

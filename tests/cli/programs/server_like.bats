@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # `--like etcd` as the subject of experiments: its timing, its leader, and a cluster file beside it.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 
 load ../cli.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # `member` on socket servers, and nodes that belong to another cluster. etcdctl is the witness.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 
 load ../cli.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # A server that comes back between two tests: after a restart, or with a new Raft group.
-# bats file_tags=tester
+# bats file_tags=programs
 load ../cli.bash
 
 setup() { cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # What a recipe does around the start of its servers. Vault is played by servers/vault.
-# bats file_tags=tester
+# bats file_tags=programs
 
 load ../cli.bash
 

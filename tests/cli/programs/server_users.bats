@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The ports of a recipe with owner_only: other users are refused, and the owner notices nothing.
-# bats file_tags=tester,needs:etcd,needs:ip
+# bats file_tags=programs,needs:etcd,needs:ip
 load ../cli.bash
 
 setup() { require_processor && cluster_home && cd "$BATS_TEST_TMPDIR" || return; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The rule voters of a recipe. Each server shows the file that has its name.
-# bats file_tags=tester
+# bats file_tags=programs
 
 load ../cli.bash
 

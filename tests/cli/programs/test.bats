@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # raftctl test: a private cluster, a runner as a named client, and the checks at its end.
-# bats file_tags=tester,needs:etcd
+# bats file_tags=programs,needs:etcd
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Servers that differ from the usual ones get a true verdict. `bin/soak family unusual` searches them.
-# bats file_tags=tester
+# bats file_tags=programs
 # shellcheck disable=SC1083 # The braces are placeholders.
 load ../cli.bash
 

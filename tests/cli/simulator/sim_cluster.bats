@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Which program `sim` tests if a cluster is named.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Writes and syncs of a program that fail in virtual time.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

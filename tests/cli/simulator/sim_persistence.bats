@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

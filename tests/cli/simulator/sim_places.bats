@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Each place of the search shows its mistake of the catalogue. test_hunt.c checks that a short search has these places.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 load ../docs.bash
 

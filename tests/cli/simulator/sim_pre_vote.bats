@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The command `elect` on servers with pre-vote.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

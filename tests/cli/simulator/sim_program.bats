@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # A program of the user in the simulator: findings, passes and refusals.
-# bats file_tags=tester,needs:go
+# bats file_tags=simulator,needs:go
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Stories and searches on a server with the habits and bugs of production libraries.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

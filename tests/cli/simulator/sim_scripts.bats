@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # How a socket server starts in virtual time, above all through a start script.
-# bats file_tags=tester
+# bats file_tags=simulator
 # shellcheck disable=SC2016 # The start scripts expand their own variables.
 load ../cli.bash
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Socket servers in virtual time, with short stories. `bin/soak sockets` runs the searches.
-# bats file_tags=tester
+# bats file_tags=simulator
 # shellcheck disable=SC1083 # The braces are placeholders.
 load ../cli.bash
 load ../../programs/servers/virtual/subjects.bash

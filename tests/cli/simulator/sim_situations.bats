@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # Each situation of the search shows its planted mistake. test_hunt.c checks that the search writes these steps.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The disks of programs in virtual time, when a story makes them slow.
-# bats file_tags=tester
+# bats file_tags=simulator
 load ../cli.bash
 
 METHODS=(fdatasync O_DSYNC io_getevents eventfd)

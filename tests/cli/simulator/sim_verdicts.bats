@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # What sim demands of a program at the end of a run, and whether its verdicts lead to the wrong line.
-# bats file_tags=tester,needs:go
+# bats file_tags=simulator,needs:go
 load ../cli.bash
 
 setup() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # exec as a job of an interactive shell.
-# bats file_tags=tester,needs:less
+# bats file_tags=programs,needs:less
 # shellcheck disable=SC2016 # Most commands are for the terminal's shell.
 load ../cli.bash
 load screen

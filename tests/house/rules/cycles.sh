@@ -4,11 +4,11 @@
 # shellcheck source=tests/house/common.bash
 source "$(dirname "$0")/../common.bash"
 
-# find_cycles DIR: the name of a module is the third part of its path.
+# find_cycles DIR: the modules are the folders two levels below DIR.
 find_cycles() {
-  list_sources '\.[ch]' "$1" | xargs -r awk '
-    FNR == 1 { split(FILENAME, path, "/"); folder[path[3]] = path[1] "/" path[2] "/" path[3] }
-    match($0, /^#include "[a-z_]+\//) { includes[path[3], substr($0, RSTART + 10, RLENGTH - 11)] }
+  list_sources '\.[ch]' "$1" | xargs -r awk -v top="$1" '
+    FNR == 1 { split(substr(FILENAME, length(top) + 2), path, "/"); folder[path[2]] = top "/" path[1] "/" path[2] }
+    match($0, /^#include "[a-z_]+\//) { includes[path[2], substr($0, RSTART + 10, RLENGTH - 11)] }
     END {
       for (pair in includes) {
         split(pair, name, SUBSEP)

@@ -15,7 +15,7 @@ catalogue=$root/tests/soak/mutants/catalogue
     "$work/mutate" apply "$catalogue" "$id" "$root" >"$work/mutant.c" 2>/dev/null || continue
     cc -std=c23 -D_GNU_SOURCE -fsyntax-only -Werror=implicit-function-declaration \
       -iquote "$root/${file%/*}" \
-      -I"$root"/lib/{library,launcher,simulator,tester} -I"$root/cmd/raftctl" -I"$build" "$work/mutant.c" 2>/dev/null ||
+      -I"$root"/lib/{library,launcher,observer,programs,simulator} -I"$root"/cmd/raftctl/{common,run,watch,judge,shell} -I"$build" "$work/mutant.c" 2>/dev/null ||
       echo "$id: $file does not compile with this edit"
   done
 } | sed 's|^|tests/soak/mutants/catalogue:1: |' | conclude

@@ -24,6 +24,6 @@ source "$(dirname "$0")/../common.bash"
   for header in $headers; do
     grep -qxF "${header##*/}" <<<"$used" || echo "$header:1: this header is not included"
   done
-  list_sources '\.bats' tests/cli | xargs -r grep -LE '^# bats file_tags=(library|launcher|simulator|tester|cmd)\b' |
+  list_sources '\.bats' tests/cli | xargs -r grep -LE '^# bats file_tags=(library|launcher|programs|simulator|cmd)\b' |
     sed 's/$/:1: no line "# bats file_tags=GROUP"/'
 } | conclude

@@ -20,7 +20,7 @@ source "$(dirname "$0")/../common.bash"
         print FILENAME ":" FNR ": sizeof of a value is written without parentheses"
       if (FILENAME ~ /^tests/ && /__FILE__/)
         print FILENAME ":" FNR ": __FILE__ may name another checkout: use checkout.h"
-      if (FILENAME !~ /^lib\/(launcher\/supervisor\/spawn|tester\/process\/(keeper|foreground|guard|sentinel)|tester\/relay\/door)\.c$|^tests\// &&
+      if (FILENAME !~ /^lib\/(launcher\/supervisor\/spawn|programs\/process\/(keeper|foreground|guard|sentinel)|programs\/relay\/door)\.c$|^tests\// &&
           $0 ~ /(^|[^A-Za-z0-9_>.])(fork|vfork|execl|execlp|execle|execv|execvp|execve|execvpe|fexecve)\(/)
         print FILENAME ":" FNR ": processes are forked in spawn.c, keeper.c, foreground.c, guard.c, sentinel.c and door.c only"
     }'

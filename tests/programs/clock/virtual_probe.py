@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""For lib/tester/virtual: after a line of input, threads and tasks print what differs between real runs."""
+"""For lib/simulator/virtual: after a line of input, threads and tasks print what differs between real runs."""
 import asyncio
 import os
 import random

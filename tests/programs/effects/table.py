@@ -245,7 +245,7 @@ def check_sources():
 
     kinds = read_names("lib/library/shm/node_kinds.h", r"^    \[RAFT_KIND_(\w+)\]")
     assert kinds == {kind for kind, _, _ in COLUMNS.values()}, kinds
-    assert read_names("tests/cli/tester/effects.bats", r"\{ check ([a-z-]+); \}") == {*COLUMNS, "complete"}
+    assert read_names("tests/cli/programs/effects.bats", r"\{ check ([a-z-]+); \}") == {*COLUMNS, "complete"}
 
 
 def check_manual():

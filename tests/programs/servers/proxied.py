@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Tests with a client inside the pytest process. cli/tester/proxy.bats runs them."""
+"""Tests with a client inside the pytest process. cli/programs/proxy.bats runs them."""
 import base64
 import http.client
 import json

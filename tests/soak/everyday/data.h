@@ -2,7 +2,7 @@
  *
  * The operations of the everyday test, for each app: keys of the map, topics of the queue, or the
  * one account of the bank are its objects. An operation is drawn at random, becomes a command, and
- * gets its result from the answer. lib/simulator/history judges whether the results fit.
+ * gets its result from the answer. lib/observer/history judges whether the results fit.
  *
  * A value is a number that says how many bytes it has. The number and a pattern that depends on it
  * fill them, so a damaged or shortened value is noticed.

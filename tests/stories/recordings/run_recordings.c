@@ -17,8 +17,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "record/record_sim.h"
 #include "sim/internal.h"
+#include "simulate/record_sim.h"
 #include "stories/recordings/check_sentence.h"
 #include "stories/recordings/steps.h"
 #include "story/story.h"

@@ -4,7 +4,7 @@
  * the signals until the child ends, and reaps it. A child that cannot be watched is killed, so that
  * none is left behind.
  */
-#include "common/child.h"
+#include "children/child.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,7 +3,7 @@
  * Watches processes and the reader of standard output with epoll, on a thread. When one of them
  * ends, the thread "rings the bell": it wakes the commands that wait on the status table's futex.
  */
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 
 #include <errno.h>
 #include <pthread.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds a program beside raftctl, such as raftnode. Runs a program and reads its output. */
-#include "common/node_program.h"
+#include "children/node_program.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "base/buffer.h"
 #include "base/process.h"
 #include "base/text.h"
-#include "common/child.h"
+#include "children/child.h"
 
 bool find_installed(const char *name, char *path, size_t bytes)
 {

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_NODE_PROGRAM_H
 #define RAFTCTL_NODE_PROGRAM_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Makes the path of an installed file. `name` is relative to the directory of this program, as in
  * "raftnode" or "../share/raftctl". The file need not exist. */

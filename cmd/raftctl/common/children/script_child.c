@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs one command of a script as a child process. */
-#include "common/script_child.h"
+#include "children/script_child.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -12,8 +12,8 @@
 #include "base/assert.h"
 #include "base/file.h"
 #include "base/text.h"
-#include "common/child.h"
-#include "common/exit_watcher.h"
+#include "children/child.h"
+#include "children/exit_watcher.h"
 
 enum { READ_BYTES = 4096 };
 

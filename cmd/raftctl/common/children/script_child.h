@@ -8,7 +8,7 @@
 #ifndef RAFTCTL_SCRIPT_CHILD_H
 #define RAFTCTL_SCRIPT_CHILD_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "supervisor/spawn.h"
 
 enum { SCRIPT_OUTPUT_BYTES_MAX = 64 << 20 }; /* Only the used part takes memory. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Starts the child, and waits for its end or for a signal. */
-#include "common/self_command.h"
+#include "children/self_command.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/file.h"
-#include "common/child.h"
+#include "children/child.h"
 
 static int end_child(void *received, int signal)
 {

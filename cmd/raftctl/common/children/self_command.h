@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_SELF_COMMAND_H
 #define RAFTCTL_SELF_COMMAND_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct self_command {
     const char *const *argv; /* begins with "raftctl", and ends with NULL */

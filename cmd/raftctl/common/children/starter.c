@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Both ends of a request to the starter. Only the owner of the home can reach its socket. */
-#include "common/starter.h"
+#include "children/starter.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/arguments.h"
+#include "command/arguments.h"
 
 #include <string.h>
 #include <unistd.h>

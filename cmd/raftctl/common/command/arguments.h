@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_ARGUMENTS_H
 #define RAFTCTL_ARGUMENTS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* These accept NULL, for an option that is not given. */
 void check_target(const struct call *call, const char *text);

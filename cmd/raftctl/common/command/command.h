@@ -19,7 +19,7 @@
 #define RAFTCTL_COMMAND_H
 
 #include "base/text.h"
-#include "common/options.h"
+#include "command/options.h"
 #include "control/exits.h"
 #include "spec/paths.h"
 #include "spec/spec.h"

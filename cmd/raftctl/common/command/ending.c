@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "base/quote.h"
-#include "common/command.h"
-#include "common/mistakes.h"
-#include "common/test_warnings.h"
+#include "command/command.h"
+#include "command/mistakes.h"
+#include "command/test_warnings.h"
 
 /* The running command and its arguments, from ending_prepare(). */
 static struct {

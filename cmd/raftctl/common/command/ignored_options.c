@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* The table of the options that a command accepts but does not always use. */
-#include "common/ignored_options.h"
+#include "command/ignored_options.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 
 /* If a row has neither `with` nor `without`, the command never uses the option. */
 static const struct ignored_option {

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_IGNORED_OPTIONS_H
 #define RAFTCTL_IGNORED_OPTIONS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 void ignored_options_note(const struct call *call);
 

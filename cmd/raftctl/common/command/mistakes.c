@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* A line of TEST_UNKNOWN_NAMES is "CLUSTER:NAME message". Its first word is also the step of the
  * test that forgives it. */
-#include "common/mistakes.h"
+#include "command/mistakes.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 #include "supervisor/spawn.h"
 
 struct name_key {

@@ -11,7 +11,7 @@
 #ifndef RAFTCTL_MISTAKES_H
 #define RAFTCTL_MISTAKES_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Notes that this command has named a node or client that its cluster lacks. The name may be "". */
 void mistakes_note_name(const struct call *call, const char *name);

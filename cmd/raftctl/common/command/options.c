@@ -2,7 +2,7 @@
  *
  * Parses options with getopt_long, and checks their values (options.h).
  */
-#include "common/options.h"
+#include "command/options.h"
 
 #include <getopt.h>
 #include <stdio.h>

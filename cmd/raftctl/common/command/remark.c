@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends a remark to stderr, or to the script that runs this command. */
-#include "common/remark.h"
+#include "command/remark.h"
 
 #include <stdlib.h>
 

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_REMARK_H
 #define RAFTCTL_REMARK_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* `label` is "warning" or "note". With --quiet it prints nothing. */
 void remark_print(const struct call *call, const char *label, const char *text);

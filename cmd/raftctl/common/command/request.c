@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/process.h"
-#include "common/command.h"
-#include "common/test_warnings.h"
+#include "command/command.h"
+#include "command/test_warnings.h"
 #include "control/control.h"
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"

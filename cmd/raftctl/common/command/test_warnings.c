@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Prints and records the warnings that the author of a test must see. */
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/process.h"
-#include "common/remark.h"
+#include "command/remark.h"
 
 enum { WARNING_BYTES = 1024 };
 

@@ -12,7 +12,7 @@
 #ifndef RAFTCTL_TEST_WARNINGS_H
 #define RAFTCTL_TEST_WARNINGS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* The name that `raftctl test` has put into RAFTCTL_CLUSTER, so that it is not the user's choice.
  */

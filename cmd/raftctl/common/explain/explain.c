@@ -2,15 +2,15 @@
  *
  * Prints on stderr why a cluster has no leader, and which nodes have trouble.
  */
-#include "common/explain.h"
+#include "explain/explain.h"
 
 #include <errno.h>
 #include <string.h>
 
-#include "common/explain_traffic.h"
-#include "common/inactive_nodes.h"
-#include "common/status_table.h"
+#include "explain/explain_traffic.h"
+#include "explain/inactive_nodes.h"
 #include "spec/recipe.h"
+#include "state/status_table.h"
 #include "view/missed.h"
 #include "view/traffic.h"
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_EXPLAIN_H
 #define RAFTCTL_EXPLAIN_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "narrator/reasons.h"
 
 /* Finds the reason from the view and the events of the open cluster; false: nothing is wrong. */

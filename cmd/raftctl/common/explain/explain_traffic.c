@@ -3,7 +3,7 @@
  * Says what the nodes have understood of their servers' traffic, and what the user can add. It
  * reads their notes, which traffic/note.h describes.
  */
-#include "common/explain_traffic.h"
+#include "explain/explain_traffic.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_EXPLAIN_TRAFFIC_H
 #define RAFTCTL_EXPLAIN_TRAFFIC_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum traffic_progress { TRAFFIC_NOT_SEEN, TRAFFIC_UNREADABLE, TRAFFIC_UNDERSTOOD };
 

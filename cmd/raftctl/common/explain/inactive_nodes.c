@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Names paused and stopped nodes, and the command that brings them back. */
-#include "common/inactive_nodes.h"
+#include "explain/inactive_nodes.h"
 
 void write_same_cluster(const struct call *call, char command[SAME_CLUSTER_BYTES])
 {

@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_INACTIVE_NODES_H
 #define RAFTCTL_INACTIVE_NODES_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Each prints a notice if call->view shows such nodes among `nodes`; NULL means all nodes. */
 void say_paused_nodes(const struct call *call, const struct raft_target *nodes);

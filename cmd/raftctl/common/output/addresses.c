@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the format of the nodes' client addresses, and prints them. */
-#include "common/addresses.h"
+#include "output/addresses.h"
 
 #include <stdlib.h>
 #include <string.h>

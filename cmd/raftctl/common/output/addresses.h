@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_ADDRESSES_H
 #define RAFTCTL_ADDRESSES_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/recipe.h"
 
 /* The caller sets the first two members. It is too large for the stack. */

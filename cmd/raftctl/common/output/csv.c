@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/csv.h"
+#include "output/csv.h"
 
 #include <stdlib.h>
 #include <string.h>

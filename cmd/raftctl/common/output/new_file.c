@@ -2,7 +2,7 @@
  *
  * Creates a file that must not exist yet, for the dashboard's command `save`.
  */
-#include "common/new_file.h"
+#include "output/new_file.h"
 
 #include <errno.h>
 #include <limits.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/output_file.h"
+#include "output/output_file.h"
 
 #include <fnmatch.h>
 #include <limits.h>

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_OUTPUT_FILE_H
 #define RAFTCTL_OUTPUT_FILE_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum output_kind {
     OUTPUT_PAGE,

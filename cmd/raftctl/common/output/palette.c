@@ -2,7 +2,7 @@
  *
  * The table of colours (palette.h).
  */
-#include "common/palette.h"
+#include "output/palette.h"
 
 #include <stdlib.h>
 #include <string.h>

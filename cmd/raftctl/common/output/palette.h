@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_PALETTE_H
 #define RAFTCTL_PALETTE_H
 
-#include "common/print.h"
+#include "output/print.h"
 
 enum palette_model {
     PALETTE_BASIC,   /* the eight colours of ECMA-48 */

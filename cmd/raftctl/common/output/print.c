@@ -2,7 +2,7 @@
  *
  * Prints tables, colours, values and times (print.h).
  */
-#include "common/print.h"
+#include "output/print.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,7 +15,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "common/palette.h"
+#include "output/palette.h"
 
 enum { COLUMNS_MAX = 64 }; /* A mask has one bit for each column. */
 enum { GAP = 2 };          /* blanks between columns */

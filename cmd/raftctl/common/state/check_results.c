@@ -2,7 +2,7 @@
  *
  * Prints and saves the results of the safety checks of a running cluster.
  */
-#include "status/check_results.h"
+#include "state/check_results.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,9 +10,9 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "common/print.h"
-#include "common/run.h"
-#include "status/status_json.h"
+#include "output/print.h"
+#include "state/run.h"
+#include "state/status_json.h"
 
 enum raft_live_state check_worst(const struct raft_view_checks *checks)
 {

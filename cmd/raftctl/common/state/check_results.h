@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CHECK_RESULTS_H
 #define RAFTCTL_CHECK_RESULTS_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "view/checks.h"
 
 /* The worst state of all checks. */

@@ -2,7 +2,7 @@
  *
  * Maps the status table of a running cluster, and follows it across restarts.
  */
-#include "common/followed_table.h"
+#include "state/followed_table.h"
 
 #include <limits.h>
 #include <stdio.h>

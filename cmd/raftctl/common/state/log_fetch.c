@@ -3,11 +3,11 @@
  * Gets the log entries of a node as JSON: from the node, or from its files if it is down. In a
  * range, a negative index counts from the end: -1 is the last entry.
  */
-#include "status/log_fetch.h"
+#include "state/log_fetch.h"
 
 #include <sys/param.h>
 
-#include "common/node_program.h"
+#include "children/node_program.h"
 #include "control/control.h"
 
 enum { TIMEOUT_MS = 10000, TRIES_MAX = 5 };

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_LOG_FETCH_H
 #define RAFTCTL_LOG_FETCH_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Negative numbers count from the end: -1 is the last entry. */
 struct log_range {

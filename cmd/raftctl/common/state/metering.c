@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 /* Feeds a run meter from the record, and copies its figures into conditions. */
-#include "common/metering.h"
+#include "state/metering.h"
 
 #include <stdlib.h>
 
 #include "base/assert.h"
-#include "common/run.h"
+#include "state/run.h"
 #include "view/condition_term.h"
 
 void metering_update(struct metering *metering, const struct call *call,

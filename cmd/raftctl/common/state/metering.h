@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_METERING_H
 #define RAFTCTL_METERING_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "timeline/run_meter.h"
 #include "view/condition.h"
 

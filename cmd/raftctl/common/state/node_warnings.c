@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* Prints the warnings of the nodes, for `status`, `check`, `up` and `restore`. */
-#include "status/node_warnings.h"
+#include "state/node_warnings.h"
 
-#include "common/status_table.h"
 #include "log/unverified.h"
 #include "shm/node_notes.h"
+#include "state/status_table.h"
 
 static const char *const kind_names[RAFT_SHM_WARNINGS] = {
     [RAFT_SHM_UNVERIFIED] = "unverified_state", [RAFT_SHM_SNAPSHOT_FAILS] = "snapshot_fails"};

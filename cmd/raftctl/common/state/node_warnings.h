@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_NODE_WARNINGS_H
 #define RAFTCTL_NODE_WARNINGS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Prints the warnings of the nodes in `only`; NULL = all nodes. */
 void node_warnings_print(const struct call *call, const struct raft_target *only);

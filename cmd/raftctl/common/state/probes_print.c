@@ -3,7 +3,7 @@
  * Shows what the probes have read. A probe is a request by which raftctl asks a server such as etcd
  * for its state; the recipe in the cluster file defines it.
  */
-#include "status/probes_print.h"
+#include "state/probes_print.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_PROBES_PRINT_H
 #define RAFTCTL_PROBES_PRINT_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Returns a list with an item for each probe of each running node. The cluster is that of -c, else
  * own_name, else the current one. The list is empty if the cluster does not run, or runs with

@@ -2,7 +2,7 @@
  *
  * What the commands that read the record of a run share.
  */
-#include "common/run.h"
+#include "state/run.h"
 
 #include <signal.h>
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #define RAFTCTL_RUN_H
 
 #include "archive/archive.h"
-#include "common/command.h"
+#include "command/command.h"
 
 #define PREVIOUS_OPTION FLAG_OPTION(0, "previous", "use the most recent finished run")
 

@@ -2,21 +2,21 @@
  *
  * Writes the status of a cluster, its events and its checks as JSON for users.
  */
-#include "status/status_json.h"
+#include "state/status_json.h"
 
 #include <signal.h>
 #include <string.h>
 
-#include "common/print.h"
-#include "common/run.h"
-#include "common/status_table.h"
 #include "faults/kinds.h"
 #include "faults/split.h"
 #include "narrator/reasons.h"
+#include "output/print.h"
 #include "raft/vote_refusal.h"
 #include "shm/event_text.h"
 #include "shm/notes.h"
 #include "shm/timers.h"
+#include "state/run.h"
+#include "state/status_table.h"
 #include "view/fields.h"
 
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape, uint32_t zeros)

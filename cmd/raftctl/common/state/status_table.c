@@ -3,9 +3,9 @@
  * Prints the headline and the table of `status`, and gives its exit code. view/fields.h defines the
  * columns.
  */
-#include "common/status_table.h"
+#include "state/status_table.h"
 
-#include "common/print.h"
+#include "output/print.h"
 #include "view/fields.h"
 
 int status_exit(const struct raft_view *view)

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_STATUS_TABLE_H
 #define RAFTCTL_STATUS_TABLE_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Whether a node is among those that were asked for. only: NULL = all. */
 bool status_is_wanted(const struct raft_target *only, raft_id id);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Follows the progress of `after_start` in the notes of the servers' probes. */
-#include "common/after_start.h"
+#include "waiting/after_start.h"
 
 #include <poll.h>
 #include <sys/signalfd.h>

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_AFTER_START_H
 #define RAFTCTL_AFTER_START_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Describes a running server at which `after_start` has not succeeded yet. Returns NULL if there is
  * none. The text is valid until the next call. */

@@ -2,7 +2,7 @@
  *
  * Follows a run until the fault of this command has an outcome (successor.h).
  */
-#include "common/successor.h"
+#include "waiting/successor.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -12,9 +12,9 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/text.h"
-#include "common/explain.h"
-#include "common/print.h"
-#include "common/run.h"
+#include "explain/explain.h"
+#include "output/print.h"
+#include "state/run.h"
 #include "timeline/timeline.h"
 
 enum { TIMEOUT_MS = 30000 };

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_SUCCESSOR_H
 #define RAFTCTL_SUCCESSOR_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 #define WAIT_OPTION                                                                                \
     {                                                                                              \

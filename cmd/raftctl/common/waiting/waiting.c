@@ -6,17 +6,17 @@
  * that table hold the newest events; the "record" is the archive of the run, which also has older
  * ones.
  */
-#include "common/waiting.h"
+#include "waiting/waiting.h"
 
 #include <sys/param.h>
 
 #include "archive/archive.h"
 #include "base/clock.h"
 #include "base/process.h"
-#include "common/exit_watcher.h"
-#include "common/explain.h"
-#include "common/metering.h"
+#include "children/exit_watcher.h"
+#include "explain/explain.h"
 #include "shm/event_fields.h"
+#include "state/metering.h"
 #include "view/condition_term.h"
 
 enum { SETTLE_MS = 1000, LATE_SERVER_MS_MAX = 10000, REPORT_MS = 5000, RECHECK_NS = 20000000 };

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_WAITING_H
 #define RAFTCTL_WAITING_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "view/condition.h"
 
 struct waiting {

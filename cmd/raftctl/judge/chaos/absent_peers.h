@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CHAOS_ABSENT_PEERS_H
 #define RAFTCTL_CHAOS_ABSENT_PEERS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Ends the program if the servers dial such peers. */
 void chaos_refuse_absent_peers(struct call *call);

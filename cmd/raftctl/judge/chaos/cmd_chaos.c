@@ -37,8 +37,8 @@
 #include "chaos/setup.h"
 #include "chaos/summary.h"
 #include "chaos/user_faults.h"
-#include "common/disk_faults.h"
-#include "common/output_file.h"
+#include "inject/disk_faults.h"
+#include "output/output_file.h"
 #include "spec/spec_faults.h"
 
 enum {

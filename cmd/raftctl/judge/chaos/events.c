@@ -11,9 +11,9 @@
 #include <sys/param.h>
 
 #include "chaos/random/disks.h"
-#include "common/run.h"
 #include "notes/program.h"
 #include "raft/effect.h"
+#include "state/run.h"
 
 struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq)
 {

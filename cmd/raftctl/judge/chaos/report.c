@@ -12,10 +12,10 @@
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
 #include "chaos/summary.h"
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 #include "inject/fault_make.h"
 #include "shm/notes.h"
-#include "status/status_json.h"
+#include "state/status_json.h"
 
 /* Writes the command that draws the same faults. */
 static void write_repeat_command(const struct chaos *chaos, char *text, size_t bytes)

@@ -21,7 +21,7 @@
 #include "chaos/clients/lost_writes.h"
 #include "chaos/events.h"
 #include "chaos/setup.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 #include "shm/cause.h"
 
 enum { POLL_MS = 50, JUDGE_MS = 1000 };

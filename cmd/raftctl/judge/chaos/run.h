@@ -10,12 +10,12 @@
 #include "chaos/clients/write_only.h"
 #include "chaos/random/draw.h"
 #include "chaos/verdict.h"
-#include "common/coverage.h"
+#include "coverage/coverage.h"
 #include "data/read_back.h"
 #include "faults/line.h"
 #include "inject/undo.h"
 #include "spec/recipe.h"
-#include "status/check_results.h"
+#include "state/check_results.h"
 
 enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 

@@ -14,7 +14,7 @@
 #include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
-#include "cluster/lab.h"
+#include "project/lab.h"
 #include "view/traffic.h"
 
 /* A run with fewer faults or changes of the leader proves little. */

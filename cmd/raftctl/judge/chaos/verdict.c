@@ -4,7 +4,7 @@
  */
 #include "chaos/verdict.h"
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum check_severity { HARMLESS, LACKS_EVIDENCE, IN_DOUBT, PROVEN };
 

@@ -2,7 +2,7 @@
  *
  * Prints the counts of rare situations, as text or JSON.
  */
-#include "common/coverage.h"
+#include "coverage/coverage.h"
 
 #include <inttypes.h>
 #include <stdio.h>

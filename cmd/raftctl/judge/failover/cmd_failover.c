@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/cluster_file.h"
-#include "common/arguments.h"
-#include "common/csv.h"
-#include "common/ignored_options.h"
-#include "common/output_file.h"
+#include "command/arguments.h"
+#include "command/ignored_options.h"
 #include "failover/plot.h"
 #include "failover/vary.h"
+#include "output/csv.h"
+#include "output/output_file.h"
+#include "project/cluster_file.h"
 #include "record/report.h"
 #include "spec/program.h"
 

@@ -12,7 +12,7 @@
 #ifndef RAFTCTL_FAILOVER_EXPERIMENT_H
 #define RAFTCTL_FAILOVER_EXPERIMENT_H
 
-#include "common/script_child.h"
+#include "children/script_child.h"
 #include "failover/fault.h"
 
 enum { FAILOVER_VOTERS_MIN = 3 };

@@ -17,7 +17,7 @@
 #include "base/array.h"
 #include "base/clock.h"
 #include "base/file.h"
-#include "common/child.h"
+#include "children/child.h"
 #include "supervisor/spawn.h"
 
 enum { PERIOD_MS = 10, TAIL_BYTES = 1024 };

@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_FAILOVER_RESULT_H
 #define RAFTCTL_FAILOVER_RESULT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "failover/statistics.h"
 
 enum {

@@ -2,8 +2,8 @@
 /* Writes the rounds for a spreadsheet. A row has the fields of a round's JSON, and its settings. */
 #include <string.h>
 
-#include "common/csv.h"
 #include "failover/comparison.h"
+#include "output/csv.h"
 
 static const char *const of_rounds[] = {"name",          "round",         "outcome",
                                         "old_leader",    "new_leader",    "first_timeout_ms",

@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/clusters.h"
+#include "children/exit_watcher.h"
 #include "cluster/remove.h"
-#include "common/exit_watcher.h"
 #include "inject/undo.h"
+#include "project/clusters.h"
+#include "review/review.h"
 #include "spec/variant.h"
-#include "verdict/review.h"
 
 #define PREFIX "scratch-"
 

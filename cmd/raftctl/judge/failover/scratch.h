@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_FAILOVER_SCRATCH_H
 #define RAFTCTL_FAILOVER_SCRATCH_H
 
-#include "common/script_child.h"
+#include "children/script_child.h"
 
 struct scratch {
     struct call call;

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "common/explain.h"
+#include "explain/explain.h"
 
 enum {
     LOOK_MS = 20,          /* between two looks at the cluster; no figure depends on it */

@@ -6,10 +6,10 @@
 
 #include "base/clock.h"
 #include "base/hash.h"
-#include "common/disk_faults.h"
-#include "common/print.h"
 #include "failover/experiment.h"
 #include "faults/line.h"
+#include "inject/disk_faults.h"
+#include "output/print.h"
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/variant.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Prints one result, or a comparison, for the terminal. */
-#include "common/print.h"
 #include "failover/comparison.h"
+#include "output/print.h"
 
 static void print_one(const struct call *call, const struct failover_result *result)
 {

@@ -5,10 +5,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "common/disk_faults.h"
 #include "failover/scratch.h"
 #include "faults/split.h"
+#include "inject/disk_faults.h"
+#include "project/cluster_file.h"
 #include "spec/recipe.h"
 #include "spec/spec_faults.h"
 #include "spec/timing.h"

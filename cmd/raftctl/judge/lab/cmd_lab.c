@@ -10,16 +10,16 @@
 #include <string.h>
 
 #include "app/kv.h"
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
-#include "common/node_program.h"
-#include "common/output_file.h"
-#include "common/print.h"
-#include "common/script_child.h"
+#include "children/node_program.h"
+#include "children/script_child.h"
 #include "course_page.h"
-#include "record/record_sim.h"
+#include "output/output_file.h"
+#include "output/print.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
 #include "record/report.h"
 #include "scripts/script.h"
+#include "simulate/record_sim.h"
 #include "simulate/sim_stories.h"
 #include "tree/tree.h"
 

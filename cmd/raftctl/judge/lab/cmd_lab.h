@@ -3,7 +3,7 @@
 #ifndef RAFTCTL_CMD_LAB_H
 #define RAFTCTL_CMD_LAB_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Prints the number of each exercise, a tab and its title. */
 void lab_print_names(struct call *call);

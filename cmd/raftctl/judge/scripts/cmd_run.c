@@ -13,10 +13,10 @@
 #include "base/clock.h"
 #include "base/input.h"
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/print.h"
-#include "common/script_child.h"
+#include "children/script_child.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "output/print.h"
 #include "scripts/script.h"
 
 static int run_script(struct call *call);

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/after_start.h"
-#include "common/mistakes.h"
-#include "common/test_warnings.h"
-#include "common/waiting.h"
+#include "command/mistakes.h"
+#include "command/test_warnings.h"
 #include "scripts/offending_rows.h"
 #include "scripts/open_bound.h"
 #include "view/condition_term.h"
+#include "waiting/after_start.h"
+#include "waiting/waiting.h"
 
 static void check_condition(struct call *call);
 static int run_wait(struct call *call);

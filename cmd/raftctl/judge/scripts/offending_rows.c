@@ -2,8 +2,8 @@
 /* Reads the run again, and selects the incidents that the terms of a condition object to. */
 #include "scripts/offending_rows.h"
 
-#include "common/metering.h"
 #include "record/incident_table.h"
+#include "state/metering.h"
 #include "view/condition_term.h"
 
 static bool offends_term(const struct raft_run_meter *meter, const struct raft_incident *incident,

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_OFFENDING_ROWS_H
 #define RAFTCTL_OFFENDING_ROWS_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "view/condition.h"
 
 /* Prints the rows for the known terms whose last value was `holds` to stderr, if there are any. */

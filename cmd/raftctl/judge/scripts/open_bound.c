@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 #include "view/condition_term.h"
 
 enum { SETTLE_MS = 5000 };

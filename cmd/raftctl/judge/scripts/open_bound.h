@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_OPEN_BOUND_H
 #define RAFTCTL_OPEN_BOUND_H
 
-#include "common/metering.h"
+#include "state/metering.h"
 #include "view/idle_faults.h"
 
 struct open_bound {

@@ -11,7 +11,7 @@
 #include "base/assert.h"
 #include "base/quote.h"
 #include "base/text.h"
-#include "common/command.h"
+#include "command/command.h"
 
 /* The state of the parser. */
 struct parsing {

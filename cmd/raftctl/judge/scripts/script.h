@@ -3,7 +3,7 @@
  * A script of raftctl commands, one a line, and what is expected of each.
  *
  *   COMMAND ..          runs it; it must end with exit code 0
- *   ! COMMAND ..        it must not, and not by a mistake in the line (common/mistakes.h)
+ *   ! COMMAND ..        it must not, and not by a mistake in the line (command/mistakes.h)
  *   let NAME = COMMAND  runs it, and stores its output in $NAME
  *   expect TEXT         the output of the last command contains TEXT
  *   expect ~REGEX       .. has a line that matches

@@ -4,7 +4,7 @@
  * player, record_sim_step() adds comments, the state of the world, timers, and lost or held
  * messages.
  */
-#include "record/record_sim.h"
+#include "simulate/record_sim.h"
 
 #include <stdio.h>
 #include <stdlib.h>

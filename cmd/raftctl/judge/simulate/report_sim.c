@@ -10,9 +10,9 @@
 
 #include "base/assert.h"
 #include "check/check.h"
-#include "record/record_sim.h"
 #include "record/report.h"
 #include "sim/internal.h"
+#include "simulate/record_sim.h"
 #include "simulate/sim_open.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"

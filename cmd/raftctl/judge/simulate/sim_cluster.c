@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/quote.h"
-#include "cluster/cluster_file.h"
-#include "cluster/subject.h"
-#include "common/ignored_options.h"
+#include "command/ignored_options.h"
+#include "project/cluster_file.h"
+#include "project/subject.h"
 #include "simulate/sim_stories.h"
 #include "spec/recipe.h"
 

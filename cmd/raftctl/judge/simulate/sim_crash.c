@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "common/child.h"
+#include "children/child.h"
 #include "control/exits.h"
 #include "simulate/sim_report.h"
 

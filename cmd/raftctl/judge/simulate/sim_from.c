@@ -13,7 +13,7 @@
 #include "base/assert.h"
 #include "faults/line.h"
 #include "simulate/sim_stories.h"
-#include "status/log_fetch.h"
+#include "state/log_fetch.h"
 
 enum { ENTRIES_MAX = 100000, ENTRIES_AFTER_COMMON_MAX = 10000 };
 enum { TRAILING_MAX = 1024 }; /* of the entries that raftnode keeps before a snapshot */

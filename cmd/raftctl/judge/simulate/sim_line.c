@@ -16,10 +16,10 @@
 #include "base/lookalike.h"
 #include "base/quote.h"
 #include "base/text.h"
-#include "common/new_file.h"
-#include "common/options.h"
+#include "command/options.h"
 #include "control/exits.h"
 #include "gate/wording.h"
+#include "output/new_file.h"
 #include "spec/program.h"
 #include "top/actions.h"
 

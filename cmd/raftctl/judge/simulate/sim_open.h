@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_SIM_OPEN_H
 #define RAFTCTL_SIM_OPEN_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "guest/guest.h"
 #include "player/player.h"
 #include "sim/trial.h"

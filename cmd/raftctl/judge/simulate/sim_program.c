@@ -11,7 +11,7 @@
 #include "base/random.h"
 #include "base/units.h"
 #include "check/audit.h"
-#include "cluster/lab.h"
+#include "project/lab.h"
 #include "sim/fault_list.h"
 #include "simulate/sim_draft.h"
 #include "simulate/sim_open.h"

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_SIM_REPORT_H
 #define RAFTCTL_SIM_REPORT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "sim/minimise.h"
 #include "sim/trial.h"
 

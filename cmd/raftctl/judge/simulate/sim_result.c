@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "common/path_hint.h"
+#include "project/path_hint.h"
 #include "simulate/sim_hints.h"
 #include "simulate/sim_report.h"
 #include "simulate/sim_search.h"

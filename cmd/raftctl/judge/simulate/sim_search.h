@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * `raftctl sim -- PROGRAM` and `raftctl sim --for`: the options and the output of a search for
- * bugs. Its engine is lib/tester/search.
+ * bugs. Its engine is lib/simulator/search.
  *
  * sim_program.c reads the options, starts the program, and calls the engine. sim_finding.c settles
  * the verdict, and saves a finding. sim_result.c and the files after it print the result.
@@ -9,9 +9,9 @@
 #ifndef RAFTCTL_SIM_SEARCH_H
 #define RAFTCTL_SIM_SEARCH_H
 
-#include "common/command.h"
-#include "common/coverage.h"
-#include "common/link_hint.h"
+#include "command/command.h"
+#include "coverage/coverage.h"
+#include "project/link_hint.h"
 #include "search/survey.h"
 #include "search/workers.h"
 

@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "cluster/cluster_file.h"
-#include "cluster/up.h"
+#include "project/cluster_file.h"
 #include "simulate/sim_search.h"
 #include "spec/program.h"
 #include "spec/recipe.h"
 #include "spec/spec_faults.h"
+#include "up/up.h"
 
 enum { NODES_MAX = 16 }; /* as for --nodes */
 

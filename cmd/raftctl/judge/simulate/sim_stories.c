@@ -15,8 +15,8 @@
 #include "base/assert.h"
 #include "base/input.h"
 #include "base/process.h"
-#include "record/record_sim.h"
 #include "record/report.h"
+#include "simulate/record_sim.h"
 #include "story/play.h"
 
 enum { STORY_BYTES_MAX = 4 * 1024 * 1024, LINE_BYTES = 400, NAME_COLUMNS = 36, TEXT_COLUMNS = 90 };

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_SIM_STORIES_H
 #define RAFTCTL_SIM_STORIES_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "sim/plans.h"
 
 /* Reads the file with this name, else the story of raftctl; the text is the caller's. */

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_TEST_CMD_TEST_H
 #define RAFTCTL_TEST_CMD_TEST_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 extern const struct command command_test;
 

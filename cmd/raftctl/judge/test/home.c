@@ -19,8 +19,8 @@
 #include "base/process.h"
 #include "base/random.h"
 #include "base/remove.h"
-#include "cluster/project.h"
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
+#include "project/project.h"
 #include "supervisor/spawn.h"
 #include "verdict/finish.h"
 

@@ -11,7 +11,7 @@
 
 #include <sys/types.h>
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct test_home {
     char path[PATH_MAX];

@@ -17,7 +17,7 @@
 
 #include "base/assert.h"
 #include "base/random.h"
-#include "common/self_command.h"
+#include "children/self_command.h"
 #include "verdict/finish.h"
 #include "verdict/verdict.h"
 

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
-#include "common/cluster_list.h"
-#include "common/self_command.h"
+#include "children/self_command.h"
+#include "project/cluster_list.h"
+#include "review/review.h"
 #include "verdict/keep.h"
-#include "verdict/review.h"
 #include "verdict/verdict.h"
 
 /* Works on the cluster of `call`. Returns an exit code. */

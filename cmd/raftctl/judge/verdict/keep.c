@@ -11,8 +11,8 @@
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "common/child.h"
-#include "common/self_command.h"
+#include "children/child.h"
+#include "children/self_command.h"
 
 struct file_path {
     char text[PATH_MAX];

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_VERDICT_KEEP_H
 #define RAFTCTL_VERDICT_KEEP_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Prints the status and the last events of the call's cluster to stderr. */
 void keep_show(const struct call *call);

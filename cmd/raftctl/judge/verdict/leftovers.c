@@ -12,7 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 
 enum { START_MS = 5000, POLL_MS = 5 };
 enum { END_MS = 30000, GUARD_MS = 60000, EXIT_MS = 1000 };

@@ -13,7 +13,7 @@
 
 #include <stdio.h>
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct test_jobs {
     int count;

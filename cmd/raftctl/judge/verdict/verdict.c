@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "common/mistakes.h"
+#include "command/mistakes.h"
 
 /* The gravest kind comes first. */
 static const struct problem_kind {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns the files of a test (common/test_warnings.h) into its verdict. Every recorded problem fails
- * the test, unless `raftctl allow` covers it.
+ * Turns the files of a test (command/test_warnings.h) into its verdict. Every recorded problem
+ * fails the test, unless `raftctl allow` covers it.
  *
  * If several tests share a home, their library gives each a "scope": a number in
  * RAFTCTL_TEST_SCOPE. An allowance covers what is recorded between the beginning and the end of its
@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_VERDICT_H
 #define RAFTCTL_VERDICT_H
 
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 
 /* Returns whether `raftctl allow` accepts this word. */
 bool verdict_is_kind(const char *word);

@@ -6,8 +6,8 @@
 #ifndef RAFTCTL_CLUSTER_BACKUP_H
 #define RAFTCTL_CLUSTER_BACKUP_H
 
-#include "cluster/backup/swap.h"
-#include "common/command.h"
+#include "cluster/swap.h"
+#include "command/command.h"
 
 extern const struct command command_backup, command_restore;
 

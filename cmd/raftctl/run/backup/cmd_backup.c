@@ -11,10 +11,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/server.h"
 #include "base/file.h"
-#include "cluster/backup/server.h"
-#include "cluster/up.h"
-#include "common/arguments.h"
+#include "command/arguments.h"
+#include "up/up.h"
 
 static int run_backup(struct call *call);
 

@@ -8,17 +8,17 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/server.h"
 #include "base/file.h"
 #include "base/quote.h"
-#include "cluster/backup/server.h"
-#include "cluster/cluster_file.h"
-#include "cluster/project.h"
 #include "cluster/remove.h"
-#include "cluster/up.h"
-#include "common/arguments.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
+#include "project/cluster_file.h"
+#include "project/project.h"
 #include "spec/data_copy.h"
-#include "status/node_warnings.h"
+#include "state/node_warnings.h"
+#include "up/up.h"
+#include "waiting/waiting.h"
 
 static int run_restore(struct call *call);
 

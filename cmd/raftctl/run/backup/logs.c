@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 /* Inspects and copies the logs of the nodes, by running raftnode. */
-#include "cluster/backup/backup.h"
+#include "backup/backup.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/child.h"
-#include "common/node_program.h"
+#include "children/child.h"
+#include "children/node_program.h"
 
 enum { READ_TRIES = 5 }; /* A node may compact its log while raftnode opens it. */
 

@@ -12,7 +12,7 @@
 #ifndef RAFTCTL_CLUSTER_BACKUP_SERVER_H
 #define RAFTCTL_CLUSTER_BACKUP_SERVER_H
 
-#include "cluster/backup/backup.h"
+#include "backup/backup.h"
 #include "spec/recipe.h"
 
 #define SERVER_BACKUP_NAME "backup" /* of the file in a staging or a kept directory */

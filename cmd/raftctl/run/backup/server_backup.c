@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Chooses the node for a server's backup, and stores the file that the step has written. */
-#include "cluster/backup/server.h"
+#include "backup/server.h"
 
 #include <errno.h>
 #include <fcntl.h>

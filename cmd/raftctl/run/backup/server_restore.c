@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Restores a server's backup offline or through the leader, and undoes such a restore. */
-#include "cluster/backup/server.h"
+#include "backup/server.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,11 +10,11 @@
 
 #include "base/file.h"
 #include "base/quote.h"
-#include "common/child.h"
-#include "common/waiting.h"
+#include "children/child.h"
 #include "notes/program.h"
 #include "probe/marker.h"
 #include "spec/command.h"
+#include "waiting/waiting.h"
 
 enum { MESSAGE_BYTES = PATH_MAX + 256, LEADER_TIMEOUTS = 20 };
 

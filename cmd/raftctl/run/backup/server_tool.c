@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Runs the command of a recipe's step `backup` or `restore`. */
-#include "cluster/backup/server.h"
+#include "backup/server.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "cluster/server_steps.h"
+#include "member/server_steps.h"
 #include "notes/program.h"
 #include "process/process.h"
 #include "spec/command.h"

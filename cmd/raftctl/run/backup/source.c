@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds and describes the data that `restore` was given, and decides whether the cluster may have
  * it. */
-#include "cluster/backup/backup.h"
+#include "backup/backup.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +12,7 @@
 
 #include "base/file.h"
 #include "base/quote.h"
-#include "cluster/clusters.h"
+#include "project/clusters.h"
 
 enum { CHUNK_BYTES = 64 * 1024, HEAD_BYTES = 64, ARGUMENT_BYTES = PATH_MAX + 8 };
 

@@ -5,14 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
-#include "cluster/project.h"
 #include "cluster/remove.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
+#include "project/project.h"
+#include "review/review.h"
 #include "spec/processes.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
-#include "verdict/review.h"
 
 static void check_down(struct call *call);
 static int run_down(struct call *call);

@@ -2,13 +2,13 @@
 /* ls: lists the clusters of this user. */
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
-#include "cluster/project.h"
-#include "common/arguments.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "output/print.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
+#include "project/project.h"
 #include "spec/recipe.h"
-#include "status/check_results.h"
+#include "state/check_results.h"
 
 static int run_ls(struct call *call);
 

@@ -2,8 +2,8 @@
 /* path: prints the directory of a cluster. */
 #include <stdio.h>
 
-#include "common/arguments.h"
-#include "common/command.h"
+#include "command/arguments.h"
+#include "command/command.h"
 
 static int run_path(struct call *call);
 

@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "common/addresses.h"
-#include "common/arguments.h"
+#include "command/arguments.h"
+#include "output/addresses.h"
 
 static int run_port(struct call *call);
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
 
 static void check_use(struct call *call);
 static int run_use(struct call *call);

@@ -9,13 +9,13 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/backup/swap.h"
+#include "cluster/swap.h"
+#include "review/review.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
 #include "supervisor/owner.h"
 #include "supervisor/supervisor.h"
-#include "verdict/review.h"
 
 /* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
 static const char *skip_node_name(const char *name)

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_REMOVE_H
 #define RAFTCTL_REMOVE_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum { WIPE_GRACE_MS = 2000 }; /* between SIGTERM and SIGKILL, if the data is deleted anyway */
 

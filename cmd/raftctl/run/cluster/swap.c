@@ -5,7 +5,7 @@
  * number of the directory for the previous data. For servers, it contains every node's directory.
  * `kept` is deleted after the previous directories have left, and before the staged ones follow. So
  * as long as it is there, every node directory of the cluster is a previous one. */
-#include "cluster/backup/swap.h"
+#include "cluster/swap.h"
 
 #include <errno.h>
 #include <fcntl.h>

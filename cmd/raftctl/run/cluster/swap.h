@@ -12,7 +12,7 @@
 #ifndef RAFTCTL_CLUSTER_SWAP_H
 #define RAFTCTL_CLUSTER_SWAP_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Names in the cluster's directory. A number follows RESTORE_KEPT. */
 #define RESTORE_STAGED    "restoring.new"

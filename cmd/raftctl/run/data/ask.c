@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/explain.h"
-#include "common/inactive_nodes.h"
-#include "common/mistakes.h"
+#include "command/arguments.h"
+#include "command/mistakes.h"
 #include "data/history.h"
 #include "data/write_trace.h"
+#include "explain/explain.h"
+#include "explain/inactive_nodes.h"
 #include "serializer/base64.h"
 #include "shm/gate.h"
 #include "spec/recipe.h"

@@ -11,7 +11,7 @@
 #define RAFTCTL_ASK_H
 
 #include "client/client.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "data/client_id.h"
 #include "narrator/watch.h"
 

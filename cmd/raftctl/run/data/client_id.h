@@ -15,7 +15,7 @@
 #ifndef RAFTCTL_CLIENT_ID_H
 #define RAFTCTL_CLIENT_ID_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct client_id {
     uint8_t client[16];

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_CLIENT_KEYS_H
 #define RAFTCTL_CLIENT_KEYS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Returns the first of `count` consecutive keys. If the file cannot be used, it is a random one. */
 uint64_t client_keys_take(const struct call *call, uint64_t count);

@@ -10,7 +10,7 @@
 #include <stdatomic.h>
 
 #include "client/client.h"
-#include "common/command.h"
+#include "command/command.h"
 
 struct client_thread {
     struct client_pool *pool;

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "app/bank.h"
-#include "common/mistakes.h"
+#include "command/mistakes.h"
 #include "data/ask.h"
 
 static void check_bank(struct call *call);

@@ -16,10 +16,10 @@
 #include "base/clock.h"
 #include "base/process.h"
 #include "base/units.h"
-#include "common/exit_watcher.h"
-#include "common/print.h"
+#include "children/exit_watcher.h"
 #include "data/bench_clients.h"
 #include "data/workload.h"
+#include "output/print.h"
 
 enum {
     CLIENTS = 8,

@@ -5,8 +5,8 @@
  */
 #include "base/quote.h"
 #include "base/text.h"
-#include "common/print.h"
 #include "data/ask.h"
+#include "output/print.h"
 
 static void check_request(struct call *call);
 static int run_request(struct call *call);

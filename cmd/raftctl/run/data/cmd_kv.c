@@ -6,11 +6,11 @@
 
 #include "app/kv.h"
 #include "base/text.h"
-#include "common/mistakes.h"
-#include "common/print.h"
+#include "command/mistakes.h"
 #include "data/ask.h"
 #include "data/list_keys.h"
 #include "data/write_trace.h"
+#include "output/print.h"
 
 enum { ENCODING_BYTES = 64 }; /* reserved in a command for all but its key and values */
 

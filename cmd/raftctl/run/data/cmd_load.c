@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "base/units.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 #include "data/ask.h"
 #include "data/down_watcher.h"
 #include "data/witness.h"

@@ -8,8 +8,8 @@
 #include "app/queue.h"
 #include "base/assert.h"
 #include "base/text.h"
-#include "common/print.h"
 #include "data/ask.h"
+#include "output/print.h"
 #include "json/bytes.h"
 
 static void check_queue(struct call *call);

@@ -7,7 +7,7 @@
 #define RAFTCTL_DOWN_WATCHER_H
 
 #include "client/client.h"
-#include "common/command.h"
+#include "command/command.h"
 
 struct down_watcher;
 

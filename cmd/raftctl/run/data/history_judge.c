@@ -25,7 +25,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/text.h"
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 #include "data/history.h"
 #include "data/history_read.h"
 

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_HISTORY_READ_H
 #define RAFTCTL_HISTORY_READ_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "history/history.h"
 
 enum { LINE_TEXT = 160 };

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "app/apps.h"
-#include "common/output_file.h"
 #include "data/history.h"
+#include "output/output_file.h"
 #include "serializer/base64.h"
 #include "spec/recipe.h"
 #include "json/bytes.h"

@@ -10,8 +10,8 @@
 #include "base/array.h"
 #include "base/bytes.h"
 #include "base/text.h"
-#include "common/print.h"
 #include "data/ask.h"
+#include "output/print.h"
 
 struct listed_pair {
     struct raft_span key;

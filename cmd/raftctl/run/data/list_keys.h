@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_LIST_KEYS_H
 #define RAFTCTL_LIST_KEYS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Lists the keys that start with the call's argument. Returns the exit code. */
 int list_keys(struct call *call);

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_READ_BACK_H
 #define RAFTCTL_READ_BACK_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "data/client_request.h"
 #include "history/acked.h"
 

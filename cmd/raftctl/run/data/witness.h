@@ -12,7 +12,7 @@
 #define RAFTCTL_DATA_WITNESS_H
 
 #include "client/client.h"
-#include "common/command.h"
+#include "command/command.h"
 
 struct witness;
 

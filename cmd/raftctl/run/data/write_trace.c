@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "common/explain.h"
+#include "explain/explain.h"
 #include "narrator/write.h"
 
 enum { POLL_MS = 10, COLUMNS = 76 };

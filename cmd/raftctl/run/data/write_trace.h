@@ -6,7 +6,7 @@
 #define RAFTCTL_WRITE_TRACE_H
 
 #include "client/client.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "narrator/watch.h"
 
 /* Call it right before the request. Ends the program if the nodes' messages cannot be read. */

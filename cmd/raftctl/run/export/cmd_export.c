@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/export/export.h"
-#include "common/arguments.h"
-#include "common/explain.h"
+#include "command/arguments.h"
 #include "comms/key.h"
+#include "explain/explain.h"
+#include "export/export.h"
+#include "project/cluster_file.h"
 
 static void check_export(struct call *call);
 static int run_export(struct call *call);

@@ -12,7 +12,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/spec_file.h"
 
 /* In a container. */

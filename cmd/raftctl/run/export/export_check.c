@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "cluster/export/export.h"
 #include "comms/endpoint.h"
+#include "export/export.h"
 
 /* Whether a text holds a placeholder of a shell or a template: $NAME, ${..}, $(..) or {{..}}. */
 static bool is_placeholder(const char *text)

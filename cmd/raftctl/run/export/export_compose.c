@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "cluster/export/export.h"
+#include "export/export.h"
 
 /* Checks that compose accepts the cluster's name, and gives each node a container's address. */
 static void place_nodes(struct export_plan *plan)

@@ -5,7 +5,7 @@
  */
 #include <sys/stat.h>
 
-#include "cluster/export/export.h"
+#include "export/export.h"
 
 void export_place_in_containers(struct export_plan *plan)
 {

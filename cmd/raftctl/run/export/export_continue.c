@@ -10,8 +10,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "cluster/export/export.h"
 #include "comms/endpoint.h"
+#include "export/export.h"
 #include "spec/founders.h"
 
 static bool has_file(const struct export_plan *plan, const char *name)

@@ -14,8 +14,8 @@
 #include <string.h>
 
 #include "base/hash.h"
-#include "cluster/export/export.h"
 #include "comms/endpoint.h"
+#include "export/export.h"
 
 enum { USER = 10000 }; /* the user id of the nodes; any number but 0 */
 

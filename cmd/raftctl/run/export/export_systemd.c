@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/input.h"
-#include "cluster/export/export.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
+#include "export/export.h"
 
 /* Is it an absolute path of a file, in UTF-8? systemd also refuses quotes, backslashes and control
  * characters in a program's path, even escaped. */

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/random.h"
-#include "cluster/export/export.h"
 #include "comms/endpoint.h"
+#include "export/export.h"
 
 enum { SHORT_TOKEN_BYTES = 16 }; /* A token with fewer characters gets a warning. */
 

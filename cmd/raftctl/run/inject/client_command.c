@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "common/starter.h"
+#include "children/starter.h"
 #include "inject/named_client.h"
 #include "process/switchboard.h"
 #include "shm/clients.h"

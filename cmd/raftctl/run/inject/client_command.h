@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_INJECT_CLIENT_COMMAND_H
 #define RAFTCTL_INJECT_CLIENT_COMMAND_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "process/foreground.h"
 
 enum client_mode {
@@ -24,7 +24,7 @@ struct client_command {
     bool drops_packets;
     bool *has_connected; /* is set if any client has tried to connect to a node; may be NULL */
     void (*before_start)(const struct call *call); /* sees the final environment; may be NULL */
-    const int *starter; /* of common/starter.h, which is served meanwhile; NULL = none */
+    const int *starter; /* of children/starter.h, which is served meanwhile; NULL = none */
 };
 
 #define DROP_OPTION                                                                                \

@@ -3,7 +3,7 @@
  * disk: holds, delays or fails the syncs of nodes, fills their disks (faults/disks.h), or counts
  * their files as synced.
  */
-#include "common/disk_faults.h"
+#include "inject/disk_faults.h"
 #include "inject/fault_make.h"
 
 enum { TIMEOUT_MS = 30000 };

@@ -4,12 +4,12 @@
 #include <string.h>
 
 #include "base/duration.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/inactive_nodes.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "explain/inactive_nodes.h"
 #include "faults/split.h"
-#include "status/status_json.h"
+#include "output/print.h"
+#include "state/status_json.h"
 
 static int run_faults(struct call *call);
 

@@ -9,9 +9,9 @@
 
 #include "base/bits.h"
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/inactive_nodes.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "explain/inactive_nodes.h"
 #include "faults/aim.h"
 #include "faults/clocks.h"
 #include "inject/fault_make.h"

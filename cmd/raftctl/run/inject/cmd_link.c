@@ -3,7 +3,7 @@
  * link: makes links thin, or lose, delay, duplicate, reorder or corrupt messages
  * (lib/library/faults/link.h).
  */
-#include "common/command.h"
+#include "command/command.h"
 #include "inject/fault_make.h"
 #include "inject/named_client.h"
 

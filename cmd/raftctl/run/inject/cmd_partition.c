@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/quote.h"
-#include "common/command.h"
-#include "common/successor.h"
+#include "command/command.h"
 #include "faults/split.h"
 #include "inject/fault_make.h"
 #include "inject/named_client.h"
+#include "waiting/successor.h"
 
 static void check_partition(struct call *call);
 static int run_partition(struct call *call);

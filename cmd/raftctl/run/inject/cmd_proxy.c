@@ -10,9 +10,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
-#include "common/addresses.h"
-#include "common/arguments.h"
+#include "command/arguments.h"
 #include "inject/named_client.h"
+#include "output/addresses.h"
 #include "shm/clients.h"
 
 enum { CHECK_MS = 250 }; /* how often to check that the cluster is still running */

@@ -2,7 +2,7 @@
  *
  * Checks whether a cluster has or can have disk faults, and drops its undo records.
  */
-#include "common/disk_faults.h"
+#include "inject/disk_faults.h"
 
 #include <errno.h>
 #include <fcntl.h>

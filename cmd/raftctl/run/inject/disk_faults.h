@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_DISK_FAULTS_H
 #define RAFTCTL_DISK_FAULTS_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "faults/kinds.h"
 
 bool disk_faults_are_on(const struct call *call);

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_EFFECT_H
 #define RAFTCTL_EFFECT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "faults/line.h"
 
 /* call->view must be from before the fault was made. */

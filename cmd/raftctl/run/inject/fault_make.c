@@ -10,13 +10,12 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/disk_faults.h"
-#include "common/mistakes.h"
-#include "common/successor.h"
-#include "common/test_warnings.h"
+#include "command/arguments.h"
+#include "command/mistakes.h"
+#include "command/test_warnings.h"
 #include "control/control.h"
 #include "faults/split.h"
+#include "inject/disk_faults.h"
 #include "inject/effect.h"
 #include "inject/lost_faults.h"
 #include "process/sockets.h"
@@ -25,6 +24,7 @@
 #include "spec/spec_faults.h"
 #include "view/checks.h"
 #include "view/missed.h"
+#include "waiting/successor.h"
 
 enum { TIMEOUT_MS = 30000, PING_MS = 5000 };
 

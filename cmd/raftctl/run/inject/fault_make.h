@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_INJECT_FAULT_MAKE_H
 #define RAFTCTL_INJECT_FAULT_MAKE_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "faults/line.h"
 #include "notes/missed.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/test_warnings.h"
+#include "command/test_warnings.h"
 #include "shm/run.h"
 
 /* A worker is recognized only by its process id, so the cause is a guess. */

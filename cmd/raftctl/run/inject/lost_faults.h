@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_INJECT_LOST_FAULTS_H
 #define RAFTCTL_INJECT_LOST_FAULTS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Remembers that this command's worker has made a fault that lasts until it is healed. */
 void lost_faults_expect(const struct call *call);

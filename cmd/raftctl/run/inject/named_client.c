@@ -9,8 +9,8 @@
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "common/mistakes.h"
-#include "common/test_warnings.h"
+#include "command/mistakes.h"
+#include "command/test_warnings.h"
 
 enum { TIMEOUT_MS = 30000 };
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_INJECT_NAMED_CLIENT_H
 #define RAFTCTL_INJECT_NAMED_CLIENT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "relay/relay.h"
 
 extern const struct command command_proxy;

@@ -12,7 +12,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "base/words.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 
 enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
 enum { TARGET_BYTES = 512, LINE_BYTES = 1024 };

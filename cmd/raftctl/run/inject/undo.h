@@ -8,8 +8,8 @@
 #ifndef RAFTCTL_INJECT_UNDO_H
 #define RAFTCTL_INJECT_UNDO_H
 
-#include "common/command.h"
-#include "common/script_child.h"
+#include "children/script_child.h"
+#include "command/command.h"
 #include "supervisor/spawn.h"
 
 /* The state of the cluster before the run. */

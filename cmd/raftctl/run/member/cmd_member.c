@@ -16,10 +16,10 @@
 
 #include "base/remove.h"
 #include "base/text.h"
-#include "cluster/connected.h"
-#include "cluster/member_change.h"
-#include "cluster/member_server.h"
-#include "common/arguments.h"
+#include "command/arguments.h"
+#include "member/connected.h"
+#include "member/member_change.h"
+#include "member/member_server.h"
 #include "raft/config.h"
 
 static void check_member(struct call *call);

@@ -3,10 +3,10 @@
  * snapshot: asks a node to take a snapshot, and waits until it is stored.
  */
 
-#include "cluster/server_steps.h"
-#include "common/arguments.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
+#include "member/server_steps.h"
 #include "shm/event_fields.h"
+#include "waiting/waiting.h"
 
 static int run_snapshot(struct call *call);
 

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/connected.h"
-#include "cluster/server_steps.h"
-#include "common/arguments.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
+#include "member/connected.h"
+#include "member/server_steps.h"
 #include "time/parked.h"
+#include "waiting/waiting.h"
 
 static int run_transfer(struct call *call);
 static int run_campaign(struct call *call);

@@ -6,7 +6,7 @@
  * A local "watcher" process asks ("probes") each node over HTTP and writes the result to the status
  * table. This file checks addresses against these results, sends the change, and waits to see it.
  */
-#include "cluster/connected.h"
+#include "member/connected.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CONNECTED_H
 #define RAFTCTL_CONNECTED_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Runs any verb of `member` but ls. */
 int connected_member(struct call *call, uint64_t timeout_ms);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Sends a change of the members to the leader, and retries until it is committed. */
-#include "cluster/member_change.h"
+#include "member/member_change.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_MEMBER_CHANGE_H
 #define RAFTCTL_MEMBER_CHANGE_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum { MEMBER_GOALS_MAX = 2 };
 

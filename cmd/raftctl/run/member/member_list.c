@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/member_change.h"
-#include "common/print.h"
 #include "comms/endpoint.h"
-#include "status/status_json.h"
+#include "member/member_change.h"
+#include "output/print.h"
+#include "state/status_json.h"
 
 /* Returns the kind of member (voter, learner) by the running cluster's configuration. If the node
  * is not in it, returns the kind in cluster.json, which may also be "new" or "gone". */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* A step travels to a node as an order (spec/recipe_order.h), and its list returns in a note. */
-#include "cluster/member_server.h"
+#include "member/member_server.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,8 +13,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "cluster/server_steps.h"
 #include "data/ask.h"
+#include "member/server_steps.h"
 #include "notes/probed.h"
 #include "raft/config.h"
 #include "spec/recipe_order.h"

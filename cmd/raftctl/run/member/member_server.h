@@ -8,7 +8,7 @@
 #ifndef RAFTCTL_MEMBER_SERVER_H
 #define RAFTCTL_MEMBER_SERVER_H
 
-#include "cluster/member_change.h"
+#include "member/member_change.h"
 #include "spec/recipe.h"
 
 /* Ends the program unless the recipe has this step. `auto_join` stands for the step `add`. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/server_steps.h"
+#include "member/server_steps.h"
 
 #include <poll.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CLUSTER_SERVER_STEPS_H
 #define RAFTCTL_CLUSTER_SERVER_STEPS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Says that the cluster's recipe lacks this step, and how to get it. */
 [[noreturn]] void server_steps_refuse_missing(const struct call *call, const char *name);

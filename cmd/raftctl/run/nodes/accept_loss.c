@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* start --accept-loss: shows which entries a node has lost, and lets it start without them. */
-#include "cluster/accept_loss.h"
+#include "nodes/accept_loss.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "common/node_program.h"
+#include "children/node_program.h"
 
 /* The log ends at `last`. The entries after it, up to `lost_last`, are missing. */
 struct loss {

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_ACCEPT_LOSS_H
 #define RAFTCTL_ACCEPT_LOSS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Tells what the node of the first argument has lost, asks for confirmation, and makes its store
  * forget it. The node must be down. An error or a refusal is fatal. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A "host" is a process of `exec`. Its direct children guard the command (process/foreground.h),
  * and the application is all that lies below them. */
-#include "cluster/client_signals.h"
+#include "nodes/client_signals.h"
 
 #include <poll.h>
 #include <signal.h>

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CLUSTER_CLIENT_SIGNALS_H
 #define RAFTCTL_CLUSTER_CLIENT_SIGNALS_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* As call_target(), but accepts the clients that the text names, if this command does. */
 int client_signals_target(const struct call *call, const char *text, struct raft_target *target);

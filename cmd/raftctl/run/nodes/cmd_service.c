@@ -11,17 +11,17 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cluster/accept_loss.h"
-#include "cluster/client_signals.h"
-#include "cluster/lab.h"
-#include "cluster/own_command.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/disk_faults.h"
-#include "common/inactive_nodes.h"
-#include "common/successor.h"
-#include "common/test_warnings.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "command/test_warnings.h"
+#include "explain/inactive_nodes.h"
+#include "inject/disk_faults.h"
+#include "nodes/accept_loss.h"
+#include "nodes/client_signals.h"
+#include "nodes/own_command.h"
+#include "project/lab.h"
 #include "shm/clients.h"
+#include "waiting/successor.h"
 
 static int run_start(struct call *call);
 static int run_stop(struct call *call);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/own_command.h"
+#include "nodes/own_command.h"
 
 #include "spec/command.h"
 

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CLUSTER_OWN_COMMAND_H
 #define RAFTCTL_CLUSTER_OWN_COMMAND_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 #define PROGRAM_OPTION                                                                             \
     TEXT_OPTION(0, "program", "PATH", "files", "run this program on these nodes from now on")

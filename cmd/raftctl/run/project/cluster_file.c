@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Finds and reads the cluster file of a command. The file `origin` in a cluster's data directory
  * holds the path of the cluster file that has made the cluster. */
-#include "cluster/cluster_file.h"
+#include "project/cluster_file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "common/recipes.h"
 #include "dialect/names.h"
+#include "project/recipes.h"
 
 const char *const cluster_file_names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml", NULL};
 

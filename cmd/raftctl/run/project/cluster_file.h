@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_CLUSTER_FILE_H
 #define RAFTCTL_CLUSTER_FILE_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/spec_file.h"
 
 #define CLUSTER_FILE_DEFAULT "raftctl.yaml"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lists the clusters of this user. */
-#include "common/cluster_list.h"
+#include "project/cluster_list.h"
 
 #include <errno.h>
 #include <stdlib.h>

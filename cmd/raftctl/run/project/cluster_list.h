@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CLUSTER_LIST_H
 #define RAFTCTL_CLUSTER_LIST_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct clusters {
     uint32_t count;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Stores which cluster is current. */
-#include "cluster/clusters.h"
+#include "project/clusters.h"
 
 #include <errno.h>
 #include <stdio.h>

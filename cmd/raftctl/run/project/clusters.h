@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_CLUSTERS_H
 #define RAFTCTL_CLUSTERS_H
 
-#include "common/cluster_list.h"
+#include "project/cluster_list.h"
 
 /* The prefix of the clusters of `raftctl lab`. Each exercise has its own cluster, so that its check
  * never judges the cluster of another exercise. */

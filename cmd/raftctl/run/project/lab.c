@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Builds a student's solution of MIT's Raft lab (the "lab") into a program that the nodes run, and
  * builds it again after an edit. The script build.sh does the compiling. */
-#include "cluster/lab.h"
+#include "project/lab.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 #include "base/hash.h"
 #include "base/words.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
 #include "spec/program.h"
 
 #define SCRIPT  "share/raftctl/lab/build.sh"

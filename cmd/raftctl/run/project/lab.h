@@ -7,7 +7,7 @@
 #ifndef RAFTCTL_LAB_H
 #define RAFTCTL_LAB_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Finds the solution in `folder` and makes the program's line. With is_new it also tries to build
  * it, so that a mistake in the solution makes no cluster and deletes no data. */

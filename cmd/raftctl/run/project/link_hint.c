@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Collects the entries of the project that nodes have missed, and suggests them (link_hint.h). */
-#include "common/link_hint.h"
+#include "project/link_hint.h"
 
 #include <ctype.h>
 #include <glob.h>
@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/quote.h"
 #include "base/words.h"
-#include "common/path_hint.h"
+#include "project/path_hint.h"
 #include "spec/recipe_placeholders.h"
 
 enum { NAME_BYTES = RAFT_PROJECT_NAMES_BYTES, PATTERN_BYTES = 2 * PATH_MAX + 8 * NAME_BYTES };

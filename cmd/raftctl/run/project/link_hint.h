@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_LINK_HINT_H
 #define RAFTCTL_LINK_HINT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/spec.h"
 
 enum { LINK_HINT_PATHS = 128, LINK_HINT_PATH_BYTES = 256 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Corrects the arguments of a program, and prints the command with them (path_hint.h). */
-#include "common/path_hint.h"
+#include "project/path_hint.h"
 
 #include <libgen.h>
 #include <stdlib.h>

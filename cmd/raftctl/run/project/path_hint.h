@@ -10,7 +10,7 @@
 #define RAFTCTL_PATH_HINT_H
 
 #include "base/words.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/spec.h"
 
 /* In these functions, `spec` may be NULL if the call names no file. */

@@ -2,7 +2,7 @@
 /* Relates the working directory to the cluster of a project (project.h). Two files in a cluster's
  * data directory record its creation: `created-in` has the working directory, and `created-from`
  * the cluster file. Clusters of earlier versions have only `origin` (cluster_file.c). */
-#include "cluster/project.h"
+#include "project/project.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
 
 static void write_record(const struct call *call, const char *name, const char *path)
 {

@@ -12,7 +12,7 @@
 #ifndef RAFTCTL_CLUSTER_PROJECT_H
 #define RAFTCTL_CLUSTER_PROJECT_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 struct project {
     char file[PATH_MAX]; /* its cluster file */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Lists the installed recipes. */
-#include "common/recipes.h"
+#include "project/recipes.h"
 
 #include <dirent.h>
 #include <limits.h>
@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
 #include "spec/paths.h"
 
 bool recipes_find(const char *name, char path[PATH_MAX])

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/subject.h"
+#include "project/subject.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/project.h"
+#include "project/cluster_file.h"
+#include "project/project.h"
 
 bool subject_is_on_command_line(const struct call *call)
 {

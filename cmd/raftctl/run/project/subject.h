@@ -10,7 +10,7 @@
 #ifndef RAFTCTL_CLUSTER_SUBJECT_H
 #define RAFTCTL_CLUSTER_SUBJECT_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* The places that may name the subject. The first one that does so counts. */
 enum subject_origin {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Reads the verdicts of the present run from its table, and those of finished runs from their
  * record. */
-#include "verdict/review.h"
+#include "review/review.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,11 +11,11 @@
 #include "archive/segments.h"
 #include "base/clock.h"
 #include "base/process.h"
-#include "common/mistakes.h"
-#include "common/run.h"
-#include "common/test_warnings.h"
+#include "command/mistakes.h"
+#include "command/test_warnings.h"
 #include "shm/event_text.h"
 #include "shm/run.h"
+#include "state/run.h"
 #include "view/idle_faults.h"
 #include "view/usage.h"
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT
  *
  * Records the violated invariants, the doubts and the crashes in a test's clusters
- * (common/test_warnings.h). Each is recorded once, however often a run is reviewed. Outside a test,
- * these functions do nothing.
+ * (command/test_warnings.h). Each is recorded once, however often a run is reviewed. Outside a
+ * test, these functions do nothing.
  */
 #ifndef RAFTCTL_VERDICT_REVIEW_H
 #define RAFTCTL_VERDICT_REVIEW_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Leaves out the run of the call's open cluster, because this command has created and judged it. */
 void review_skip(const struct call *call);

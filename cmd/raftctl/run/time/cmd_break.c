@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/explain.h"
-#include "common/print.h"
-#include "common/test_warnings.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "command/test_warnings.h"
+#include "explain/explain.h"
 #include "faults/compare.h"
-#include "status/status_json.h"
+#include "output/print.h"
+#include "state/status_json.h"
 #include "view/traffic.h"
 
 static void check_break(struct call *call);

@@ -3,9 +3,9 @@
  * continue: thaws the cluster. With --wait it then waits until a breakpoint freezes it again.
  */
 
-#include "common/arguments.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
 #include "shm/event_text.h"
+#include "waiting/waiting.h"
 
 static int run_continue(struct call *call);
 

@@ -3,8 +3,8 @@
  * freeze, thaw: stop the time of the cluster, or of some nodes, and let it go on. The supervisor
  * answers when the nodes have stopped or run again.
  */
-#include "common/arguments.h"
-#include "common/command.h"
+#include "command/arguments.h"
+#include "command/command.h"
 
 static int run_freeze_or_thaw(struct call *call);
 

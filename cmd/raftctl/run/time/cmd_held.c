@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "output/print.h"
 #include "time/parked.h"
 
 static void check_held(struct call *call);

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "status/log_fetch.h"
+#include "command/arguments.h"
+#include "state/log_fetch.h"
 #include "time/parked.h"
 
 static void check_poke(struct call *call);

@@ -5,7 +5,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/timing.h"
 
 static void check_rate(struct call *call);

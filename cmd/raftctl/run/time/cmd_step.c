@@ -9,10 +9,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/arguments.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
 #include "gate/gate.h"
 #include "time/parked.h"
+#include "waiting/waiting.h"
 
 static void check_step(struct call *call);
 static int run_step(struct call *call);

@@ -5,7 +5,7 @@
  */
 #include "time/parked.h"
 
-#include "common/waiting.h"
+#include "waiting/waiting.h"
 #include <stdlib.h>
 
 /* Ends the command, because none of these nodes is both frozen and up. */

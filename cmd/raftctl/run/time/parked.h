@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_PARKED_H
 #define RAFTCTL_PARKED_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum { PARKED_TIMEOUT_MS = 30000 };
 

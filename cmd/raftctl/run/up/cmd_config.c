@@ -9,18 +9,18 @@
 #include <stdlib.h>
 
 #include "app/apps.h"
-#include "cluster/cluster_file.h"
-#include "cluster/export/export.h"
-#include "cluster/up.h"
-#include "common/ignored_options.h"
-#include "common/node_program.h"
-#include "common/print.h"
+#include "children/node_program.h"
+#include "command/ignored_options.h"
 #include "comms/endpoint.h"
+#include "export/export.h"
+#include "output/print.h"
+#include "project/cluster_file.h"
 #include "spec/recipe.h"
 #include "spec/schema.h"
 #include "spec/timing.h"
-#include "status/probes_print.h"
-#include "status/status_json.h"
+#include "state/probes_print.h"
+#include "state/status_json.h"
+#include "up/up.h"
 
 static void check_config(struct call *call);
 static int run_config(struct call *call);

@@ -9,17 +9,17 @@
 #include <unistd.h>
 
 #include "base/hash.h"
-#include "cluster/cluster_file.h"
-#include "cluster/clusters.h"
-#include "cluster/project.h"
 #include "cluster/remove.h"
-#include "cluster/up.h"
-#include "common/arguments.h"
-#include "common/status_table.h"
-#include "common/waiting.h"
+#include "command/arguments.h"
+#include "project/cluster_file.h"
+#include "project/clusters.h"
+#include "project/project.h"
 #include "spec/recipe.h"
-#include "status/probes_print.h"
-#include "status/status_json.h"
+#include "state/probes_print.h"
+#include "state/status_json.h"
+#include "state/status_table.h"
+#include "up/up.h"
+#include "waiting/waiting.h"
 
 enum { LEADER_MS = 10000 };
 

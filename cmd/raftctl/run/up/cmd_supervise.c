@@ -10,8 +10,8 @@
 
 #include "base/file.h"
 #include "base/text.h"
-#include "common/command.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
+#include "command/command.h"
 #include "process/process.h"
 #include "relay/door.h"
 #include "spec/spec.h"

@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_UP_H
 #define RAFTCTL_UP_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/spec_file.h"
 #include "supervisor/owner.h"
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/up_commands.h"
+#include "up/up_commands.h"
 
 #include <string.h>
 
-#include "cluster/cluster_file.h"
-#include "cluster/lab.h"
+#include "project/cluster_file.h"
+#include "project/lab.h"
 #include "spec/command.h"
 #include "spec/program.h"
 

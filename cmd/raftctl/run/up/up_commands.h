@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_UP_COMMANDS_H
 #define RAFTCTL_UP_COMMANDS_H
 
-#include "cluster/up.h"
+#include "up/up.h"
 
 /* Puts the wanted command lines into the spec of a stored cluster. Returns whether it must be
  * stored. A line that starts another program is left for the caller to refuse. */

@@ -4,7 +4,7 @@
  * The "spec" is the content of cluster.json; spec->file is the digest of the cluster file that it
  * was made from. A "recipe" says how to run and probe a server such as etcd.
  */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,14 +14,14 @@
 
 #include "base/file.h"
 #include "cluster/remove.h"
-#include "cluster/up_commands.h"
-#include "cluster/up_links.h"
-#include "cluster/up_tuning.h"
-#include "common/disk_faults.h"
+#include "inject/disk_faults.h"
 #include "spec/data_copy.h"
 #include "spec/program.h"
 #include "spec/timing.h"
 #include "supervisor/ports.h"
+#include "up/up_commands.h"
+#include "up/up_links.h"
+#include "up/up_tuning.h"
 
 enum { NODES_DEFAULT = 3, MESSAGE_BYTES = 2 * PATH_MAX };
 

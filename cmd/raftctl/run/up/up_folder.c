@@ -14,7 +14,7 @@
 
 #include "base/text.h"
 #include "base/units.h"
-#include "cluster/up.h"
+#include "up/up.h"
 
 enum { DEPTH_MAX = 3, ENTRIES_MAX = 10000, NAMES_MAX = 3 }; /* The directory may be a large one. */
 

@@ -3,17 +3,17 @@
  * `up --fresh` makes a new cluster from its own command line, not from the cluster that it deletes.
  * This file names the settings that are lost in this way, and the command that keeps them.
  */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <string.h>
 
 #include "base/file.h"
 #include "base/quote.h"
 #include "base/words.h"
-#include "cluster/lab.h"
-#include "cluster/project.h"
-#include "common/node_program.h"
-#include "common/recipes.h"
+#include "children/node_program.h"
+#include "project/lab.h"
+#include "project/project.h"
+#include "project/recipes.h"
 #include "spec/program.h"
 #include "spec/timing.h"
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* `up --like SERVER [-- FLAG...]`. An installed recipe may change with raftctl, so a stored cluster
  * of the same server keeps the recipe and the command that it was created with. */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <string.h>
 
 #include "base/quote.h"
-#include "cluster/cluster_file.h"
+#include "project/cluster_file.h"
 #include "spec/command.h"
 #include "spec/program.h"
 #include "spec/summary.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/up_links.h"
+#include "up/up_links.h"
 
-#include "cluster/cluster_file.h"
 #include "inject/fault_make.h"
+#include "project/cluster_file.h"
 #include "spec/spec_faults.h"
 
 static bool describes_links(const struct up *up)

@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_UP_LINKS_H
 #define RAFTCTL_UP_LINKS_H
 
-#include "cluster/up.h"
+#include "up/up.h"
 
 /* Gives the stored cluster the lists of the file, if it may. Returns whether they have changed. */
 bool up_links_apply(const struct up *up, struct raft_spec *spec);

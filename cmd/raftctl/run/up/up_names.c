@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* `up --fields` and `--proto`: the names by which messages are read. They can change, because no
  * stored data depends on them. The check of a recipe's steps needs them, so it is called here. */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* `up --owner PID`: the cluster stops when that process ends (supervisor/owner.h). */
-#include "cluster/up.h"
+#include "up/up.h"
 
 void up_read_owner(struct up *up)
 {

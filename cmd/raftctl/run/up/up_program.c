@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* `up 3 -- python3 my_raft.py`: the nodes run a program of the user. */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "base/quote.h"
 #include "base/text.h"
-#include "cluster/lab.h"
+#include "project/lab.h"
 #include "spec/program.h"
 
 /* Returns the number of the program's words, which follow `--`. */

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 
 #include "base/assert.h"
-#include "cluster/up.h"
-#include "common/link_hint.h"
-#include "common/path_hint.h"
+#include "project/link_hint.h"
+#include "project/path_hint.h"
+#include "up/up.h"
 
 static const char *find_failure(const struct raft_view *view)
 {

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 /* The recipe of `up`: makes it of options, and compares it with that of a stored cluster. */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/quote.h"
-#include "common/disk_faults.h"
+#include "inject/disk_faults.h"
 #include "shm/event_text.h"
 #include "spec/recipe.h"
 

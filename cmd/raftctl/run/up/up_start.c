@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 /* Starts the processes of a cluster for `up`, and explains what did not start. */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "cluster/backup/swap.h"
-#include "cluster/lab.h"
-#include "common/explain_traffic.h"
-#include "common/starter.h"
-#include "common/waiting.h"
+#include "children/starter.h"
+#include "cluster/swap.h"
 #include "dialect/names.h"
+#include "explain/explain_traffic.h"
 #include "notes/probed.h"
+#include "project/lab.h"
 #include "shm/event_text.h"
 #include "supervisor/supervisor.h"
 #include "time/parked.h"
 #include "view/checks.h"
 #include "view/fields.h"
 #include "view/traffic.h"
+#include "waiting/waiting.h"
 
 enum { ANSWER_MS = 10000, START_MS = 30000, HANDSHAKE_HOPS = 4 };
 

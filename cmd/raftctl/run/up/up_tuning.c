@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "cluster/up_tuning.h"
+#include "up/up_tuning.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/units.h"
-#include "cluster/cluster_file.h"
+#include "project/cluster_file.h"
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/timing.h"

@@ -8,7 +8,7 @@
 #ifndef RAFTCTL_UP_TUNING_H
 #define RAFTCTL_UP_TUNING_H
 
-#include "cluster/up.h"
+#include "up/up.h"
 
 /* Refuses invalid options, and warns of a timeout that probably lacks its unit. */
 void up_tuning_check(const struct call *call);

@@ -5,7 +5,7 @@
  * plain `up`. It leaves a marker instead. The marker also tells a failed start from one that a
  * concurrent `up` is still waiting for.
  */
-#include "cluster/up.h"
+#include "up/up.h"
 
 #include <fts.h>
 #include <stdlib.h>

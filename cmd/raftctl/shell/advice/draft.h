@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_DRAFT_H
 #define RAFTCTL_DRAFT_H
 
-#include "common/command.h"
+#include "command/command.h"
 
 enum { DRAFT_WORDS = 24, DRAFT_WORD_BYTES = 128, DRAFT_TEXT = 1024 };
 

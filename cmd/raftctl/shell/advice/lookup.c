@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "cluster/cluster_file.h"
-#include "common/recipes.h"
+#include "project/cluster_file.h"
+#include "project/recipes.h"
 #include "spec/timing.h"
 
 enum { ASSUMED_NODES = 5, MESSAGE_BYTES = 256, LIST_BYTES = 8192 };

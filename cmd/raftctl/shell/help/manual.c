@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "common/print.h"
 #include "help/pager.h"
+#include "output/print.h"
 
 enum { NAME_COLUMNS = 23 };
 enum { FOOTER_LINES = 6 }; /* below a section: the related sections, and the shell's prompt */

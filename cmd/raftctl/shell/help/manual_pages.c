@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/command.h"
-#include "common/node_program.h"
-#include "common/print.h"
+#include "children/node_program.h"
+#include "command/command.h"
+#include "output/print.h"
 
 /* Add each new page to one of these parts. The last part collects those that were forgotten. */
 static const struct manual_part parts[] = {

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/command.h"
-#include "common/print.h"
+#include "command/command.h"
 #include "help/manual_words.h"
+#include "output/print.h"
 
 enum { SECTIONS_MAX = 1024 };
 enum { NEAR_WORDS_MAX = 2 }; /* between two words of the query that count as a phrase */

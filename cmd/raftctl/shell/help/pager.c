@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "common/child.h"
+#include "children/child.h"
 #include "control/exits.h"
 
 static void ignore_signal(int signal)

@@ -10,7 +10,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 #include "page/web.h"
 
 enum { POLL_MS = 30, BACKLOG = 64, OWN_FDS = 3 /* for signals, and the two listeners */ };

@@ -24,11 +24,11 @@
 
 #include <poll.h>
 
-#include "common/command.h"
-#include "common/followed_table.h"
+#include "command/command.h"
 #include "http/http_reader.h"
 #include "recording/table.h"
 #include "spec/summary.h"
+#include "state/followed_table.h"
 #include "supervisor/spawn.h"
 #include "timeline/timeline.h"
 

@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "common/script_child.h"
+#include "children/script_child.h"
 #include "gate/gate.h"
 #include "page/web.h"
 #include "time/parked.h"

@@ -15,8 +15,8 @@
 
 #include "base/array.h"
 #include "base/clock.h"
-#include "cluster/clusters.h"
 #include "page/web.h"
+#include "project/clusters.h"
 #include "record/report.h"
 
 enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed connections. */

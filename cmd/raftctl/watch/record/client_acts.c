@@ -4,7 +4,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "common/print.h"
+#include "output/print.h"
 #include "shm/clients.h"
 
 void client_acts_add(struct client_acts *acts, const struct raft_archive_item *item)

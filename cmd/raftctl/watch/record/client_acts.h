@@ -6,7 +6,7 @@
 #define RAFTCTL_RECORD_CLIENT_ACTS_H
 
 #include "archive/archive.h"
-#include "common/command.h"
+#include "command/command.h"
 
 /* It is all 0 at first. The owner frees `list`. */
 struct client_acts {

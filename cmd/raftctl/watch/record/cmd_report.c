@@ -8,14 +8,14 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "common/exit_watcher.h"
-#include "common/output_file.h"
-#include "common/run.h"
+#include "children/exit_watcher.h"
 #include "notes/run.h"
+#include "output/output_file.h"
 #include "record/report.h"
 #include "recording/table.h"
 #include "shm/history.h"
-#include "status/status_json.h"
+#include "state/run.h"
+#include "state/status_json.h"
 #include "view/checks.h"
 
 enum { POLL_MS = 50 };

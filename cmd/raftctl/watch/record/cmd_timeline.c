@@ -7,14 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/command.h"
-#include "common/csv.h"
-#include "common/output_file.h"
-#include "common/print.h"
-#include "common/run.h"
+#include "command/command.h"
+#include "output/csv.h"
+#include "output/output_file.h"
+#include "output/print.h"
 #include "record/client_acts.h"
 #include "record/incident_table.h"
 #include "record/timeline_text.h"
+#include "state/run.h"
 
 static void check_timeline(struct call *call);
 static int run_timeline(struct call *call);

@@ -11,15 +11,15 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "common/command.h"
-#include "common/exit_watcher.h"
-#include "common/explain.h"
-#include "common/output_file.h"
-#include "common/print.h"
-#include "common/run.h"
+#include "children/exit_watcher.h"
+#include "command/command.h"
+#include "explain/explain.h"
 #include "gate/gate.h"
 #include "inject/fault_make.h"
+#include "output/output_file.h"
+#include "output/print.h"
 #include "record/diagram.h"
+#include "state/run.h"
 #include "timeline/election_flows.h"
 
 enum { POLL_MS = 20, SILENCE_MS = 2000, DIAGRAM_MESSAGES = 60 };

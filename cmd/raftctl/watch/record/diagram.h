@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_DIAGRAM_H
 #define RAFTCTL_DIAGRAM_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "timeline/flows.h"
 #include "timeline/timeline.h"
 

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "base/units.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "narrator/reasons.h"
 #include "record/elections_json.h"
 #include "view/checks.h"

@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/text.h"
-#include "common/print.h"
+#include "output/print.h"
 
 enum { TERMINAL_ROWS = 20, LEADERLESS_MAX = 20, CELL_TEXT = 48, SUMMARY_TEXT = 512 };
 

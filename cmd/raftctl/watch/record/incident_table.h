@@ -6,7 +6,7 @@
 #ifndef RAFTCTL_INCIDENT_TABLE_H
 #define RAFTCTL_INCIDENT_TABLE_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "timeline/incidents.h"
 
 /* Prints the table, if it has any rows, and its summary lines. */

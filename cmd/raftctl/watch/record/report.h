@@ -9,7 +9,7 @@
 #ifndef RAFTCTL_REPORT_H
 #define RAFTCTL_REPORT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "spec/summary.h"
 #include "timeline/elections.h"
 #include "timeline/timeline.h"

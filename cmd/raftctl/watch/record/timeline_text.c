@@ -12,8 +12,8 @@
 
 #include "base/array.h"
 #include "base/duration.h"
-#include "common/print.h"
 #include "narrator/history.h"
+#include "output/print.h"
 #include "shm/event_fields.h"
 
 /* A name up to n999 and a strip fit into 80 columns. CLOCK_COLUMNS is the width of a printed time.

@@ -5,7 +5,7 @@
 #ifndef RAFTCTL_TIMELINE_TEXT_H
 #define RAFTCTL_TIMELINE_TEXT_H
 
-#include "common/command.h"
+#include "command/command.h"
 #include "timeline/timeline.h"
 
 /* The periods in which the whole cluster was frozen. It is all 0 at first; free `list`. */

@@ -3,14 +3,14 @@
  * check: judges the safety of a running cluster by what its nodes publish (view/checks.h).
  */
 #include "base/clock.h"
-#include "common/arguments.h"
-#include "common/exit_watcher.h"
-#include "common/output_file.h"
-#include "common/run.h"
+#include "children/exit_watcher.h"
+#include "command/arguments.h"
 #include "data/history.h"
-#include "status/check_results.h"
-#include "status/node_warnings.h"
-#include "status/status_json.h"
+#include "output/output_file.h"
+#include "state/check_results.h"
+#include "state/node_warnings.h"
+#include "state/run.h"
+#include "state/status_json.h"
 
 /* POLL_MS is the pause between two reads of the cluster; so -f needs less than 1 % of a core. */
 enum { POLL_MS = 50, FREEZE_TIMEOUT_MS = 10000 };

@@ -3,13 +3,13 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "common/command.h"
-#include "common/exit_watcher.h"
-#include "common/print.h"
-#include "common/run.h"
+#include "children/exit_watcher.h"
+#include "command/command.h"
+#include "output/print.h"
 #include "shm/event_text.h"
+#include "state/run.h"
+#include "state/status_json.h"
 #include "status/since.h"
-#include "status/status_json.h"
 
 static void check_events(struct call *call);
 static int run_events(struct call *call);

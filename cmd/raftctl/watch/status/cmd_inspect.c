@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "command/command.h"
 #include "control/control.h"
 #include "notes/program.h"
+#include "output/print.h"
 #include "view/fields.h"
 
 static int run_inspect(struct call *call);

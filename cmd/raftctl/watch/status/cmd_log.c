@@ -8,11 +8,11 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/print.h"
+#include "command/arguments.h"
+#include "command/command.h"
 #include "notes/checked.h"
-#include "status/log_fetch.h"
+#include "output/print.h"
+#include "state/log_fetch.h"
 #include "view/checks.h"
 
 static void check_log(struct call *call);

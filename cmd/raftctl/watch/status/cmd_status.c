@@ -3,13 +3,13 @@
  * with -w again after each change. */
 #include <string.h>
 
-#include "common/arguments.h"
-#include "common/command.h"
-#include "common/exit_watcher.h"
-#include "common/explain.h"
-#include "common/status_table.h"
-#include "status/node_warnings.h"
-#include "status/status_json.h"
+#include "children/exit_watcher.h"
+#include "command/arguments.h"
+#include "command/command.h"
+#include "explain/explain.h"
+#include "state/node_warnings.h"
+#include "state/status_json.h"
+#include "state/status_table.h"
 #include "view/clients.h"
 
 static void check_status(struct call *call);

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "common/print.h"
-#include "status/log_fetch.h"
+#include "output/print.h"
+#include "state/log_fetch.h"
 #include "view/fields.h"
 #include "view/runs.h"
 

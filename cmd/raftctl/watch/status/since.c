@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "common/options.h"
+#include "command/options.h"
 #include "status/line_time.h"
 
 /* Returns the zone at the end of a text, such as "Z" or "+02:00"; "" = it has none. */

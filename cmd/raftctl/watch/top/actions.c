@@ -14,7 +14,7 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "base/text.h"
-#include "common/script_child.h"
+#include "children/script_child.h"
 
 enum { WORDS_MAX = 64, OUTPUT_BYTES = TOP_TEXT_BYTES, COULD_NOT_RUN = 126 /* an exit code */ };
 enum { FIXED_WORDS = 4 }; /* "raftctl -c CLUSTER", and the NULL at the end */

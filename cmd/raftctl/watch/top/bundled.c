@@ -11,7 +11,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
 
 struct top_bundled top_bundled_add(const char *variable, const char *directory)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* top: opens the dashboard (top.h) for a running cluster. */
-#include "common/arguments.h"
-#include "common/command.h"
+#include "command/arguments.h"
+#include "command/command.h"
 #include "top/top.h"
 
 static int run_top(struct call *call);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "top/edit.h"
 
 /* The common beginning of all words that start with the typed text. */

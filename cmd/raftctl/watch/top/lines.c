@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "top/edit.h"
 #include "top/keys.h"
 #include "top/panes.h"

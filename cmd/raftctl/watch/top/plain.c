@@ -9,7 +9,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 #include "control/exits.h"
 #include "top/view.h"
 

@@ -10,7 +10,7 @@
 
 #include "base/text.h"
 #include "base/units.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "faults/aim.h"
 #include "top/timers.h"
 

@@ -20,7 +20,7 @@
 
 #include "base/array.h"
 #include "base/assert.h"
-#include "common/palette.h"
+#include "output/palette.h"
 #include "serializer/base64.h"
 #include "top/bundled.h"
 

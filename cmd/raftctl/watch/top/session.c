@@ -11,9 +11,9 @@
 
 #include "base/quote.h"
 #include "base/text.h"
-#include "common/command.h"
-#include "common/new_file.h"
+#include "command/command.h"
 #include "control/exits.h"
+#include "output/new_file.h"
 #include "top/actions.h"
 
 enum { ROOM_MIN = 2048 }; /* for one more line, with every character escaped */

@@ -6,7 +6,7 @@
 
 #include <sys/param.h>
 
-#include "common/command.h"
+#include "command/command.h"
 
 bool top_timer_left(const struct raft_view *view, const struct raft_view_node *node,
                     raft_time *left)

@@ -11,10 +11,10 @@
 
 #include "base/duration.h"
 #include "base/text.h"
-#include "common/print.h"
 #include "faults/kinds.h"
 #include "gate/wording.h"
 #include "narrator/reasons.h"
+#include "output/print.h"
 #include "shm/event_text.h"
 #include "top/frame.h"
 

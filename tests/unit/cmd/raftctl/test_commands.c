@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "unit/output_fixture.h"
 
 static void every_row_is_complete(void **state)

@@ -35,9 +35,9 @@
 #include "base/input.h"
 #include "checkout.h"
 #include "command_line.h"
-#include "common/waiting.h"
 #include "scripts/script.h"
 #include "unit/cmd/raftctl/transcript_mocks.h"
+#include "waiting/waiting.h"
 
 enum { FILE_BYTES = 1 << 17, LINE_BYTES = 4096 };
 

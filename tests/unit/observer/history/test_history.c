@@ -2,7 +2,7 @@
  *
  * Linearizability: known histories, the given order against the search, and the printed conflict.
  */
-#include "unit/simulator/history/history_fixture.h"
+#include "unit/observer/history/history_fixture.h"
 
 /* The account began with 70. A debit that was too large changed nothing. The credit of unknown
  * outcome explains the last answer. */

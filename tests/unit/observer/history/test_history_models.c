@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The models of lib/simulator/history, operation by operation, with each limit from both sides.
+ * The models of lib/observer/history, operation by operation, with each limit from both sides.
  * test_history.c compares the search with these models, so it cannot find a mistake in them.
  */
 #include <setjmp.h>

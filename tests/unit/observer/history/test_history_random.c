@@ -3,7 +3,7 @@
  * Linearizability: compares verdicts with a search through every order of thousands of small random
  * histories.
  */
-#include "unit/simulator/history/history_fixture.h"
+#include "unit/observer/history/history_fixture.h"
 
 #include <sys/param.h>
 

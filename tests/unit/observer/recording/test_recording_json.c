@@ -13,8 +13,8 @@
 #include <cmocka.h>
 
 #include "checkout.h"
-#include "record/record_sim.h"
 #include "recording/table.h"
+#include "simulate/record_sim.h"
 #include "stories/recordings/steps.h"
 
 enum { NODES_MAX = 9, FACTOR = 11 /* n3 becomes n33 */, STEPS_MAX = 3000, ANY_BYTES = 1 << 30 };

@@ -2,7 +2,7 @@
  *
  * What the adapter counts as tried.
  */
-#include "unit/tester/adapter/adapter_fixture.h"
+#include "unit/programs/adapter/adapter_fixture.h"
 
 #define SNAPSHOT                                                                                   \
     "'type':'install_snapshot','msg_id':%d,'term':2,'last_included_index':%d,'last_included_term'" \

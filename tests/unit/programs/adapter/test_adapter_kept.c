@@ -2,7 +2,7 @@
  *
  * A committed entry that a program has acknowledged must outlast terms and restarts.
  */
-#include "unit/tester/adapter/adapter_fixture.h"
+#include "unit/programs/adapter/adapter_fixture.h"
 
 enum { PROBE = 1000000010 };
 

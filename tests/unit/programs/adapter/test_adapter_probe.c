@@ -3,7 +3,7 @@
  * The probe that tests a program's vote after a restart, the proofs of a verdict, and the checks
  * that a program's messages do not allow.
  */
-#include "unit/tester/adapter/adapter_fixture.h"
+#include "unit/programs/adapter/adapter_fixture.h"
 
 #include <stdlib.h>
 #include <unistd.h>

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "raft/known.h"
 #include "unit/files_fixture.h"
-#include "unit/tester/adapter/adapter_fixture.h"
+#include "unit/programs/adapter/adapter_fixture.h"
 
 #define TEXT(literal)                                                                              \
     {                                                                                              \

@@ -13,7 +13,7 @@
 
 #include "gate/gate.h"
 #include "raft/known.h"
-#include "unit/tester/facts_fixture.h"
+#include "unit/programs/facts_fixture.h"
 
 #define BIT    RAFT_PROGRAM_BIT
 #define APPEND "'type': 'append_entries', 'term': 1, "

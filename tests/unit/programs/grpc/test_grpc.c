@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * What the libraries in cli/tester/grpc.bats do not send: unusual and invalid messages and frames.
- * Also the drafts for the usual shapes of a client service.
+ * What the libraries in cli/programs/grpc.bats do not send: unusual and invalid messages and
+ * frames. Also the drafts for the usual shapes of a client service.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 
 #include "base/process.h"
+#include "unit/programs/process/program_fixture.h"
 #include "unit/skip.h"
-#include "unit/tester/process/program_fixture.h"
 
 static void start(struct run *run, const char *script, bool has_clock)
 {

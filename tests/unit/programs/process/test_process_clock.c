@@ -16,8 +16,8 @@
 #include "base/file.h"
 #include "base/process.h"
 #include "checkout.h"
+#include "unit/programs/process/program_fixture.h"
 #include "unit/skip.h"
-#include "unit/tester/process/program_fixture.h"
 
 enum { WAYS = 27, REST_MS = 60000, HOUR = 3600, NAPS = 200 };
 

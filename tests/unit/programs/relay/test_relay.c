@@ -4,7 +4,7 @@
  */
 #include <errno.h>
 
-#include "unit/tester/relay/relay_fixture.h"
+#include "unit/programs/relay/relay_fixture.h"
 
 #include "shm/gate.h"
 #include "shm/keepers.h"

@@ -3,7 +3,7 @@
  * The socket calls of a program, and its TCP connections. The program of each node is a thread that
  * makes the calls that call() gives it. The test itself reads and writes the sockets.
  */
-#include "unit/tester/relay/relay_fixture.h"
+#include "unit/programs/relay/relay_fixture.h"
 
 #include <errno.h>
 #include <pthread.h>

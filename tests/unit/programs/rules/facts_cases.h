@@ -23,7 +23,7 @@
 #include "gate/gate.h"
 #include "raft/known.h"
 #include "rules/facts_state.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 #define ADD(text, ...) raft_text_append(text, sizeof text, __VA_ARGS__)
 
@@ -264,7 +264,7 @@ static void play_cases(const char *name)
     static char file[sizeof played];
     char path[512];
     char line[1024];
-    raft_text_format(path, sizeof path, "%s/tests/unit/tester/rules/golden/%s", CHECKOUT, name);
+    raft_text_format(path, sizeof path, "%s/tests/unit/programs/rules/golden/%s", CHECKOUT, name);
     assert_in_range(raft_file_read(path, file, sizeof file), 1, sizeof file / 2);
     played[0] = 0;
     for (const char *at = file; *at != 0; at += strlen(line) + 1) {

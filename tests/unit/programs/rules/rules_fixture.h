@@ -5,7 +5,7 @@
 #ifndef TESTS_UNIT_RULES_FIXTURE_H
 #define TESTS_UNIT_RULES_FIXTURE_H
 
-#include "unit/tester/facts_fixture.h"
+#include "unit/programs/facts_fixture.h"
 
 /* n1 follows n2 in term 3 and has the entries 1 (empty), 2 and 3. */
 static inline void follow(struct program *p, uint32_t nodes)

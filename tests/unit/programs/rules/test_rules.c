@@ -13,7 +13,7 @@
 
 #include "raft/known.h"
 #include "rules/rules.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 static void second_vote_in_a_term(void **state)
 {

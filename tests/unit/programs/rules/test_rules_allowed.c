@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "rules/facts_state.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 static void refusals_of_what_is_not_new(void **state)
 {

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "unit/tester/rules/facts_cases.h"
+#include "unit/programs/rules/facts_cases.h"
 
 static void leader_is_seen(void **state)
 {

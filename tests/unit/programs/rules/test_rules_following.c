@@ -14,7 +14,7 @@
 #include "live/live.h"
 #include "raft/known.h"
 #include "rules/facts_state.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 #define ENTRY "{'term': 3, 'op': 'c'}"
 

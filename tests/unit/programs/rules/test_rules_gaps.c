@@ -13,7 +13,7 @@
 
 #include "raft/known.h"
 #include "rules/rules.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 static const struct raft_program_promise has_led = {.term = 4, .vote = 1};
 

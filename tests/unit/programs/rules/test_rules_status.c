@@ -15,7 +15,7 @@
 #include "base/text.h"
 #include "raft/known.h"
 #include "rules/facts_state.h"
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 #include "view/checks.h"
 
 #define KNOWN(field) RAFT_KNOWN_##field

@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "unit/tester/rules/rules_fixture.h"
+#include "unit/programs/rules/rules_fixture.h"
 
 static struct program p;
 static char body[400];

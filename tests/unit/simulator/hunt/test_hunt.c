@@ -179,7 +179,7 @@ static bool is_in_a_short_search(const char *steps)
     return is_found;
 }
 
-/* cli/tester/sim_situations.bats finds a planted mistake with each of these files. */
+/* cli/simulator/sim_situations.bats finds a planted mistake with each of these files. */
 static void test_a_short_search_has_the_steps_of_each_situation(void **state)
 {
     glob_t files;

@@ -5,7 +5,7 @@
 #include <sys/syscall.h>
 
 #include "checkout.h"
-#include "unit/tester/virtual/virtual_fixture.h"
+#include "unit/simulator/virtual/virtual_fixture.h"
 
 static void expect_repeat(char *const *argv, const char *line)
 {

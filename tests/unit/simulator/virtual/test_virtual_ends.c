@@ -12,7 +12,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "unit/tester/virtual/virtual_fixture.h"
+#include "unit/simulator/virtual/virtual_fixture.h"
 
 static void each_end_has_its_cause_and_the_next_run_works(void **state)
 {

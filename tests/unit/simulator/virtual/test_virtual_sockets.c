@@ -8,7 +8,7 @@
 
 #include "disk/cut.h"
 #include "process/sockets.h"
-#include "unit/tester/virtual/virtual_fixture.h"
+#include "unit/simulator/virtual/virtual_fixture.h"
 #include "virtual/ports.h"
 
 enum { NODES = 2, CLIENT = RAFT_VIRTUAL_NODES, PROBE_HAS_NO_IPV6 = 77, TEXT_BYTES = 1 << 15 };

@@ -22,7 +22,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "common/command.h"
+#include "command/command.h"
 
 enum {
     KEYS_AT_ONCE = 3,

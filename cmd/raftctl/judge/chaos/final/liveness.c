@@ -21,7 +21,7 @@
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
 #include "chaos/waiting.h"
-#include "common/explain.h"
+#include "explain/explain.h"
 #include "view/traffic.h"
 
 /* Limits of chaos_try_leaders(). A name with _TIMEOUTS counts election timeouts. */

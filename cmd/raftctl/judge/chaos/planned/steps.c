@@ -18,7 +18,7 @@
 #include "chaos/planned/rows.h"
 #include "chaos/stopwatch.h"
 #include "chaos/user_faults.h"
-#include "common/explain_traffic.h"
+#include "explain/explain_traffic.h"
 #include "view/contact.h"
 #include "view/traffic.h"
 

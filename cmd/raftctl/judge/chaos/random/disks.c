@@ -5,8 +5,8 @@
 #include "chaos/random/disks.h"
 
 #include "chaos/events.h"
-#include "common/disk_faults.h"
 #include "faults/disks.h"
+#include "inject/disk_faults.h"
 #include "shm/event_fields.h"
 #include "shm/event_text.h"
 

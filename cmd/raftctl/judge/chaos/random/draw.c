@@ -12,7 +12,7 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#include "common/command.h"
+#include "command/command.h"
 
 /* Times in election timeouts: between two faults, and how long one lasts. */
 enum { GAP_MIN = 1, GAP_MAX = 8, DURATION_MIN = 1, DURATION_MAX = 14 };

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "common/csv.h"
+#include "output/csv.h"
 
 static void text_stays_text_and_unknown_is_empty(void **state)
 {

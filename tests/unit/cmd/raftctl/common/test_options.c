@@ -12,7 +12,7 @@
 
 #include <cmocka.h>
 
-#include "common/options.h"
+#include "command/options.h"
 #include "faults/targets.h"
 
 static const struct option_row rows[] = {

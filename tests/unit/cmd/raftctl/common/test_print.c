@@ -17,8 +17,8 @@
 
 #include <cmocka.h>
 
-#include "common/new_file.h"
-#include "common/print.h"
+#include "output/new_file.h"
+#include "output/print.h"
 #include "unit/output_fixture.h"
 
 static void set_variable(const char *name, const char *value)

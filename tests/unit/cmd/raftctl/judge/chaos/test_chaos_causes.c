@@ -5,7 +5,7 @@
  */
 #include "chaos/causes.h"
 #include "chaos/events.h"
-#include "unit/cmd/raftctl/chaos/chaos_fixture.h"
+#include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
 static struct raft_shm_event events[32];
 static size_t events_count;

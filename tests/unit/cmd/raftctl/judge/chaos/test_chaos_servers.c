@@ -12,7 +12,7 @@
 #include "chaos/clients/recipe_test.h"
 #include "data/ask.h"
 #include "inject/fault_make.h"
-#include "unit/cmd/raftctl/chaos/chaos_fixture.h"
+#include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 #include "unit/files_fixture.h"
 
 enum mistake {

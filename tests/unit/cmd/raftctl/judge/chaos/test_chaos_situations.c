@@ -14,10 +14,10 @@
 #include "chaos/planned/steps.h"
 #include "chaos/planned/table.h"
 #include "chaos/summary.h"
-#include "common/explain_traffic.h"
 #include "data/ask.h"
 #include "data/client_keys.h"
-#include "unit/cmd/raftctl/chaos/chaos_fixture.h"
+#include "explain/explain_traffic.h"
+#include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
 static struct servers {
     bool never_elects; /* without all nodes */

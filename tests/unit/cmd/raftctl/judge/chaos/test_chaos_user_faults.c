@@ -6,7 +6,7 @@
 #include <poll.h>
 
 #include "chaos/final/liveness.h"
-#include "unit/cmd/raftctl/chaos/chaos_fixture.h"
+#include "unit/cmd/raftctl/judge/chaos/chaos_fixture.h"
 
 static struct raft_shm_event event;
 

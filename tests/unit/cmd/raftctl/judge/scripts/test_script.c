@@ -18,7 +18,7 @@
 #include <cmocka.h>
 
 #include "base/process.h"
-#include "common/script_child.h"
+#include "children/script_child.h"
 #include "scripts/script.h"
 
 /* Splits a line and joins its words with bars; an error gives "! reason". */

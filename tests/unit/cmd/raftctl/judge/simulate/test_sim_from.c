@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "simulate/sim_stories.h"
-#include "status/log_fetch.h"
+#include "state/log_fetch.h"
 
 static struct raft_view view;
 static struct raft_view_node *const nodes = view.nodes;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * Which hints a finding gets. cli/tester/sim_program.bats checks that real runs give the clues.
+ * Which hints a finding gets. cli/simulator/sim_program.bats checks that real runs give the clues.
  */
 #include "unit/output_fixture.h"
 

@@ -14,7 +14,7 @@
 
 #include "base/file.h"
 #include "base/words.h"
-#include "common/node_program.h"
+#include "children/node_program.h"
 #include "control/control.h"
 #include "shm/gate.h"
 #include "supervisor/supervisor.h"

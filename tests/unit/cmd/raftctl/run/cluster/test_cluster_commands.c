@@ -4,8 +4,8 @@
  */
 #include <signal.h>
 
-#include "cluster/lab.h"
-#include "unit/cmd/raftctl/cluster/cluster_commands_fixture.h"
+#include "project/lab.h"
+#include "unit/cmd/raftctl/run/cluster/cluster_commands_fixture.h"
 
 #define REFUSAL(name)    "{'ok':true,'refusal':'" name "','why':'why'}"
 #define ACCEPTED         REFUSAL("none")

@@ -6,7 +6,7 @@
 #include "spec/data_copy.h"
 #include "spec/lock.h"
 #include "spec/running.h"
-#include "unit/cmd/raftctl/cluster/cluster_commands_fixture.h"
+#include "unit/cmd/raftctl/run/cluster/cluster_commands_fixture.h"
 
 static void read_stored(const char *path)
 {

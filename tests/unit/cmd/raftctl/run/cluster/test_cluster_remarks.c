@@ -2,7 +2,7 @@
  *
  * The warnings and hints with which commands for clusters respond to unusual input.
  */
-#include "unit/cmd/raftctl/cluster/cluster_commands_fixture.h"
+#include "unit/cmd/raftctl/run/cluster/cluster_commands_fixture.h"
 
 static void up_refuses_options_that_cannot_work(void **state)
 {

@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "base/duration.h"
-#include "common/disk_faults.h"
+#include "inject/disk_faults.h"
 #include "inject/fault_make.h"
 #include "story/story.h"
 #include "story/view.h"

@@ -23,12 +23,12 @@
 
 #include "advice/advice.h"
 #include "base/words.h"
-#include "cluster/up.h"
 #include "command_line.h"
 #include "inject/undo.h"
 #include "test/home.h"
 #include "unit/cmd/raftctl/transcript_mocks.h"
 #include "unit/files_fixture.h"
+#include "up/up.h"
 
 enum { SEEDS_DEFAULT = 3, LINE_BYTES = 256, RUN_US = 200000 };
 

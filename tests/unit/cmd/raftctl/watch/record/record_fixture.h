@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "page/web.h"
 #include "shm/layout.h"
 #include "spec/running.h"

@@ -14,7 +14,7 @@
 #include "base/text.h"
 #include "record/report.h"
 #include "shm/event_text.h"
-#include "status/status_json.h"
+#include "state/status_json.h"
 #include "stories/recordings/steps.h"
 
 static struct raft_shm *shm;

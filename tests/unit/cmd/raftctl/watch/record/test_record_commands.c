@@ -2,7 +2,7 @@
  *
  * What `timeline` and `web` make of a status table.
  */
-#include "unit/cmd/raftctl/record/record_fixture.h"
+#include "unit/cmd/raftctl/watch/record/record_fixture.h"
 
 #include <poll.h>
 #include <sys/socket.h>

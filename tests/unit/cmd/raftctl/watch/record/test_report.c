@@ -15,10 +15,10 @@
 #include <cmocka.h>
 
 #include "base/text.h"
-#include "common/command.h"
+#include "command/command.h"
 #include "raft/effect.h"
-#include "record/record_sim.h"
 #include "record/report.h"
+#include "simulate/record_sim.h"
 #include "unit/files_fixture.h"
 
 #define MS UINT64_C(1000000)

@@ -3,7 +3,7 @@
  * What `trace` makes of the messages in a status table, past ones and those that come while it
  * runs.
  */
-#include "unit/cmd/raftctl/record/record_fixture.h"
+#include "unit/cmd/raftctl/watch/record/record_fixture.h"
 
 /* n2 asks for votes at 10 ms, and wins at 20 ms. */
 static void write_election(void)

@@ -2,7 +2,7 @@
  *
  * A long log is fetched in parts, and the node may take a snapshot at any time.
  */
-#include "status/log_fetch.h"
+#include "state/log_fetch.h"
 #include "unit/output_fixture.h"
 
 /* One answer of a node whose log ends at 9. */

@@ -2,10 +2,10 @@
  *
  * What `status` prints for a view in which all numbers differ, as JSON and as text.
  */
-#include "common/explain.h"
-#include "common/status_table.h"
-#include "status/probes_print.h"
-#include "status/status_json.h"
+#include "explain/explain.h"
+#include "state/probes_print.h"
+#include "state/status_json.h"
+#include "state/status_table.h"
 #include "unit/output_fixture.h"
 #include "unit/view_fixture.h"
 

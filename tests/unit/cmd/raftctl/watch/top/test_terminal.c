@@ -17,8 +17,8 @@
 
 #include <cmocka.h>
 
-#include "common/command.h"
-#include "common/print.h"
+#include "command/command.h"
+#include "output/print.h"
 #include "top/screen.h"
 
 static char output[1 << 14];

@@ -4,7 +4,7 @@
  */
 #include "shm/refusals.h"
 #include "top/source.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static uint32_t count_shown(const char *filter)
 {

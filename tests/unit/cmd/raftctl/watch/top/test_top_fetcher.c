@@ -10,7 +10,7 @@
 #include "spec/running.h"
 #include "top/fetcher.h"
 #include "unit/clock_fixture.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 #include "unit/files_fixture.h"
 
 enum { NODES = 2 };

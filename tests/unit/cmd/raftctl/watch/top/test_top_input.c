@@ -2,11 +2,11 @@
  *
  * What each key does: the table of keys, their commands, the modes, and --readonly.
  */
-#include "common/command.h"
+#include "command/command.h"
 #include "top/actions.h"
 #include "top/edit.h"
 #include "top/source.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* Every row is complete, and every key finds its own row. */
 static void test_table_is_sound(void **state)

@@ -3,7 +3,7 @@
  * Converts bytes of a terminal to keys and pasted text.
  */
 #include "top/edit.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static struct top_keyboard keyboard;
 

@@ -3,7 +3,7 @@
  * The places of the panes, and the keys that enlarge and hide them. cli/tui/scenes.bats checks the
  * places in a real terminal.
  */
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static const struct {
     int width;

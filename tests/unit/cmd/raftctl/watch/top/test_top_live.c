@@ -18,7 +18,7 @@
 #include <cmocka.h>
 
 #include "base/process.h"
-#include "common/exit_watcher.h"
+#include "children/exit_watcher.h"
 #include "shm/gate.h"
 #include "spec/running.h"
 #include "top/actions.h"

@@ -3,7 +3,7 @@
  * The pane of logs: runs of terms on a common scale, and conflicts with the leader.
  */
 #include "base/random.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* The runs end with {0}. Everything but the last entry is committed. */
 static void set_log(raft_id id, const struct raft_run *list, raft_index last)

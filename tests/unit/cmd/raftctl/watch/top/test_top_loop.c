@@ -5,12 +5,12 @@
  */
 #include <signal.h>
 
-#include "common/command.h"
+#include "command/command.h"
 #include "top/screen.h"
 #include "top/source.h"
 #include "top/top.h"
 #include "unit/clock_fixture.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* What happens at a time, in ms. A list of them ends with the one that ends the dashboard. */
 struct happening {

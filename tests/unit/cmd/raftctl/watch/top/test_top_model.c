@@ -4,7 +4,7 @@
  */
 #include "top/panes.h"
 #include "top/words.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* Returns the last `count` columns of a node, the oldest first. */
 static const char *read_lane(raft_id id, uint32_t count)

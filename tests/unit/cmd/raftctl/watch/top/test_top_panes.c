@@ -6,7 +6,7 @@
 #include <locale.h>
 
 #include "top/requests.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* n2, n3 (the leader) and n12 have the slots 1, 2 and 3. */
 static int set_up(void **state)

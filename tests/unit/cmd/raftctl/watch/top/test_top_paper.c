@@ -3,7 +3,7 @@
  * When the dashboard points out that pre-vote or check-quorum departs from the Raft paper, and
  * what it shows while the user plays a scene from that paper.
  */
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static uint64_t seconds; /* after TF_NOW */
 

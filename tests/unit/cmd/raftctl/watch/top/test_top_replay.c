@@ -6,7 +6,7 @@
 #include "narrator/election.h"
 #include "top/replay/loader.h"
 #include "top/replay/pane.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 enum { VOTE, PRE_VOTE };
 

@@ -2,7 +2,7 @@
  *
  * Frames of the dashboard in three sizes with 1 to 31 nodes: running, frozen, and with a partition.
  */
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static const struct {
     int width;

@@ -9,7 +9,7 @@
 #include "top/actions.h"
 #include "top/edit.h"
 #include "top/session.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 #include "unit/files_fixture.h"
 
 static int set_up(void **state)

@@ -4,7 +4,7 @@
  */
 #include "top/session.h"
 #include "top/source.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* f stops and continues time; tags limit it to nodes. */
 static void test_time(void **state)

@@ -4,7 +4,7 @@
  */
 #include "top/panes.h"
 #include "top/why.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 static void test_healthy(void **state)
 {

@@ -3,7 +3,7 @@
  * Elections in the dashboard: their explanation, the keys that choose one, and the timers and
  * speeds with which one can watch them begin.
  */
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* n3 has won term 7. Then n1 loses term 8, because its log is behind; the last node is silent. */
 static void lose_election(uint32_t count)

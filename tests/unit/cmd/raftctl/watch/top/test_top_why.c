@@ -3,7 +3,7 @@
  * The line that says why there is no leader or why writes wait, and which keys help.
  */
 #include "top/why.h"
-#include "unit/cmd/raftctl/top/top_fixture.h"
+#include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
 /* Compares the sentence and the advice. The sentence fits a screen of 60 columns. */
 static void expect_why(const char *reason, const char *advice)

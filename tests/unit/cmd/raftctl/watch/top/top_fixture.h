@@ -20,7 +20,7 @@
 #include "top/panes.h"
 #include "top/view.h"
 #include "top/words.h"
-#include "unit/cmd/raftctl/top/top_picture.h"
+#include "unit/cmd/raftctl/watch/top/top_picture.h"
 
 /* 2026-01-02 12:04:31 UTC in nanoseconds. */
 #define TF_NOW    UINT64_C(1767355471000000000)
@@ -423,7 +423,8 @@ static inline void tf_expect_votes(int width, int height, const char *words, boo
 static inline void tf_compare(const char *name, char *drawn)
 {
     char path[1024];
-    snprintf(path, sizeof path, "%s/tests/unit/cmd/raftctl/top/golden/%s.txt", CHECKOUT, name);
+    snprintf(path, sizeof path, "%s/tests/unit/cmd/raftctl/watch/top/golden/%s.txt", CHECKOUT,
+             name);
     if (getenv("PICTURES")) {
         top_picture_write(&tf_frame, getenv("PICTURES"), name);
     }

@@ -1,0 +1,2 @@
+#include "sim/sim.h"
+#include "top/top.h"

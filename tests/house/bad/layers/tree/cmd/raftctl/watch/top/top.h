@@ -1,0 +1,1 @@
+#include "up/up.h"
