@@ -11,7 +11,6 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     container:
-      # The sources follow clang-format 14, which is the version of Debian 12.
       image: debian:12
       # The tests make namespaces and trace processes, and orphans need a process that reaps them.
       options: --init --privileged

@@ -152,7 +152,7 @@ static void disturb_node(struct liar *liar)
 
 static void do_deed(struct liar *liar)
 {
-    static void (*const deeds[])(struct liar * liar) = {
+    static void (*const deeds[])(struct liar *liar) = {
         tell_message, tell_message, tell_message, tell_message, tell_message, tell_message,
         tell_message, tell_message, tell_chunk,   tell_fetch,   tell_request, wait_little,
         wait_little,  wait_long,    disturb_disk, disturb_node,

@@ -29,9 +29,7 @@ struct stored_field {
 
 #define SIZE(member) sizeof(((TYPE *)NULL)->member)
 #define ROW(name, kind, member, max, count, stride)                                                \
-    {                                                                                              \
-        name, kind, offsetof(TYPE, member), SIZE(member), max, count, stride                       \
-    }
+    {name, kind, offsetof(TYPE, member), SIZE(member), max, count, stride}
 #define UP_TO(name, member, max) ROW(name, FIELD_NUMBER, member, max, 1, 0)
 #define NUMBER(name, member)     UP_TO(name, member, UINT64_MAX)
 #define TEXT(name, member)       ROW(name, FIELD_TEXT, member, 0, 1, 0)

@@ -24,8 +24,8 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_verdict, end_us, "end_us"), .is_optional = true},
     {.name = NULL}};
 
-static const enum raft_shm_note_kind kinds[] = {
-    [RAFT_NOTE_BY_ADAPTER] = RAFT_SHM_NOTE_PROVED, [RAFT_NOTE_BY_COMMAND] = RAFT_SHM_NOTE_FOUND};
+static const enum raft_shm_note_kind kinds[] = {[RAFT_NOTE_BY_ADAPTER] = RAFT_SHM_NOTE_PROVED,
+                                                [RAFT_NOTE_BY_COMMAND] = RAFT_SHM_NOTE_FOUND};
 
 struct raft_note_verdict raft_note_verdict_make(const char *text, const char *rule,
                                                 const char *causes)

@@ -25,10 +25,7 @@
     TEXT((raft_recipe_step, member)),                                                              \
         .wanted = "a JSON path or a regular expression of 1 to 255 bytes" QUOTES
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
-#define ROWS(rows)                                                                                 \
-    {                                                                                              \
-        rows, sizeof rows / sizeof rows[0]                                                         \
-    }
+#define ROWS(rows)     {rows, sizeof rows / sizeof rows[0]}
 
 /* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
 enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
@@ -670,14 +667,9 @@ static const char *const wires[] = {"auto", "bytes", "etcd", NULL};
 static const char *const reads[] = {"stale", "linearizable", NULL};
 static const char *const radixes[] = {"10", "16", NULL};
 
-#define ONE_STEP(name, in)                                                                         \
-    {                                                                                              \
-        RAFT_TYPE_MAP, 0, name, ROWS(step_rows), .form = (in)                                      \
-    }
+#define ONE_STEP(name, in) {RAFT_TYPE_MAP, 0, name, ROWS(step_rows), .form = (in)}
 #define STEPS(name, in)                                                                            \
-    {                                                                                              \
-        RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), .form = (in)         \
-    }
+    {RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), .form = (in)}
 
 static const struct raft_fields_shape probes_shape = STEPS("probe", IN_PROBE);
 static const struct raft_fields_shape sequence_shape = STEPS("sequence", IN_SEQUENCE);

@@ -40,10 +40,7 @@ extern const struct raft_fields_shape raft_start_shape;
 extern const struct raft_fields_shape raft_spec_word_shape;
 
 /* The row of a field for remarks, which JSON has no other way to express. */
-#define RAFT_SPEC_COMMENT_ROW                                                                      \
-    {                                                                                              \
-        .name = "_comment", .about = "Any text, which raftctl ignores."                            \
-    }
+#define RAFT_SPEC_COMMENT_ROW {.name = "_comment", .about = "Any text, which raftctl ignores."}
 
 /* The state while one file is read; fields->context points to it. */
 struct raft_spec_reading {

@@ -18,10 +18,7 @@ struct field {
     size_t offset;
 };
 
-#define FIELD(kind, name)                                                                          \
-    {                                                                                              \
-#name, kind, offsetof(struct raftctl_config, name)                                         \
-    }
+#define FIELD(kind, name) {#name, kind, offsetof(struct raftctl_config, name)}
 
 static const struct field fields[] = {FIELD(TEXT, cluster),
                                       FIELD(TEXT, directory),

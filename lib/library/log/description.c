@@ -16,8 +16,8 @@ static_assert(sizeof(struct record) == 112, "no padding");
 static const char record_name[] = "description";
 
 /* Only the presence of these records counts. */
-static const char *const mark_names[] = {
-    [RAFT_LOG_UNHEALTHY] = "unhealthy", [RAFT_LOG_OFFLINE] = "offline"};
+static const char *const mark_names[] = {[RAFT_LOG_UNHEALTHY] = "unhealthy",
+                                         [RAFT_LOG_OFFLINE] = "offline"};
 
 static struct raft_store *find_store(struct raft_log *log)
 {

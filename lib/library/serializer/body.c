@@ -8,10 +8,7 @@
 
 #include "serializer/cursor.h"
 
-#define FIELD(kind, member, max)                                                                   \
-    {                                                                                              \
-        RAFT_BODY_##kind, offsetof(struct raft_packet, member), max                                \
-    }
+#define FIELD(kind, member, max) {RAFT_BODY_##kind, offsetof(struct raft_packet, member), max}
 /* A NUMBER is a term, index or size, which has an upper limit. */
 #define NUMBER(member)         FIELD(U64, member, RAFT_BODY_NUMBER_MAX)
 #define ANY_U64(member)        FIELD(U64, member, UINT64_MAX)

@@ -320,7 +320,7 @@ struct raft_json *raft_server_render_entry(const struct raft_entry *entry, struc
 raft_index raft_server_find_index(int64_t wanted, raft_index first, raft_index last)
 {
     if (wanted < 0) { /* counts from the end: -1 is `last` */
-        uint64_t back = (uint64_t) - (wanted + 1);
+        uint64_t back = (uint64_t)-(wanted + 1);
         return back <= last && last - back > first ? last - back : first;
     }
 

@@ -17,7 +17,7 @@
 #include "shm/owners.h"
 
 /* The offsets are part of RAFT_SHM_ABI. They count in blocks of 64 large notes. */
-#define AT(block, number) (((size_t)(block)*64 + (number)) * LARGE)
+#define AT(block, number) (((size_t)(block) * 64 + (number)) * LARGE)
 
 enum { LARGE = RAFT_SHM_NOTE_BYTES, SMALL = 1024, NODES = RAFT_NODES_MAX, MANY = 4096 };
 

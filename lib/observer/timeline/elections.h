@@ -140,7 +140,7 @@ struct raft_elections {
         uint32_t voter_since;  /* it was no voter while `changes` was lower */
         uint64_t commanded;    /* when `campaign` was last sent to it; 0 = never */
         bool is_full;          /* its disk is known to be full */
-    } * nodes;                 /* owned */
+    } *nodes;                  /* owned */
 };
 
 enum raft_result {

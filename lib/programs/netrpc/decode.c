@@ -133,9 +133,9 @@ static void add_scalar(const struct gob_decoder *decoder, int64_t id)
 static void add_zeros(const struct gob_decoder *decoder, const struct raft_gob_type *type,
                       uint64_t first, uint64_t end)
 {
-    static const char *const zeros[] = {
-        [RAFT_GOB_BOOL] = "false", [RAFT_GOB_INT] = "0",      [RAFT_GOB_UINT] = "0",
-        [RAFT_GOB_FLOAT] = "0",    [RAFT_GOB_BYTES] = "\"\"", [RAFT_GOB_STRING] = "\"\""};
+    static const char *const zeros[] = {[RAFT_GOB_BOOL] = "false", [RAFT_GOB_INT] = "0",
+                                        [RAFT_GOB_UINT] = "0",     [RAFT_GOB_FLOAT] = "0",
+                                        [RAFT_GOB_BYTES] = "\"\"", [RAFT_GOB_STRING] = "\"\""};
 
     for (uint64_t i = first; i < end && !decoder->reader->bad; i++) {
         const struct raft_gob_field *field = &type->fields[i];

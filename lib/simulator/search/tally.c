@@ -10,10 +10,10 @@
 /* A finding ranks above a run that could not be made. */
 int raft_search_rank(enum raft_search_verdict verdict)
 {
-    static const int ranks[] = {
-        [RAFT_SEARCH_HELD] = 0,    [RAFT_SEARCH_CUT] = 1,    [RAFT_SEARCH_UNSEEN] = 2,
-        [RAFT_SEARCH_REFUSED] = 2, [RAFT_SEARCH_FAILED] = 2, [RAFT_SEARCH_NOT_LIVE] = 3,
-        [RAFT_SEARCH_CRASHED] = 3, [RAFT_SEARCH_UNSAFE] = 4};
+    static const int ranks[] = {[RAFT_SEARCH_HELD] = 0,    [RAFT_SEARCH_CUT] = 1,
+                                [RAFT_SEARCH_UNSEEN] = 2,  [RAFT_SEARCH_REFUSED] = 2,
+                                [RAFT_SEARCH_FAILED] = 2,  [RAFT_SEARCH_NOT_LIVE] = 3,
+                                [RAFT_SEARCH_CRASHED] = 3, [RAFT_SEARCH_UNSAFE] = 4};
     return ranks[verdict];
 }
 

@@ -14,10 +14,7 @@ struct field {
     size_t bytes;
 };
 
-#define FIELD(name)                                                                                \
-    {                                                                                              \
-#name, offsetof(struct mutant, name), sizeof(((struct mutant *)0)->name)                   \
-    }
+#define FIELD(name) {#name, offsetof(struct mutant, name), sizeof(((struct mutant *)0)->name)}
 
 static const struct field fields[] = {FIELD(from), FIELD(kills), FIELD(never), FIELD(file)};
 

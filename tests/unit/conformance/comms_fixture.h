@@ -269,10 +269,7 @@ static inline void exchange(struct fixture *fixture)
     }
 }
 
-#define ON(wire, test)                                                                             \
-    {                                                                                              \
-#test " (" #wire ")", test, setup_##wire, teardown, NULL                                   \
-    }
+#define ON(wire, test) {#test " (" #wire ")", test, setup_##wire, teardown, NULL}
 #define ALL(test)                                                                                  \
     ON(memory, test), ON(fault, test), ON(udp, test), ON(tcp, test), ON(udp_key, test),            \
         ON(tcp_key, test)

@@ -166,7 +166,7 @@ static inline void check_entry(struct fixture *fixture, raft_index index, raft_t
         {#test " (json in memory)", test, setup_codec, teardown, NULL},                            \
         {#test " (journal)", test, setup_journal, teardown, NULL},                                 \
     {                                                                                              \
-#test " (lmdb)", test, setup_lmdb, teardown, NULL                                          \
+        #test " (lmdb)", test, setup_lmdb, teardown, NULL                                          \
     }
 
 #endif

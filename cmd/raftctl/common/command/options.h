@@ -99,52 +99,63 @@ enum { ARGUMENTS_TEXT = 1024 }; /* enough to name every node several times */
 
 /* -- short forms of rows: l is the letter (0 = none), n the long name, text the help -- */
 
-#define FLAG_OPTION(l, n, text)                                                                    \
-    {                                                                                              \
-        .kind = OPTION_FLAG, .letter = l, .name = n, .help = text                                  \
-    }
+#define FLAG_OPTION(l, n, text) {.kind = OPTION_FLAG, .letter = l, .name = n, .help = text}
 #define TEXT_OPTION(l, n, value, kind_of_names, text)                                              \
-    {                                                                                              \
-        .kind = OPTION_TEXT, .letter = l, .name = n, .metavar = value, .completes = kind_of_names, \
-        .help = text                                                                               \
-    }
+    {.kind = OPTION_TEXT,                                                                          \
+     .letter = l,                                                                                  \
+     .name = n,                                                                                    \
+     .metavar = value,                                                                             \
+     .completes = kind_of_names,                                                                   \
+     .help = text}
 #define LIST_OPTION(l, n, value, kind_of_names, text)                                              \
-    {                                                                                              \
-        .kind = OPTION_TEXT, .letter = l, .name = n, .metavar = value, .completes = kind_of_names, \
-        .help = text, .repeated = OPTION_JOINED                                                    \
-    }
+    {.kind = OPTION_TEXT,                                                                          \
+     .letter = l,                                                                                  \
+     .name = n,                                                                                    \
+     .metavar = value,                                                                             \
+     .completes = kind_of_names,                                                                   \
+     .help = text,                                                                                 \
+     .repeated = OPTION_JOINED}
 #define ONCE_OPTION(l, n, value, kind_of_names, text)                                              \
-    {                                                                                              \
-        .kind = OPTION_TEXT, .letter = l, .name = n, .metavar = value, .completes = kind_of_names, \
-        .help = text, .repeated = OPTION_REFUSED                                                   \
-    }
+    {.kind = OPTION_TEXT,                                                                          \
+     .letter = l,                                                                                  \
+     .name = n,                                                                                    \
+     .metavar = value,                                                                             \
+     .completes = kind_of_names,                                                                   \
+     .help = text,                                                                                 \
+     .repeated = OPTION_REFUSED}
 #define COUNT_OPTION(l, n, value, least, most, text)                                               \
-    {                                                                                              \
-        .kind = OPTION_COUNT, .letter = l, .name = n, .metavar = value, .min = least, .max = most, \
-        .help = text                                                                               \
-    }
+    {.kind = OPTION_COUNT,                                                                         \
+     .letter = l,                                                                                  \
+     .name = n,                                                                                    \
+     .metavar = value,                                                                             \
+     .min = least,                                                                                 \
+     .max = most,                                                                                  \
+     .help = text}
 
 /* -- rows that several commands share -- */
 
 #define TIMEOUT_OPTION(text)                                                                       \
-    {                                                                                              \
-        .kind = OPTION_SECONDS, .letter = 't', .name = "timeout", .metavar = "T", .help = text,    \
-        .env = "RAFTCTL_TIMEOUT"                                                                   \
-    }
+    {.kind = OPTION_SECONDS,                                                                       \
+     .letter = 't',                                                                                \
+     .name = "timeout",                                                                            \
+     .metavar = "T",                                                                               \
+     .help = text,                                                                                 \
+     .env = "RAFTCTL_TIMEOUT"}
 #define GRACE_OPTION                                                                               \
-    {                                                                                              \
-        .kind = OPTION_SECONDS, .letter = 't', .name = "timeout", .metavar = "T",                  \
-        .help = "time between SIGTERM and SIGKILL (default: 10s)"                                  \
-    }
+    {.kind = OPTION_SECONDS,                                                                       \
+     .letter = 't',                                                                                \
+     .name = "timeout",                                                                            \
+     .metavar = "T",                                                                               \
+     .help = "time between SIGTERM and SIGKILL (default: 10s)"}
 #define YES_OPTION        FLAG_OPTION('y', "yes", "do not ask for confirmation")
 #define FILE_OPTION(text) ONCE_OPTION('f', "file", "FILE", "files", text)
 #define LINK_OPTION                                                                                \
     LIST_OPTION(0, "link", "PATHS", "files",                                                       \
                 "link these files or directories into each node's directory, for reading")
 #define FOR_OPTION                                                                                 \
-    {                                                                                              \
-        .kind = OPTION_SECONDS, .name = "for", .metavar = "T",                                     \
-        .help = "remove the fault after this time, such as 30s"                                    \
-    }
+    {.kind = OPTION_SECONDS,                                                                       \
+     .name = "for",                                                                                \
+     .metavar = "T",                                                                               \
+     .help = "remove the fault after this time, such as 30s"}
 
 #endif

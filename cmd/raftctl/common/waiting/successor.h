@@ -9,10 +9,9 @@
 #include "command/command.h"
 
 #define WAIT_OPTION                                                                                \
-    {                                                                                              \
-        .kind = OPTION_FLAG, .name = "wait",                                                       \
-        .help = "wait for the next leader, and print the failover time"                            \
-    }
+    {.kind = OPTION_FLAG,                                                                          \
+     .name = "wait",                                                                               \
+     .help = "wait for the next leader, and print the failover time"}
 
 /* Call it before the fault. Ends the program if the wait is not possible. */
 void successor_check(const struct call *call);

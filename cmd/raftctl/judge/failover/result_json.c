@@ -26,8 +26,8 @@ static const struct {
                            {"next_write", "next_write_ms"},
                            {"command_outage", "command_outage_ms"}};
 
-static const char *const methods[FAILOVER_METHODS] = {
-    [FAILOVER_FROM_ROLE] = "role", [FAILOVER_FROM_VOTE] = "deciding_vote"};
+static const char *const methods[FAILOVER_METHODS] = {[FAILOVER_FROM_ROLE] = "role",
+                                                      [FAILOVER_FROM_VOTE] = "deciding_vote"};
 
 /* "" becomes null. */
 static void add_text(struct raft_json *json, const char *key, const char *text)

@@ -35,7 +35,7 @@ struct failover_writer {
     struct failover_span {
         uint64_t begun;
         uint64_t ended;
-    } * spans; /* of each write in `acked` */
+    } *spans; /* of each write in `acked` */
     size_t spans_room;
     char why[ASK_REASON_BYTES]; /* of the last failure */
 };

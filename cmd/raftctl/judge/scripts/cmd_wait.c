@@ -20,16 +20,16 @@ static int run_wait(struct call *call);
 static int run_assert(struct call *call);
 
 #define AFTER_OPTION                                                                               \
-    {                                                                                              \
-        .kind = OPTION_COUNT, .name = "after", .metavar = "SEQ",                                   \
-        .help = "count events, substates, outages and failovers only after this seq"               \
-    }
+    {.kind = OPTION_COUNT,                                                                         \
+     .name = "after",                                                                              \
+     .metavar = "SEQ",                                                                             \
+     .help = "count events, substates, outages and failovers only after this seq"}
 
 #define HOLD_OPTION                                                                                \
-    {                                                                                              \
-        .kind = OPTION_TIME, .name = "hold", .metavar = "TIME",                                    \
-        .help = "require the condition to stay true for this long, such as 5s"                     \
-    }
+    {.kind = OPTION_TIME,                                                                          \
+     .name = "hold",                                                                               \
+     .metavar = "TIME",                                                                            \
+     .help = "require the condition to stay true for this long, such as 5s"}
 
 static const struct option_row wait_options[] = {
     TIMEOUT_OPTION("exit with 124 after this time (default: 30s)"),

@@ -30,8 +30,8 @@ enum { REMOVE_TRIES = 50, RETRY_MS = 100 };
 #define ENVIRONMENT_FILE ".test-environment" /* entries as in environ, each ended by a NUL byte */
 
 /* Each of these files exists until a command has used the home in that way. */
-static const char *const unused_files[] = {
-    [TEST_USE_ANY] = ".test-untouched", [TEST_USE_DATA] = ".test-unused"};
+static const char *const unused_files[] = {[TEST_USE_ANY] = ".test-untouched",
+                                           [TEST_USE_DATA] = ".test-unused"};
 
 struct test_path test_home_file(const struct test_home *home, const char *name)
 {

@@ -28,10 +28,9 @@ struct client_command {
 };
 
 #define DROP_OPTION                                                                                \
-    {                                                                                              \
-        .kind = OPTION_FLAG, .name = "drop",                                                       \
-        .help = "drop packets during a partition, so that keepalives and TCP timeouts fire"        \
-    }
+    {.kind = OPTION_FLAG,                                                                          \
+     .name = "drop",                                                                               \
+     .help = "drop packets during a partition, so that keepalives and TCP timeouts fire"}
 
 /* Looks for the program without running it. If it is missing or not executable, complains and
  * returns the exit code that client_command_code() would. */

@@ -16,7 +16,7 @@ struct client_acts {
         uint64_t at; /* real time */
         const char *action;
         char name[RAFT_FAULT_KIND];
-    } * list;
+    } *list;
 };
 
 void client_acts_add(struct client_acts *acts, const struct raft_archive_item *item);

@@ -41,7 +41,7 @@ struct report_events {
         raft_id node;
         bool is_failure; /* its process failed or was paused */
         char *text;      /* owned */
-    } * list;
+    } *list;
 };
 
 struct report_fault {
@@ -87,7 +87,7 @@ struct report {
     struct report_commit {
         uint64_t time;
         raft_index index;
-    } * commits;
+    } *commits;
 };
 
 void report_begin(struct report *report, bool is_simulated);

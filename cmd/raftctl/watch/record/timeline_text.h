@@ -16,7 +16,7 @@ struct timeline_freezes {
     struct timeline_freeze {
         uint64_t begin;
         uint64_t end; /* UINT64_MAX = it lasts */
-    } * list;
+    } *list;
 };
 
 /* Adds an item of the record, at its real time. */

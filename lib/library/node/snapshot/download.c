@@ -26,7 +26,7 @@ static void set_bit(uint8_t *bits, uint32_t unit)
 
 static void clear_bit(uint8_t *bits, uint32_t unit)
 {
-    bits[unit / 8] &= (uint8_t) ~(1U << unit % 8);
+    bits[unit / 8] &= (uint8_t)~(1U << unit % 8);
 }
 
 void raft_download_init(struct raft_download *download, uint64_t bytes)

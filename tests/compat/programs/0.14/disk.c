@@ -207,7 +207,7 @@ static bool restore(struct raft_app *app, struct raft_span image)
     must(mdb_txn_begin(words->env, NULL, 0, &txn));
     must(mdb_drop(txn, words->counts, 0));
     must(mdb_drop(txn, words->results, 0));
-    while (at<end && * at> 0 && end - at >= 1 + *at + 8) {
+    while (at < end && *at > 0 && end - at >= 1 + *at + 8) {
         MDB_val word = value_of(at + 1, *at);
         uint64_t count = 0;
         at += 1 + *at;

@@ -45,7 +45,7 @@ enum { FILE_BYTES = 1 << 17, LINE_BYTES = 4096 };
 static struct {
     size_t length;
     char text[FILE_BYTES];
-} * done;
+} *done;
 
 static const char wrong[] = "THE INPUT DOES NOT FIT: ";
 static const char *unread; /* the rest of the paragraph */

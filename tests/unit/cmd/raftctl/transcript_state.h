@@ -36,13 +36,10 @@ struct world_field {
     size_t bytes; /* more than 8: a text */
 };
 
-#define WORLD_FIELD(type, name, field)                                                             \
-    {                                                                                              \
-        name, offsetof(type, field), sizeof((type *)0)->field                                      \
-    }
-#define OF_WORLD(name, field) WORLD_FIELD(__typeof__(world), name, field)
-#define OF_VIEW(field)        OF_WORLD(#field, view.field)
-#define OF_NODE(name, field)  WORLD_FIELD(struct raft_view_node, name, field)
+#define WORLD_FIELD(type, name, field) {name, offsetof(type, field), sizeof((type *)0)->field}
+#define OF_WORLD(name, field)          WORLD_FIELD(__typeof__(world), name, field)
+#define OF_VIEW(field)                 OF_WORLD(#field, view.field)
+#define OF_NODE(name, field)           WORLD_FIELD(struct raft_view_node, name, field)
 
 static const struct world_field world_fields[] = {
     OF_VIEW(frozen),

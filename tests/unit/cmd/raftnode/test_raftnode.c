@@ -314,7 +314,7 @@ static const struct failed_start {
     bool has_lost_commit;
     int exit_code;
     const char *end; /* a part of its output */
-} * failed_start;
+} *failed_start;
 
 static enum raft_error fail_to_prepare(const struct node_options *given, struct parts *opened)
 {

@@ -255,13 +255,8 @@ static void stable_counts_from_a_later_event_if_the_election_is_overwritten(void
 static void new_leader_is_the_successor_of_the_last_one_that_was_hit(void **state)
 {
 #define PROCESS(id, to)                                                                            \
-    {                                                                                              \
-        .type = RAFT_SHM_EVENT_PROCESS, .node = (id), .process.state = RAFT_SHM_PROCESS_##to       \
-    }
-#define LOSS(id)                                                                                   \
-    {                                                                                              \
-        .type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.lossy_node = (id)                  \
-    }
+    {.type = RAFT_SHM_EVENT_PROCESS, .node = (id), .process.state = RAFT_SHM_PROCESS_##to}
+#define LOSS(id) {.type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.lossy_node = (id)}
 #define SIDES(...)                                                                                 \
     {                                                                                              \
         .type = RAFT_SHM_EVENT_FAULT, .fault.is_made = 1, .data.network = {                        \

@@ -34,10 +34,10 @@ static struct raft_view view;
 /* Reads one word of build(), and returns what follows it. */
 static const char *read_node(const char *at, struct raft_view_node *node)
 {
-    static const uint32_t flags[] = {
-        ['s'] = RAFT_SHM_SILENT,         ['~'] = RAFT_SHM_LOOSE_TERM, ['x'] = RAFT_SHM_OTHER_VOTERS,
-        ['f'] = RAFT_SHM_OTHER_FOUNDING, ['v'] = RAFT_SHM_NO_VOTERS,  ['a'] = RAFT_SHM_ANSWERED,
-        ['p'] = RAFT_SHM_SKIPS_TERMS};
+    static const uint32_t flags[] = {['s'] = RAFT_SHM_SILENT,       ['~'] = RAFT_SHM_LOOSE_TERM,
+                                     ['x'] = RAFT_SHM_OTHER_VOTERS, ['f'] = RAFT_SHM_OTHER_FOUNDING,
+                                     ['v'] = RAFT_SHM_NO_VOTERS,    ['a'] = RAFT_SHM_ANSWERED,
+                                     ['p'] = RAFT_SHM_SKIPS_TERMS};
     struct raft_shm_node *record = &node->node;
     if (*at == 'L') {
         record->role = RAFT_ROLE_LEADER;

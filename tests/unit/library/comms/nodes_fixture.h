@@ -176,10 +176,7 @@ static inline int tear_down(void **state)
     return 0;
 }
 
-#define OVER(test, setup)                                                                          \
-    {                                                                                              \
-#test " (" #setup ")", test, setup, tear_down, NULL                                        \
-    }
+#define OVER(test, setup) {#test " (" #setup ")", test, setup, tear_down, NULL}
 #define WITHOUT_KEY(test) OVER(test, udp), OVER(test, tcp)
 #define WITH_KEY(test)    OVER(test, udp_key), OVER(test, tcp_key)
 

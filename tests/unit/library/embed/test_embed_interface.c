@@ -12,7 +12,7 @@ static void each_name_sets_its_own_field(void **state)
 {
 #define ROW(name)                                                                                  \
     {                                                                                              \
-#name, offsetof(struct raftctl_config, name)                                               \
+        #name, offsetof(struct raftctl_config, name)                                               \
     }
     static const struct {
         const char *name;

@@ -312,18 +312,9 @@ static void an_image_has_the_digest_of_its_moment(void **state)
     raft_app_destroy(&loader);
 }
 
-#define TEXT(name)                                                                                 \
-    {                                                                                              \
-#name, offsetof(struct raftctl_config, name), 't'                                          \
-    }
-#define NUMBER(name)                                                                               \
-    {                                                                                              \
-#name, offsetof(struct raftctl_config, name), 'n'                                          \
-    }
-#define POINTER(name)                                                                              \
-    {                                                                                              \
-#name, offsetof(struct raftctl_config, name), 'p'                                          \
-    }
+#define TEXT(name)    {#name, offsetof(struct raftctl_config, name), 't'}
+#define NUMBER(name)  {#name, offsetof(struct raftctl_config, name), 'n'}
+#define POINTER(name) {#name, offsetof(struct raftctl_config, name), 'p'}
 
 static void each_field_is_set_by_its_name(void **state)
 {

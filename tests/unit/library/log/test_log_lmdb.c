@@ -459,11 +459,8 @@ static void descriptors_close_on_exec(void **state)
     assert_true(seen >= 3);
 }
 
-#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-#define JOURNAL(test)                                                                              \
-    {                                                                                              \
-#test " (journal)", test, setup_journal, teardown, NULL                                    \
-    }
+#define CASE(test)    cmocka_unit_test_setup_teardown(test, setup, teardown)
+#define JOURNAL(test) {#test " (journal)", test, setup_journal, teardown, NULL}
 
 /* Only the magic number and the version in the first page tell the two formats apart. */
 static void a_file_of_another_lmdb_is_named_as_that(void **state)

@@ -379,7 +379,7 @@ static void a_first_start_without_space_leaves_no_damage(void **state)
 #define BOTH(test)                                                                                 \
     cmocka_unit_test_setup_teardown(test, setup, teardown),                                        \
     {                                                                                              \
-#test " (journal)", test, setup_journal, teardown, NULL                                    \
+        #test " (journal)", test, setup_journal, teardown, NULL                                    \
     }
 
 /* Another writer takes the space that was given back. */

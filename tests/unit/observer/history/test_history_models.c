@@ -15,10 +15,11 @@
 typedef struct raft_history_operation operation;
 
 #define DO(verb, value, outcome, answer)                                                           \
-    {                                                                                              \
-        .done = 1, .action = RAFT_HISTORY_##verb, .argument = (uint64_t)(value),                   \
-        .status = RAFT_HISTORY_##outcome, .result = (uint64_t)(answer)                             \
-    }
+    {.done = 1,                                                                                    \
+     .action = RAFT_HISTORY_##verb,                                                                \
+     .argument = (uint64_t)(value),                                                                \
+     .status = RAFT_HISTORY_##outcome,                                                             \
+     .result = (uint64_t)(answer)}
 
 /* After `first`, the model accepts `next`, but not with another status. */
 struct row {

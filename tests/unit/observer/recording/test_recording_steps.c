@@ -218,10 +218,7 @@ static void the_voters_are_not_guessed_while_the_nodes_start(void **state)
     assert_int_equal(raft_scene_voters(raft_recording_present(table.recording)), 3);
 }
 
-#define MESSAGE(kind, ...)                                                                         \
-    {                                                                                              \
-        .type = RAFT_MESSAGE_##kind, .from = 1, .to = 2, __VA_ARGS__                               \
-    }
+#define MESSAGE(kind, ...) {.type = RAFT_MESSAGE_##kind, .from = 1, .to = 2, __VA_ARGS__}
 
 static void only_messages_with_news_are_recorded_and_each_has_its_label(void **state)
 {

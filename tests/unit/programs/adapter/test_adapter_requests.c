@@ -12,10 +12,7 @@
 #include "unit/files_fixture.h"
 #include "unit/programs/adapter/adapter_fixture.h"
 
-#define TEXT(literal)                                                                              \
-    {                                                                                              \
-        literal, sizeof literal - 1                                                                \
-    }
+#define TEXT(literal) {literal, sizeof literal - 1}
 
 static const struct raft_reply *const reply = &host.packet.reply;
 static const struct raft_kv_command put = {RAFT_KV_PUT, TEXT("k"), .value = TEXT("v")};

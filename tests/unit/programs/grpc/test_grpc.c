@@ -17,10 +17,7 @@
 #include "grpc/message.h"
 #include "grpc/steps.h"
 
-#define BYTES(text)                                                                                \
-    {                                                                                              \
-        text, sizeof "" text - 1                                                                   \
-    }
+#define BYTES(text) {text, sizeof "" text - 1}
 
 static void expect_part(const char *text, const char *part)
 {

@@ -278,9 +278,7 @@ static void it_is_served_until_it_is_idle_and_has_no_request(void **state)
 
 #define BOTH(test)                                                                                 \
     {#test ", real time", test, NULL, NULL, NULL},                                                 \
-    {                                                                                              \
-#test ", its own clock", test, NULL, NULL, "yes"                                           \
-    }
+        {#test ", its own clock", test, NULL, NULL, "yes"}
 
 int main(void)
 {

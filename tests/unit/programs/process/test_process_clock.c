@@ -503,10 +503,7 @@ static void a_self_test_that_cannot_start_says_so(void **state)
     assert_non_null(strstr(why, "cannot start the program sleep"));
 }
 
-#define WITH(test, program)                                                                        \
-    {                                                                                              \
-#test ", " program, test, NULL, NULL, program                                              \
-    }
+#define WITH(test, program) {#test ", " program, test, NULL, NULL, program}
 
 /* With an argument, it runs only the tests that need Go. */
 int main(int argc, char **argv)

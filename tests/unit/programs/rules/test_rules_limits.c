@@ -178,7 +178,7 @@ static void a_request_for_a_vote_may_be_uncertain(void **state)
 
 static void the_real_time_until_a_deadline_follows_the_rate(void **state)
 {
-#define RATE(times) ((uint64_t)((times)*4294967296.0))
+#define RATE(times) ((uint64_t)((times) * 4294967296.0))
     static const uint64_t rows[][3] = {
         /* The clock shows 1000 at the real time 100. At 120: its rate, a deadline, the result. */
         {RATE(1), 1020, 0},           {RATE(1), 1021, 1},

@@ -19,11 +19,8 @@
 #include "raft/known.h"
 #include "traffic/witness.h"
 
-#define COUNT(list) (sizeof list / sizeof list[0])
-#define SPAN(text)                                                                                 \
-    {                                                                                              \
-        text, sizeof text - 1                                                                      \
-    }
+#define COUNT(list)  (sizeof list / sizeof list[0])
+#define SPAN(text)   {text, sizeof text - 1}
 #define CORPUS       CHECKOUT "/tests/fuzz/corpus/"
 #define LOG          "'prev_log_index':4,'prev_log_term':6,'entries':[],'leader_commit':3"
 #define APPEND(more) "{'type':'append_entries','term':7," LOG more "}"

@@ -33,7 +33,7 @@ enum { NODES = 3 };
 #define BEAT(term)     LOG(term, 0, 0, "", 0, "")
 #define ACK(term, yes) " {'type':'append_entries_reply','term':" #term ",'success':" #yes "};"
 #define WINS(a, b, term, last)                                                                     \
-#a ">" #b ASK(term, last, "") #b ">" #a VOTE(term, true) #a ">" #b BEAT(term) #b               \
+    #a ">" #b ASK(term, last, "") #b ">" #a VOTE(term, true) #a ">" #b BEAT(term) #b               \
         ">" #a ACK(term, true)
 
 static struct node {

@@ -457,7 +457,7 @@ static const struct missed_writes {
     enum chaos_result result;
     const char *text;
     const char *advice;
-} * missed;
+} *missed;
 
 static int miss_writes_and_repair(struct chaos *of)
 {

@@ -55,10 +55,10 @@ static int conclude(const char *story)
 
 static void the_worst_run_with_the_lowest_seed_is_kept(void **state)
 {
-    static const int ranks[] = {
-        [RAFT_SEARCH_HELD] = 0,     [RAFT_SEARCH_CUT] = 1,     [RAFT_SEARCH_UNSAFE] = 4,
-        [RAFT_SEARCH_NOT_LIVE] = 3, [RAFT_SEARCH_CRASHED] = 3, [RAFT_SEARCH_UNSEEN] = 2,
-        [RAFT_SEARCH_REFUSED] = 2,  [RAFT_SEARCH_FAILED] = 2};
+    static const int ranks[] = {[RAFT_SEARCH_HELD] = 0,    [RAFT_SEARCH_CUT] = 1,
+                                [RAFT_SEARCH_UNSAFE] = 4,  [RAFT_SEARCH_NOT_LIVE] = 3,
+                                [RAFT_SEARCH_CRASHED] = 3, [RAFT_SEARCH_UNSEEN] = 2,
+                                [RAFT_SEARCH_REFUSED] = 2, [RAFT_SEARCH_FAILED] = 2};
     (void)state;
     for (enum raft_search_verdict low = RAFT_SEARCH_HELD; low <= RAFT_SEARCH_FAILED; low++) {
         for (enum raft_search_verdict high = RAFT_SEARCH_HELD; high <= RAFT_SEARCH_FAILED; high++) {
