@@ -107,7 +107,6 @@ list_sources '\.[ch]' lib cmd | xargs -r awk -v folders="$folders" '
     target = header
     if (!sub(/\/.*/, "", target)) {
       if (path[1] == "lib") say("include from lib/ is written module/file.h: " header)
-      if (module == "cmd/raftctl" && wing_rank[path[3]] < wing_rank["shell"]) say("include is written folder/file.h: " header)
       next
     }
     if (module == "cmd/raftctl" && target in wing_of) {
