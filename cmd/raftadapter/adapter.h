@@ -21,7 +21,7 @@ struct adapter {
     struct raft_adapter common;
     uint32_t slot;
     struct raft_shm *shm;          /* borrowed */
-    struct raft_disk_tracer *disk; /* NULL = no disk faults */
+    struct raft_disk_tracer *disk; /* nullptr = no disk faults */
     struct lines lines;
     struct raft_program_time time; /* of the program */
     struct raft_program_names names;
@@ -89,7 +89,7 @@ struct adapter_proof {
     enum raft_program_rule rule;
     raft_term term;
     const char *text;
-    const char *const *lines; /* the messages; up to a NULL */
+    const char *const *lines; /* the messages; up to a nullptr */
     uint32_t lines_max;
     const char *causes;
     bool has_one_cause;   /* which the messages prove; else they are the usual ones */

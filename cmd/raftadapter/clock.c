@@ -111,11 +111,11 @@ uint64_t adapter_find_date(void)
 static void note_real_timer(void)
 {
     static bool is_noted;
-    if (is_noted || adapter.lines.program == NULL) {
+    if (is_noted || adapter.lines.program == nullptr) {
         return;
     }
 
-    if (raft_program_real_timer(adapter.lines.program) != NULL) {
+    if (raft_program_real_timer(adapter.lines.program) != nullptr) {
         adapter_note_clock();
         is_noted = true;
     }
@@ -135,7 +135,7 @@ void adapter_follow_clock(void)
     }
 
     adapter.time = time;
-    if (adapter.lines.program != NULL) {
+    if (adapter.lines.program != nullptr) {
         /* It fails if the program has ended; node.c notices that. */
         (void)raft_program_set_time(adapter.lines.program, &time);
     }

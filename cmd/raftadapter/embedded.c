@@ -66,7 +66,7 @@ static struct {
     (void)signal(number, SIG_DFL);
     sigemptyset(&set);
     sigaddset(&set, number);
-    sigprocmask(SIG_UNBLOCK, &set, NULL);
+    sigprocmask(SIG_UNBLOCK, &set, nullptr);
 
     (void)raise(number);
     _exit(RAFT_SHM_EXIT_PROGRAM);
@@ -97,7 +97,7 @@ static void read_signals(void)
 
 static void accept_node(void)
 {
-    int connection = accept4(wrapper.listener, NULL, NULL, SOCK_CLOEXEC);
+    int connection = accept4(wrapper.listener, nullptr, nullptr, SOCK_CLOEXEC);
     if (connection < 0 || !raft_wrapper_is_own_user(connection) ||
         !raft_wrapper_send_settings(connection, &wrapper.parts->plan.settings, wrapper.socket)) {
         raft_file_close(&connection);
@@ -115,7 +115,7 @@ static void accept_node(void)
 static void log_line(const char *text)
 {
     (void)lines_fill(&wrapper.lines);
-    if (memmem(wrapper.lines.tail, wrapper.lines.tail_bytes, text, strlen(text)) == NULL) {
+    if (memmem(wrapper.lines.tail, wrapper.lines.tail_bytes, text, strlen(text)) == nullptr) {
         raft_wrapper_print_line(wrapper.parts->self->id, text);
     }
 }
@@ -195,7 +195,7 @@ static enum raft_error run_command(const struct node_options *options, struct pa
     const struct raft_spec *spec = &parts->spec;
     const struct raft_recipe_words words = {
         .recipe = &recipe, .spec = spec, .node = parts->self, .folder = options->data};
-    char *command = NULL;
+    char *command = nullptr;
 
     enum raft_error error =
         raft_recipe_read(spec, "the recipe", &recipe, parts->message, sizeof parts->message);
@@ -240,7 +240,7 @@ static void note_missing_variable(pid_t pid, const void *context)
     char path[32];
     (void)snprintf(path, sizeof path, "/proc/%d/environ", (int)pid);
     size_t bytes = raft_file_read(path, text, sizeof text);
-    if (memmem(text, bytes, RAFT_WRAPPER_VARIABLE, strlen(RAFT_WRAPPER_VARIABLE)) == NULL) {
+    if (memmem(text, bytes, RAFT_WRAPPER_VARIABLE, strlen(RAFT_WRAPPER_VARIABLE)) == nullptr) {
         **is_missing = true;
     }
 }
@@ -250,7 +250,8 @@ static bool lacks_variable(void)
 {
     const char *command = wrapper.parts->spec.program;
     if (wrapper.has_ended) {
-        return strstr(command, "env -i ") != NULL && strstr(command, RAFT_WRAPPER_VARIABLE) == NULL;
+        return strstr(command, "env -i ") != nullptr &&
+               strstr(command, RAFT_WRAPPER_VARIABLE) == nullptr;
     }
 
     bool is_missing = false;
@@ -358,11 +359,12 @@ static enum raft_error start(const struct node_options *options, struct parts *p
     wrapper.parts = parts;
     wrapper.connection = -1;
     wrapper.socket = options->udp_fd;
-    wrapper.signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGUSR1, 0}, NULL);
+    wrapper.signals =
+        raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGUSR1, 0}, nullptr);
     ASSERT(wrapper.signals >= 0);
 
     /* This makes a pending power cut, so it comes before anything reads the folder. */
-    struct raft_disk_tracer *disk = NULL;
+    struct raft_disk_tracer *disk = nullptr;
     enum raft_error error = open_disk_tracer(options, parts, &disk);
     if (error != RAFT_OK) {
         return error;

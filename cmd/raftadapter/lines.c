@@ -105,7 +105,7 @@ void lines_watch(int set, int fd)
 enum raft_error lines_start(struct lines *lines, const struct lines_options *options, char *message,
                             size_t message_bytes)
 {
-    const struct raft_words_rules rules = {.value = NULL};
+    const struct raft_words_rules rules = {.value = nullptr};
     struct raft_words words;
     enum raft_error error = RAFT_INVALID;
 
@@ -114,7 +114,7 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
     lines->is_all_log = options->is_all_log;
 
     if (raft_words_split(options->command, &rules, &words, message, message_bytes)) {
-        char *argv[RAFT_WORDS_MAX + 1] = {NULL};
+        char *argv[RAFT_WORDS_MAX + 1] = {nullptr};
         memcpy(argv, words.words, words.count * sizeof *argv);
         error = spawn(lines, options, argv, message, message_bytes);
     }
@@ -138,7 +138,7 @@ enum raft_error lines_start(struct lines *lines, const struct lines_options *opt
 static void set_timer(const struct lines *lines, bool is_on)
 {
     const struct itimerspec soon = {.it_value.tv_nsec = is_on ? POLL_NS : 0};
-    int failed = timerfd_settime(lines->timer, 0, &soon, NULL);
+    int failed = timerfd_settime(lines->timer, 0, &soon, nullptr);
     ASSERT(failed == 0);
 }
 
@@ -155,7 +155,7 @@ static bool queue_line(struct lines *lines, struct raft_span line)
     }
 
     lines->waiting = realloc(lines->waiting, used + line.bytes + 1);
-    ASSERT(lines->waiting != NULL);
+    ASSERT(lines->waiting != nullptr);
     memcpy(lines->waiting + used, line.data, line.bytes);
     lines->waiting[used + line.bytes] = '\n';
     lines->waiting_bytes = used + line.bytes + 1;
@@ -166,9 +166,9 @@ static bool queue_line(struct lines *lines, struct raft_span line)
 
 bool lines_write(struct lines *lines, struct raft_span line)
 {
-    char *text = lines->id != 0 ? raft_program_add_id(line, lines->id++) : NULL;
+    char *text = lines->id != 0 ? raft_program_add_id(line, lines->id++) : nullptr;
     bool is_queued =
-        queue_line(lines, text != NULL ? (struct raft_span){text, strlen(text)} : line);
+        queue_line(lines, text != nullptr ? (struct raft_span){text, strlen(text)} : line);
     free(text);
     return is_queued;
 }
@@ -190,7 +190,7 @@ bool lines_flush(struct lines *lines)
 
         if (lines->line_left == 0) {
             const char *end = memchr(at, '\n', left);
-            ASSERT(end != NULL);
+            ASSERT(end != nullptr);
             lines->line_left = (size_t)(end - at) + 1;
         }
 
@@ -214,7 +214,7 @@ static size_t read_output(const struct lines *lines, int fd, char *to, size_t ro
     if (bytes == 0 || (bytes < 0 && errno == EIO)) { /* EIO: a closed terminal */
         /* A closed descriptor is always readable, so stop watching it. It may be removed
          * already. */
-        (void)epoll_ctl(lines->ready, EPOLL_CTL_DEL, fd, NULL);
+        (void)epoll_ctl(lines->ready, EPOLL_CTL_DEL, fd, nullptr);
     }
 
     return bytes > 0 ? (size_t)bytes : 0;
@@ -266,7 +266,7 @@ static void read_errors(struct lines *lines)
     if (bytes > 0) {
         raft_process_log_write(end, bytes);
     }
-    if (bytes > 0 && lines->logged != NULL) {
+    if (bytes > 0 && lines->logged != nullptr) {
         lines->logged((struct raft_span){end, bytes});
     }
 
@@ -289,7 +289,7 @@ bool lines_fill(struct lines *lines)
     }
 
     lines->read = realloc(lines->read, left + READ_BYTES);
-    ASSERT(lines->read != NULL);
+    ASSERT(lines->read != nullptr);
     lines->read_bytes = left + read_output(lines, lines->output, lines->read + left, READ_BYTES);
     return lines->read_bytes > left;
 }
@@ -309,13 +309,13 @@ bool lines_read(struct lines *lines, struct raft_span *line)
         bool is_rest = lines->is_cut; /* of a line that was too long; it is skipped */
 
         /* An incomplete line waits for its end, unless it is too long already. */
-        if (end == NULL && left <= RAFT_PROGRAM_LINE_MAX) {
+        if (end == nullptr && left <= RAFT_PROGRAM_LINE_MAX) {
             break;
         }
 
-        lines->is_cut = end == NULL; /* The parser will refuse this part as too long. */
-        *line = (struct raft_span){at, end != NULL ? (size_t)(end - at) : left};
-        lines->read_from += line->bytes + (end != NULL ? 1 : 0);
+        lines->is_cut = end == nullptr; /* The parser will refuse this part as too long. */
+        *line = (struct raft_span){at, end != nullptr ? (size_t)(end - at) : left};
+        lines->read_from += line->bytes + (end != nullptr ? 1 : 0);
         if (!is_rest) {
             return true;
         }
@@ -368,7 +368,7 @@ static void mask_sigterm(int how)
     sigset_t set;
     sigemptyset(&set);
     sigaddset(&set, SIGTERM);
-    (void)pthread_sigmask(how, &set, NULL); /* It fails for bad arguments only. */
+    (void)pthread_sigmask(how, &set, nullptr); /* It fails for bad arguments only. */
 }
 
 void lines_block_sigterm(void)

@@ -53,7 +53,7 @@ struct lines_options {
     struct raft_disk_tracer *disk;
     bool has_clock;
     bool is_all_log;                       /* its stdout and stderr are one pseudo-terminal */
-    void (*logged)(struct raft_span text); /* gets each piece of its stderr; may be NULL */
+    void (*logged)(struct raft_span text); /* gets each piece of its stderr; may be nullptr */
 };
 
 enum raft_error lines_start(struct lines *lines, const struct lines_options *options, char *message,

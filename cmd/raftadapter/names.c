@@ -21,9 +21,9 @@ void adapter_follow_names(void)
     char text[1024];
     char why[128];
     ssize_t bytes = 0;
-    char *end = NULL;
+    char *end = nullptr;
     while ((bytes = pread(file, text, sizeof text, taken)) > 0 &&
-           (end = memchr(text, '\n', (size_t)bytes)) != NULL) {
+           (end = memchr(text, '\n', (size_t)bytes)) != nullptr) {
         *end = '\0';
         taken += end - text + 1;
         (void)raft_program_names_add(&adapter.names, text, why, sizeof why); /* may be invalid */
@@ -35,7 +35,7 @@ bool adapter_open_names(const char *fields, char *why, size_t why_bytes)
     char path[PATH_MAX + 16];
     const char *slash = strrchr(adapter.common.folder, '/');
     (void)snprintf(path, sizeof path, "%.*slearnt-fields",
-                   slash != NULL ? (int)(slash - adapter.common.folder) + 1 : 0,
+                   slash != nullptr ? (int)(slash - adapter.common.folder) + 1 : 0,
                    adapter.common.folder);
     file = open(path, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
 

@@ -42,7 +42,7 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
     int exit_code = (int)reason;
     int code;
     int signal;
-    if (reason == RAFT_SHM_EXIT_PROGRAM && adapter.lines.program != NULL &&
+    if (reason == RAFT_SHM_EXIT_PROGRAM && adapter.lines.program != nullptr &&
         raft_program_has_ended(adapter.lines.program, &code, &signal)) {
         exit_code = raft_exit_after_program(code, signal);
     }

@@ -29,7 +29,7 @@ struct service_client {
 
 static struct {
     const struct parts *parts;
-    struct raft_probe *asker; /* NULL = the recipe has no steps */
+    struct raft_probe *asker; /* nullptr = the recipe has no steps */
     struct raft_probe_caller caller;
     int epoll;
     int listener;
@@ -105,7 +105,7 @@ static void serve_client(struct service_client *client)
 
 static void accept_client(void)
 {
-    int fd = accept4(service.listener, NULL, NULL, SOCK_CLOEXEC);
+    int fd = accept4(service.listener, nullptr, nullptr, SOCK_CLOEXEC);
     if (fd < 0 || !raft_wrapper_is_own_user(fd)) {
         raft_file_close(&fd);
         return;
@@ -126,14 +126,14 @@ static bool lists_listener(const char *path, uint16_t port)
     FILE *table = fopen(path, "re");
     bool is_found = false;
     char line[256];
-    while (table != NULL && !is_found && fgets(line, sizeof line, table) != NULL) {
+    while (table != nullptr && !is_found && fgets(line, sizeof line, table) != nullptr) {
         char own_port[5];
         char state[3];
         is_found = sscanf(line, "%*s %*[0-9A-F]:%4s %*s %2s", own_port, state) == 2 &&
-                   strcmp(own_port, wanted) == 0 && strtol(state, NULL, 16) == TCP_LISTEN;
+                   strcmp(own_port, wanted) == 0 && strtol(state, nullptr, 16) == TCP_LISTEN;
     }
 
-    if (table != NULL) {
+    if (table != nullptr) {
         (void)fclose(table); /* It was only read. */
     }
     return is_found;
@@ -192,7 +192,7 @@ static void run_setup(void)
 
 bool service_is_awaited(void)
 {
-    if (service.asker == NULL) {
+    if (service.asker == nullptr) {
         return false;
     }
     if (service.give_up_ms == 0) {
@@ -229,7 +229,7 @@ static bool open_descriptors(void)
     service.asker = raft_probe_open();
     service.caller.context = service.asker;
 
-    return service.asker != NULL &&
+    return service.asker != nullptr &&
            bind(service.listener, (struct sockaddr *)&address, bytes) == 0 &&
            listen(service.listener, SOMAXCONN) == 0 &&
            epoll_ctl(service.epoll, EPOLL_CTL_ADD, service.listener, &event) == 0 &&
@@ -270,7 +270,7 @@ enum raft_error service_open(struct parts *parts, const struct raft_recipe_words
 
 void service_close(void)
 {
-    if (service.asker != NULL) {
+    if (service.asker != nullptr) {
         raft_file_close(&service.listener);
         raft_probe_close(&service.asker);
         raft_probe_caller_finish(&service.caller);
@@ -280,7 +280,7 @@ void service_close(void)
 
 int service_fd(void)
 {
-    return service.asker != NULL ? service.epoll : -1;
+    return service.asker != nullptr ? service.epoll : -1;
 }
 
 void service_poll(void)
@@ -288,7 +288,7 @@ void service_poll(void)
     struct epoll_event events[EVENTS];
     int count = epoll_wait(service.epoll, events, EVENTS, 0);
     for (int i = 0; i < count; i++) {
-        if (events[i].data.ptr != NULL) {
+        if (events[i].data.ptr != nullptr) {
             serve_client(events[i].data.ptr);
         }
     }

@@ -51,7 +51,8 @@ static struct raft_json *make_init(const struct raft_spec *spec, const char *fol
 
 static bool looks_like_answer(struct raft_span text)
 {
-    return memmem(text.data, text.bytes, "init_ok", 7) != NULL && *(const char *)text.data == '{';
+    return memmem(text.data, text.bytes, "init_ok", 7) != nullptr &&
+           *(const char *)text.data == '{';
 }
 
 /* Returns whether the line is the answer. Other messages are lost, because the node is not up. */
@@ -104,8 +105,8 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
 {
     const char *errors = adapter_errors();
     /* The text of ENOSYS is searched without its first letter, which may be F or f. */
-    bool lacks_call = strstr(errors, "unction not implemented") != NULL ||
-                      strstr(errors, "ENOSYS") != NULL || strstr(errors, "io_uring") != NULL;
+    bool lacks_call = strstr(errors, "unction not implemented") != nullptr ||
+                      strstr(errors, "ENOSYS") != nullptr || strstr(errors, "io_uring") != nullptr;
 
     if (lacks_call && spec->disk_faults) {
         return "io_uring does not work with --disk-faults";
@@ -115,7 +116,7 @@ static const char *find_hint(const struct raft_spec *spec, int signal)
         return URING_HINT;
     }
 
-    if (strcasestr(errors, "address already in use") != NULL) {
+    if (strcasestr(errors, "address already in use") != nullptr) {
         return "to run a socket server, give each node its own port with {port}";
     }
 
@@ -207,7 +208,7 @@ static enum raft_error run_init(const struct raft_spec *spec, int without, char 
     if (error == RAFT_OK) {
         adapter_note_clock();
         struct raft_json *init =
-            make_init(spec, (without & WITHOUT_EXTRAS) != 0 ? NULL : adapter.common.folder);
+            make_init(spec, (without & WITHOUT_EXTRAS) != 0 ? nullptr : adapter.common.folder);
         adapter.lines.id = (without & WITHOUT_ID) == 0 ? 1 + raft_random_system() % FIRST_IDS : 0;
         (void)raft_adapter_send(&adapter.common, 0, &init); /* The queue is empty, so it fits. */
         error = await_answer(spec, why, why_bytes);
@@ -239,7 +240,7 @@ void adapter_prepare(const struct node_options *options, struct parts *parts,
 
     /* The server needs a log; it stays empty. */
     parts->open.options.log = raft_log_memory_open(&identity);
-    ASSERT(parts->open.options.log != NULL);
+    ASSERT(parts->open.options.log != nullptr);
 }
 
 enum raft_error start_program(const struct node_options *options, struct parts *parts)

@@ -36,7 +36,7 @@ static char first_append[2 * LINE_BYTES]; /* as text; of the last term that this
 void adapter_publish_checked(struct raft_adapter *common)
 {
     struct raft_note_checked note;
-    (void)raft_note_checked_read(adapter.shm, adapter.slot, &note, NULL);
+    (void)raft_note_checked_read(adapter.shm, adapter.slot, &note, nullptr);
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         if (!raft_adapter_unread(common, check, note.unchecked[check], RAFT_LIVE_WHY_BYTES)) {
             note.unchecked[check][0] = '\0';
@@ -45,7 +45,7 @@ void adapter_publish_checked(struct raft_adapter *common)
 
     /* A term that has gone back stays in the note when the node is restarted. */
     const char *back = raft_facts_went_back(common->facts);
-    if (note.went_back[0] == 0 && back != NULL) {
+    if (note.went_back[0] == 0 && back != nullptr) {
         raft_text_format(note.went_back, sizeof note.went_back, "%s", back);
     }
     if (note.went_back[0] != 0) {
@@ -59,7 +59,7 @@ void adapter_publish_checked(struct raft_adapter *common)
     raft_text_format(note.line, sizeof note.line, "%s", first_append);
 
     /* Without the note, the status table still shows which fields are unknown. */
-    (void)raft_note_checked_write(adapter.shm, adapter.slot, &note, NULL);
+    (void)raft_note_checked_write(adapter.shm, adapter.slot, &note, nullptr);
 }
 
 /* -- verdicts ---------------------------------------------------------------------------------- */
@@ -69,11 +69,11 @@ static void add_cause_if_nothing_stored(struct raft_note_verdict *note)
 {
     char causes[1024];
     DIR *folder = opendir(adapter.common.folder);
-    bool is_empty = folder != NULL;
-    for (const struct dirent *file; is_empty && (file = readdir(folder)) != NULL;) {
+    bool is_empty = folder != nullptr;
+    for (const struct dirent *file; is_empty && (file = readdir(folder)) != nullptr;) {
         is_empty = raft_program_matches(". .. .raftctl*", file->d_name);
     }
-    if (folder != NULL) {
+    if (folder != nullptr) {
         closedir(folder);
     }
 
@@ -103,7 +103,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
 
     struct raft_note_verdict earlier =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, check);
-    if (earlier.text == NULL) {
+    if (earlier.text == nullptr) {
         raft_note_verdict_write(adapter.shm, RAFT_NOTE_BY_ADAPTER, check, note);
     }
     raft_note_verdict_finish(&earlier);
@@ -123,7 +123,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
     raft_note_verdict_finish(note);
 }
 
-/* `other` is a message that another adapter has seen, to be quoted too; NULL = none. */
+/* `other` is a message that another adapter has seen, to be quoted too; nullptr = none. */
 static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
                     const char *other)
 {
@@ -153,8 +153,8 @@ void adapter_tell_proof(const struct adapter_proof *proof)
     note.node = adapter.common.id;
     note.time_ms = (int64_t)(adapter.common.now / 1000);
     note.is_cause_proved = proof->has_one_cause;
-    for (uint32_t i = 0; i < proof->lines_max && proof->lines[i] != NULL; i++) {
-        raft_json_add_string(note.messages, NULL, proof->lines[i]);
+    for (uint32_t i = 0; i < proof->lines_max && proof->lines[i] != nullptr; i++) {
+        raft_json_add_string(note.messages, nullptr, proof->lines[i]);
     }
 
     if (proof->follows_restart) {
@@ -168,7 +168,7 @@ void adapter_tell_broken(void *context, const struct raft_program_verdict *verdi
                          const char *text)
 {
     (void)context;
-    publish(verdict, adapter.common.id, text, NULL);
+    publish(verdict, adapter.common.id, text, nullptr);
 }
 
 /* Each adapter writes its note before it reads those of the others. So of two leaders of one term,
@@ -181,7 +181,7 @@ void adapter_compare_leaders(struct raft_adapter *common, int64_t message_id)
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
         char text[128];
         struct raft_note_checked note;
-        (void)raft_note_checked_read(adapter.shm, slot, &note, NULL);
+        (void)raft_note_checked_read(adapter.shm, slot, &note, nullptr);
         if (slot != adapter.slot && note.term == common->led) {
             (void)snprintf(text, sizeof text, "n%u and n%u both lead term %llu", note.leader,
                            common->id, (unsigned long long)common->led);
@@ -241,6 +241,6 @@ void adapter_note_clock(void)
 {
     struct raft_note_clock note = {.is_off = !raft_program_has_clock(adapter.lines.program)};
     const char *timer = raft_program_real_timer(adapter.lines.program);
-    raft_text_format(note.real_timer, sizeof note.real_timer, "%s", timer != NULL ? timer : "");
+    raft_text_format(note.real_timer, sizeof note.real_timer, "%s", timer != nullptr ? timer : "");
     raft_note_clock_write(adapter.shm, adapter.slot, &note);
 }

@@ -63,8 +63,8 @@ static bool find_marker(const char *folder, const char *name, char path[PATH_MAX
 /* Warns if the state in the opened source may be wrong. Fails if it has lost entries. */
 static enum raft_error check_source(const struct node_options *options, struct copy *copy)
 {
-    const char *job = options->backup != NULL ? "backup" : "recover";
-    const char *source = options->backup != NULL ? options->data : options->recover;
+    const char *job = options->backup != nullptr ? "backup" : "recover";
+    const char *source = options->backup != nullptr ? options->data : options->recover;
     char path[PATH_MAX];
 
     if (find_marker(source, "state_differs", path)) {
@@ -107,20 +107,20 @@ static enum raft_error check_identity(const struct node_options *options,
                             options->data, copy->identity.node, options->id);
     }
 
-    return spec != NULL ? check_cluster(copy, options->data, options->spec, spec) : RAFT_OK;
+    return spec != nullptr ? check_cluster(copy, options->data, options->spec, spec) : RAFT_OK;
 }
 
-/* Returns the cluster of a backup, or NULL if that is not known. */
+/* Returns the cluster of a backup, or nullptr if that is not known. */
 static const struct raft_spec *find_spec(const struct node_options *options)
 {
     static struct parts parts; /* large */
-    if (options->spec == NULL) {
-        return NULL;
+    if (options->spec == nullptr) {
+        return nullptr;
     }
 
     if (read_spec(options, &parts) != RAFT_OK) {
         (void)fprintf(stderr, "raftnode: backup: warning: --spec is ignored: %s\n", parts.message);
-        return NULL;
+        return nullptr;
     }
     return &parts.spec;
 }
@@ -130,7 +130,7 @@ static struct raft_log_description describe(const struct node_options *options,
                                             const struct raft_spec *spec)
 {
     struct raft_log_description description = {.made_ns = raft_clock_read(CLOCK_REALTIME)};
-    if (spec != NULL) {
+    if (spec != nullptr) {
         description.cluster = spec->cluster;
         raft_text_format(description.name, sizeof description.name, "%s", spec->name);
         memcpy(description.app, spec->app, sizeof description.app);
@@ -142,7 +142,8 @@ static struct raft_log_description describe(const struct node_options *options,
     return description;
 }
 
-/* The other nodes may have gone on without this one. doubt is that of a running node, or NULL. */
+/* The other nodes may have gone on without this one. doubt is that of a running node, or nullptr.
+ */
 static void warn_if_outdated(const struct node_options *options, const struct copy *copy,
                              uint64_t written_ns, const char *doubt)
 {
@@ -156,7 +157,7 @@ static void warn_if_outdated(const struct node_options *options, const struct co
                       options->data, time);
     }
 
-    if (doubt != NULL) {
+    if (doubt != nullptr) {
         (void)fprintf(stderr,
                       "raftnode: backup: warning: the backup may lack later writes, so back up "
                       "another node too. n%u is unhealthy: %s\n",
@@ -204,7 +205,7 @@ static enum raft_error copy_to_scratch(const struct node_options *options,
                                        const struct raft_spec *spec, struct copy *copy)
 {
     const char *scratch = getenv("TMPDIR");
-    if (scratch != NULL && scratch[0] != '\0') {
+    if (scratch != nullptr && scratch[0] != '\0') {
         enum raft_error error = copy_log(copy, scratch);
         if (error == RAFT_OK || error == RAFT_CORRUPT) {
             return error;
@@ -244,7 +245,7 @@ static void warn_if_unverified(const char *data, struct copy *copy)
     find_unverified(data, copy, &found);
 
     char parent[PATH_MAX];
-    if (realpath(data, parent) == NULL) {
+    if (realpath(data, parent) == nullptr) {
         return;
     }
 
@@ -255,7 +256,7 @@ static void warn_if_unverified(const char *data, struct copy *copy)
     }
 
     DIR *names = opendir(above);
-    for (const char *name; (name = raft_file_next(&names)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&names)) != nullptr;) {
         char sibling[PATH_MAX];
         raft_text_format(sibling, sizeof sibling, "%s/%s", above, name);
         if (name[0] == 'n' && raft_text_node(name) != 0) {
@@ -355,21 +356,21 @@ static int back_up(const struct node_options *options)
     /* A node that is cut off, or was removed, still runs on data that gets older. It is asked
      * first, so that the copy has everything that it confirms. */
     bool is_stopped = description.written_ns != 0;
-    const char *doubt = options->offline || is_stopped ? NULL : await_current(options->data);
+    const char *doubt = options->offline || is_stopped ? nullptr : await_current(options->data);
 
     error = open_data(options, spec, &copy);
     if (error == RAFT_OK) {
         error = is_stream ? copy_to_scratch(options, spec, &copy) : copy_log(&copy, dirname(path));
     }
     if (error == RAFT_OK) {
-        copy.doubts.is_unhealthy = is_stopped || doubt != NULL;
+        copy.doubts.is_unhealthy = is_stopped || doubt != nullptr;
         copy.doubts.is_offline = options->offline;
         warn_if_unverified(options->data, &copy);
         error = write_description(&copy, &description);
     }
     if (error == RAFT_OK) {
         error = is_stream ? send_backup(&copy, file)
-                          : copy_save(&copy, file, NULL, (uid_t)-1, (gid_t)-1);
+                          : copy_save(&copy, file, nullptr, (uid_t)-1, (gid_t)-1);
     }
 
     if (error == RAFT_OK) {
@@ -389,11 +390,11 @@ static void find_owner(const struct node_options *options, uid_t *owner, gid_t *
     char parent[PATH_MAX];
     struct stat status;
     (void)snprintf(parent, sizeof parent, "%s", options->data);
-    const char *const paths[] = {options->data, dirname(parent), options->spec, NULL};
+    const char *const paths[] = {options->data, dirname(parent), options->spec, nullptr};
 
     *owner = (uid_t)-1;
     *group = (gid_t)-1;
-    for (const char *const *path = paths; geteuid() == 0 && *path != NULL; path++) {
+    for (const char *const *path = paths; geteuid() == 0 && *path != nullptr; path++) {
         if (stat(*path, &status) == 0 && status.st_uid != 0) {
             *owner = status.st_uid;
             *group = status.st_gid;
@@ -502,7 +503,7 @@ static enum raft_error open_source(const struct node_options *options, const str
     enum raft_error error =
         is_folder ? copy_open_folder(copy, source) : copy_open_file(copy, source, options->data);
 
-    if (error == RAFT_OK && options->spec != NULL) {
+    if (error == RAFT_OK && options->spec != nullptr) {
         error = claim_source(options, spec, copy);
     }
     if (error != RAFT_OK) {
@@ -564,7 +565,7 @@ static enum raft_error append_new_config(struct copy *copy)
     (void)raft_config_set(&config, copy->identity.node, RAFT_MEMBER_VOTER);
 
     size_t bytes = raft_config_encode(&config, payload);
-    bytes += raft_metadata_write(&config, (struct raft_span){NULL, 0}, &places, &voter_folders,
+    bytes += raft_metadata_write(&config, (struct raft_span){nullptr, 0}, &places, &voter_folders,
                                  payload + bytes);
     const struct raft_entry entry = {.index = copy->state.last + 1,
                                      .term = copy->state.term + 1,
@@ -609,7 +610,7 @@ static int recover(struct node_options *options)
     gid_t group;
 
     (void)snprintf(file, sizeof file, "%s", options->data);
-    if (options->spec == NULL && strcmp(basename(file), "log") != 0) {
+    if (options->spec == nullptr && strcmp(basename(file), "log") != 0) {
         return finish_job(
             &copy, "recover",
             WITH_MESSAGE(&copy, RAFT_INVALID,
@@ -626,7 +627,7 @@ static int recover(struct node_options *options)
     if (error == RAFT_OK) {
         error = mark_unfinished(&copy, options->data);
     }
-    if (error == RAFT_OK && options->spec != NULL) {
+    if (error == RAFT_OK && options->spec != nullptr) {
         error = WITH_MESSAGE(&copy, open_table(options, &parts), "%s", parts.message);
         close_parts(&parts); /* Only parts.spec is needed, which stays valid. */
     }
@@ -643,7 +644,7 @@ static int recover(struct node_options *options)
     if (error == RAFT_OK) {
         error = copy_log(&copy, options->data);
     }
-    if (options->spec != NULL) {
+    if (options->spec != nullptr) {
         use_members_of_file(&copy, &parts.spec);
     } else {
         copy.places_count = 0; /* The original cluster may still run at the stored addresses. */
@@ -682,5 +683,5 @@ static int recover(struct node_options *options)
 int copy_data(struct node_options *options)
 {
     (void)signal(SIGXFSZ, SIG_IGN); /* The write then fails with EFBIG. */
-    return options->backup != NULL ? back_up(options) : recover(options);
+    return options->backup != nullptr ? back_up(options) : recover(options);
 }

@@ -54,7 +54,7 @@ enum raft_error copy_check_complete(struct copy *copy, const char *job) RAFT_MUS
 void copy_warn_of_loss(const char *folder, const char *job);
 
 /* Opens a backup; "-" is the standard input. It needs disk space in `directory`. If that is
- * NULL, it opens a regular file in place. */
+ * nullptr, it opens a regular file in place. */
 enum raft_error copy_open_file(struct copy *copy, const char *file,
                                const char *directory) RAFT_MUST_USE;
 
@@ -81,7 +81,7 @@ enum raft_error copy_read_entry(struct copy *copy, raft_index index,
 enum raft_error copy_log(struct copy *copy, const char *directory) RAFT_MUST_USE;
 
 /* Replaces the file by the new store. store is the data folder in which
- * it will run, or NULL for a backup, which replaces only an earlier one (former.h). An owner or
+ * it will run, or nullptr for a backup, which replaces only an earlier one (former.h). An owner or
  * group of -1 is not changed. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
                           gid_t group) RAFT_MUST_USE;

@@ -37,7 +37,7 @@ static void handle_crash(int number, siginfo_t *info, void *context)
     }
 
     for (int i = 0; i < SIGNALS_COUNT; i++) { /* Any other crash gets the former handlers. */
-        (void)sigaction(signals[i], &former_actions[i], NULL);
+        (void)sigaction(signals[i], &former_actions[i], nullptr);
     }
 
     if (!is_fault) { /* A fault happens again after the return. */

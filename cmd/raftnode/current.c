@@ -46,7 +46,7 @@ static bool await_count(int fd, enum raft_gauge gauge, uint64_t limit_ms, int64_
             }
         }
 
-        (void)poll(NULL, 0, LOOK_MS); /* An early return only causes an early look. */
+        (void)poll(nullptr, 0, LOOK_MS); /* An early return only causes an early look. */
     }
     return false;
 }
@@ -56,7 +56,7 @@ static uint32_t read_gauge(int fd, enum raft_gauge gauge, uint32_t fallback)
 {
     uint32_t value = fallback;
     for (int i = 0; i < 10 && !raft_inquiry_read(fd, gauge, &value); i++) {
-        (void)poll(NULL, 0, LOOK_MS);
+        (void)poll(nullptr, 0, LOOK_MS);
     }
     return value;
 }
@@ -94,7 +94,7 @@ static const char *find_doubt(int fd)
     }
 
     if (await_confirmations(fd)) {
-        return NULL;
+        return nullptr;
     }
 
     /* The obstacle is outdated if the node has stopped since. */

@@ -81,7 +81,7 @@ static void print_lost(const struct raft_log_state *state)
 static const char *find_scratch(void)
 {
     const char *directory = getenv("TMPDIR");
-    return directory != NULL && directory[0] != '\0' ? directory : "/tmp";
+    return directory != nullptr && directory[0] != '\0' ? directory : "/tmp";
 }
 
 static void print_description(const struct raft_log_description *about)
@@ -193,7 +193,7 @@ static void add_time(struct raft_json *json, const char *key, uint64_t ns)
 {
     char text[40];
     raft_clock_text(ns, true, text, sizeof text);
-    raft_json_add_string(json, key, ns != 0 ? text : NULL);
+    raft_json_add_string(json, key, ns != 0 ? text : nullptr);
 }
 
 static enum raft_error open_for_end(const char *source, struct copy *copy)
@@ -206,7 +206,7 @@ static enum raft_error open_for_end(const char *source, struct copy *copy)
     struct stat status;
     bool is_file =
         strcmp(source, "-") != 0 && stat(source, &status) == 0 && S_ISREG(status.st_mode);
-    return copy_open_file(copy, source, is_file ? NULL : find_scratch());
+    return copy_open_file(copy, source, is_file ? nullptr : find_scratch());
 }
 
 /* Prints {"index": 45, "term": 2, "founding": "..", "whole": true, ..} for a backup, or for the log
@@ -231,8 +231,8 @@ static int print_end(const char *source, struct copy *copy)
     add_id(json, "founding", copy->label.founding);
     raft_json_add_bool(json, "whole", copy->is_checked && copy->state.lost.index == 0);
     add_id(json, "cluster", copy->identity.cluster);
-    raft_json_add_string(json, "name", about->name[0] != '\0' ? about->name : NULL);
-    raft_json_add_string(json, "app", about->app[0] != '\0' ? about->app : NULL);
+    raft_json_add_string(json, "name", about->name[0] != '\0' ? about->name : nullptr);
+    raft_json_add_string(json, "app", about->app[0] != '\0' ? about->app : nullptr);
     add_time(json, "made", about->made_ns);
     add_time(json, "stopped", about->written_ns);
     raft_json_print(json, stdout, false);

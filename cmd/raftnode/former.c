@@ -90,8 +90,8 @@ static struct former_file_facts compare_files(const char *file, int backup_fd,
     static struct copy new;
     char path[32];
     raft_text_format(path, sizeof path, "/proc/self/fd/%d", backup_fd);
-    if (copy_open_file(&old, file, NULL) != RAFT_OK ||
-        copy_open_file(&new, path, NULL) != RAFT_OK) {
+    if (copy_open_file(&old, file, nullptr) != RAFT_OK ||
+        copy_open_file(&new, path, nullptr) != RAFT_OK) {
         return (struct former_file_facts){.relation = UNRELATED};
     }
 
@@ -119,7 +119,7 @@ static struct former_file_facts compare_safely(const char *file, int backup_fd,
         _exit(write(fd, &found, sizeof found) == (ssize_t)sizeof found ? 0 : 1);
     }
 
-    (void)waitpid(pid, NULL, 0); /* Only a child that has succeeded writes to the pipe. */
+    (void)waitpid(pid, nullptr, 0); /* Only a child that has succeeded writes to the pipe. */
     if (read(fd, &found, sizeof found) != (ssize_t)sizeof found) {
         found = (struct former_file_facts){.relation = UNRELATED};
     }
@@ -143,7 +143,7 @@ static struct former_files find_former_files(const char *file)
 
     struct former_files found = {.count = 0};
     DIR *directory = opendir(dirname(path));
-    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
         struct stat status;
         uint64_t number = 0;
         if (raft_text_starts_with(name, prefix) &&
@@ -206,7 +206,7 @@ static void limit_verified_files(const char *file, uint64_t number, raft_index s
     uint64_t lost_bytes = raft_retention_find_loss(&retention, snapshot, doubts->unverified + 1);
 
     const char *slash = strrchr(file, '/');
-    const char *name = slash != NULL ? slash + 1 : file;
+    const char *name = slash != nullptr ? slash + 1 : file;
     raft_text_format(retention.list, sizeof retention.list, "%.*s.%s.unverified",
                      (int)(name - file), file, name);
     raft_text_format(retention.prefix, sizeof retention.prefix, "%s" FORMER, file);

@@ -73,11 +73,11 @@ enum raft_error choose_key(const struct node_options *options, struct parts *par
                            const char **key_file)
 {
     *key_file = options->key;
-    if (options->key != NULL || options->table != NULL) {
+    if (options->key != nullptr || options->table != nullptr) {
         return RAFT_OK;
     }
 
-    if (options->config != NULL) {
+    if (options->config != nullptr) {
         return find_shared_key(parts, key_file);
     }
 

@@ -18,7 +18,7 @@ enum kind { KIND_TEXT, KIND_SIGNED, KIND_HEX, KIND_POSITIVE, KIND_FD, KIND_FLAG 
 /* An option: how it is read, and its line in the help. */
 struct option_line {
     const char *name;
-    const char *argument; /* NULL: a flag */
+    const char *argument; /* nullptr: a flag */
     enum kind kind;
     size_t offset; /* of its field in struct node_options */
     const char *help;
@@ -38,11 +38,11 @@ static const struct option_line rows[] = {
      "write \"ok\" or \"error MESSAGE\" to this descriptor after startup"},
     {"udp-fd", "N", KIND_FD, AT(udp_fd), "an already bound UDP socket (default: bind one)"},
     {"key", "FILE", KIND_TEXT, AT(key), "the cluster's shared key, or none; required with --spec"},
-    {"fresh", NULL, KIND_FLAG, AT(fresh), "the cluster is new: hold an election immediately"},
-    {"alone", NULL, KIND_FLAG, AT(alone), "no other member runs or has data; needs --table"},
+    {"fresh", nullptr, KIND_FLAG, AT(fresh), "the cluster is new: hold an election immediately"},
+    {"alone", nullptr, KIND_FLAG, AT(alone), "no other member runs or has data; needs --table"},
     {"start", "FILE", KIND_TEXT, AT(start),
      "the initial state of a fresh, empty node (start.json)"},
-    {"lease-reads", NULL, KIND_FLAG, AT(lease_reads),
+    {"lease-reads", nullptr, KIND_FLAG, AT(lease_reads),
      "use lease reads; set on all nodes or none; needs accurate clocks"},
     {"snapshot-every", "N", KIND_POSITIVE, AT(snapshot_every),
      "take a snapshot after N entries (default: 8192)"},
@@ -53,26 +53,26 @@ static const struct option_line rows[] = {
     {"first", "A", KIND_SIGNED, AT(first),
      "with --dump: start at this entry; -1 is the last entry"},
     {"last", "B", KIND_SIGNED, AT(last), "with --dump: stop at this entry"},
-    {"json", NULL, KIND_FLAG, AT(json), "with --dump: one JSON object per line"},
-    {"lost", NULL, KIND_FLAG, AT(lost),
+    {"json", nullptr, KIND_FLAG, AT(json), "with --dump: one JSON object per line"},
+    {"lost", nullptr, KIND_FLAG, AT(lost),
      "with --dump: print only the last index, before and after any data loss"},
-    {"position", NULL, KIND_FLAG, AT(position),
+    {"position", nullptr, KIND_FLAG, AT(position),
      "with --dump: print only where the log ends, even while the node runs"},
     {"backup", "FILE", KIND_TEXT, AT(backup),
      "back up --data, even while its node runs, and exit; - is stdout"},
-    {"offline", NULL, KIND_FLAG, AT(offline), "with --backup: copy a stopped or outdated node"},
+    {"offline", nullptr, KIND_FLAG, AT(offline), "with --backup: copy a stopped or outdated node"},
     {"recover", "COPY", KIND_TEXT, AT(recover),
      "bootstrap a cluster in --data from a backup or directory, and exit; - is stdin"},
-    {"other-cluster", NULL, KIND_FLAG, AT(other_cluster),
+    {"other-cluster", nullptr, KIND_FLAG, AT(other_cluster),
      "with --recover: accept the data of a cluster other than that of --spec"},
-    {"accept-loss", NULL, KIND_FLAG, AT(accept_loss),
+    {"accept-loss", nullptr, KIND_FLAG, AT(accept_loss),
      "abandon the entries that the disk has lost, and exit"},
-    {"check", NULL, KIND_FLAG, AT(check),
+    {"check", nullptr, KIND_FLAG, AT(check),
      "report whether this program can use --spec and --table, and exit"},
-    {"status", NULL, KIND_FLAG, AT(status),
+    {"status", nullptr, KIND_FLAG, AT(status),
      "print the status of the running node, and exit; needs --spec and --id"},
-    {"help", NULL, KIND_FLAG, AT(help), "show this help"},
-    {"version", NULL, KIND_FLAG, AT(version), "show the version"},
+    {"help", nullptr, KIND_FLAG, AT(help), "show this help"},
+    {"version", nullptr, KIND_FLAG, AT(version), "show the version"},
 };
 #undef AT
 
@@ -84,7 +84,7 @@ enum { OPERAND = 1 }; /* getopt's value of a word that is no option */
 
 static bool read_number(const char *text, int base, uint64_t max, uint64_t *number)
 {
-    char *end = NULL;
+    char *end = nullptr;
     errno = 0;
     unsigned long long value = strtoull(text, &end, base);
 
@@ -130,7 +130,7 @@ static bool set_option(const struct option_line *row, const char *text,
 static bool set_operand(const char *text, struct node_options *options, char *message, size_t bytes)
 {
     uint64_t index = 0;
-    if (options->config == NULL) {
+    if (options->config == nullptr) {
         options->config = text;
         return text[0] != '\0' || REFUSE("the CONFIG path is empty");
     }
@@ -150,7 +150,7 @@ static bool set_operand(const char *text, struct node_options *options, char *me
 
 static bool is_copy_job(const struct node_options *options)
 {
-    return options->backup != NULL || options->recover != NULL;
+    return options->backup != nullptr || options->recover != nullptr;
 }
 
 /* --check and --status only report something, and change no data. */
@@ -159,7 +159,8 @@ static bool is_query_job(const struct node_options *options)
     return (options->check || options->status) && !is_copy_job(options);
 }
 
-/* raftnode runs a node or does one job, such as --dump. *job gets the option of that job, or NULL.
+/* raftnode runs a node or does one job, such as --dump. *job gets the option of that job, or
+ * nullptr.
  */
 static bool find_job(const struct node_options *options, const char **job, char *message,
                      size_t bytes)
@@ -168,21 +169,21 @@ static bool find_job(const struct node_options *options, const char **job, char 
         bool is_given;
         const char *name;
     } jobs[] = {
-        {options->backup != NULL, "--backup"},
-        {options->recover != NULL, "--recover"},
+        {options->backup != nullptr, "--backup"},
+        {options->recover != nullptr, "--recover"},
         {options->check, "--check"},
         {options->status, "--status"},
         {options->accept_loss && !is_copy_job(options), "--accept-loss"},
-        {options->dump != NULL, "--dump"},
+        {options->dump != nullptr, "--dump"},
     };
 
-    *job = NULL;
+    *job = nullptr;
     for (size_t i = 0; i < sizeof jobs / sizeof jobs[0]; i++) {
         if (!jobs[i].is_given) {
             continue;
         }
 
-        if (*job != NULL) {
+        if (*job != nullptr) {
             return REFUSE("%s cannot be used with %s (see --help)", *job, jobs[i].name);
         }
         *job = jobs[i].name;
@@ -194,7 +195,7 @@ static bool find_job(const struct node_options *options, const char **job, char 
 /* An option counts as given if its value is not the default. */
 static void warn_of_dump_options(const struct node_options *options)
 {
-    const char *ignored = NULL;
+    const char *ignored = nullptr;
     if (options->lost) {
         ignored = "--lost";
     } else if (options->position) {
@@ -207,7 +208,7 @@ static void warn_of_dump_options(const struct node_options *options)
         ignored = "--last";
     }
 
-    if (ignored != NULL && options->dump == NULL) {
+    if (ignored != nullptr && options->dump == nullptr) {
         (void)fprintf(stderr, "raftnode: warning: %s is ignored without --dump\n", ignored);
     }
 }
@@ -216,15 +217,15 @@ static void warn_of_dump_options(const struct node_options *options)
 static bool check_copy_options(const struct node_options *options, const char *job, char *message,
                                size_t bytes)
 {
-    if (options->table != NULL) {
+    if (options->table != nullptr) {
         return REFUSE("%s cannot be used with --table (see --help)", job);
     }
 
-    if (options->recover != NULL && options->id == 0) {
+    if (options->recover != nullptr && options->id == 0) {
         return REFUSE("--recover needs --id (see --help)");
     }
 
-    if (options->other_cluster && options->spec == NULL) {
+    if (options->other_cluster && options->spec == nullptr) {
         return REFUSE("--other-cluster needs --spec (see --help)");
     }
 
@@ -238,9 +239,12 @@ static bool check_config_options(const struct node_options *options, char *messa
         bool is_given;
         const char *name;
     } conflicts[] = {
-        {options->spec != NULL, "--spec"},   {options->id != 0, "--id"},
-        {options->fresh, "--fresh"},         {options->table != NULL, "--table"},
-        {options->start != NULL, "--start"}, {options->endpoint != NULL, "--endpoint"},
+        {options->spec != nullptr, "--spec"},
+        {options->id != 0, "--id"},
+        {options->fresh, "--fresh"},
+        {options->table != nullptr, "--table"},
+        {options->start != nullptr, "--start"},
+        {options->endpoint != nullptr, "--endpoint"},
     };
 
     for (size_t i = 0; i < sizeof conflicts / sizeof conflicts[0]; i++) {
@@ -260,7 +264,7 @@ static bool check_config_options(const struct node_options *options, char *messa
 /* Checks the options for a node of a cluster's file. */
 static bool check_spec_options(const struct node_options *options, char *message, size_t bytes)
 {
-    if (options->spec == NULL) {
+    if (options->spec == nullptr) {
         return REFUSE("--spec is missing (see --help)");
     }
 
@@ -268,8 +272,8 @@ static bool check_spec_options(const struct node_options *options, char *message
         return REFUSE("--id is missing (see --help)");
     }
 
-    bool needs_data = !options->status && options->dump == NULL;
-    if (needs_data && options->data == NULL) {
+    bool needs_data = !options->status && options->dump == nullptr;
+    if (needs_data && options->data == nullptr) {
         return REFUSE("--data is missing (see --help)");
     }
 
@@ -287,32 +291,32 @@ static bool check_options(const struct node_options *options, char *message, siz
         return false;
     }
 
-    if (options->other_cluster && options->recover == NULL) {
+    if (options->other_cluster && options->recover == nullptr) {
         return REFUSE("--other-cluster needs --recover (see --help)");
     }
 
-    if (options->offline && options->backup == NULL) {
+    if (options->offline && options->backup == nullptr) {
         return REFUSE("--offline needs --backup (see --help)");
     }
 
     /* Only a supervisor can know that. */
-    if (options->alone && options->table == NULL) {
+    if (options->alone && options->table == nullptr) {
         return REFUSE("--alone needs --table (see --help)");
     }
 
     /* --dump needs no other option. */
-    if (job != NULL && strcmp(job, "--dump") == 0) {
+    if (job != nullptr && strcmp(job, "--dump") == 0) {
         return true;
     }
 
     warn_of_dump_options(options);
 
     bool is_status_job = options->status && !options->check; /* --check takes precedence. */
-    if (options->config != NULL && (is_copy_job(options) || is_status_job)) {
+    if (options->config != nullptr && (is_copy_job(options) || is_status_job)) {
         return REFUSE("%s cannot be used with a config (see --help)", job);
     }
 
-    if (options->data == NULL && job != NULL && !is_query_job(options)) {
+    if (options->data == nullptr && job != nullptr && !is_query_job(options)) {
         return REFUSE("%s needs --data (see --help)", job);
     }
 
@@ -320,7 +324,7 @@ static bool check_options(const struct node_options *options, char *message, siz
         return check_copy_options(options, job, message, bytes);
     }
 
-    if (options->config != NULL) {
+    if (options->config != nullptr) {
         return check_config_options(options, message, bytes);
     }
 
@@ -332,12 +336,12 @@ bool read_options(int argc, char **argv, struct node_options *options, char *mes
     *options = (struct node_options){.ready_fd = -1, .first = 1, .last = -1};
     struct option long_options[ROWS + 1] = {0};
     for (int i = 0; i < ROWS; i++) {
-        int argument = rows[i].argument != NULL ? required_argument : no_argument;
-        long_options[i] = (struct option){rows[i].name, argument, NULL, FIRST_ROW + i};
+        int argument = rows[i].argument != nullptr ? required_argument : no_argument;
+        long_options[i] = (struct option){rows[i].name, argument, nullptr, FIRST_ROW + i};
     }
 
     /* "-" returns each operand in its place; ":" returns ':' for a missing argument. */
-    for (int at = 1, found; (found = getopt_long(argc, argv, "-:", long_options, NULL)) != -1;
+    for (int at = 1, found; (found = getopt_long(argc, argv, "-:", long_options, nullptr)) != -1;
          at = optind) {
         if (found == '?') {
             return REFUSE("unknown option %s (see --help)", argv[at]);
@@ -383,8 +387,8 @@ void print_help(void)
     for (size_t i = 0; i < ROWS; i++) {
         char left[40];
         (void)snprintf(left, sizeof left, "--%s%s%s", rows[i].name,
-                       rows[i].argument != NULL ? " " : "",
-                       rows[i].argument != NULL ? rows[i].argument : "");
+                       rows[i].argument != nullptr ? " " : "",
+                       rows[i].argument != nullptr ? rows[i].argument : "");
         (void)printf("  %-20s %s\n", left, rows[i].help);
     }
 }

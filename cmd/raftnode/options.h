@@ -10,16 +10,16 @@
 
 struct node_options {
     const char *spec;     /* the cluster's file */
-    const char *endpoint; /* of this node; NULL: that of the file */
-    const char *table;    /* NULL: a private one */
-    const char *data;     /* the node's directory; NULL, with a config: in memory */
-    const char *socket;   /* NULL: none */
-    const char *key;      /* a file, or "none"; NULL: not given */
-    const char *start;    /* file of start states; NULL = none */
-    const char *config;   /* config.json instead of spec and id; NULL = none */
-    const char *dump;     /* directory to print instead of serving; NULL = serve */
-    const char *backup;   /* file to write instead of serving; NULL = serve */
-    const char *recover;  /* backup or folder to found a cluster from; NULL = serve */
+    const char *endpoint; /* of this node; nullptr: that of the file */
+    const char *table;    /* nullptr: a private one */
+    const char *data;     /* the node's directory; nullptr, with a config: in memory */
+    const char *socket;   /* nullptr: none */
+    const char *key;      /* a file, or "none"; nullptr: not given */
+    const char *start;    /* file of start states; nullptr = none */
+    const char *config;   /* config.json instead of spec and id; nullptr = none */
+    const char *dump;     /* directory to print instead of serving; nullptr = serve */
+    const char *backup;   /* file to write instead of serving; nullptr = serve */
+    const char *recover;  /* backup or folder to found a cluster from; nullptr = serve */
     uint64_t incarnation; /* of this process; random if not given */
     int64_t first;        /* of a dump; negative: from the end, -1 is the last entry */
     int64_t last;

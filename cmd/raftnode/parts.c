@@ -24,7 +24,7 @@
 
 enum { SNAPSHOT_KEEP_DEFAULT = 1024 };
 
-/* Returns the node, which is added if it is missing; NULL: there is no room. */
+/* Returns the node, which is added if it is missing; nullptr: there is no room. */
 static struct raft_spec_node *find_or_add_node(struct raft_spec *spec, raft_id id)
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
@@ -34,7 +34,7 @@ static struct raft_spec_node *find_or_add_node(struct raft_spec *spec, raft_id i
     }
 
     if (spec->nodes_count == RAFT_NODES_MAX) {
-        return NULL;
+        return nullptr;
     }
 
     uint32_t slot = raft_spec_free_slot(spec);
@@ -58,7 +58,7 @@ static enum raft_error set_own_endpoint(struct raft_spec *spec, raft_id id, cons
     }
 
     struct raft_spec_node *node = find_or_add_node(spec, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_LIMIT,
                               "cluster %s already has the maximum number of nodes", spec->name);
     }
@@ -72,7 +72,7 @@ static enum raft_error set_own_endpoint(struct raft_spec *spec, raft_id id, cons
 static void print_config_summary(const struct node_options *options, const struct raft_spec *spec)
 {
     const struct raft_spec_node *self = raft_spec_find(spec, options->id);
-    ASSERT(self != NULL);
+    ASSERT(self != nullptr);
     raft_stderr_print(
         "raftnode: %s: n%u of %u, app %s, HTTP at %s:%u, UDP at %s:%u; the paper's Raft: "
         "no pre-vote, no check-quorum, election timeout %" PRIu64 " to %" PRIu64 " ms\n",
@@ -80,7 +80,7 @@ static void print_config_summary(const struct node_options *options, const struc
         self->http.port, self->endpoint.host, self->endpoint.port, spec->election_timeout / 1000,
         2 * spec->election_timeout / 1000);
 
-    if (options->data == NULL) {
+    if (options->data == nullptr) {
         raft_stderr_print(
             "raftnode: running in memory: after a restart the node forgets its log, term "
             "and vote, and may vote twice in a term (use --data DIR to keep them)\n");
@@ -125,7 +125,7 @@ enum raft_error read_spec(const struct node_options *options, struct parts *part
 {
     enum raft_error error =
         raft_spec_read(options->spec, &parts->spec, parts->message, sizeof parts->message);
-    if (error == RAFT_OK && options->endpoint != NULL) {
+    if (error == RAFT_OK && options->endpoint != nullptr) {
         error = set_own_endpoint(&parts->spec, options->id, options->endpoint, parts->message,
                                  sizeof parts->message);
     }
@@ -136,8 +136,8 @@ enum raft_error read_spec(const struct node_options *options, struct parts *part
 enum raft_error open_table(struct node_options *options, struct parts *parts)
 {
     enum raft_error error =
-        options->config != NULL ? read_config(options, parts) : read_spec(options, parts);
-    if (error == RAFT_OK && options->start != NULL) {
+        options->config != nullptr ? read_config(options, parts) : read_spec(options, parts);
+    if (error == RAFT_OK && options->start != nullptr) {
         error = raft_start_read(options->start, options->id, &parts->start, parts->message,
                                 sizeof parts->message);
     }
@@ -156,12 +156,12 @@ enum raft_error open_table(struct node_options *options, struct parts *parts)
             parts->spec.name);
     }
 
-    if (parts->self == NULL) {
+    if (parts->self == nullptr) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "cluster %s has no node n%u", parts->spec.name, options->id);
     }
 
-    if (options->table == NULL) {
+    if (options->table == nullptr) {
         parts->shm = raft_shm_private(parts->spec.cluster);
         return RAFT_OK;
     }
@@ -225,7 +225,8 @@ static void check_founding(const struct node_options *options, struct parts *par
 {
     const struct raft_spec *spec = &parts->spec;
     char text[PATH_MAX + RAFT_FOUNDERS_TEXT];
-    if (options->data != NULL && raft_directory_is_recovering(options->data, text, sizeof text)) {
+    if (options->data != nullptr &&
+        raft_directory_is_recovering(options->data, text, sizeof text)) {
         settings->awaits_recovery = true;
         raft_stderr_print("raftnode: %s\n", text);
     } else if (settings->founding == RAFT_FOUNDING_MAJORITY && settings->config.count > 0 &&
@@ -243,7 +244,7 @@ static void check_founding(const struct node_options *options, struct parts *par
 static bool is_founded_by_supervisor(const struct node_options *options,
                                      const struct raft_spec *spec)
 {
-    return options->table != NULL && spec->founded != 0;
+    return options->table != nullptr && spec->founded != 0;
 }
 
 /* Sets the options of the founding for a node of `raftnode CONFIG INDEX`. */
@@ -257,7 +258,7 @@ static void found_by_config(const struct node_options *options, const struct par
     /* A founding would add an entry to a start state. Each of two nodes has all writes, so ids
      * would only stop their cluster after a loss. */
     settings->defers_folder =
-        options->data == NULL || parts->has_start_states || parts->spec.nodes_count <= 2;
+        options->data == nullptr || parts->has_start_states || parts->spec.nodes_count <= 2;
 }
 
 /* Lists the nodes that are not in settings->config. Founders are marked as voters. */
@@ -266,7 +267,7 @@ static void list_others(const struct node_options *options, const struct raft_sp
 {
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *other = &spec->nodes[i];
-        if (options->table != NULL && other->member == RAFT_SPEC_GONE) {
+        if (options->table != nullptr && other->member == RAFT_SPEC_GONE) {
             continue;
         }
 
@@ -315,7 +316,7 @@ static void choose_founding(const struct node_options *options, struct parts *pa
     }
 
     bool by_supervisor = is_founded_by_supervisor(options, spec);
-    if (options->start != NULL && !by_supervisor) {
+    if (options->start != nullptr && !by_supervisor) {
         return;
     }
 
@@ -324,13 +325,13 @@ static void choose_founding(const struct node_options *options, struct parts *pa
     /* A supervised cluster without a founding id is of an earlier version, and may be empty. */
     if (by_supervisor) {
         settings->founding = RAFT_FOUNDING_NEVER;
-    } else if (options->table != NULL) {
+    } else if (options->table != nullptr) {
         settings->founding = RAFT_FOUNDING_ALL;
     } else {
         settings->founding = spec->founding;
     }
 
-    if (options->config != NULL) {
+    if (options->config != nullptr) {
         found_by_config(options, parts, settings);
     } else {
         found_by_spec(options, parts, settings);
@@ -349,15 +350,15 @@ static struct raft_endpoint make_endpoint(raft_id id, struct raft_endpoint endpo
 
 static enum raft_advice_host find_host(const struct node_options *options)
 {
-    if (options->config != NULL) {
+    if (options->config != nullptr) {
         return RAFT_ADVICE_CONFIG;
     }
-    return options->table != NULL ? RAFT_ADVICE_SUPERVISED : RAFT_ADVICE_RAFTNODE;
+    return options->table != nullptr ? RAFT_ADVICE_SUPERVISED : RAFT_ADVICE_RAFTNODE;
 }
 
 static void copy_path(char target[PATH_MAX], const char *path)
 {
-    (void)snprintf(target, PATH_MAX, "%s", path != NULL ? path : "");
+    (void)snprintf(target, PATH_MAX, "%s", path != nullptr ? path : "");
 }
 
 static void fill_places(const struct node_options *options, const struct parts *parts,
@@ -406,7 +407,7 @@ void fill_settings(const struct node_options *options, struct parts *parts)
                                .fast_failover = spec->fast_failover,
                                .lease_reads = options->lease_reads || spec->lease_reads,
                                .append_max = spec->append_max,
-                               .fresh = options->fresh && options->start == NULL && is_founder,
+                               .fresh = options->fresh && options->start == nullptr && is_founder,
                                .transport = spec->transport,
                                .http_open = spec->http_open,
                                .host = find_host(options)};
@@ -429,7 +430,7 @@ static void excuse_removed_founders(const struct node_options *options, const st
     struct raft_config removed;
     raft_founders_list_removed(&parts->spec, &removed);
 
-    bool is_deployed = options->table == NULL && !raft_spec_is_foreign(&parts->spec);
+    bool is_deployed = options->table == nullptr && !raft_spec_is_foreign(&parts->spec);
     if (is_deployed && 2 * removed.count < parts->spec.founders_count) {
         raft_server_excuse_founders(parts->server, &removed);
     }
@@ -443,13 +444,13 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
     }
 
     parts->open.options.app = raft_app_make(parts->spec.app);
-    if (parts->open.options.app == NULL) {
+    if (parts->open.options.app == nullptr) {
         return raft_text_fail(parts->message, sizeof parts->message, RAFT_INVALID,
                               "unknown app \"%s\" (available: " RAFT_APP_NAMES ")",
                               parts->spec.app);
     }
 
-    const char *key_file = NULL;
+    const char *key_file = nullptr;
     error = choose_key(options, parts, &key_file);
     if (error != RAFT_OK) {
         return error;
@@ -481,7 +482,7 @@ enum raft_error open_parts(struct node_options *options, prepare_node prepare, s
     }
 
     /* The server owns log, udp and app. */
-    parts->open.options = (struct raft_server_options){.log = NULL};
+    parts->open.options = (struct raft_server_options){.log = nullptr};
     return RAFT_OK;
 }
 

@@ -53,7 +53,7 @@ int dump_log(const struct node_options *options);     /* --dump (dump.c) */
 int print_status(const struct node_options *options); /* --status (status.c) */
 
 /* current.c: waits until the node that runs on this data has stored every write that was
- * acknowledged before the call. Returns NULL, or why the node has not confirmed that. */
+ * acknowledged before the call. Returns nullptr, or why the node has not confirmed that. */
 const char *await_current(const char *data);
 
 /* Prints "raftnode: JOB: MESSAGE" and returns the exit code of the error. */

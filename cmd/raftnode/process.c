@@ -36,17 +36,18 @@ static bool is_open; /* parts has a table and a server */
     struct raft_shm_node record;
     char report[256];
     const char *shortage = raft_assert_lack(text);
-    enum raft_shm_exit code = shortage != NULL ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
+    enum raft_shm_exit code =
+        shortage != nullptr ? RAFT_SHM_EXIT_TEMPORARY : RAFT_SHM_EXIT_INVARIANT;
 
-    if (shortage != NULL) {
+    if (shortage != nullptr) {
         (void)snprintf(report, sizeof report, "%s", shortage);
     } else {
         (void)snprintf(report, sizeof report, "%s:%d: assertion failed: %s", file, line, text);
     }
     raft_stderr_print("raftnode: %s\n", report);
 
-    (void)raft_assert_set_hook(NULL); /* A second failure aborts. */
-    if (is_open && shortage == NULL) {
+    (void)raft_assert_set_hook(nullptr); /* A second failure aborts. */
+    if (is_open && shortage == nullptr) {
         raft_server_note_invariant(parts.server, report);
     }
 
@@ -105,7 +106,7 @@ static void report_ready(struct node_options *options, enum raft_error error)
 
 static void report_start(struct node_options *options)
 {
-    if (options->table != NULL) {
+    if (options->table != nullptr) {
         raft_owner_watch_as_node(parts.shm);
     }
     report_ready(options, RAFT_OK);
@@ -127,7 +128,7 @@ static bool has_other_voter(raft_id id)
 static bool has_lost_commit(const struct node_options *options)
 {
     char path[PATH_MAX];
-    return options->data != NULL &&
+    return options->data != nullptr &&
            snprintf(path, sizeof path, "%s/" RAFT_SERVER_COMMIT_LOST_FILE, options->data) > 0 &&
            access(path, F_OK) == 0;
 }
@@ -137,10 +138,10 @@ static bool is_log_readable(const struct node_options *options)
 {
     const struct raft_log_lmdb_options store = {
         .directory = options->data, .read_only = true, .repairable = true};
-    struct raft_log *log = NULL;
+    struct raft_log *log = nullptr;
     bool is_readable =
-        parts.open.options.log != NULL ||
-        (options->data != NULL && raft_log_lmdb_open(&store, &log, NULL, 0) == RAFT_OK);
+        parts.open.options.log != nullptr ||
+        (options->data != nullptr && raft_log_lmdb_open(&store, &log, nullptr, 0) == RAFT_OK);
     raft_log_close(&log);
     return is_readable;
 }
@@ -148,7 +149,7 @@ static bool is_log_readable(const struct node_options *options)
 static bool has_other_lmdb(const struct node_options *options)
 {
     const struct raft_table_options table = {.directory = options->data};
-    return options->data != NULL && raft_table_is_of_other_lmdb(&table, NULL, 0);
+    return options->data != nullptr && raft_table_is_of_other_lmdb(&table, nullptr, 0);
 }
 
 /* Adds to the message what the user can do when the node's data was refused. `member replace` needs
@@ -165,16 +166,16 @@ static void add_advice(const struct node_options *options, enum raft_error error
     if (error == RAFT_VERSION) {
         (void)snprintf(end, room, "; start it with the version of raftctl that wrote its data");
     } else if (raft_server_exit_code(error) != RAFT_SHM_EXIT_CORRUPT || has_lost_commit(options) ||
-               (options->table == NULL && error == RAFT_FOREIGN)) {
+               (options->table == nullptr && error == RAFT_FOREIGN)) {
         return;
-    } else if (options->table == NULL) {
+    } else if (options->table == nullptr) {
         const char *empty = "if a majority of the nodes is intact, move the directory away and "
                             "start the node empty; otherwise ";
         const char *accept =
             ", or run this command once with --accept-loss to abandon the lost entries";
         (void)snprintf(end, room, "; %srestore the cluster with raftnode --recover%s",
                        is_alone ? "" : empty, is_log_readable(options) ? accept : "");
-    } else if (parts.self != NULL && parts.self->member != RAFT_SPEC_VOTER) {
+    } else if (parts.self != nullptr && parts.self->member != RAFT_SPEC_VOTER) {
         (void)snprintf(end, room, "; restore its latest data, or move it away and start n%u empty",
                        options->id);
     } else if (has_other_voter(options->id)) {
@@ -208,7 +209,7 @@ static void raise_descriptor_limit(void)
 static void prepare_process(const struct node_options *options)
 {
     close_inherited(options);
-    if (options->table != NULL) { /* The supervisor made its stderr a log file. */
+    if (options->table != nullptr) { /* The supervisor made its stderr a log file. */
         raft_process_log_start();
     }
 
@@ -256,7 +257,7 @@ static int serve(struct node_options *options, prepare_node prepare)
 static int serve_as_wrapper(struct node_options *options, const struct node_wrapper *wrapper)
 {
     prepare_process(options);
-    options->start = NULL; /* A start state has commands of our apps. */
+    options->start = nullptr; /* A start state has commands of our apps. */
 
     enum raft_error error = open_table(options, &parts);
     if (error == RAFT_OK) {
@@ -275,7 +276,7 @@ static int serve_as_wrapper(struct node_options *options, const struct node_wrap
 /* If the description cannot be read, serve() reports that. */
 static bool is_embedded(const struct node_options *options)
 {
-    return options->table != NULL && options->config == NULL &&
+    return options->table != nullptr && options->config == nullptr &&
            read_spec(options, &parts) == RAFT_OK &&
            raft_spec_kind(&parts.spec) == RAFT_KIND_EMBEDDED;
 }
@@ -298,7 +299,7 @@ static int accept_loss(struct node_options *options)
     enum raft_error error = open_table(options, &parts);
     bool lacks_log = !raft_paths_has_log(options->data);
 
-    if (error == RAFT_OK && options->table == NULL) { /* With --table, raftctl has warned. */
+    if (error == RAFT_OK && options->table == nullptr) { /* With --table, raftctl has warned. */
         copy_warn_of_loss(options->data, "accept-loss");
     }
 
@@ -334,7 +335,7 @@ static int accept_loss(struct node_options *options)
 
 int run_process(int argc, char **argv, prepare_node prepare)
 {
-    return run_process_or_wrapper(argc, argv, prepare, NULL);
+    return run_process_or_wrapper(argc, argv, prepare, nullptr);
 }
 
 int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
@@ -367,7 +368,7 @@ int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
         return print_status(&options);
     }
 
-    if (options.backup != NULL || options.recover != NULL) {
+    if (options.backup != nullptr || options.recover != nullptr) {
         return copy_data(&options);
     }
 
@@ -375,11 +376,11 @@ int run_process_or_wrapper(int argc, char **argv, prepare_node prepare,
         return accept_loss(&options);
     }
 
-    if (options.dump != NULL) {
+    if (options.dump != nullptr) {
         return dump_log(&options);
     }
 
-    if (wrapper != NULL && is_embedded(&options)) {
+    if (wrapper != nullptr && is_embedded(&options)) {
         return serve_as_wrapper(&options, wrapper);
     }
     return serve_traceably(serve, &options, prepare, &parts);

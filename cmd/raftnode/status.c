@@ -39,22 +39,22 @@ static int connect_to(const struct addrinfo *address)
 }
 
 /* Returns a connected socket, or -1 and the reason. A node whose host is a name listens on all
- * addresses. So this uses the loopback (host NULL), which needs no name server. */
+ * addresses. So this uses the loopback (host nullptr), which needs no name server. */
 static int connect_to_node(const struct raft_endpoint *http, const char **reason)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-    struct addrinfo *addresses = NULL;
+    struct addrinfo *addresses = nullptr;
     char port[8];
     int fd = -1;
     (void)snprintf(port, sizeof port, "%u", http->port);
-    const char *host = raft_endpoint_is_name(http->host) ? NULL : http->host;
+    const char *host = raft_endpoint_is_name(http->host) ? nullptr : http->host;
     int code = getaddrinfo(host, port, &hints, &addresses);
     if (code != 0) {
         *reason = gai_strerror(code);
         return -1;
     }
 
-    for (const struct addrinfo *address = addresses; fd < 0 && address != NULL;
+    for (const struct addrinfo *address = addresses; fd < 0 && address != nullptr;
          address = address->ai_next) {
         fd = connect_to(address);
     }
@@ -64,7 +64,7 @@ static int connect_to_node(const struct raft_endpoint *http, const char **reason
     return fd;
 }
 
-/* Sends the request and reads the whole answer. Returns its body; NULL = it is not complete. */
+/* Sends the request and reads the whole answer. Returns its body; nullptr = it is not complete. */
 static const char *send_request(int fd, const struct raft_spec *spec, char answer[ANSWER_BYTES])
 {
     const char *token = spec->http_token;
@@ -77,7 +77,7 @@ static const char *send_request(int fd, const struct raft_spec *spec, char answe
                          spec->cluster, token[0] != 0 ? "Authorization: Bearer " : "", token,
                          token[0] != 0 ? "\r\n" : "");
     if (send(fd, request, (size_t)bytes, MSG_NOSIGNAL) != bytes) {
-        return NULL;
+        return nullptr;
     }
 
     do {
@@ -87,7 +87,7 @@ static const char *send_request(int fd, const struct raft_spec *spec, char answe
     answer[used] = 0;
 
     const char *end = strstr(answer, "\r\n\r\n");
-    return got == 0 && end != NULL ? end + 4 : NULL;
+    return got == 0 && end != nullptr ? end + 4 : nullptr;
 }
 
 /* Returns the status code and sets *text to the body, or returns 0 and sets it to the reason. The
@@ -103,7 +103,7 @@ static uint64_t get_status(const struct raft_spec *spec, const struct raft_spec_
 
     const char *body = send_request(fd, spec, answer);
     raft_file_close(&fd);
-    if (body == NULL) {
+    if (body == nullptr) {
         *text = "no answer";
         return 0;
     }
@@ -115,11 +115,11 @@ static uint64_t get_status(const struct raft_spec *spec, const struct raft_spec_
     return raft_text_digits(&digits, &code) ? code : 0;
 }
 
-/* Returns NULL if the body is the status of this node. Else returns the reason, for which it may
+/* Returns nullptr if the body is the status of this node. Else returns the reason, for which it may
  * use the buffer `text`. */
 static const char *check_sender(const char *body, raft_id id, char *text, size_t text_bytes)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char name[16];
     if (raft_json_parse(body, strlen(body), &json, text, text_bytes) != RAFT_OK) {
         return "the response is not a node status";
@@ -131,7 +131,7 @@ static const char *check_sender(const char *body, raft_id id, char *text, size_t
     (void)snprintf(text, text_bytes, "the response is from %.20s: run this on the host of %s",
                    sender, name);
     raft_json_free(&json);
-    return is_own ? NULL : text;
+    return is_own ? nullptr : text;
 }
 
 int print_status(const struct node_options *options)
@@ -145,16 +145,16 @@ int print_status(const struct node_options *options)
     }
 
     const struct raft_spec_node *node = raft_spec_find(&parts.spec, options->id);
-    if (node == NULL || node->http.port == 0) {
+    if (node == nullptr || node->http.port == 0) {
         (void)snprintf(message, sizeof message, "cluster %s has no node n%u that serves HTTP",
                        parts.spec.name, options->id);
         return fail_job("status", RAFT_INVALID, message);
     }
 
-    const char *body = NULL;
+    const char *body = nullptr;
     bool is_ok = get_status(&parts.spec, node, &body) == 200;
     const char *reason = is_ok ? check_sender(body, options->id, text, sizeof text) : body;
-    if (reason != NULL) {
+    if (reason != nullptr) {
         (void)snprintf(message, sizeof message, "n%u at %s:%u: %s", options->id, node->http.host,
                        node->http.port, reason);
         return fail_job("status", RAFT_BUSY, message);

@@ -23,10 +23,10 @@
 static bool is_unused(const char *data)
 {
     const struct raft_log_lmdb_options any = {.directory = data, .read_only = true};
-    struct raft_log *log = NULL;
+    struct raft_log *log = nullptr;
     struct raft_log_state state;
-    bool is_read =
-        raft_log_lmdb_open(&any, &log, NULL, 0) == RAFT_OK && raft_log_load(log, &state) == RAFT_OK;
+    bool is_read = raft_log_lmdb_open(&any, &log, nullptr, 0) == RAFT_OK &&
+                   raft_log_load(log, &state) == RAFT_OK;
     raft_log_close(&log);
     return is_read && state.last == 0 && state.term == 0 && state.lost.index == 0;
 }
@@ -36,15 +36,16 @@ static bool is_unused(const char *data)
  * acknowledged writes, so there only a start state can replace them. */
 static void warn_of_empty_folder(const struct node_options *options, const struct parts *parts)
 {
-    uint32_t min_nodes = options->start != NULL || parts->has_start_states ? 2 : 3;
-    bool lacks_ids = options->config != NULL || (options->start != NULL && options->table == NULL);
+    uint32_t min_nodes = options->start != nullptr || parts->has_start_states ? 2 : 3;
+    bool lacks_ids =
+        options->config != nullptr || (options->start != nullptr && options->table == nullptr);
     if (lacks_ids && parts->spec.nodes_count >= min_nodes && !raft_paths_has_log(options->data)) {
         raft_stderr_print(
             "raftnode: warning: %s has no log, and with %s this node votes immediately%s. If it "
             "has lost its data, the cluster can lose acknowledged writes: start it only after the "
             "other nodes have a leader (see raftctl help raftnode)\n",
-            options->data, options->config != NULL ? "a config" : "--start",
-            options->config != NULL ? " unless the cluster tracks data directory ids" : "");
+            options->data, options->config != nullptr ? "a config" : "--start",
+            options->config != nullptr ? " unless the cluster tracks data directory ids" : "");
     }
 }
 
@@ -62,7 +63,7 @@ static enum raft_error open_durable(const struct node_options *options,
 
     warn_of_empty_folder(options, parts);
     error = raft_log_journal_open(lmdb, log, parts->message, sizeof parts->message);
-    bool is_supervised = options->table != NULL;
+    bool is_supervised = options->table != nullptr;
     if (error == RAFT_OK && is_supervised) { /* The supervisor's home may be renamed. */
         raft_folder_follow_parent(raft_log_folder(*log));
     }
@@ -80,9 +81,9 @@ static enum raft_error open_durable(const struct node_options *options,
 static enum raft_error open_memory(const struct raft_log_lmdb_options *lmdb, struct raft_log **log)
 {
     *log = raft_log_memory_open(&lmdb->identity);
-    ASSERT(*log != NULL);
+    ASSERT(*log != nullptr);
 
-    if (lmdb->seed == NULL) {
+    if (lmdb->seed == nullptr) {
         return RAFT_OK;
     }
     lmdb->seed->written = true;
@@ -105,7 +106,7 @@ static void *make_seed(const struct raft_start_state *start, struct raft_log_see
         const struct raft_start_entry *from = &start->entries[i];
         entries[i] = (struct raft_entry){
             .index = i + 1, .term = from->term, .type = RAFT_ENTRY_NOOP, .data = at};
-        if (from->command != NULL) {
+        if (from->command != nullptr) {
             raft_session_name_put(&none, at);
             memcpy(at + RAFT_SESSION_NAME_BYTES, from->command, from->bytes);
             entries[i].type = RAFT_ENTRY_COMMAND;
@@ -139,18 +140,18 @@ enum raft_error open_store(const struct node_options *options, struct parts *par
     const struct raft_start_state *start = &parts->start;
     bool is_given = raft_start_is_given(start);
     struct raft_log_seed seed = {.written = false};
-    void *entries = is_given ? make_seed(start, &seed) : NULL;
+    void *entries = is_given ? make_seed(start, &seed) : nullptr;
 
     /* A log that has lost entries is repairable only if another node can send them again. */
     const struct raft_log_lmdb_options lmdb = {
         .directory = options->data,
         .identity = {.cluster = raft_spec_stores(&parts->spec), .node = options->id},
-        .seed = is_given ? &seed : NULL,
+        .seed = is_given ? &seed : nullptr,
         .repairable = parts->spec.nodes_count > 1,
     };
 
-    enum raft_error error = options->data == NULL ? open_memory(&lmdb, &parts->open.options.log)
-                                                  : open_durable(options, &lmdb, parts);
+    enum raft_error error = options->data == nullptr ? open_memory(&lmdb, &parts->open.options.log)
+                                                     : open_durable(options, &lmdb, parts);
     free(entries);
 
     if (error == RAFT_OK && is_given) {

@@ -23,8 +23,8 @@
 enum raft_error open_disk_tracer(const struct node_options *options, struct parts *parts,
                                  struct raft_disk_tracer **tracer)
 {
-    *tracer = NULL;
-    if (!parts->spec.disk_faults || options->table == NULL || options->data == NULL) {
+    *tracer = nullptr;
+    if (!parts->spec.disk_faults || options->table == nullptr || options->data == nullptr) {
         return RAFT_OK;
     }
 
@@ -35,10 +35,10 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
 
     *tracer = raft_disk_tracer_open(options->data, raft_spec_has_servers(&parts->spec), parts->shm,
                                     parts->self->slot);
-    return *tracer != NULL ? RAFT_OK
-                           : raft_text_fail(parts->message, sizeof parts->message, RAFT_BUSY,
-                                            "--disk-faults cannot use %s" RAFT_DISK_UNDO ": %s",
-                                            options->data, strerror(errno));
+    return *tracer != nullptr ? RAFT_OK
+                              : raft_text_fail(parts->message, sizeof parts->message, RAFT_BUSY,
+                                               "--disk-faults cannot use %s" RAFT_DISK_UNDO ": %s",
+                                               options->data, strerror(errno));
 }
 
 /* The tracer's process. Writes 0 or an errno to `result`, and ends after the node. */
@@ -48,7 +48,7 @@ enum raft_error open_disk_tracer(const struct node_options *options, struct part
     int status = 0;
 
     sigfillset(&signals);
-    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
     prctl(PR_SET_PDEATHSIG, 0); /* It seals the records after a kill of the node or its group. */
     setsid();
 
@@ -103,9 +103,9 @@ enum raft_error trace_this_thread(const struct node_options *options, struct par
 {
     struct raft_disk_tracer *tracer;
     enum raft_error error = open_disk_tracer(options, parts, &tracer);
-    int number = tracer != NULL ? start_tracer(tracer) : 0;
+    int number = tracer != nullptr ? start_tracer(tracer) : 0;
 
-    if (options->data != NULL) {
+    if (options->data != nullptr) {
         raft_last_write_add_boots(raft_power_count(options->data));
     }
 
@@ -126,9 +126,9 @@ struct node_thread {
 static void *run_thread(void *context)
 {
     struct node_thread *node = context;
-    pthread_sigmask(SIG_SETMASK, &node->blocked, NULL);
+    pthread_sigmask(SIG_SETMASK, &node->blocked, nullptr);
     node->code = node->serve(node->options, node->prepare);
-    return NULL;
+    return nullptr;
 }
 
 int serve_traceably(serve_node *serve, struct node_options *options, prepare_node prepare,
@@ -136,8 +136,9 @@ int serve_traceably(serve_node *serve, struct node_options *options, prepare_nod
 {
     /* Only our own Raft with disk faults under a supervisor needs the second thread. A program or
      * server is traced by its keeper. If the spec cannot be read, serve() reports that. */
-    if (options->table == NULL || options->config != NULL || read_spec(options, parts) != RAFT_OK ||
-        !parts->spec.disk_faults || raft_spec_is_foreign(&parts->spec)) {
+    if (options->table == nullptr || options->config != nullptr ||
+        read_spec(options, parts) != RAFT_OK || !parts->spec.disk_faults ||
+        raft_spec_is_foreign(&parts->spec)) {
         return serve(options, prepare);
     }
 
@@ -148,11 +149,11 @@ int serve_traceably(serve_node *serve, struct node_options *options, prepare_nod
     /* The first thread only waits, and blocks all signals so that they reach the node's thread. */
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, &node.blocked);
-    int error = pthread_create(&thread, NULL, run_thread, &node);
+    int error = pthread_create(&thread, nullptr, run_thread, &node);
     if (error != 0) {
         return fail_job("cannot start a thread", RAFT_BUSY, strerror(error));
     }
 
-    pthread_join(thread, NULL);
+    pthread_join(thread, nullptr);
     return node.code;
 }

@@ -8,7 +8,7 @@
 #include "disk/tracer.h"
 #include "parts.h"
 
-/* Call it before the node's folder is used. Without disk faults *tracer is NULL. */
+/* Call it before the node's folder is used. Without disk faults *tracer is nullptr. */
 enum raft_error open_disk_tracer(const struct node_options *options, struct parts *parts,
                                  struct raft_disk_tracer **tracer) RAFT_MUST_USE;
 

@@ -17,7 +17,7 @@ struct kv_request {
     bool is_stale;       /* a read that a follower may answer */
     bool is_sent;        /* to the server */
     bool is_read;        /* a get */
-    raft_node_done done; /* of a client over HTTP; NULL = one that sends packets */
+    raft_node_done done; /* of a client over HTTP; nullptr = one that sends packets */
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
     struct raft_address address;
@@ -70,7 +70,7 @@ static void finish(struct kv_request *request, enum raft_reply_status status,
     reply->index = reply->seq == 0 ? 1 : 0;
     reply->result = result;
 
-    if (request->done != NULL) {
+    if (request->done != nullptr) {
         request->done(request->context, reply->status, 0, result);
     } else {
         raft_comms_send(adapter.common.comms, &request->reply, &request->address);
@@ -98,7 +98,7 @@ static bool confirm_cluster(struct kv_request *request, struct raft_span kept,
     const struct raft_probe_request asked = {
         .until = probes.reading.sources[index].rules.until, .done = done, .context = request};
     request->is_open =
-        raft_probe_call(&probes.caller, &probes.recipe.probes[index], NULL, asked, why);
+        raft_probe_call(&probes.caller, &probes.recipe.probes[index], nullptr, asked, why);
     probes.caller.open_count += request->is_open;
 
     if (request->is_open) {
@@ -123,7 +123,7 @@ static void on_cluster_after(void *context, struct raft_probe_answer *answer)
     request->is_open = false;
     probes.caller.open_count--;
 
-    if (doubt == NULL) {
+    if (doubt == nullptr) {
         finish(request, RAFT_REPLY_OK, result);
     } else {
         (void)snprintf(why, sizeof why, "ignoring the response: after the request, n%u %s",
@@ -152,13 +152,13 @@ static void take_outcome(void *context, enum raft_reply_status status, raft_inde
 /* -- requests ---------------------------------------------------------------------------------- */
 
 /* False: the server may be of another cluster (sets `why`), or has the wrong role (may set it).
- * `answer` is that of the probe of confirm_cluster(), or NULL before that probe. */
+ * `answer` is that of the probe of confirm_cluster(), or nullptr before that probe. */
 static bool may_ask(const struct kv_request *request, struct raft_probe_answer *answer,
                     char why[TEXT_BYTES])
 {
     const char *split =
         split_awaits_comparison() ? "it has not shown its cluster yet" : split_find_cause();
-    if (split != NULL) {
+    if (split != nullptr) {
         (void)snprintf(why, TEXT_BYTES, "the request was not sent to n%u: %s", adapter.common.id,
                        split);
         return false;
@@ -166,7 +166,7 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
 
     raft_id other = members_find_other_founding();
     const char *doubt = identity_find_doubt(answer);
-    if (doubt == NULL) {
+    if (doubt == nullptr) {
         doubt = identity_find_wrong_role(request->is_stale);
     }
 
@@ -175,12 +175,12 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
                        "the request was not sent: n%u and n%u have data from separately created "
                        "clusters. See MANUAL RECOVERY in raftctl help hosts",
                        adapter.common.id, other);
-    } else if (doubt != NULL && doubt[0] != 0) {
+    } else if (doubt != nullptr && doubt[0] != 0) {
         (void)snprintf(why, TEXT_BYTES, "n%u %s, so the request was not sent", adapter.common.id,
                        doubt);
     }
 
-    return other == 0 && doubt == NULL;
+    return other == 0 && doubt == nullptr;
 }
 
 static void send_command(struct kv_request *request, struct raft_span command)
@@ -223,7 +223,7 @@ static void begin_request(struct kv_request *wanted, struct raft_span command)
         return;
     }
 
-    if (!may_ask(wanted, NULL, why)) {
+    if (!may_ask(wanted, nullptr, why)) {
         finish(wanted, RAFT_REPLY_NO_LEADER, (struct raft_span){why, strlen(why)});
         return;
     }

@@ -16,7 +16,8 @@
  *    is pinned anew if a majority shows it, each with the same `self` as before.
  * 3. Two nodes must not show the same `self`.
  *
- * A "doubt" is a text that says why the server may be wrong. NULL means that there is no doubt, and
+ * A "doubt" is a text that says why the server may be wrong. nullptr means that there is no doubt,
+ * and
  * "" that it is not decided yet. The probe index RAFT_RECIPE_STEPS_MAX means "no such probe".
  */
 #include <inttypes.h>
@@ -55,11 +56,11 @@ uint32_t identity_find_probe(void)
                : RAFT_RECIPE_STEPS_MAX;
 }
 
-/* Returns the value, which the caller frees, or NULL. */
+/* Returns the value, which the caller frees, or nullptr. */
 static char *read_rule(uint32_t index, enum raft_recipe_rule rule, struct raft_probe_answer *answer)
 {
     const struct raft_probe_field *field = probes.reading.sources[index].rules.fields[rule];
-    return answer->failure == NULL ? raft_probe_field_read(field, &answer->text) : NULL;
+    return answer->failure == nullptr ? raft_probe_field_read(field, &answer->text) : nullptr;
 }
 
 /* Hashes the value of a rule in the answer; 0 = none. The order of its words does not count,
@@ -68,12 +69,12 @@ static uint64_t hash_rule(enum raft_recipe_rule rule, struct raft_probe_answer *
 {
     static const char *const gaps = " \t\r\n,\"[]{}";
     char *value = read_rule(identity_find_probe(), rule, answer);
-    bool is_found = value != NULL && answer->is_success;
+    bool is_found = value != nullptr && answer->is_success;
 
-    char *rest = NULL;
+    char *rest = nullptr;
     uint64_t sum = 0;
-    for (char *word = is_found ? strtok_r(value, gaps, &rest) : NULL; word != NULL;
-         word = strtok_r(NULL, gaps, &rest)) {
+    for (char *word = is_found ? strtok_r(value, gaps, &rest) : nullptr; word != nullptr;
+         word = strtok_r(nullptr, gaps, &rest)) {
         sum += raft_hash_word(RAFT_HASH_SEED, raft_hash_bytes(RAFT_HASH_SEED, word, strlen(word)));
     }
 
@@ -141,7 +142,7 @@ static const char *compare_with_others(void)
                          "it shows a new value for cluster, as a majority does");
         }
         pinned = shown;
-        return NULL;
+        return nullptr;
     }
 
     /* The result stays open while some node has not been asked yet, or while the others may still
@@ -165,12 +166,12 @@ static void store_cluster_answer(struct raft_probe_answer *answer)
     bool is_new = value != shown.cluster || !is_asked;
     bool was_other_value = shown.cluster != 0 && shown.cluster != pinned.cluster;
 
-    if (answer->failure != NULL || (value == 0 && was_other_value)) {
+    if (answer->failure != nullptr || (value == 0 && was_other_value)) {
         is_still_confirmed = false;
     }
 
     shown = (struct values){value, hash_rule(RAFT_RECIPE_SELF, answer)};
-    has_failed = answer->failure != NULL;
+    has_failed = answer->failure != nullptr;
     (void)snprintf(last_failure, sizeof last_failure, "%s", has_failed ? answer->failure : "");
     is_asked = true;
 
@@ -185,7 +186,7 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
 {
     if (shown.cluster != 0) {
         const char *why = compare_with_others();
-        is_still_confirmed |= why == NULL;
+        is_still_confirmed |= why == nullptr;
         return why;
     }
 
@@ -196,7 +197,7 @@ static const char *find_cluster_doubt(uint32_t index, struct raft_probe_answer *
     /* A confirmed server may lack the value while it is a candidate or shows no state. */
     bool may_lack_value =
         is_still_confirmed && !raft_probe_has_state(&probes.reading, index, &answer->text);
-    return may_lack_value ? NULL : "it answers, but shows no value for cluster";
+    return may_lack_value ? nullptr : "it answers, but shows no value for cluster";
 }
 
 /* Returns the doubt that the rule `cluster` raises about an answer of probe `index`. Another server
@@ -211,21 +212,22 @@ static const char *check_cluster(uint32_t index, struct raft_probe_answer *answe
         store_cluster_answer(answer);
     }
 
-    if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != NULL) {
+    if (cluster_probe == RAFT_RECIPE_STEPS_MAX || answer->failure != nullptr) {
         last_change[index] = 0;
-        return NULL;
+        return nullptr;
     }
 
     const char *why = find_cluster_doubt(index, answer);
-    uint64_t change = raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != NULL);
+    uint64_t change =
+        raft_probe_hash_change(&probes.reading, index, &answer->text) | (why != nullptr);
     bool is_new = index != cluster_probe && change != 0 && change != last_change[index];
-    last_change[index] = why != NULL && !is_new ? 0 : change; /* The next doubt is new. */
+    last_change[index] = why != nullptr && !is_new ? 0 : change; /* The next doubt is new. */
 
     if (is_new || !is_asked) {
         return "";
     }
 
-    if (shown.cluster == 0 && why != NULL) {
+    if (shown.cluster == 0 && why != nullptr) {
         is_still_confirmed = false;
     }
 
@@ -276,33 +278,33 @@ static const char *check_raftnode(const char *self, const struct raft_probe_answ
         return "a node of another cluster answers at its HTTP address";
     }
 
-    if (self != NULL && raft_text_node(self) != adapter.common.id) {
+    if (self != nullptr && raft_text_node(self) != adapter.common.id) {
         return "another node answers at its HTTP address";
     }
 
     bool rejects_token = status == 401 || status == 403;
-    return self == NULL && answer->failure == NULL && !rejects_token
+    return self == nullptr && answer->failure == nullptr && !rejects_token
                ? "the answer at its HTTP address names no node"
-               : NULL;
+               : nullptr;
 }
 
 const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
 {
     static char text[96];
     const char *why = check_cluster(index, answer);
-    bool is_undecided = why != NULL && why[0] == 0;
+    bool is_undecided = why != nullptr && why[0] == 0;
     if (index != raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) || is_undecided) {
         return why;
     }
 
-    char *self = why == NULL ? read_rule(index, RAFT_RECIPE_SELF, answer) : NULL;
+    char *self = why == nullptr ? read_rule(index, RAFT_RECIPE_SELF, answer) : nullptr;
 
     /* has_rest means that the servers are raftnodes. */
     raft_id other;
     if (probes.recipe.has_rest) {
         other = 0;
     } else {
-        other = find_same_self(self != NULL ? self : "");
+        other = find_same_self(self != nullptr ? self : "");
     }
 
     if (other != 0) {
@@ -312,7 +314,7 @@ const char *identity_check(uint32_t index, struct raft_probe_answer *answer)
         why = text;
     } else if (probes.recipe.has_rest) {
         why = check_raftnode(self, answer);
-        is_raftnode = why == NULL && answer->failure == NULL;
+        is_raftnode = why == nullptr && answer->failure == nullptr;
     }
 
     free(self);
@@ -325,14 +327,14 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
         bool must_name_itself =
             probes.recipe.has_rest &&
             raft_probe_find(&probes.reading, RAFT_RECIPE_SELF) != RAFT_RECIPE_STEPS_MAX;
-        return must_name_itself && !is_raftnode ? "does not respond at its HTTP address" : NULL;
+        return must_name_itself && !is_raftnode ? "does not respond at its HTTP address" : nullptr;
     }
 
-    uint64_t value = answer != NULL ? hash_rule(RAFT_RECIPE_CLUSTER, answer) : shown.cluster;
-    bool is_silent = answer != NULL ? answer->failure != NULL : has_failed || !is_asked;
+    uint64_t value = answer != nullptr ? hash_rule(RAFT_RECIPE_CLUSTER, answer) : shown.cluster;
+    bool is_silent = answer != nullptr ? answer->failure != nullptr : has_failed || !is_asked;
     if (is_silent) {
         static char text[sizeof last_failure + 64];
-        const char *why = answer != NULL ? answer->failure : last_failure;
+        const char *why = answer != nullptr ? answer->failure : last_failure;
         (void)snprintf(text, sizeof text,
                        "has not responded to the probe for its cluster ID%s%.127s%s",
                        why[0] != 0 ? " (" : "", why, why[0] != 0 ? ")" : "");
@@ -347,7 +349,7 @@ const char *identity_find_doubt(struct raft_probe_answer *answer)
         return "reports a cluster ID that no majority has confirmed";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Returns whether a node may follow this leader. Some servers show a role only when they lead. */
@@ -363,7 +365,7 @@ static bool agrees(const struct raft_view_node *leader, const struct raft_view_n
  * server gets requests only if it is the leader and a quorum follows it. With may_follow, a
  * follower of that leader gets them too. The followers must have the leader's term: else they may
  * mean a dead leader that had the same address.
- * Returns NULL if it gets requests, "" if it does not lead, or else the reason. */
+ * Returns nullptr if it gets requests, "" if it does not lead, or else the reason. */
 const char *identity_find_wrong_role(bool may_follow)
 {
     static struct raft_view view;
@@ -373,7 +375,7 @@ const char *identity_find_wrong_role(bool may_follow)
     if (identity_find_probe() == RAFT_RECIPE_STEPS_MAX ||
         (raft_probe_find(&probes.reading, RAFT_RECIPE_ROLE) == RAFT_RECIPE_STEPS_MAX &&
          raft_probe_find(&probes.reading, RAFT_RECIPE_LEADER) == RAFT_RECIPE_STEPS_MAX)) {
-        return NULL;
+        return nullptr;
     }
 
     raft_view_read(adapter.shm, &view);
@@ -381,19 +383,19 @@ const char *identity_find_wrong_role(bool may_follow)
     const struct raft_view_node *leader = raft_view_find(&view, view.leader);
     uint32_t count = 0;
     for (const struct raft_view_node *node = view.nodes;
-         leader != NULL && node < view.nodes + view.nodes_count; node++) {
+         leader != nullptr && node < view.nodes + view.nodes_count; node++) {
         if (node == leader || agrees(leader, node)) {
             count++;
         }
     }
 
-    if (own == NULL) {
+    if (own == nullptr) {
         return "";
     }
 
-    if (leader != NULL && count >= view.quorum &&
+    if (leader != nullptr && count >= view.quorum &&
         (own == leader || (may_follow && agrees(leader, own)))) {
-        return NULL;
+        return nullptr;
     }
 
     if (raft_view_has_role(own, RAFT_ROLE_LEADER)) {

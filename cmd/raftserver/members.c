@@ -56,7 +56,7 @@ static bool uses_one_port(raft_id id, const char *text)
 {
     const struct raft_spec_node *node = raft_spec_find(&server.parts->spec, id);
     struct raft_endpoint endpoint = {.port = 0};
-    return node != NULL && raft_endpoint_read_name(text, &endpoint) == RAFT_OK &&
+    return node != nullptr && raft_endpoint_read_name(text, &endpoint) == RAFT_OK &&
            endpoint.port == node->server.ports[0];
 }
 
@@ -68,7 +68,7 @@ static void check_redirects(void)
     const struct raft_spec_node *own = raft_spec_find(spec, adapter.common.id);
 
     redirect_warning[0] = '\0';
-    for (uint32_t slot = 0; own != NULL && slot < RAFT_NODES_MAX; slot++) {
+    for (uint32_t slot = 0; own != nullptr && slot < RAFT_NODES_MAX; slot++) {
         if (watch_find_node(slot) == 0) {
             continue;
         }
@@ -102,7 +102,7 @@ static void set_members(const struct raft_config *config, raft_index index, bool
 /* Stores and publishes the members in an answer to GET /members, unless it is malformed. */
 static void handle_members_answer(void *context, struct raft_probe_answer *answer)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_config config = {.count = 0};
     char why[128];
     bool has_one_port = false;
@@ -146,7 +146,7 @@ void members_ask(void)
     if (probes.recipe.has_rest) {
         is_asking =
             is_asking ||
-            raft_probe_call(&probes.caller, &step, NULL,
+            raft_probe_call(&probes.caller, &step, nullptr,
                             (struct raft_probe_request){.done = handle_members_answer}, why);
     }
 }
@@ -154,7 +154,7 @@ void members_ask(void)
 const char *members_cause(bool has_answered)
 {
     const char *doubt = voters_find_doubt();
-    if (doubt != NULL) {
+    if (doubt != nullptr) {
         return doubt;
     }
     if (has_answered) {
@@ -174,8 +174,8 @@ void members_add_to_note(struct raft_note_probed *note)
 
     for (size_t i = 0; i < raft_json_count(probes.members) && i < RAFT_NODES_MAX; i++) {
         const struct raft_json *json = raft_json_at(probes.members, i);
-        const char *http = raft_json_string(json, "http", NULL);
-        if (http != NULL) {
+        const char *http = raft_json_string(json, "http", nullptr);
+        if (http != nullptr) {
             struct raft_note_member *member = &note->members[note->members_count++];
             member->id = raft_text_node(raft_json_string(json, "id", ""));
             raft_text_format(member->http, sizeof member->http, "%s", http);

@@ -3,8 +3,8 @@
  * Makes a server with ports, such as etcd, look like a node to the event loop. `server_kind` at the
  * end lists the callbacks (node/kind.h). They connect five parts:
  *
- *     program  the server's own process; adapter.lines.program is NULL if none runs here
- *     relay    carries its traffic and makes its socket calls; server.relay may be NULL too
+ *     program  the server's own process; adapter.lines.program is nullptr if none runs here
+ *     relay    carries its traffic and makes its socket calls; server.relay may be nullptr too
  *     probes   ask it for its state, which becomes the status of the node
  *     wire     decodes the messages of etcd, if the recipe says so; they add to the status
  *     traffic  checks the messages of any other server; they become the status unless probes
@@ -56,7 +56,7 @@ void server_tell_change(struct raft_shm_event event, const char *text)
 static void change_ready_watch(int operation)
 {
     struct epoll_event event = {.events = EPOLLIN};
-    if (server.relay != NULL) { /* The call fails if the set is already as wanted. */
+    if (server.relay != nullptr) { /* The call fails if the set is already as wanted. */
         (void)epoll_ctl(raft_relay_fd(server.relay), operation, server.ready, &event);
     }
 }
@@ -64,14 +64,14 @@ static void change_ready_watch(int operation)
 /* Runs the relay. Returns whether the program had made a socket call. */
 static bool poll_relay(void)
 {
-    return server.relay != NULL && (raft_relay_poll(server.relay) & RAFT_RELAY_CALLED) != 0;
+    return server.relay != nullptr && (raft_relay_poll(server.relay) & RAFT_RELAY_CALLED) != 0;
 }
 
 void server_wait(int ms)
 {
     struct pollfd fds[] = {
         {.fd = adapter.lines.ready, .events = POLLIN},
-        {.fd = server.relay != NULL ? raft_relay_fd(server.relay) : -1, .events = POLLIN}};
+        {.fd = server.relay != nullptr ? raft_relay_fd(server.relay) : -1, .events = POLLIN}};
     change_ready_watch(EPOLL_CTL_DEL); /* The probes are not served here. */
     (void)poll(fds, 2, ms);            /* The caller checks what has happened. */
     change_ready_watch(EPOLL_CTL_ADD);
@@ -82,7 +82,7 @@ void server_wait(int ms)
  * of the copy. */
 static char *copy_line(char *to, const char *line, size_t length)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char why[128];
     bool is_json = *line == '{' && raft_json_parse(line, length, &json, why, sizeof why) == RAFT_OK;
     const char *message = is_json ? raft_json_string(json, "msg", "") : "";
@@ -151,7 +151,7 @@ bool server_read_output(char *why, size_t why_bytes)
 
 void server_rest(void)
 {
-    if (adapter.lines.program != NULL && adapter_is_frozen()) {
+    if (adapter.lines.program != nullptr && adapter_is_frozen()) {
         raft_program_serve(adapter.lines.program, STEP_MS, poll_relay);
     }
 }
@@ -177,7 +177,7 @@ static bool await_others_if_leader(const struct raft_node *node)
     uint64_t began = raft_clock_ms();
     uint64_t seen = began; /* when another node was last seen stopping */
     raft_node_status(node, &status);
-    bool leads = adapter.lines.program != NULL && status.core.role == RAFT_ROLE_LEADER;
+    bool leads = adapter.lines.program != nullptr && status.core.role == RAFT_ROLE_LEADER;
 
     /* The wait ends NOTICE_MS after another node was last seen stopping, or when that has taken
      * RAFT_HANDOVER_MS. */
@@ -226,7 +226,7 @@ static enum raft_error start(struct raft_node *node, raft_time now)
 {
     adapter.common.now = now;
 
-    if (server.relay != NULL) {
+    if (server.relay != nullptr) {
         raft_relay_set_gate(server.relay, raft_gate_of(adapter.common.comms));
     }
     change_ready_watch(EPOLL_CTL_ADD);
@@ -238,8 +238,8 @@ static enum raft_error start(struct raft_node *node, raft_time now)
 
 static void destroy(struct raft_node *node)
 {
-    if (server.relay != NULL) {
-        raft_relay_set_gate(server.relay, NULL);
+    if (server.relay != nullptr) {
+        raft_relay_set_gate(server.relay, nullptr);
     }
 
     (void)await_others_if_leader(node); /* The program is stopped in any role. */
@@ -249,7 +249,7 @@ static void destroy(struct raft_node *node)
     probes_close();
     raft_comms_stop(adapter.common.comms);
 
-    if (adapter.lines.program != NULL) {
+    if (adapter.lines.program != nullptr) {
         stop_program();
     }
 }
@@ -263,7 +263,7 @@ static void poll_parts(struct raft_node *node)
 
     /* With a relay, output and probes are read only if server.ready is readable. A frozen node
      * always reads them: epoll learns late of output to a terminal, and a step must show it. */
-    bool has_work = server.relay == NULL ||
+    bool has_work = server.relay == nullptr ||
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
 
@@ -272,7 +272,7 @@ static void poll_parts(struct raft_node *node)
         adapter_end(RAFT_SHM_EXIT_PROGRAM);
     }
 
-    if (has_work && adapter.lines.program != NULL && server_read_output(text, sizeof text)) {
+    if (has_work && adapter.lines.program != nullptr && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             enum raft_shm_exit reason =
                 server.is_removed ? RAFT_SHM_EXIT_REMOVED : RAFT_SHM_EXIT_PROGRAM;
@@ -294,7 +294,7 @@ static void poll_parts(struct raft_node *node)
 static bool run_relay_only(struct raft_node *node)
 {
     (void)node;
-    return server.relay != NULL && !wire_is_used() && raft_relay_poll(server.relay) == 0 &&
+    return server.relay != nullptr && !wire_is_used() && raft_relay_poll(server.relay) == 0 &&
            !traffic_has_news();
 }
 
@@ -343,11 +343,11 @@ static void hide_lower_commit(struct raft_node_status *status)
     static raft_index former; /* the highest one before the last sign of a restart */
     static uint32_t ports;
 
-    uint32_t count = server.relay != NULL ? raft_relay_count_ports(server.relay) : 0;
+    uint32_t count = server.relay != nullptr ? raft_relay_count_ports(server.relay) : 0;
     bool is_silent = (status->unknown & RAFT_SHM_SILENT) != 0;
-    bool may_have_restarted = server.relay != NULL ? count != ports : is_silent;
+    bool may_have_restarted = server.relay != nullptr ? count != ports : is_silent;
     if (may_have_restarted) {
-        former = adapter.lines.program != NULL ? highest : 0;
+        former = adapter.lines.program != nullptr ? highest : 0;
     }
 
     ports = count;
@@ -408,7 +408,7 @@ static struct raft_node_wait find_wait(struct raft_node *node)
 static int get_fd(const struct raft_node *node)
 {
     (void)node;
-    return server.relay != NULL ? raft_relay_fd(server.relay) : server.ready;
+    return server.relay != nullptr ? raft_relay_fd(server.relay) : server.ready;
 }
 
 const struct raft_node_kind server_kind = {

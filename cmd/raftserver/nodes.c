@@ -34,7 +34,7 @@ static void move_selves(const struct raft_spec *former, const struct raft_spec *
     char moved[RAFT_NODES_MAX][RAFT_PROBE_VALUE_BYTES] = {""};
     for (uint32_t i = 0; i < present->nodes_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(former, present->nodes[i].id);
-        if (node != NULL) {
+        if (node != nullptr) {
             memcpy(moved[i], probes.reading.selves[node - former->nodes], sizeof moved[i]);
         }
     }
@@ -54,7 +54,7 @@ void nodes_refresh(void)
 
     /* After an error, the next call tries again. */
     if (raft_spec_read(spec_path, &stored, why, sizeof why) != RAFT_OK ||
-        raft_spec_find(&stored, adapter.common.id) == NULL) {
+        raft_spec_find(&stored, adapter.common.id) == nullptr) {
         return;
     }
 

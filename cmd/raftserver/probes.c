@@ -105,7 +105,7 @@ void probes_status(struct raft_node_status *status)
         /* A server that raftctl has just started needs some time until its first answer. Until then
          * a failed probe does not make it silent. */
         bool is_starting = reading->sources[i].had == 0 && raft_clock_ms() < start_ms + START_MS &&
-                           adapter.lines.program != NULL;
+                           adapter.lines.program != nullptr;
         if (reading->sources[i].has_failed && !is_starting) {
             status->unknown |= RAFT_SHM_SILENT;
         }
@@ -133,7 +133,7 @@ void probes_add_applied(struct raft_node_status *status)
 
 void probes_hide_unprepared(struct raft_node_status *status)
 {
-    if (!probes.is_set_up && poller.caller != NULL) {
+    if (!probes.is_set_up && poller.caller != nullptr) {
         raft_probe_hide_unprepared(&poller, status);
     }
 }
@@ -156,8 +156,8 @@ static void tell_applied(void)
     poller.told = now;
 
     raft_node_status(&adapter.common.base, &now);
-    for (struct raft_node_observer *o = adapter.common.base.observers; o != NULL; o = o->next) {
-        if (o->commit != NULL) {
+    for (struct raft_node_observer *o = adapter.common.base.observers; o != nullptr; o = o->next) {
+        if (o->commit != nullptr) {
             o->commit(o->context, now.core.commit, now.applied);
         }
     }
@@ -173,7 +173,7 @@ static void note_leadership(raft_term term)
 
 static void tell_observers(void)
 {
-    bool has_started = adapter.common.base.observers != NULL;
+    bool has_started = adapter.common.base.observers != nullptr;
     if (!has_started) {
         return;
     }
@@ -202,7 +202,7 @@ static void tell_observers(void)
 
     /* While messages give the state, the observers learn it from them (wire.c). */
     (void)raft_probe_report(&poller, &now,
-                            probes.has_wire_facts ? NULL : adapter.common.base.observers);
+                            probes.has_wire_facts ? nullptr : adapter.common.base.observers);
 }
 
 /* Writes what was seen of the first probe that has failed or lacks a field for the role. */
@@ -254,7 +254,7 @@ static void add_probe(struct raft_note_probed *note, uint32_t index)
     raft_text_format(probe->answer, sizeof probe->answer, "%.*s", answer_bytes, run->answer);
 
     for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
-        if (source->rules.fields[rule] != NULL) {
+        if (source->rules.fields[rule] != nullptr) {
             struct raft_note_value *value = &probe->values[probe->values_count++];
             value->is_found = (source->has >> rule & 1) != 0;
             raft_text_format(value->rule, sizeof value->rule, "%s", raft_recipe_rule_name(rule));
@@ -366,7 +366,7 @@ void probes_write_note(void)
 
     const char *other_leader = raft_probe_other_leader(reading);
     raft_text_format(note.other_leader, sizeof note.other_leader, "%s",
-                     other_leader != NULL ? other_leader : "");
+                     other_leader != nullptr ? other_leader : "");
     note.read_ms = probes.recipe.probes_count > 0 ? (int64_t)read_ms : INT64_MAX;
     watch_leaders(&note);
     describe_trouble(note.trouble);
@@ -384,7 +384,7 @@ void probes_note_unanswered(uint16_t port)
         }
     }
 
-    if (unanswered.count < RAFT_NOTE_PORTS_MAX && probes.asker != NULL) {
+    if (unanswered.count < RAFT_NOTE_PORTS_MAX && probes.asker != nullptr) {
         unanswered.list[unanswered.count++] = port;
         probes_write_note();
     }
@@ -443,7 +443,7 @@ static void read_lines(uint32_t index, struct raft_span piece)
 
 void probes_take_output(struct raft_span text)
 {
-    for (uint32_t i = 0; i < probes.recipe.probes_count && probes.asker != NULL; i++) {
+    for (uint32_t i = 0; i < probes.recipe.probes_count && probes.asker != nullptr; i++) {
         if (reads_output(i)) {
             read_lines(i, text);
         }
@@ -487,15 +487,15 @@ static void follow_file(uint32_t index, bool is_first)
 static void update_cause(struct probe_input *input, const struct raft_probe_answer *answer,
                          const char *why_wrong)
 {
-    bool is_from_raftnode = probes.recipe.has_rest && answer->failure == NULL;
-    const struct raft_json *json = is_from_raftnode ? answer->text.json : NULL;
+    bool is_from_raftnode = probes.recipe.has_rest && answer->failure == nullptr;
+    const struct raft_json *json = is_from_raftnode ? answer->text.json : nullptr;
     bool is_denied = answer->text.status == 401 || answer->text.status == 403;
     const char *text =
         is_denied ? "its probe was denied access (HTTP 401 or 403); check http_token or headers"
                   : why_wrong;
 
-    if (text == NULL) {
-        text = raft_json_string(json, "cause", members_cause(json != NULL));
+    if (text == nullptr) {
+        text = raft_json_string(json, "cause", members_cause(json != nullptr));
     }
     char cause[sizeof input->cause];
 
@@ -510,7 +510,7 @@ static void update_cause(struct probe_input *input, const struct raft_probe_answ
             is_told |= strcmp(cause, inputs[i].cause) == 0;
         }
 
-        if (why_wrong != NULL && !is_told) {
+        if (why_wrong != nullptr && !is_told) {
             adapter_tell(&adapter.common, 0, why_wrong);
         }
 
@@ -524,7 +524,7 @@ static void update_ailment(void)
 {
     const char *reason = raft_probe_read_ailment(reading);
     char text[sizeof ailment] = "";
-    if (reason != NULL) {
+    if (reason != nullptr) {
         char safe[4 * RAFT_PROBE_VALUE_BYTES];
         raft_text_escape((struct raft_span){reason, strlen(reason)}, safe, sizeof safe);
         raft_text_format(text, sizeof text, "it reports that it is unhealthy: %s", safe);
@@ -537,7 +537,7 @@ static void update_ailment(void)
     memcpy(ailment, text, sizeof ailment);
     probes_write_note();
     server_tell_change((struct raft_shm_event){.node = 0},
-                       reason != NULL ? text : "it no longer reports that it is unhealthy");
+                       reason != nullptr ? text : "it no longer reports that it is unhealthy");
 }
 
 /* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
@@ -567,12 +567,12 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     nodes_refresh(); /* The answer may name a new node. */
 
     const char *why_wrong = identity_check(index, answer);
-    if (why_wrong != NULL) {
+    if (why_wrong != nullptr) {
         (void)raft_probe_quote(&probes.caller, answer->text.bytes, run->answer, sizeof run->answer);
     }
 
     /* The server is not confirmed yet, so the answer is early. */
-    if (why_wrong != NULL && why_wrong[0] == 0) {
+    if (why_wrong != nullptr && why_wrong[0] == 0) {
         run->status = answer->text.status;
         run->is_asking = false;
         run->due_ms = now + AGAIN_MS;
@@ -580,12 +580,12 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
         return;
     }
 
-    if (why_wrong != NULL) {
+    if (why_wrong != nullptr) {
         answer->failure = why_wrong;
     }
-    bool is_new_failure = answer->failure != NULL && !reading->sources[index].has_failed;
+    bool is_new_failure = answer->failure != nullptr && !reading->sources[index].has_failed;
     raft_probe_take_answer(run, answer, now, probes.has_wire_facts ? WIRE_MS : RAFT_PROBE_CALM_MS);
-    if (index == probes_find_role() && answer->failure == NULL) {
+    if (index == probes_find_role() && answer->failure == nullptr) {
         struct raft_node_status status = {};
         probes_status(&status);
         led_until = status.core.role == RAFT_ROLE_LEADER ? raft_shm_now(adapter.shm) : 0;
@@ -596,7 +596,7 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     replicas_compare();
 
     /* A new failure and a rare answer are published at once, and so is one that clients await. */
-    if (is_new_failure || (answer->failure == NULL && split_awaits_comparison()) ||
+    if (is_new_failure || (answer->failure == nullptr && split_awaits_comparison()) ||
         run->due_ms >= now + WIRE_MS) {
         noted_ms = 0;
     }
@@ -659,7 +659,7 @@ void probes_poll(void)
 
 void probes_add_unchecked(struct raft_note_checked *note)
 {
-    const char *reasons[RAFT_LIVE_COUNT] = {NULL};
+    const char *reasons[RAFT_LIVE_COUNT] = {nullptr};
     for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
         if (probes.recipe.probes[i].source == RAFT_RECIPE_FILE &&
             (i == raft_probe_find(reading, RAFT_RECIPE_TERM) ||
@@ -669,7 +669,7 @@ void probes_add_unchecked(struct raft_note_checked *note)
         }
     }
 
-    if (raft_recipe_has_new_group(&probes.recipe) && reasons[RAFT_LIVE_MONOTONE] == NULL) {
+    if (raft_recipe_has_new_group(&probes.recipe) && reasons[RAFT_LIVE_MONOTONE] == nullptr) {
         reasons[RAFT_LIVE_MONOTONE] = "the server may create its Raft group again";
     }
 
@@ -686,9 +686,10 @@ void probes_add_unchecked(struct raft_note_checked *note)
         replicas_explain_limit("a probe does not show which entries a node has applied");
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        const char *why = reasons[check] != NULL ? reasons[check] : wire_explain_unchecked(check);
+        const char *why =
+            reasons[check] != nullptr ? reasons[check] : wire_explain_unchecked(check);
         raft_text_format(note->unchecked[check], sizeof note->unchecked[check], "%s",
-                         why != NULL ? why : "");
+                         why != nullptr ? why : "");
     }
 }
 
@@ -703,7 +704,7 @@ void probes_note_unchecked(void)
     struct raft_note_checked note = {.has_compared = replicas_has_compared()};
     probes_add_unchecked(&note);
     (void)raft_note_checked_write(adapter.shm, adapter.slot, &note,
-                                  NULL); /* It only adds reasons. */
+                                  nullptr); /* It only adds reasons. */
 }
 
 enum raft_error probes_open(struct parts *parts)
@@ -743,9 +744,9 @@ enum raft_error probes_open(struct parts *parts)
         return RAFT_INVALID;
     }
 
-    probes.asker = error == RAFT_OK ? raft_probe_open() : NULL;
+    probes.asker = error == RAFT_OK ? raft_probe_open() : nullptr;
     probes.caller.context = probes.asker;
-    if (probes.asker == NULL) {
+    if (probes.asker == nullptr) {
         return error != RAFT_OK ? error
                                 : raft_text_fail(parts->message, sizeof parts->message, RAFT_LIMIT,
                                                  "cannot start the probes: %s", strerror(errno));

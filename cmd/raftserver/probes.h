@@ -27,7 +27,7 @@ struct probes {
     struct raft_probe_reading reading;
     struct raft_probe_caller caller;
     struct raft_probe *asker;
-    struct raft_json *members; /* the list of GET /members; NULL = none */
+    struct raft_json *members; /* the list of GET /members; nullptr = none */
     bool has_one_port;         /* one of them has the same port number for Raft and HTTP */
     bool lacks_vote;           /* as GET /status of a raftnode says */
     char founding[24];         /* its founding id, from the same answer; "" = none */
@@ -74,7 +74,7 @@ void probes_hide_unprepared(struct raft_node_status *status);
 /* Call it after each answer to a probe. Publishes a verdict if the node's state differs. */
 void replicas_compare(void);
 bool replicas_has_compared(void);
-/* Returns why the states are not compared; NULL = they are. */
+/* Returns why the states are not compared; nullptr = they are. */
 const char *replicas_explain_limit(const char *without_digest);
 
 /* -- members.c: for a raftnode on another host ------------------------------------------------- */
@@ -103,7 +103,8 @@ bool voters_are_stored(void);
 /* Whether no node is known to have joined, left or lost its vote. */
 bool voters_are_founders(void);
 void voters_add_to_note(struct raft_note_probed *note);
-/* Returns why the voters that the server shows give no quorum; NULL = they do, or it shows none. */
+/* Returns why the voters that the server shows give no quorum; nullptr = they do, or it shows none.
+ */
 const char *voters_find_doubt(void);
 /* Whether the last output of the server matches the field `removed`. */
 bool voters_was_removed(const char *output);
@@ -128,7 +129,7 @@ void split_take_note(uint32_t slot, const struct raft_note_probed *note);
 void split_compare(void);
 /* Whether clients must wait until it is known to which cluster the server belongs. */
 bool split_awaits_comparison(void);
-/* Returns why this server is not part of the cluster; NULL = it is, as far as is known. */
+/* Returns why this server is not part of the cluster; nullptr = it is, as far as is known. */
 const char *split_find_cause(void);
 void split_add_to_note(struct raft_note_probed *note);
 void split_hide_state(struct raft_node_status *status);
@@ -148,11 +149,11 @@ void watch_leaders(struct raft_note_probed *note);
 
 /* Returns the index of the probe that must confirm the cluster; RAFT_RECIPE_STEPS_MAX = none. */
 uint32_t identity_find_probe(void);
-/* Takes each answer of a probe. Returns why it may come from the wrong server; NULL = it counts,
+/* Takes each answer of a probe. Returns why it may come from the wrong server; nullptr = it counts,
  * "" = ask again, after the probe for `cluster`. */
 const char *identity_check(uint32_t index, struct raft_probe_answer *answer);
 /* Returns why this answer of the probe for `cluster` does not confirm the server, as the end of a
- * sentence about the node; NULL = it does. Without an answer, the last one is used. */
+ * sentence about the node; nullptr = it does. Without an answer, the last one is used. */
 const char *identity_find_doubt(struct raft_probe_answer *answer);
 /* The same for the role of the server. "" = it does not lead: the client shows only the last
  * reason, and that of the leader matters. */

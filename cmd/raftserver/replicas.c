@@ -81,7 +81,7 @@ const char *replicas_explain_limit(const char *without_digest)
     }
 
     bool is_connected = raft_spec_is_connected(probes.reading.spec);
-    return is_connected ? "a remote node may be restored without being noticed" : NULL;
+    return is_connected ? "a remote node may be restored without being noticed" : nullptr;
 }
 
 bool replicas_has_compared(void)

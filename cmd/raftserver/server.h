@@ -19,10 +19,11 @@
 
 struct server {
     const struct parts *parts;
-    struct raft_relay *relay; /* NULL: the server runs elsewhere, or its calls cannot be watched */
-    struct raft_door *door;   /* NULL: its ports admit every user */
-    int ready;                /* epoll: readable when the program or a probe needs work */
-    bool is_removed;          /* the program has ended because it is no member */
+    struct raft_relay
+        *relay;             /* nullptr: the server runs elsewhere, or its calls cannot be watched */
+    struct raft_door *door; /* nullptr: its ports admit every user */
+    int ready;              /* epoll: readable when the program or a probe needs work */
+    bool is_removed;        /* the program has ended because it is no member */
 };
 extern struct server server;
 extern const struct raft_node_kind server_kind;

@@ -30,13 +30,13 @@ static const struct raft_probe_source *find_source(enum raft_recipe_rule rule)
 {
     uint32_t index = raft_probe_find(&probes.reading, rule);
     bool is_used = index != RAFT_RECIPE_STEPS_MAX && !raft_spec_is_connected(probes.reading.spec);
-    return is_used ? &probes.reading.sources[index] : NULL;
+    return is_used ? &probes.reading.sources[index] : nullptr;
 }
 
 static void read_own_id(char id[ID_BYTES])
 {
     const struct raft_probe_source *source = find_source(RAFT_RECIPE_CLUSTER);
-    const char *value = source != NULL ? source->values[RAFT_RECIPE_CLUSTER] : "";
+    const char *value = source != nullptr ? source->values[RAFT_RECIPE_CLUSTER] : "";
     id[0] = '\0';
     if (value[0] != '\0') {
         raft_text_format(id, ID_BYTES, "%016" PRIx64,
@@ -76,8 +76,8 @@ static raft_id find_rival(void)
 static const struct raft_probe_voters *find_own_list(void)
 {
     const struct raft_probe_source *source = find_source(RAFT_RECIPE_VOTERS);
-    bool has_list = source != NULL && source->voters.count > 0 && voters_are_stored();
-    return has_list ? &source->voters : NULL;
+    bool has_list = source != nullptr && source->voters.count > 0 && voters_are_stored();
+    return has_list ? &source->voters : nullptr;
 }
 
 static bool lacks_most_voters(const struct raft_probe_voters *list)
@@ -100,7 +100,7 @@ static bool lacks_most_voters(const struct raft_probe_voters *list)
 static bool leads_apart(void)
 {
     const struct raft_probe_voters *list = find_own_list();
-    if (had_all_voters || list == NULL || !lacks_most_voters(list)) {
+    if (had_all_voters || list == nullptr || !lacks_most_voters(list)) {
         return false;
     }
 
@@ -112,12 +112,12 @@ static bool leads_apart(void)
 static bool awaits_response(enum raft_recipe_rule rule)
 {
     const struct raft_probe_source *source = find_source(rule);
-    return source != NULL && source->had == 0 && (!source->is_error || source->has_failed);
+    return source != nullptr && source->had == 0 && (!source->is_error || source->has_failed);
 }
 
 bool split_is_possible(void)
 {
-    return find_source(RAFT_RECIPE_CLUSTER) != NULL || voters_are_stored();
+    return find_source(RAFT_RECIPE_CLUSTER) != nullptr || voters_are_stored();
 }
 
 void split_take_note(uint32_t slot, const struct raft_note_probed *note)
@@ -128,7 +128,7 @@ void split_take_note(uint32_t slot, const struct raft_note_probed *note)
 void split_compare(void)
 {
     const struct raft_probe_voters *list = find_own_list();
-    had_all_voters |= list != NULL && !lacks_most_voters(list);
+    had_all_voters |= list != nullptr && !lacks_most_voters(list);
     rival = find_rival();
     has_compared |= !awaits_response(RAFT_RECIPE_CLUSTER) && !awaits_response(RAFT_RECIPE_VOTERS);
 }
@@ -147,17 +147,17 @@ const char *split_find_cause(void)
         raft_text_format(text, sizeof text, "it belongs to a different cluster than n%u", rival);
         return text;
     }
-    return leads_apart() ? "it leads a cluster of its own, without most of the voters" : NULL;
+    return leads_apart() ? "it leads a cluster of its own, without most of the voters" : nullptr;
 }
 
 void split_add_to_note(struct raft_note_probed *note)
 {
-    if (find_source(RAFT_RECIPE_CLUSTER) != NULL) {
+    if (find_source(RAFT_RECIPE_CLUSTER) != nullptr) {
         read_own_id(note->founding);
     }
 
     const char *cause = split_find_cause();
-    if (cause != NULL) {
+    if (cause != nullptr) {
         raft_text_format(note->cause, sizeof note->cause, "%s", cause);
         note->listed.count = 0;
     }
@@ -165,7 +165,7 @@ void split_add_to_note(struct raft_note_probed *note)
 
 void split_hide_state(struct raft_node_status *status)
 {
-    if (split_find_cause() == NULL) {
+    if (split_find_cause() == nullptr) {
         return;
     }
 

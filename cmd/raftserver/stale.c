@@ -26,7 +26,7 @@ static uint32_t find_leader_state(void)
     raft_view_read(adapter.shm, &view);
     const struct raft_view_node *own = raft_view_find(&view, adapter.common.id);
 
-    if (own == NULL || !raft_view_has_role(own, RAFT_ROLE_LEADER)) {
+    if (own == nullptr || !raft_view_has_role(own, RAFT_ROLE_LEADER)) {
         return 0;
     }
 

@@ -148,7 +148,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
             return server.is_removed ? RAFT_OK : RAFT_INVALID; /* A removal is reported later. */
         }
 
-        if (server.relay != NULL && raft_relay_count_ports(server.relay) > 0) {
+        if (server.relay != nullptr && raft_relay_count_ports(server.relay) > 0) {
             end = MIN(end, now + SETTLE_MS);
         }
 
@@ -165,7 +165,7 @@ static enum raft_error await_port(char *why, size_t why_bytes)
 
 static void drop_variables(void)
 {
-    for (size_t i = 0; environ[i] != NULL;) {
+    for (size_t i = 0; environ[i] != nullptr;) {
         char name[256];
         char text[sizeof name + 64];
         (void)snprintf(name, sizeof name, "%.*s", (int)strcspn(environ[i], "="), environ[i]);
@@ -176,7 +176,7 @@ static void drop_variables(void)
         }
 
         bool is_ignored =
-            raft_recipe_drops_variable(&probes.recipe, environ[i]) && getenv(name) != NULL;
+            raft_recipe_drops_variable(&probes.recipe, environ[i]) && getenv(name) != nullptr;
         if (!is_ignored || unsetenv(name) != 0) { /* Else the next one has moved to this place. */
             i++;
         }

@@ -75,7 +75,7 @@ static void keep_early(struct raft_traffic_tap *tap, const struct raft_traffic_r
     traffic.early_bytes += sizeof *early + sizeof *tap->greeting + strlen(early->body);
 
     /* The connection may close before the node runs. */
-    if (tap->greeting != NULL) {
+    if (tap->greeting != nullptr) {
         early->tap.greeting = raft_malloc(sizeof *tap->greeting);
         *early->tap.greeting = *tap->greeting;
     }
@@ -100,7 +100,7 @@ static void repeat_early(void)
     }
 
     free(traffic.early);
-    traffic.early = NULL;
+    traffic.early = nullptr;
     traffic.early_count = traffic.early_capacity = traffic.early_bytes = 0;
 }
 
@@ -159,7 +159,7 @@ static struct raft_traffic_tap *create_tap(uint64_t id, raft_id peer, uint16_t p
     const struct raft_spec_node *dialled =
         is_opener ? raft_spec_find(&server.parts->spec, peer) : server.parts->self;
     static const uint16_t no_ports[RAFT_SPEC_SERVER_PORTS];
-    raft_traffic_tap_init(tap, dialled != NULL ? dialled->server.ports : no_ports,
+    raft_traffic_tap_init(tap, dialled != nullptr ? dialled->server.ports : no_ports,
                           RAFT_SPEC_SERVER_PORTS);
     return tap;
 }
@@ -169,7 +169,7 @@ static void *open_tap(struct raft_relay_connection *connection, raft_id peer, ui
 {
     /* A program that dials across a cut may campaign, and send its request only after a greeting
      * that cannot come. So its role may change unseen (traffic/state.h). */
-    if (is_opener && traffic.node.state != NULL && raft_relay_is_blocked(connection)) {
+    if (is_opener && traffic.node.state != nullptr && raft_relay_is_blocked(connection)) {
         raft_traffic_expect_message(traffic.node.state, raft_shm_now(adapter.shm));
     }
 
@@ -251,7 +251,7 @@ static struct raft_config list_senders(void)
 
 void traffic_follow_members(void)
 {
-    if (traffic.node.state == NULL) {
+    if (traffic.node.state == nullptr) {
         return;
     }
 
@@ -274,7 +274,7 @@ void traffic_start(void)
         options.observer = adapter.common.base.observers;
     }
 
-    if (traffic.node.host == NULL) {
+    if (traffic.node.host == nullptr) {
         return;
     }
 
@@ -296,7 +296,7 @@ void traffic_stop(void)
 
 bool traffic_has_news(void)
 {
-    if (traffic.node.state == NULL || !probes.recipe.reads_traffic) {
+    if (traffic.node.state == nullptr || !probes.recipe.reads_traffic) {
         return false;
     }
 
@@ -328,7 +328,7 @@ void traffic_status(struct raft_node_status *status)
 raft_time traffic_find_timeout(const struct raft_node *node)
 {
     (void)node;
-    bool is_measured = traffic.node.state != NULL && probes.recipe.reads_traffic;
+    bool is_measured = traffic.node.state != nullptr && probes.recipe.reads_traffic;
     return is_measured ? raft_traffic_timeout(traffic.node.state)
                        : adapter.common.options.core.election_timeout;
 }

@@ -33,7 +33,7 @@ static void add_limits(void)
         }
         if (!note.is_doubted[check]) {
             raft_text_format(note.checked.unchecked[check], TEXT_BYTES, "%s",
-                             limit != NULL ? limit : "");
+                             limit != nullptr ? limit : "");
         }
     }
 }
@@ -237,7 +237,7 @@ bool traffic_note_has_verdict(void *context)
 {
     struct raft_note_verdict verdict =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, RAFT_LIVE_ELECTION);
-    bool exists = verdict.text != NULL;
+    bool exists = verdict.text != nullptr;
     (void)context;
     raft_note_verdict_finish(&verdict);
     return exists;
@@ -271,7 +271,7 @@ static void publish_finding(void *context, const struct raft_traffic_finding *fi
 {
     char text[768] = "";
     (void)context;
-    if (finding->doubt != NULL) {
+    if (finding->doubt != nullptr) {
         raft_text_format(text, sizeof text, "%s, but %s", finding->text, finding->doubt);
         note_doubt(raft_adapter_rule(finding->rule)->check, text);
         return;
@@ -306,7 +306,7 @@ static bool read_record(void *context, uint32_t slot, struct raft_traffic_record
 {
     (void)context;
     if (slot == adapter.slot || !raft_traffic_note_read(adapter.shm, slot, &other)) {
-        raft_traffic_read_record(NULL, record);
+        raft_traffic_read_record(nullptr, record);
         return false;
     }
 

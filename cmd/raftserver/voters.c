@@ -7,7 +7,7 @@
  *   source->voters.count   the number of names; 0 = the server shows no list at present
  *   source->voters.nodes   those of them that are nodes of this cluster
  *
- * Any other name is an "outside voter". If `source` is NULL, the rule is not used.
+ * Any other name is an "outside voter". If `source` is nullptr, the rule is not used.
  *
  * The list is also published in the node's note, from which the supervisor updates cluster.json
  * (supervisor/server_members.h). If the recipe has the field `removed`, no node can leave and
@@ -36,17 +36,17 @@ static bool had_outside_leader;
 static bool had_outside_list;
 static char marker_path[PATH_MAX + 32];
 
-/* Returns NULL if the recipe has no rule `voters`, and for a server on another host. */
+/* Returns nullptr if the recipe has no rule `voters`, and for a server on another host. */
 static const struct raft_probe_source *find_voters_probe(void)
 {
     uint32_t index = raft_probe_find(&probes.reading, RAFT_RECIPE_VOTERS);
     bool is_used = index != RAFT_RECIPE_STEPS_MAX && !raft_spec_is_connected(&server.parts->spec);
-    return is_used ? &probes.reading.sources[index] : NULL;
+    return is_used ? &probes.reading.sources[index] : nullptr;
 }
 
 bool voters_are_stored(void)
 {
-    return probes.recipe.removed[0] != 0 && find_voters_probe() != NULL;
+    return probes.recipe.removed[0] != 0 && find_voters_probe() != nullptr;
 }
 
 void voters_open(void)
@@ -58,7 +58,7 @@ void voters_open(void)
 /* Without a list, only an outside leader or an earlier list proves that there are some. */
 static bool has_outside_voters(const struct raft_probe_source *source)
 {
-    if (source == NULL) {
+    if (source == nullptr) {
         return false;
     }
     if (source->voters.count > 0) {
@@ -85,7 +85,7 @@ static void update_marker(const struct raft_probe_source *source)
  * in a leader that removes itself, and always if the rule reads a list of peers. */
 static bool leads_without_vote(const struct raft_probe_source *source, enum raft_role role)
 {
-    return source != NULL && role == RAFT_ROLE_LEADER && source->voters.count > 0 &&
+    return source != nullptr && role == RAFT_ROLE_LEADER && source->voters.count > 0 &&
            raft_config_flags(&source->voters.nodes, adapter.common.id) == 0;
 }
 
@@ -93,7 +93,7 @@ void voters_status(struct raft_node_status *status)
 {
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_status *core = &status->core;
-    if (source != NULL && probes.recipe.all_vote) {
+    if (source != nullptr && probes.recipe.all_vote) {
         status->unknown |= RAFT_SHM_ALL_VOTE;
     }
 
@@ -105,10 +105,10 @@ void voters_status(struct raft_node_status *status)
         status->unknown |= RAFT_SHM_OTHER_VOTERS | (may_follow_other ? RAFT_KNOWN_ROLE : 0);
     }
 
-    if (source != NULL && source->voters.nodes.count > 0 &&
+    if (source != nullptr && source->voters.nodes.count > 0 &&
         !leads_without_vote(source, core->role)) {
         core->config = source->voters.members;
-    } else if (source != NULL && !voters_are_stored()) {
+    } else if (source != nullptr && !voters_are_stored()) {
         status->unknown |= RAFT_SHM_NO_VOTERS;
     }
 }
@@ -116,7 +116,7 @@ void voters_status(struct raft_node_status *status)
 struct raft_config voters_list_members(void)
 {
     const struct raft_probe_source *source = find_voters_probe();
-    bool has_list = source != NULL && source->voters.nodes.count > 0;
+    bool has_list = source != nullptr && source->voters.nodes.count > 0;
     return has_list ? source->voters.members : nodes_list_members();
 }
 
@@ -135,7 +135,7 @@ bool voters_are_founders(void)
 void voters_add_to_note(struct raft_note_probed *note)
 {
     const struct raft_probe_source *source = find_voters_probe();
-    if (source == NULL) {
+    if (source == nullptr) {
         return;
     }
 
@@ -158,10 +158,10 @@ const char *voters_find_doubt(void)
     static char text[RAFT_SHM_CAUSE_TEXT];
     const struct raft_probe_source *source = find_voters_probe();
     struct raft_node_status status = {.unknown = 0};
-    if (source == NULL || voters_are_stored()) {
+    if (source == nullptr || voters_are_stored()) {
         return has_outside_voters(source)
                    ? "it lists a voter that raftctl does not run, so its quorum is not known"
-                   : NULL;
+                   : nullptr;
     }
 
     raft_probe_conclude(&probes.reading, &status);
@@ -172,7 +172,7 @@ const char *voters_find_doubt(void)
     bool is_wrong = has_outside_voters(source) || leads_without_vote(source, status.core.role);
 
     /* No doubt is shown without a list, or while a name may still turn out to be a node. */
-    return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : NULL;
+    return is_wrong && source->voters.count > 0 && !source->voters.may_be_nodes ? text : nullptr;
 }
 
 bool voters_was_removed(const char *output)
@@ -194,7 +194,7 @@ bool voters_has_left(void)
 {
     static struct raft_view view;
     const struct raft_probe_source *source = find_voters_probe();
-    if (source == NULL || voters_are_stored()) {
+    if (source == nullptr || voters_are_stored()) {
         return false;
     }
 
@@ -219,10 +219,11 @@ void voters_report(void)
     update_marker(source);
 
     /* The supervisor reports the changes of stored voters. */
-    bool is_own_list = source != NULL && !voters_are_stored();
+    bool is_own_list = source != nullptr && !voters_are_stored();
     bool has_list = is_own_list && source->voters.count > 0;
-    had_outside_leader = is_own_list && !has_list &&
-                         (had_outside_leader || raft_probe_other_leader(&probes.reading) != NULL);
+    had_outside_leader =
+        is_own_list && !has_list &&
+        (had_outside_leader || raft_probe_other_leader(&probes.reading) != nullptr);
 
     bool is_uncertain = has_list ? source->voters.may_be_nodes : !had_outside_leader;
     if (is_own_list && is_uncertain) {

@@ -114,7 +114,7 @@ static struct probed_progress read_progress(const struct raft_node_status *now)
                                     .commit = now->core.commit};
 }
 
-/* Returns what has gone back since the earlier answers, or NULL. */
+/* Returns what has gone back since the earlier answers, or nullptr. */
 static const char *find_regression(const struct probed_progress *now)
 {
     if (now->has_term && now->term < earlier.term) {
@@ -125,7 +125,7 @@ static const char *find_regression(const struct probed_progress *now)
         return "its commit index went back";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static void restart_checks(const char *reason)
@@ -145,9 +145,9 @@ void watch_terms(const struct raft_node_status *now, uint64_t read_ms)
     const struct probed_progress progress = read_progress(now);
     const char *regression = find_regression(&progress);
     bool has_returned = progress.has_answer && earlier.was_away && earlier.term != 0;
-    update_period(now, read_ms, regression != NULL || has_returned);
+    update_period(now, read_ms, regression != nullptr || has_returned);
 
-    if (regression != NULL) {
+    if (regression != nullptr) {
         restart_checks(regression);
     } else if (has_returned && !has_other_majority()) {
         restart_checks("no majority answered");

@@ -81,7 +81,7 @@ const char *wire_explain_unchecked(enum raft_live_check check)
 
     return has_ended && (need_rules >> check & 1) != 0
                ? "etcd's messages are not checked any more in this cluster"
-               : NULL;
+               : nullptr;
 }
 
 /* Copies the mask of unknown fields from the node's record, if messages gave its facts. */
@@ -166,7 +166,7 @@ static void give_to_facts(struct raft_etcd_message *message)
 }
 
 /* Gets the next bytes that our etcd sends. If they are a message, they leave as a packet; `buffer`
- * is its protocol buffer within `bytes`. Other bytes (message NULL) go through the relay. */
+ * is its protocol buffer within `bytes`. Other bytes (message nullptr) go through the relay. */
 static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_message *message,
                        struct raft_span buffer)
 {
@@ -175,7 +175,7 @@ static void send_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     /* A node without a stream to its peer posts its messages. If such a packet is lost, as while
      * the peer starts, the request times out later, and etcd counts the peer as inactive from then
      * on. So a post remains bytes unless the rules must see it. */
-    if (message == NULL || (link->is_opener && !probes.has_wire_facts)) {
+    if (message == nullptr || (link->is_opener && !probes.has_wire_facts)) {
         raft_relay_forward(link->connection, bytes);
         return;
     }
@@ -222,7 +222,7 @@ static struct raft_span read_packet(const struct raft_packet *packet, uint64_t *
     bool is_read = raft_etcd_read(raft_reader_span(&reader, length), message);
     raft_etcd_address(message, packet->from, packet->to, (int64_t)packet->id, reply_to);
 
-    return is_read ? bytes : (struct raft_span){NULL, 0};
+    return is_read ? bytes : (struct raft_span){nullptr, 0};
 }
 
 void wire_explain(const struct raft_node *node, struct raft_packet *packet)
@@ -234,7 +234,8 @@ void wire_explain(const struct raft_node *node, struct raft_packet *packet)
         (void)read_packet(packet, &connection, &message);
         packet->line.meaning = raft_program_shown(&message.common);
         if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
-            packet->line.meaning.append.entries = NULL; /* They are freed now; their count stays. */
+            packet->line.meaning.append.entries =
+                nullptr; /* They are freed now; their count stays. */
         }
         raft_program_message_finish(&message.common);
     }
@@ -254,10 +255,10 @@ void wire_receive(const struct raft_packet *packet)
     /* Drops a message if its connection is closed, still waits for the head of its stream, or is in
      * the body of a snapshot. Also drops a repeated or overtaken proposal: etcd would run it
      * again. */
-    struct wire_link *link = connection != NULL ? raft_relay_state(connection) : NULL;
+    struct wire_link *link = connection != nullptr ? raft_relay_state(connection) : nullptr;
     bool is_proposal = message.common.meaning.type == 0;
-    bool awaits_head = link != NULL && link->is_opener && link->flow.request[0] == 0;
-    bool is_open = link != NULL && !link->is_uploading && !awaits_head;
+    bool awaits_head = link != nullptr && link->is_opener && link->flow.request[0] == 0;
+    bool is_open = link != nullptr && !link->is_uploading && !awaits_head;
     bool is_old_proposal = is_open && is_proposal && packet->id <= link->proposal;
     if (bytes.bytes > 0 && is_open && !is_old_proposal && raft_relay_answer(connection, bytes)) {
         if (is_proposal) {
@@ -301,14 +302,15 @@ static void note_undecoded(void)
 static void take_sent(void *state, struct raft_span bytes)
 {
     struct wire_link *link = state;
-    wire.is_awaited = wire.is_awaited || memmem(bytes.data, bytes.bytes, "GET /raft/", 10) != NULL;
+    wire.is_awaited =
+        wire.is_awaited || memmem(bytes.data, bytes.bytes, "GET /raft/", 10) != nullptr;
     raft_etcd_flow_write(&link->flow, bytes);
 
-    if (link->flow.problem != NULL && !wire.is_plain) {
+    if (link->flow.problem != nullptr && !wire.is_plain) {
         note_undecoded();
     }
 
-    if (link->flow.problem != NULL) {
+    if (link->flow.problem != nullptr) {
         wire.is_plain = true;
         stop_rules(link->flow.problem);
     }
@@ -354,7 +356,7 @@ static void take_received(void *state, struct raft_span bytes)
     static const uint64_t last_chunk = 0x0d0a300d0a0d0a; /* CRLF, 0, CRLF, CRLF */
     struct wire_link *link = state;
     if (!link->is_uploading &&
-        memmem(bytes.data, bytes.bytes, "POST /raft/snapshot ", 20) != NULL) {
+        memmem(bytes.data, bytes.bytes, "POST /raft/snapshot ", 20) != nullptr) {
         begin_upload(link);
     }
     link->uploaded += bytes.bytes;
@@ -389,7 +391,7 @@ const struct raft_relay_decoder *wire_open(void)
         .open = open_link, .sent = take_sent, .received = take_received, .close = close_link};
     wire.id = (uint64_t)adapter.common.request_id; /* The ids differ from earlier ones. */
     probes.has_wire_facts = probes.recipe.is_etcd && server.parts->spec.founders_count > 1;
-    return probes.recipe.is_etcd ? &decoder : NULL;
+    return probes.recipe.is_etcd ? &decoder : nullptr;
 }
 
 bool wire_is_awaited(void)
@@ -399,7 +401,7 @@ bool wire_is_awaited(void)
 
 bool wire_is_used(void)
 {
-    return probes.recipe.is_etcd && server.relay != NULL;
+    return probes.recipe.is_etcd && server.relay != nullptr;
 }
 
 /* -- facts ------------------------------------------------------------------------------------- */
@@ -493,7 +495,7 @@ void wire_poll(void)
         (void)check_rules_apply();
     }
 
-    if (split_find_cause() != NULL) {
+    if (split_find_cause() != nullptr) {
         stop_rules("its nodes belong to different clusters");
     }
 

@@ -11,12 +11,12 @@
 
 struct raft_json;
 
-/* Returns the decoder for the relay; NULL if the recipe has no `wire`. */
+/* Returns the decoder for the relay; nullptr if the recipe has no `wire`. */
 const struct raft_relay_decoder *wire_open(void);
 bool wire_is_used(void);
 /* Has etcd asked a peer for messages? They are lost until the node runs, so it must start. */
 bool wire_is_awaited(void);
-/* Returns why a check cannot be made because the rules have ended, or NULL. */
+/* Returns why a check cannot be made because the rules have ended, or nullptr. */
 const char *wire_explain_unchecked(enum raft_live_check check);
 
 /* For the table of the kind. Without `wire` in the recipe they have no effect. */

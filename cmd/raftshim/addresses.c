@@ -136,7 +136,7 @@ long give_address(const struct shim_socket *s, struct raft_frame_address address
         six.sin6_addr.s6_addr32[3] = four.sin_addr.s_addr;
     }
 
-    if (to == NULL || room == NULL) {
+    if (to == nullptr || room == nullptr) {
         return -EFAULT;
     }
     if ((int)*room < 0) {
@@ -280,7 +280,7 @@ static int rank_receiver(const struct shim_socket *s, const struct raft_frame *f
 
 struct shim_socket *find_receiver(const struct raft_frame *frame)
 {
-    struct shim_socket *best = NULL;
+    struct shim_socket *best = nullptr;
     int best_rank = 1;
     for (struct shim_socket *s = sockets; s < sockets_end; s++) {
         int rank = rank_receiver(s, frame);

@@ -45,7 +45,7 @@ static struct shim_context *find_context(const void *id)
 {
     size_t index = ((uintptr_t)id - (uintptr_t)contexts) / sizeof *contexts;
     return index < CONTEXTS && id == &contexts[index] && contexts[index].is_used ? &contexts[index]
-                                                                                 : NULL;
+                                                                                 : nullptr;
 }
 
 static long create_context(int events, aio_context_t *id)
@@ -215,7 +215,7 @@ static long count_requests(const struct shim_context *context, bool is_complete)
     return count;
 }
 
-/* Removes at most `most` completed requests, and returns their number. `to` may be NULL. */
+/* Removes at most `most` completed requests, and returns their number. `to` may be nullptr. */
 static long take_events(const struct shim_context *context, struct io_event *to, long most)
 {
     struct shim_request *kept = requests;
@@ -226,7 +226,7 @@ static long take_events(const struct shim_context *context, struct io_event *to,
             continue;
         }
 
-        if (to != NULL) {
+        if (to != nullptr) {
             to[count] = request->event;
         }
         count++;
@@ -261,7 +261,7 @@ static long destroy_context(struct shim_context *context)
         await_files(NEVER);
     }
 
-    take_events(context, NULL, REQUESTS);
+    take_events(context, nullptr, REQUESTS);
     context->is_used = false;
     wake_file_waiters();
     return 0;
@@ -283,10 +283,10 @@ long aio_call(long number, const union shim_word *a)
     struct shim_context *context = find_context(a[0].p);
     switch (number) {
     case SYS_io_setup: return create_context(a[0].i, a[1].p);
-    case SYS_io_submit: return context != NULL ? submit(context, a[1].n, a[2].p) : -EINVAL;
+    case SYS_io_submit: return context != nullptr ? submit(context, a[1].n, a[2].p) : -EINVAL;
     case SYS_io_getevents:
-    case SYS_io_pgetevents: return context != NULL ? await_events(context, a) : -EINVAL;
-    case SYS_io_destroy: return context != NULL ? destroy_context(context) : -EINVAL;
+    case SYS_io_pgetevents: return context != nullptr ? await_events(context, a) : -EINVAL;
+    case SYS_io_destroy: return context != nullptr ? destroy_context(context) : -EINVAL;
     case SYS_io_cancel: return -EINVAL; /* Linux cannot cancel reads and writes either. */
     case SYS_close: return release_descriptor(a[0].fd);
     case SYS_dup2:

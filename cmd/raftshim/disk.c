@@ -100,17 +100,17 @@ bool is_durable_call(long number, const union shim_word *a)
 /* Copies a path without the node's folder. False: it is elsewhere, such as /dev/null. */
 static bool copy_name(char name[RAFT_DISK_CHANGE_NAME], const char *path)
 {
-    if (path == NULL) {
+    if (path == nullptr) {
         return false;
     }
 
     const char *rest = *path == '/' ? skip_prefix(path, disk.folder) : path;
-    if (rest == NULL) {
+    if (rest == nullptr) {
         copy_text(name, RAFT_DISK_CHANGE_NAME, "a file");
         return false;
     }
 
-    while (*rest == '/' || skip_prefix(rest, "./") != NULL) {
+    while (*rest == '/' || skip_prefix(rest, "./") != nullptr) {
         rest++;
     }
     copy_text(name, RAFT_DISK_CHANGE_NAME, *rest != 0 ? rest : "the folder");

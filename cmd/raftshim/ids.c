@@ -19,7 +19,7 @@ static long if_own(int id, long result)
     return id == 0 || has_thread(id) ? result : -ESRCH;
 }
 
-/* The same for a call that fills a buffer. `from` NULL gives zeros. */
+/* The same for a call that fills a buffer. `from` nullptr gives zeros. */
 static long give_if_own(int id, void *to, const void *from, size_t bytes)
 {
     long result = if_own(id, 0);
@@ -37,7 +37,7 @@ static long pass_as_caller(long number, const union shim_word *a)
 static long use_capabilities(long number, const union shim_word *a)
 {
     struct __user_cap_header_struct *given = a[0].p;
-    if (given == NULL || given->pid == 0) {
+    if (given == nullptr || given->pid == 0) {
         return NOT_OURS;
     }
 
@@ -66,12 +66,12 @@ long id_call(long number, const union shim_word *a)
     case SYS_sched_setattr:
     case SYS_sched_getscheduler: return if_own(a[0].i, 0); /* SCHED_OTHER is 0. */
     case SYS_sched_getaffinity: return get_affinity(a);
-    case SYS_sched_getparam: return give_if_own(a[0].i, a[1].p, NULL, sizeof(int));
+    case SYS_sched_getparam: return give_if_own(a[0].i, a[1].p, nullptr, sizeof(int));
     case SYS_sched_getattr:
         return give_if_own(a[0].i, a[1].p, (uint32_t[SCHED_ATTR_BYTES / 4]){SCHED_ATTR_BYTES},
                            SCHED_ATTR_BYTES);
     case SYS_sched_rr_get_interval:
-        return give_if_own(a[0].i, a[1].p, NULL, sizeof(struct timespec));
+        return give_if_own(a[0].i, a[1].p, nullptr, sizeof(struct timespec));
     case SYS_getpriority: return if_own(a[1].i, USUAL_PRIORITY);
     case SYS_setpriority:
     case SYS_ioprio_get:

@@ -160,7 +160,7 @@ static long give_info(const struct shim_socket *s, const union shim_word *a)
 
 long get_option(struct shim_socket *s, const union shim_word *a)
 {
-    if (a[4].p == NULL) {
+    if (a[4].p == nullptr) {
         return -EFAULT;
     }
     if (*(int *)a[4].p < 0) {
@@ -245,7 +245,7 @@ long set_option(struct shim_socket *s, const union shim_word *a)
     if (is_short && (a[1].i != IPPROTO_IP || a[4].i < 1)) {
         return -EINVAL;
     }
-    if (a[3].p == NULL) {
+    if (a[3].p == nullptr) {
         return -EFAULT;
     }
     int value = is_short ? *(const uint8_t *)a[3].p : *(const int *)a[3].p;

@@ -120,7 +120,7 @@ void store_input(struct shim_socket *s, const void *from, long bytes)
         end_life(RAFT_VIRTUAL_LIMIT, INPUT_BYTES, "unread bytes in a socket");
     }
 
-    if (s->data == NULL) {
+    if (s->data == nullptr) {
         s->data = allocate(INPUT_BYTES);
     }
     memcpy(s->data + s->tail, from, (size_t)bytes);
@@ -170,7 +170,7 @@ void scatter(struct shim_transfer *transfer, const char *from, long bytes)
 {
     for (long done = 0; done < bytes;) {
         const struct iovec piece = next_piece(transfer, bytes - done);
-        if (from != NULL) {
+        if (from != nullptr) {
             memcpy(piece.iov_base, from + done, piece.iov_len);
         }
         done += (long)piece.iov_len;
@@ -244,17 +244,17 @@ static long receive_message(struct shim_socket *s, struct msghdr *message, int f
 /* Answers recvfrom(). */
 static long receive_from(struct shim_socket *s, const union shim_word *a, int flags)
 {
-    socklen_t *room = a[4].p != NULL ? a[5].p : NULL;
+    socklen_t *room = a[4].p != nullptr ? a[5].p : nullptr;
     struct msghdr message = {.msg_name = a[4].p,
-                             .msg_namelen = room != NULL ? *room : 0,
+                             .msg_namelen = room != nullptr ? *room : 0,
                              .msg_iov = &(struct iovec){a[1].p, a[2].bytes},
                              .msg_iovlen = 1};
     long result = receive_message(s, &message, a[3].i | flags);
-    if (result < 0 || a[4].p == NULL) {
+    if (result < 0 || a[4].p == nullptr) {
         return result;
     }
 
-    if (room == NULL) {
+    if (room == nullptr) {
         return -EFAULT;
     }
     *room = message.msg_namelen;
@@ -292,7 +292,7 @@ static long send_file(struct shim_socket *s, const union shim_word *a, int flags
 {
     char buffer[SENDFILE_BYTES];
     long *offset = a[2].p;
-    long start = offset != NULL ? *offset : REAL(lseek, a[1].fd, 0, SEEK_CUR);
+    long start = offset != nullptr ? *offset : REAL(lseek, a[1].fd, 0, SEEK_CUR);
     if (start < 0) {
         return start == -EBADF ? -EBADF : -EINVAL;
     }
@@ -319,7 +319,7 @@ static long send_file(struct shim_socket *s, const union shim_word *a, int flags
         }
     }
 
-    if (offset != NULL) {
+    if (offset != nullptr) {
         *offset = start + sum;
     } else {
         REAL(lseek, a[1].fd, start + sum, SEEK_SET);

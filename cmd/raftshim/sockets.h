@@ -94,7 +94,7 @@ long deadline_after(long timeout_ns); /* 0: NEVER */
 void store_input(struct shim_socket *s, const void *from, long bytes);
 void drop_input(struct shim_socket *s, long bytes);
 /* Copy from and to the program's buffers, at most transfer->left bytes. scatter() skips them
- * if `from` is NULL. */
+ * if `from` is nullptr. */
 void gather(struct shim_transfer *transfer, char *to, long bytes);
 void scatter(struct shim_transfer *transfer, const char *from, long bytes);
 
@@ -109,7 +109,7 @@ bool is_port_taken(const struct shim_socket *s, struct raft_frame_address addres
 void choose_port(struct shim_socket *s); /* unless it has one */
 void announce_port(const struct shim_socket *s);
 uint32_t source_host(const struct shim_socket *s, uint32_t destination);
-/* Returns the socket that receives an OPEN or a DATAGRAM; NULL: none. */
+/* Returns the socket that receives an OPEN or a DATAGRAM; nullptr: none. */
 struct shim_socket *find_receiver(const struct raft_frame *frame);
 
 /* options.c */

@@ -68,11 +68,11 @@ int tcp_events(const struct shim_socket *s)
 /* Returns the oldest connection of a listener that is DEFERRED, or the oldest other one. */
 static struct shim_socket *find_oldest(const struct shim_socket *listener, bool is_deferred)
 {
-    struct shim_socket *oldest = NULL;
+    struct shim_socket *oldest = nullptr;
     for (struct shim_socket *s = sockets; s < sockets_end; s++) {
         if (s->state != UNUSED && s->listener == listener &&
             (s->state == DEFERRED) == is_deferred && (is_deferred || !s->is_half_open) &&
-            (oldest == NULL || s->arrival < oldest->arrival)) {
+            (oldest == nullptr || s->arrival < oldest->arrival)) {
             oldest = s;
         }
     }
@@ -91,7 +91,7 @@ static void offer(struct shim_socket *s)
 static void admit(struct shim_socket *listener)
 {
     struct shim_socket *s;
-    while (listener->queued <= listener->backlog && (s = find_oldest(listener, true)) != NULL) {
+    while (listener->queued <= listener->backlog && (s = find_oldest(listener, true)) != nullptr) {
         s->state = CONNECTED;
         send_frame(s, RAFT_FRAME_ACCEPT, s->window);
         if (!s->is_half_open) {
@@ -134,12 +134,12 @@ long tcp_accept(struct shim_socket *s, const union shim_word *a, int new_flags, 
     }
 
     struct shim_socket *accepted = find_oldest(s, false);
-    accepted->listener = NULL;
+    accepted->listener = nullptr;
     s->queued--;
     admit(s);
     current->empty_polls = 0;
 
-    long result = a[1].p != NULL ? give_address(accepted, accepted->peer, a[1].p, a[2].p) : 0;
+    long result = a[1].p != nullptr ? give_address(accepted, accepted->peer, a[1].p, a[2].p) : 0;
     if (result < 0) {
         close_socket(accepted);
         return result;
@@ -314,7 +314,7 @@ long tcp_receive(struct shim_socket *s, struct shim_transfer *transfer)
         bool has_data = from < s->tail;
         if (has_data) {
             long bytes = s->tail - from < transfer->left ? s->tail - from : transfer->left;
-            scatter(transfer, transfer->flags & MSG_TRUNC ? NULL : s->data + from, bytes);
+            scatter(transfer, transfer->flags & MSG_TRUNC ? nullptr : s->data + from, bytes);
             consume(s, peeks ? 0 : bytes);
             sum += bytes;
         }
@@ -375,7 +375,7 @@ long tcp_shut_down(struct shim_socket *s, int how)
 void tcp_close(struct shim_socket *s)
 {
     bool aborts = s->options.linger.l_onoff != 0 && s->options.linger.l_linger == 0;
-    if (s->state == CONNECTED && s->listener == NULL && s->head == s->tail && !aborts) {
+    if (s->state == CONNECTED && s->listener == nullptr && s->head == s->tail && !aborts) {
         tcp_shut_down(s, SHUT_WR);
     } else {
         disconnect(s);
@@ -386,7 +386,7 @@ static bool take_open(const struct raft_frame *frame)
 {
     static long arrivals;
     struct shim_socket *listener = find_receiver(frame);
-    if (listener == NULL) {
+    if (listener == nullptr) {
         return false;
     }
 

@@ -39,7 +39,7 @@ long udp_connect(struct shim_socket *s, const struct sockaddr *to, int bytes)
 static long find_destination(const struct shim_socket *s, const struct msghdr *message,
                              struct raft_frame_address *to)
 {
-    if (message->msg_name == NULL) {
+    if (message->msg_name == nullptr) {
         *to = s->peer;
         return s->state == CONNECTED ? 0 : -EDESTADDRREQ;
     }
@@ -136,7 +136,7 @@ long udp_receive(struct shim_socket *s, struct shim_transfer *transfer)
         s->queued--;
     }
 
-    if (message->msg_name != NULL &&
+    if (message->msg_name != nullptr &&
         give_address(s, frame.from, message->msg_name, &message->msg_namelen) < 0) {
         return -EINVAL;
     }
@@ -154,7 +154,7 @@ long udp_shut_down(struct shim_socket *s, int how)
 bool udp_take(const struct raft_frame *frame, const char *data)
 {
     struct shim_socket *s = find_receiver(frame);
-    if (s == NULL) {
+    if (s == nullptr) {
         return false;
     }
 

@@ -57,7 +57,7 @@ static uint32_t messages_end;
 static void store_entry(raft_index index, raft_term term, enum raft_entry_type type)
 {
     struct raft_entry *entry = &entries[index % RING];
-    *entry = (struct raft_entry){index, term, type, ENTRY_BYTES, NULL};
+    *entry = (struct raft_entry){index, term, type, ENTRY_BYTES, nullptr};
     entry[RING] = *entry;
 }
 
@@ -164,7 +164,7 @@ static void start_nodes(void)
                                              .pre_vote = true,
                                              .check_quorum = true};
         void *memory = malloc(raft_layout(&limits));
-        ASSERT(memory != NULL);
+        ASSERT(memory != nullptr);
         nodes[id].core = raft_init(memory, raft_layout(&limits), &limits, &options);
         event = (struct raft_event){.start = {.config = &config, .nonce = id}};
         step(id, RAFT_EVENT_START);
@@ -206,9 +206,9 @@ static double read_cpu_ns(void)
 
 int main(int argc, char **argv)
 {
-    uint32_t at_once = argc == 4 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;
-    uint64_t rounds = at_once > 0 ? strtoull(argv[3], NULL, 10) / at_once : 0;
-    nodes_count = argc == 4 ? (uint32_t)strtoul(argv[1], NULL, 10) : 0;
+    uint32_t at_once = argc == 4 ? (uint32_t)strtoul(argv[2], nullptr, 10) : 0;
+    uint64_t rounds = at_once > 0 ? strtoull(argv[3], nullptr, 10) / at_once : 0;
+    nodes_count = argc == 4 ? (uint32_t)strtoul(argv[1], nullptr, 10) : 0;
     if (nodes_count < 1 || nodes_count > NODES_MAX || at_once > AT_ONCE_MAX || rounds == 0) {
         fprintf(stderr, "usage: bench_core NODES AT_ONCE ENTRIES\n");
         return 2;

@@ -114,10 +114,10 @@ static void print_row(const struct setting *setting, uint32_t nodes, uint32_t pe
 
     uint64_t elections = 0;
     double *took = calloc(runs, sizeof *took);
-    for (uint32_t i = 0; took != NULL && i < runs; i++) {
+    for (uint32_t i = 0; took != nullptr && i < runs; i++) {
         took[i] = measure(setting, nodes, percent, i + 1, &elections);
     }
-    if (took != NULL) {
+    if (took != nullptr) {
         qsort(took, runs, sizeof *took, compare);
         printf("%-13s  %u nodes  %-11s  median %.3f T  p99 %.2f T  %.3f elections\n", setting->name,
                nodes, range, took[runs / 2], took[(uint64_t)runs * 99 / 100],
@@ -129,7 +129,7 @@ static void print_row(const struct setting *setting, uint32_t nodes, uint32_t pe
 int main(int argc, char **argv)
 {
     static const uint32_t percents[] = {100, 50, DEFAULT_RANGES};
-    uint32_t runs = argc > 1 ? (uint32_t)strtoul(argv[1], NULL, 10) : RUNS;
+    uint32_t runs = argc > 1 ? (uint32_t)strtoul(argv[1], nullptr, 10) : RUNS;
     for (size_t s = 0; s < sizeof settings / sizeof settings[0]; s++) {
         for (uint32_t nodes = 3; nodes <= 5; nodes += 2) {
             for (size_t p = 0; p < sizeof percents / sizeof percents[0]; p++) {

@@ -24,7 +24,7 @@ struct times {
 static struct times request(const char *path, const char *verb)
 {
     char message[256] = "";
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     struct raft_json *question = raft_json_object();
     raft_json_add_string(question, "verb", verb);
     enum raft_error error =
@@ -59,10 +59,10 @@ static void print_times(const char *name, uint32_t *times, uint32_t count)
 int main(int argc, char **argv)
 {
     struct raft_random random;
-    uint32_t cycles = argc == 3 ? (uint32_t)strtoul(argv[2], NULL, 10) : 0;
+    uint32_t cycles = argc == 3 ? (uint32_t)strtoul(argv[2], nullptr, 10) : 0;
     uint32_t *parked = calloc(cycles + 1, sizeof *parked);
     uint32_t *answered = calloc(cycles + 1, sizeof *answered);
-    if (cycles == 0 || parked == NULL || answered == NULL) {
+    if (cycles == 0 || parked == nullptr || answered == nullptr) {
         fprintf(stderr, "usage: bench_freeze SOCKET CYCLES\n");
         return 2;
     }
@@ -72,7 +72,7 @@ int main(int argc, char **argv)
         parked[i] = took.parked;
         answered[i] = took.answered;
         (void)request(argv[1], "thaw");
-        (void)poll(NULL, 0, (int)raft_random_below(&random, GAP_MS + 1));
+        (void)poll(nullptr, 0, (int)raft_random_below(&random, GAP_MS + 1));
     }
     print_times("parked", parked, cycles);
     print_times("answered", answered, cycles);

@@ -24,7 +24,7 @@ struct leader {
     struct raft_log *log;
     struct raft_comms *comms;
     struct raft_app *app;
-    struct raft_gate *gate;         /* NULL = none */
+    struct raft_gate *gate;         /* nullptr = none */
     struct raft_gate_input outcome; /* of the last write */
     struct raft_node *node;
     struct raft_breaks breaks;
@@ -101,7 +101,7 @@ static void settle(struct leader *leader)
     while (leader->durable < leader->written || leader->replies_count > 0) {
         if (leader->durable < leader->written) {
             leader->durable = leader->written;
-            if (leader->gate != NULL) {
+            if (leader->gate != nullptr) {
                 leader->outcome = (struct raft_gate_input){.ops = &outcome_ops,
                                                            .kind = RAFT_GATE_OUTCOME,
                                                            .has_point = true,

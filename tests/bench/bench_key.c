@@ -71,7 +71,7 @@ static double read_seconds(void)
 static double load(struct cluster *cluster, uint32_t window)
 {
     raft_id leader;
-    if (raft_server_wait_leader(cluster->servers[0], WAIT_MS, &leader, NULL) != RAFT_OK) {
+    if (raft_server_wait_leader(cluster->servers[0], WAIT_MS, &leader, nullptr) != RAFT_OK) {
         fail("no leader");
     }
     cluster->leader = cluster->servers[leader - 1];
@@ -82,11 +82,11 @@ static double load(struct cluster *cluster, uint32_t window)
     for (uint32_t i = 0; i < window; i++) {
         submit(cluster);
     }
-    (void)poll(NULL, 0, ROUND_MS);
+    (void)poll(nullptr, 0, ROUND_MS);
     double rate = (double)(cluster->committed - first) / (read_seconds() - start);
     cluster->is_loaded = false;
     while (cluster->outstanding > 0) {
-        (void)poll(NULL, 0, 1);
+        (void)poll(nullptr, 0, 1);
     }
     return rate;
 }
@@ -94,7 +94,7 @@ static double load(struct cluster *cluster, uint32_t window)
 static void *run(void *server)
 {
     (void)raft_server_run(server);
-    return NULL;
+    return nullptr;
 }
 
 /* Finds ports that are free for now. */
@@ -134,17 +134,17 @@ static void start(struct cluster *cluster, const char *directory, const char *tr
             *place = (struct raft_server_place){.id = j + 1, .endpoint = endpoints[j]};
             config.others_count += j != i;
         }
-        (void)snprintf(path, sizeof path, "%s/%s%u", directory, key != NULL ? "key" : "none", i);
+        (void)snprintf(path, sizeof path, "%s/%s%u", directory, key != nullptr ? "key" : "none", i);
         config.cluster = "bench";
         config.working_dir = path;
         config.others = others;
         config.app = raft_app_kv_create();
         config.key = key;
-        config.key_file = key != NULL ? NULL : "none";
+        config.key_file = key != nullptr ? nullptr : "none";
         config.transport = is_tcp ? RAFT_TRANSPORT_TCP : RAFT_TRANSPORT_UDP;
         if (raft_server_open(&config, &cluster->servers[i], message, sizeof message) != RAFT_OK ||
             raft_server_start(cluster->servers[i], message, sizeof message) != RAFT_OK ||
-            pthread_create(&thread, NULL, run, cluster->servers[i]) != 0) {
+            pthread_create(&thread, nullptr, run, cluster->servers[i]) != 0) {
             fail(message);
         }
     }
@@ -174,11 +174,11 @@ int main(int count, char **arguments)
     if (count != 5) {
         fail("usage: bench_key DIRECTORY TRANSPORT OUTSTANDING ROUNDS");
     }
-    uint32_t window = (uint32_t)strtoul(arguments[3], NULL, 10);
-    uint32_t rounds = (uint32_t)strtoul(arguments[4], NULL, 10);
+    uint32_t window = (uint32_t)strtoul(arguments[3], nullptr, 10);
+    uint32_t rounds = (uint32_t)strtoul(arguments[4], nullptr, 10);
     rounds = MIN(rounds, ROUNDS_MAX);
     command_bytes = raft_kv_encode(&put, command, sizeof command);
-    start(&clusters[0], arguments[1], arguments[2], NULL);
+    start(&clusters[0], arguments[1], arguments[2], nullptr);
     start(&clusters[1], arguments[1], arguments[2], key);
     (void)load(&clusters[0], window);
     (void)load(&clusters[1], window);

@@ -47,7 +47,7 @@ static struct raft_seal *make_seal(uint64_t random)
 {
     const struct raft_seal_options options = {.key = {1}, .cluster = 1, .random = random << 32};
     struct raft_seal *seal = raft_seal_create(&options);
-    ASSERT(seal != NULL);
+    ASSERT(seal != nullptr);
     return seal;
 }
 
@@ -104,7 +104,7 @@ int main(void)
 {
     static struct costs plain;
     static struct costs keyed;
-    struct raft_seal *none[2] = {NULL, NULL};
+    struct raft_seal *none[2] = {nullptr, nullptr};
     struct raft_seal *seals[2] = {make_seal(1), make_seal(2)};
     pair_nodes(seals);
     for (size_t bytes = 200; bytes <= LARGE; bytes *= 300) {

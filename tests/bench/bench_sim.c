@@ -85,7 +85,7 @@ static bool run_world(const struct workload *workload, uint64_t seed, struct raf
     }
     raft_sim_start_workload(sim, &load);
     raft_sim_run(sim, raft_sim_now(sim) + (raft_time)WORLD_S * SECOND);
-    if (raft_sim_failure(sim) != NULL) {
+    if (raft_sim_failure(sim) != nullptr) {
         fprintf(stderr, "seed %llu: %s\n", (unsigned long long)seed, raft_sim_failure(sim));
     }
     raft_sim_counts(sim, &counts);
@@ -94,7 +94,7 @@ static bool run_world(const struct workload *workload, uint64_t seed, struct raf
     sum->answered += counts.answered;
     sum->elections += counts.elections;
     sum->crashes += counts.crashes;
-    bool fine = raft_sim_failure(sim) == NULL;
+    bool fine = raft_sim_failure(sim) == nullptr;
     raft_sim_destroy(&sim);
     return fine;
 }
@@ -104,7 +104,7 @@ static bool measure(const struct workload *workload)
     struct raft_sim_counts sum = {0};
     bool fine = true;
     const char *count = getenv("WORLDS");
-    uint64_t worlds = count != NULL ? strtoull(count, NULL, 10) : workload->worlds;
+    uint64_t worlds = count != nullptr ? strtoull(count, nullptr, 10) : workload->worlds;
     double start = read_cpu();
     for (uint64_t seed = 1; seed <= worlds; seed++) {
         fine &= run_world(workload, seed, &sum);

@@ -35,7 +35,7 @@ static void take_bytes(struct raft_app_sink *sink, struct raft_span bytes)
     if (bytes.bytes > image->room - image->count) {
         image->room = 2 * image->room + bytes.bytes;
         image->bytes = realloc(image->bytes, image->room);
-        ASSERT(image->bytes != NULL);
+        ASSERT(image->bytes != nullptr);
     }
     memcpy(image->bytes + image->count, bytes.data, bytes.bytes);
     image->count += bytes.bytes;
@@ -147,7 +147,7 @@ static void write_frozen(const struct raft_app *app, size_t piece)
 /* A copy is made half way. Both apps must give the same results for all later commands. */
 static void run_commands(struct raft_app *app, const char *name, struct raft_reader reader)
 {
-    struct raft_app *copy = NULL;
+    struct raft_app *copy = nullptr;
     size_t half = reader.left / 2;
     for (raft_index index = 1; reader.left >= 2; index++) {
         uint64_t length = raft_reader_number(&reader, 2);
@@ -157,7 +157,7 @@ static void run_commands(struct raft_app *app, const char *name, struct raft_rea
         struct raft_span command = raft_reader_span(&reader, length);
         check_codecs(command);
         size_t bytes = run_command(app, index, command, results[0]);
-        if (copy != NULL) {
+        if (copy != nullptr) {
             ASSERT(run_command(copy, index, command, results[1]) == bytes);
             ASSERT(memcmp(results[0], results[1], bytes) == 0);
             ASSERT(copy->ops->digest(copy) == app->ops->digest(app));

@@ -44,7 +44,7 @@ static void read_as_segment(const uint8_t *data, size_t bytes)
     char folder[] = "/tmp/fuzz_archive.XXXXXX";
     char path[PATH_MAX];
     struct raft_archive_segment segment = {.run = 1};
-    ASSERT(mkdtemp(folder) != NULL && raft_archive_create(folder, &segment, SIZE_MAX));
+    ASSERT(mkdtemp(folder) != nullptr && raft_archive_create(folder, &segment, SIZE_MAX));
     raft_archive_path(folder, &segment, path);
     int fd = open(path, O_WRONLY | O_CLOEXEC);
     ASSERT((bytes == 0 || write(fd, data, bytes) == (ssize_t)bytes) && close(fd) == 0);
@@ -56,7 +56,7 @@ static void read_as_segment(const uint8_t *data, size_t bytes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
-    struct raft_archive_buffer mended = {.data = NULL};
+    struct raft_archive_buffer mended = {.data = nullptr};
     struct raft_reader reader;
     raft_reader_init(&reader, (struct raft_span){data, bytes});
     while (!reader.bad && reader.left > 0) {

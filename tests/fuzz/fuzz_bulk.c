@@ -70,7 +70,7 @@ static void open_side(struct world *world, uint32_t self)
         .context = side, .seed = (uint32_t)side->life * 1000, .send = carry};
     raft_bulk_destroy(&side->bulk);
     side->bulk = raft_bulk_create(&options);
-    ASSERT(side->bulk != NULL);
+    ASSERT(side->bulk != nullptr);
     raft_bulk_run(side->bulk, world->now);
 }
 

@@ -52,7 +52,7 @@ static void make_supervisor(void)
     no_process = open("/dev/null", O_RDONLY | O_CLOEXEC);
     ASSERT(no_process >= 0);
     supervisor.shm = raft_shm_private(1);
-    ASSERT(supervisor.shm != NULL);
+    ASSERT(supervisor.shm != nullptr);
     (void)snprintf(supervisor.spec.name, sizeof supervisor.spec.name, "fuzz");
     supervisor.spec.nodes_count = NODES;
     for (uint32_t i = 0; i < NODES; i++) {
@@ -79,7 +79,7 @@ bool raft_program_fits(const struct raft_supervisor *owner, raft_id id, char *wh
 
 static void judge_answer(const char *line, size_t bytes)
 {
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     char message[256];
     ASSERT(raft_json_parse(line, bytes, &answer, message, sizeof message) == RAFT_OK);
     if (raft_json_bool(answer, "ok", false)) {
@@ -102,7 +102,7 @@ static void read_answers(int fd)
     }
     for (const char *line = text; line < text + bytes;) {
         const char *end = memchr(line, '\n', (size_t)(text + bytes - line));
-        ASSERT(end != NULL);
+        ASSERT(end != nullptr);
         judge_answer(line, (size_t)(end - line));
         line = end + 1;
     }
@@ -125,7 +125,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     if (bytes > INPUT_MAX) {
         return 0;
     }
-    if (supervisor.options == NULL) {
+    if (supervisor.options == nullptr) {
         make_supervisor();
     }
     make_children();
@@ -134,7 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     supervisor.leaving = false;
     memset(supervisor.requests, 0, sizeof supervisor.requests);
     char message[256];
-    ASSERT(raft_control_server_open(NULL, raft_request_start, &supervisor, &supervisor.server,
+    ASSERT(raft_control_server_open(nullptr, raft_request_start, &supervisor, &supervisor.server,
                                     message, sizeof message) == RAFT_OK);
     int pair[2];
     ASSERT(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) == 0);

@@ -27,7 +27,7 @@ static void take(void *context, struct raft_span bytes, struct raft_etcd_message
 {
     struct result *result = context;
     raft_buffer_add(&result->output, bytes.data, bytes.bytes);
-    if (message == NULL) {
+    if (message == nullptr) {
         return;
     }
     ASSERT(bytes.bytes <= RAFT_ETCD_BYTES_MAX);
@@ -51,7 +51,7 @@ static struct result decode(struct raft_span request, struct raft_span written, 
         size_t bytes = written.bytes - at < part ? written.bytes - at : part;
         raft_etcd_flow_write(&flow, (struct raft_span){(const char *)written.data + at, bytes});
     }
-    result.is_understood = flow.problem == NULL;
+    result.is_understood = flow.problem == nullptr;
     raft_etcd_flow_finish(&flow);
     raft_facts_destroy(&result.facts);
     return result;
@@ -59,8 +59,8 @@ static struct result decode(struct raft_span request, struct raft_span written, 
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
 {
-    const uint8_t *end = bytes > 0 ? memchr(data, '\n', bytes) : NULL;
-    if (end == NULL) {
+    const uint8_t *end = bytes > 0 ? memchr(data, '\n', bytes) : nullptr;
+    if (end == nullptr) {
         return 0;
     }
     const struct raft_span request = {data, (size_t)(end - data)};

@@ -43,7 +43,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     struct raft_virtual_output output;
     while (raft_output_next(&reader, &output)) {
         const uint8_t *from = output.line.data;
-        if (output.frame == NULL) {
+        if (output.frame == nullptr) {
             ASSERT(output.is_stderr && from[output.line.bytes] == 0);
             continue;
         }

@@ -33,10 +33,10 @@ static void decode(const struct raft_proto_type *type, struct raft_span input)
 
     /* The JSON parser refuses a NUL, and reads -0 as 0. */
     if (raft_grpc_decode(type, input, &json, why, sizeof why) &&
-        strstr(json.data, "\\u0000") == NULL) {
+        strstr(json.data, "\\u0000") == nullptr) {
         ASSERT(raft_grpc_encode(type, span_of(&json), &message, why, sizeof why));
         ASSERT(raft_grpc_decode(type, span_of(&message), &again, why, sizeof why));
-        ASSERT(strcmp(json.data, again.data) == 0 || strstr(json.data, "-0") != NULL);
+        ASSERT(strcmp(json.data, again.data) == 0 || strstr(json.data, "-0") != nullptr);
     }
 
     free(json.data);
@@ -52,7 +52,7 @@ static void answer(const struct raft_proto_method *method, const uint8_t *data, 
     (void)raft_grpc_receive(call, (struct raft_span){data, bytes / 2});
     const struct raft_grpc_response *response =
         raft_grpc_receive(call, (struct raft_span){data + bytes / 2, bytes - bytes / 2});
-    ASSERT(response == NULL || (response->failure == NULL) == (response->status != NULL));
+    ASSERT(response == nullptr || (response->failure == nullptr) == (response->status != nullptr));
 
     raft_grpc_close(&call);
 }
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     if (bytes == 0) {
         return 0;
     }
-    if (proto == NULL) {
+    if (proto == nullptr) {
         proto = raft_proto_parse(file);
     }
 

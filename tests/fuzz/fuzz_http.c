@@ -17,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 
 static bool is_same_text(const char *a, const char *b)
 {
-    return (a == NULL || b == NULL) ? a == b : strcmp(a, b) == 0;
+    return (a == nullptr || b == nullptr) ? a == b : strcmp(a, b) == 0;
 }
 
 static bool is_same_bytes(const struct raft_buffer *a, const struct raft_buffer *b)
@@ -40,14 +40,14 @@ static void check_same(const struct raft_http_reader *a, const struct raft_http_
 /* Writes a request as a strict proxy would. */
 static void check_plain(const struct raft_http_reader *reader)
 {
-    struct raft_buffer plain = {.data = NULL};
+    struct raft_buffer plain = {.data = nullptr};
     struct raft_http_reader again = {.part = RAFT_HTTP_START};
-    char *head = NULL;
-    int printed =
-        asprintf(&head, "%s %s HTTP/1.%d\r\n%s%s%sContent-Length: %zu\r\n", reader->method,
-                 reader->target, reader->is_http_1_0 ? 0 : 1, reader->host != NULL ? "Host: " : "",
-                 reader->host != NULL ? reader->host : "", reader->host != NULL ? "\r\n" : "",
-                 reader->body.bytes);
+    char *head = nullptr;
+    int printed = asprintf(&head, "%s %s HTTP/1.%d\r\n%s%s%sContent-Length: %zu\r\n",
+                           reader->method, reader->target, reader->is_http_1_0 ? 0 : 1,
+                           reader->host != nullptr ? "Host: " : "",
+                           reader->host != nullptr ? reader->host : "",
+                           reader->host != nullptr ? "\r\n" : "", reader->body.bytes);
     ASSERT(printed > 0 && reader->body.bytes <= RAFT_HTTP_BODY_BYTES_MAX);
     ASSERT(reader->headers.bytes <= 3 * RAFT_HTTP_HEADER_BYTES_MAX);
     raft_buffer_add(&plain, head, (size_t)printed);

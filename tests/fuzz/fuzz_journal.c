@@ -68,7 +68,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     struct raft_span body;
     uint64_t position;
     uint32_t frames = 0;
-    ASSERT(ring != NULL);
+    ASSERT(ring != nullptr);
     for (uint64_t block = 0; block < BLOCKS && block * SLICE_BYTES < bytes; block++) {
         size_t rest = bytes - block * SLICE_BYTES;
         memcpy(ring + block * RAFT_JOURNAL_BLOCK_BYTES, data + block * SLICE_BYTES,

@@ -19,7 +19,7 @@ static void check_key(const struct top_keyboard *keyboard, uint32_t key)
     if (key == TOP_KEY_PASTE) {
         const struct top_paste *paste = &keyboard->paste;
         ASSERT(paste->length < sizeof paste->text && strlen(paste->text) == paste->length);
-        ASSERT(strpbrk(paste->text, "\r\n\t\033\003") == NULL);
+        ASSERT(strpbrk(paste->text, "\r\n\t\033\003") == nullptr);
     }
 }
 

@@ -43,13 +43,13 @@ static void note_request(void *context, bool outgoing, const struct raft_message
     }
 }
 
-/* Returns the victim's node; NULL when it is down. */
+/* Returns the victim's node; nullptr when it is down. */
 static struct raft_node *look(struct liar *liar)
 {
     static struct raft_node_status status;
     struct raft_node *node = raft_sim_node(liar->sim, liar->victim);
-    if (node == NULL) {
-        return NULL;
+    if (node == nullptr) {
+        return nullptr;
     }
     if (node != liar->watched) {
         liar->observer = (struct raft_node_observer){.context = liar, .message = note_request};
@@ -108,7 +108,7 @@ static void disturb_disk(struct liar *liar)
 static void restart_victim(struct liar *liar)
 {
     raft_sim_crash(liar->sim, liar->victim, pick(liar, 4));
-    liar->watched = NULL;
+    liar->watched = nullptr;
     raft_sim_start(liar->sim, liar->victim);
 }
 
@@ -158,7 +158,7 @@ static void do_deed(struct liar *liar)
         wait_little,  wait_long,    disturb_disk, disturb_node,
     };
     uint32_t deed = pick(liar, sizeof deeds / sizeof deeds[0]);
-    if (look(liar) != NULL) {
+    if (look(liar) != nullptr) {
         deeds[deed](liar);
         ASSERT(run_for(liar, 0));
     }
@@ -239,12 +239,12 @@ static void judge(struct liar *liar)
     ASSERT(run_for(liar, QUIET_US));
     raft_sim_counts(liar->sim, &after);
     ASSERT(after.packets - before.packets < QUIET_PACKETS_MAX);
-    if (raft_sim_node(liar->sim, liar->victim) != NULL) {
+    if (raft_sim_node(liar->sim, liar->victim) != nullptr) {
         raft_node_status(raft_sim_node(liar->sim, liar->victim), &status);
         ASSERT(status.tail_bytes < TAIL_BYTES_MAX && status.persists_pending < 16);
         ASSERT(status.clients <= CLIENTS_MAX);
     }
-    if (raft_sim_failure(liar->sim) != NULL) {
+    if (raft_sim_failure(liar->sim) != nullptr) {
         fprintf(stderr, "%s\n", raft_sim_failure(liar->sim));
         abort();
     }

@@ -23,8 +23,8 @@ static struct raft_netrpc_call *open_call(const char *path, struct raft_span bod
 static const struct raft_netrpc_response *feed(struct raft_netrpc_call *call, const uint8_t *data,
                                                size_t bytes, size_t step)
 {
-    const struct raft_netrpc_response *response = NULL;
-    for (size_t at = 0; at < bytes && response == NULL; at += step) {
+    const struct raft_netrpc_response *response = nullptr;
+    for (size_t at = 0; at < bytes && response == nullptr; at += step) {
         response = raft_netrpc_receive(call, (struct raft_span){data + at, MIN(step, bytes - at)});
     }
     return response;
@@ -33,13 +33,14 @@ static const struct raft_netrpc_response *feed(struct raft_netrpc_call *call, co
 /* The parser also refuses some valid JSON: a NUL, equal keys and deep nesting. */
 static void check_json(struct raft_span text)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_json_mistake mistake;
     if (raft_json_read(text, false, &json, &mistake) == RAFT_OK) {
         ASSERT(raft_json_kind(json) == RAFT_JSON_OBJECT);
     } else {
-        ASSERT(strstr(mistake.text, "NUL") != NULL || strstr(mistake.text, "duplicate") != NULL ||
-               strstr(mistake.text, "nested") != NULL);
+        ASSERT(strstr(mistake.text, "NUL") != nullptr ||
+               strstr(mistake.text, "duplicate") != nullptr ||
+               strstr(mistake.text, "nested") != nullptr);
     }
     raft_json_free(&json);
 }
@@ -51,9 +52,9 @@ static void answer(const char *path, const uint8_t *data, size_t bytes)
     const struct raft_netrpc_response *whole = feed(one, data, bytes, bytes);
     const struct raft_netrpc_response *split = feed(other, data, bytes, 1 + bytes / 16);
 
-    if (whole != NULL && whole->outcome == RAFT_NETRPC_REPLIED) {
+    if (whole != nullptr && whole->outcome == RAFT_NETRPC_REPLIED) {
         check_json(whole->text);
-        ASSERT(split != NULL && strcmp(split->text.data, whole->text.data) == 0);
+        ASSERT(split != nullptr && strcmp(split->text.data, whole->text.data) == 0);
     }
 
     raft_netrpc_close(&one);
@@ -64,7 +65,7 @@ static void answer(const char *path, const uint8_t *data, size_t bytes)
 static void encode(struct raft_span body)
 {
     struct raft_netrpc_call *call = open_call("/S.M", body);
-    struct raft_span rest = call != NULL ? raft_netrpc_output(call) : (struct raft_span){0};
+    struct raft_span rest = call != nullptr ? raft_netrpc_output(call) : (struct raft_span){0};
     struct raft_gob_stream gob = {.count = 0};
 
     while (rest.bytes > 0 && body.bytes < 60) {

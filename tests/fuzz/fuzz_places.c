@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     for (int i = 0; i < 2; i++) {
         raft_metadata_read_folders(raft_config_notes(payload), &named);
         sizes[i] = raft_config_encode(&config, payloads[i]);
-        sizes[i] += raft_metadata_write(&config, raft_config_notes(payload), NULL, &named,
+        sizes[i] += raft_metadata_write(&config, raft_config_notes(payload), nullptr, &named,
                                         payloads[i] + sizes[i]);
         payload = (struct raft_span){payloads[i], sizes[i]};
         ASSERT(sizes[i] <= sizeof payloads[i] &&

@@ -34,7 +34,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     }
     for (size_t at = 0, length = 0; at < bytes; at += length + 1) {
         const uint8_t *end = memchr(data + at, '\n', bytes - at);
-        length = end != NULL ? (size_t)(end - data) - at : bytes - at;
+        length = end != nullptr ? (size_t)(end - data) - at : bytes - at;
         struct raft_probe_text text = {.bytes = {data + at, length}};
         (void)raft_probe_take(&reading, 0, &text);
         (void)raft_probe_take(&reading, 1, &text);

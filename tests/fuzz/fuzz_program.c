@@ -30,7 +30,7 @@ static void read_line(struct raft_facts *facts, struct raft_program_names *names
     struct raft_program_message message;
     char why[256];
     enum raft_error error = raft_program_read(line, bytes, names, &message, why, sizeof why);
-    ASSERT(error == RAFT_OK || (why[0] != '\0' && message.json == NULL));
+    ASSERT(error == RAFT_OK || (why[0] != '\0' && message.json == nullptr));
     raft_facts_study(facts, names, &message, &lesson);
     ASSERT(lesson.unread == 0 || lesson.text[0] != '\0');
     if (is_sent) {
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     const char *text = (const char *)data;
     while (bytes > 0) {
         const char *end = memchr(text, '\n', bytes);
-        size_t length = end == NULL ? bytes : (size_t)(end - text) + 1;
+        size_t length = end == nullptr ? bytes : (size_t)(end - text) + 1;
         if (text[0] == '!') {
             raft_facts_restart(facts, &promised, 0);
         } else if (text[0] == '=') {

@@ -20,9 +20,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     size_t start = strlen(text) + 1;
     struct raft_proto *proto = raft_proto_parse(text);
     const struct raft_proto_method *method =
-        proto != NULL ? raft_proto_find(proto, "/Raft/Talk") : NULL;
+        proto != nullptr ? raft_proto_find(proto, "/Raft/Talk") : nullptr;
     struct raft_json *body = raft_json_object();
-    if (method != NULL && start < bytes &&
+    if (method != nullptr && start < bytes &&
         raft_proto_decode(method->messages[0].type, (struct raft_span){data + start, bytes - start},
                           body)) {
         char *json = raft_json_text(body);

@@ -92,7 +92,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     memset(&world, 0, sizeof world);
     world.node = raft_seal_create(&options);
     world.other = raft_seal_create(&options);
-    ASSERT(world.node != NULL && world.other != NULL);
+    ASSERT(world.node != nullptr && world.other != nullptr);
     for (size_t at = 0; at + 4 <= bytes && world.count < SENT_MAX - 1; at += 4) {
         take_step(&world, data + at);
     }

@@ -33,7 +33,7 @@ static void remove_folder(void)
 
 static void make_folder(void)
 {
-    ASSERT(mkdtemp(folder) != NULL);
+    ASSERT(mkdtemp(folder) != nullptr);
     (void)snprintf(written, sizeof written, "%s/cluster.json", folder);
     (void)snprintf(started, sizeof started, "%s/start.json", folder);
     ASSERT(atexit(remove_folder) == 0);
@@ -61,11 +61,11 @@ static void check_promises(const struct raft_start_state *start, const struct ra
         ASSERT(start->entries[i].term >= former && start->entries[i].term <= start->term);
     }
     ASSERT(!stands || (start->term > 0 && start->voted_for == start->id));
-    ASSERT(start->voted_for == 0 || raft_spec_find(spec, start->voted_for) != NULL);
+    ASSERT(start->voted_for == 0 || raft_spec_find(spec, start->voted_for) != nullptr);
     for (uint32_t i = 0; i < start->peers_count; i++) {
         ASSERT(start->peers[i].match <= start->entries_count);
         ASSERT(start->peers[i].next <= start->entries_count + 1);
-        ASSERT(raft_spec_find(spec, start->peers[i].id) != NULL);
+        ASSERT(raft_spec_find(spec, start->peers[i].id) != nullptr);
     }
 }
 
@@ -115,9 +115,10 @@ static void check_recipe(const struct raft_spec *spec)
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         struct raft_recipe_request request;
         if (raft_recipe_request(&words, steps[i], &request, message, sizeof message) == RAFT_OK) {
-            ASSERT(steps[i]->source != RAFT_RECIPE_HTTP || strstr(request.target, value) == NULL);
+            ASSERT(steps[i]->source != RAFT_RECIPE_HTTP ||
+                   strstr(request.target, value) == nullptr);
             for (size_t k = 0; k < request.command.count; k++) {
-                ASSERT(strstr(request.command.words[k], value) == NULL);
+                ASSERT(strstr(request.command.words[k], value) == nullptr);
             }
         }
         raft_recipe_request_finish(&request);

@@ -21,10 +21,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     static FILE *nowhere;
     char message[512] = "";
     char *text = malloc(bytes + 1);
-    ASSERT(text != NULL);
-    if (nowhere == NULL) {
+    ASSERT(text != nullptr);
+    if (nowhere == nullptr) {
         nowhere = fopen("/dev/null", "w");
-        ASSERT(nowhere != NULL);
+        ASSERT(nowhere != nullptr);
     }
     memcpy(text, data, bytes);
     text[bytes] = '\0';

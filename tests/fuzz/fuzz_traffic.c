@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 struct result {
     uint64_t hash;
     bool is_stopped;
-    struct raft_traffic_state *states[2]; /* NULL = the values are only hashed */
+    struct raft_traffic_state *states[2]; /* nullptr = the values are only hashed */
     struct raft_traffic_witness *witnesses[2];
     raft_time now;
 };
@@ -40,7 +40,7 @@ static void check_finding(void *context, const struct raft_traffic_finding *find
 {
     (void)context;
     check_printable(finding->text);
-    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != nullptr; i++) {
         check_printable(finding->lines[i]);
     }
 }
@@ -75,7 +75,7 @@ static void take(void *context, const struct raft_traffic_value *value)
     char *text = raft_json_text(value->body);
     result->hash = raft_hash_bytes(result->hash, text, strlen(text));
     free(text);
-    if (result->states[0] == NULL) {
+    if (result->states[0] == nullptr) {
         return;
     }
     raft_traffic_list_keys(&reading, value, &names, &layouts);
@@ -125,15 +125,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
     struct result whole = {.hash = 0};
     struct result parts = {.hash = 0};
     char why[256];
-    if (proto == NULL) {
+    if (proto == nullptr) {
         proto = raft_proto_load(CHECKOUT "/tests/fuzz/corpus/proto/raft.proto", why, sizeof why);
-        ASSERT(proto != NULL);
+        ASSERT(proto != nullptr);
     }
     bool has_states = bytes % 8 == 0; /* They take far longer than the readers. */
     for (raft_id i = 0; i < 2 && has_states; i++) {
         whole.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
             .self = i + 1, .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}}});
-        raft_traffic_read_record(NULL, &records[i]);
+        raft_traffic_read_record(nullptr, &records[i]);
         records[i].node = i + 1;
         whole.witnesses[i] = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
             &records[i], whole.states[i], check_finding, check_record, read_other, &records[i]});

@@ -18,12 +18,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes);
 static const char *find_value(const void *context, const char *name)
 {
     ASSERT(strlen(name) < RAFT_WORDS_NAME_BYTES);
-    return name[0] == 'x' ? context : NULL;
+    return name[0] == 'x' ? context : nullptr;
 }
 
 static void split(const char *line, size_t words_max)
 {
-    struct raft_words_rules rules = {.value = words_max == 0 ? find_value : NULL,
+    struct raft_words_rules rules = {.value = words_max == 0 ? find_value : nullptr,
                                      .context = "a b",
                                      .has_comments = words_max == 0,
                                      .words_max = words_max};
@@ -47,15 +47,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t bytes)
         return 0;
     }
     char *text = malloc(span.bytes + 1);
-    ASSERT(text != NULL);
+    ASSERT(text != nullptr);
     if (span.bytes > 0) {
         memcpy(text, span.data, span.bytes);
     }
     text[raft_input_unify_lines(text, span.bytes)] = '\0';
-    ASSERT(strchr(text, '\r') == NULL);
-    for (char *line = text, *next = text; next != NULL; line = next) {
+    ASSERT(strchr(text, '\r') == nullptr);
+    for (char *line = text, *next = text; next != nullptr; line = next) {
         next = strchr(line, '\n');
-        if (next != NULL) {
+        if (next != nullptr) {
             *next++ = '\0';
         }
         split(line, 0);

@@ -117,7 +117,7 @@ void tell_chunk(struct liar *liar)
     chunk->index = (flags & 4) != 0 ? pick_index(liar) : liar->forged.index;
     chunk->checksum = (flags & 8) != 0 ? liar->status.snapshot.checksum : liar->forged.checksum;
     chunk->offset = (flags & 16) != 0 ? pick_index(liar) : skipped;
-    chunk->data = (struct raft_span){all > 0 ? liar->image.data + skipped : NULL, bytes};
+    chunk->data = (struct raft_span){all > 0 ? liar->image.data + skipped : nullptr, bytes};
     chunk->data_checksum = raft_hash_bytes(RAFT_HASH_SEED, chunk->data.data, bytes);
     chunk->data_checksum ^= (flags & 32) != 0;
     send_lie(liar, &packet);

@@ -29,7 +29,7 @@ static bool replay_file(int directory, const char *name)
         return false;
     }
     uint8_t *exact = malloc(bytes == 0 ? 1 : (size_t)bytes);
-    if (exact == NULL) {
+    if (exact == nullptr) {
         return false;
     }
     for (ssize_t i = 0; i < bytes; i++) {
@@ -45,12 +45,12 @@ int main(int argc, char **argv)
 {
     unsigned count = 0;
     bool is_fine = true;
-    DIR *directory = argc == 2 ? opendir(argv[1]) : NULL;
-    if (directory == NULL) {
+    DIR *directory = argc == 2 ? opendir(argv[1]) : nullptr;
+    if (directory == nullptr) {
         fprintf(stderr, "usage: %s CORPUS\n", argv[0]);
         return 2;
     }
-    for (struct dirent *file = readdir(directory); file != NULL; file = readdir(directory)) {
+    for (struct dirent *file = readdir(directory); file != nullptr; file = readdir(directory)) {
         if (file->d_name[0] != '.') {
             is_fine = replay_file(dirfd(directory), file->d_name) && is_fine;
             count++;

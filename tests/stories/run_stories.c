@@ -17,12 +17,12 @@ enum { STORY_BYTES_MAX = 4 * 1024 * 1024 };
 static char *read_file(const char *path)
 {
     FILE *file = fopen(path, "rb");
-    if (file == NULL) {
-        return NULL;
+    if (file == nullptr) {
+        return nullptr;
     }
     char *text = malloc(STORY_BYTES_MAX + 1);
-    size_t bytes = text == NULL ? 0 : fread(text, 1, STORY_BYTES_MAX, file);
-    if (text != NULL) {
+    size_t bytes = text == nullptr ? 0 : fread(text, 1, STORY_BYTES_MAX, file);
+    if (text != nullptr) {
         text[bytes] = '\0';
     }
     (void)fclose(file); /* A file that was only read has nothing to flush. */
@@ -32,7 +32,7 @@ static char *read_file(const char *path)
 static bool write_file(const char *path, const char *text)
 {
     FILE *file = fopen(path, "wb");
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
     bool good = fputs(text, file) >= 0;
@@ -59,11 +59,11 @@ static void print_difference(const char *path, const char *expected, const char 
 static bool play(const char *path)
 {
     char message[400] = "";
-    char *real = NULL;
+    char *real = nullptr;
     size_t bytes = 0;
     char *text = read_file(path);
     FILE *out = open_memstream(&real, &bytes);
-    if (text == NULL || out == NULL) {
+    if (text == nullptr || out == nullptr) {
         fprintf(stderr, "%s: cannot be read\n", path);
         free(text);
         return false;
@@ -72,7 +72,7 @@ static bool play(const char *path)
     (void)fclose(out); /* A memory stream cannot fail to close. */
     if (!good) {
         fprintf(stderr, "%s:%s\nthe story so far:\n%s", path, message, real);
-    } else if (getenv("UPDATE") != NULL) {
+    } else if (getenv("UPDATE") != nullptr) {
         good = write_file(path, real);
     } else if (strcmp(text, real) != 0) {
         print_difference(path, text, real);

@@ -25,7 +25,7 @@ enum { TEMP_PATH_BYTES = 32 };
 static inline char *temp_template(char path[static TEMP_PATH_BYTES])
 {
     const char *parent = getenv("TMPDIR");
-    if (parent == NULL || parent[0] != '/' ||
+    if (parent == nullptr || parent[0] != '/' ||
         strlen(parent) + sizeof "/test.XXXXXX" > TEMP_PATH_BYTES) {
         parent = "/tmp";
     }

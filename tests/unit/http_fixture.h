@@ -38,7 +38,7 @@ static inline void hold_port(void)
         (struct raft_endpoint){.id = ID, .host = "127.0.0.1", .port = ntohs(address.sin_port)};
 }
 
-/* Creates a world whose node serves HTTP with these options. Fields that are 0 or NULL get the
+/* Creates a world whose node serves HTTP with these options. Fields that are 0 or nullptr get the
  * values that most tests need. Calls that wait for the cluster have a timeout of a minute, so that
  * a busy machine does not fail a test. */
 static inline int make_http_world(uint32_t voters_count, const struct raft_http_options *options)
@@ -48,7 +48,7 @@ static inline int make_http_world(uint32_t voters_count, const struct raft_http_
     http.endpoint = http_place;
     http.peers = &http_place;
     http.peers_count = 1;
-    if (http.app == NULL) {
+    if (http.app == nullptr) {
         http.app = "kv";
     }
     if (http.answer_ms == 0) {
@@ -64,7 +64,7 @@ static inline int end_http_world(void **state)
         assert_int_equal(close(http_holder), 0);
     }
     http_holder = -1;
-    http = (struct raft_http_options){.app = NULL};
+    http = (struct raft_http_options){.app = nullptr};
     return failed;
 }
 
@@ -151,8 +151,8 @@ static inline const char *find_header(const struct answer *answer, const char *n
     char key[64];
     (void)snprintf(key, sizeof key, "\n%s: ", name);
     const char *at = strcasestr(answer->head, key);
-    if (at == NULL) {
-        return NULL;
+    if (at == nullptr) {
+        return nullptr;
     }
     at += strlen(key);
     (void)snprintf(value, sizeof value, "%.*s", (int)strcspn(at, "\r\n"), at);
@@ -175,7 +175,7 @@ static inline void hear_chunks(int fd, struct answer *answer)
 {
     char line[64];
     while (hear_line(fd, line, sizeof line)) {
-        size_t bytes = strtoul(line, NULL, 16);
+        size_t bytes = strtoul(line, nullptr, 16);
         hear_body(fd, answer, answer->bytes + bytes);
         assert_true(hear_line(fd, line, sizeof line));
         assert_string_equal(line, "\r\n");
@@ -206,9 +206,9 @@ static inline struct answer hear(int fd)
 {
     struct answer answer = hear_head(fd);
     const char *length = find_header(&answer, "Content-Length");
-    if (length != NULL) {
-        hear_body(fd, &answer, strtoul(length, NULL, 10));
-    } else if (find_header(&answer, "Transfer-Encoding") != NULL) {
+    if (length != nullptr) {
+        hear_body(fd, &answer, strtoul(length, nullptr, 10));
+    } else if (find_header(&answer, "Transfer-Encoding") != nullptr) {
         hear_chunks(fd, &answer);
     }
     answer.body[answer.bytes] = '\0';
@@ -218,7 +218,7 @@ static inline struct answer hear(int fd)
 static inline void forget(struct answer *answer)
 {
     free(answer->body);
-    answer->body = NULL;
+    answer->body = nullptr;
 }
 
 /* Sends one request on a separate connection; extra are header lines. */

@@ -40,10 +40,10 @@ static inline void expect_part(const char *part, bool is_there)
 {
     char wanted[1024];
     snprintf(wanted, sizeof wanted, "%s", part);
-    for (char *at = strchr(wanted, '\''); at != NULL; at = strchr(at, '\'')) {
+    for (char *at = strchr(wanted, '\''); at != nullptr; at = strchr(at, '\'')) {
         *at = '"';
     }
-    if ((strstr(output, wanted) != NULL) != is_there) {
+    if ((strstr(output, wanted) != nullptr) != is_there) {
         fail_msg("%s is %s:\n%s", wanted, is_there ? "missing in" : "in", output);
     }
 }

@@ -107,7 +107,7 @@ static inline int make_world_of(uint32_t voters_count)
         .shm = world.shm,
         .log = world.log,
         .udp = world.udp,
-        .app = raft_app_make(http.app != NULL ? http.app : "kv"),
+        .app = raft_app_make(http.app != nullptr ? http.app : "kv"),
         .serializer = raft_serializer_msgpack(),
         .socket = world.socket,
         .http = http,
@@ -212,8 +212,8 @@ static inline bool is_leading(const struct raft_shm_node *node)
 /* Sends a request; the caller frees the answer. */
 static inline struct raft_json *ask(const char *text)
 {
-    struct raft_json *request = NULL;
-    struct raft_json *answer = NULL;
+    struct raft_json *request = nullptr;
+    struct raft_json *answer = nullptr;
     char message[256] = "";
     assert_int_equal(raft_json_parse(text, strlen(text), &request, message, sizeof message),
                      RAFT_OK);

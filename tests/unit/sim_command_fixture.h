@@ -24,7 +24,7 @@ static inline void parse(const char *line)
     char message[200] = "";
     int count = 0;
     snprintf(copy, sizeof copy, "%s", line);
-    for (char *rest = copy; rest != NULL && *rest != '\0';) {
+    for (char *rest = copy; rest != nullptr && *rest != '\0';) {
         words[count++] = strsep(&rest, " ");
     }
     options_free(&call.options);

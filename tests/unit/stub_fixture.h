@@ -41,7 +41,7 @@ static struct stub {
     void *done_context;
     struct raft_session_name name; /* of the last command */
     uint32_t heard_within_ms;      /* of the last change */
-    void (*on_call)(void);         /* runs in a campaign, a change, or for a message; or NULL */
+    void (*on_call)(void);         /* runs in a campaign, a change, or for a message; or nullptr */
     char calls[512];
     char lines[1024]; /* that the server has logged, but events */
 } stub;
@@ -50,8 +50,8 @@ static struct stub {
 
 /* Calls this function of all observers of the node. */
 #define TELL(function, ...)                                                                        \
-    for (struct raft_node_observer *at = stub.node.observers; at != NULL; at = at->next) {         \
-        if (at->function != NULL) {                                                                \
+    for (struct raft_node_observer *at = stub.node.observers; at != nullptr; at = at->next) {      \
+        if (at->function != nullptr) {                                                             \
             at->function(at->context, __VA_ARGS__);                                                \
         }                                                                                          \
     }
@@ -81,7 +81,7 @@ static inline const char *replace_quotes(const char *text, char from, char to)
 {
     static char copy[8192];
     (void)snprintf(copy, sizeof copy, "%s", text);
-    for (char *at = strchr(copy, from); at != NULL; at = strchr(at, from)) {
+    for (char *at = strchr(copy, from); at != nullptr; at = strchr(at, from)) {
         *at = to;
     }
     return copy;
@@ -89,7 +89,7 @@ static inline const char *replace_quotes(const char *text, char from, char to)
 
 static inline void check_part(const char *json, const char *part)
 {
-    if (strstr(replace_quotes(json, '"', '\''), part) == NULL) {
+    if (strstr(replace_quotes(json, '"', '\''), part) == nullptr) {
         fail_msg("no %s in %s", part, json);
     }
 }
@@ -99,7 +99,7 @@ static inline void check_part(const char *json, const char *part)
 static inline void stub_campaign(struct raft_node *node)
 {
     (void)node;
-    if (stub.on_call != NULL) {
+    if (stub.on_call != nullptr) {
         stub.on_call();
     }
 }
@@ -157,7 +157,7 @@ static inline void stub_submit(struct raft_node *node, const struct raft_session
 {
     (void)command;
     NOTE("submit; ");
-    stub.name = name != NULL ? *name : (struct raft_session_name){.seq = 0};
+    stub.name = name != nullptr ? *name : (struct raft_session_name){.seq = 0};
     stub_probe(node, done, context);
 }
 
@@ -179,7 +179,7 @@ static inline enum raft_refusal stub_transfer(struct raft_node *node, raft_id to
 {
     (void)node;
     NOTE("transfer to n%u; ", to);
-    if (chosen != NULL) {
+    if (chosen != nullptr) {
         *chosen = to != 0 ? 0 : 9;
     }
     return stub.refusal;
@@ -189,7 +189,7 @@ static inline enum raft_refusal
 stub_change(struct raft_node *node, const struct raft_change_request *request, raft_index *index)
 {
     stub.heard_within_ms = request->heard_within_ms;
-    if (index != NULL) {
+    if (index != nullptr) {
         *index = stub.index;
     }
     stub_campaign(node);

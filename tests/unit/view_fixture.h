@@ -29,18 +29,18 @@ static inline uint64_t fixture_ticks(uint32_t pid)
     char text[1024] = "";
     snprintf(path, sizeof path, "/proc/%u/stat", pid);
     FILE *file = fopen(path, "r");
-    if (file == NULL) {
+    if (file == nullptr) {
         return 0;
     }
     size_t bytes = fread(text, 1, sizeof text - 1, file);
     text[bytes] = 0;
     fclose(file);
     const char *at = strrchr(text, ')');
-    for (int field = 2; at != NULL && field < 22; field++) {
+    for (int field = 2; at != nullptr && field < 22; field++) {
         at = strchr(at + 1, ' ');
     }
     unsigned long long ticks = 0;
-    return at != NULL && sscanf(at, " %llu", &ticks) == 1 ? ticks : 0;
+    return at != nullptr && sscanf(at, " %llu", &ticks) == 1 ? ticks : 0;
 }
 
 static inline void fixture_service(struct fixture *fixture, raft_id id, uint32_t process,

@@ -58,11 +58,11 @@ static const struct raft_view *open_view(struct call *call)
 {
     char name[RAFT_CLUSTER_NAME_MAX + 1];
     char message[160];
-    if (raft_paths_choose(options_text(&call->options, "cluster", NULL), name, sizeof name, message,
-                          sizeof message) != RAFT_OK ||
+    if (raft_paths_choose(options_text(&call->options, "cluster", nullptr), name, sizeof name,
+                          message, sizeof message) != RAFT_OK ||
         raft_paths_for(name, &call->paths, message, sizeof message) != RAFT_OK ||
         !call_exists(call) || call_open(call, true) != EXIT_DONE) {
-        return NULL;
+        return nullptr;
     }
     return call->view;
 }
@@ -70,7 +70,7 @@ static const struct raft_view *open_view(struct call *call)
 static void print_nodes(struct call *call)
 {
     const struct raft_view *view = open_view(call);
-    for (uint32_t i = 0; view != NULL && i < view->nodes_count; i++) {
+    for (uint32_t i = 0; view != nullptr && i < view->nodes_count; i++) {
         printf("n%u\n", view->nodes[i].id);
         if (view->nodes[i].service.name[0] != 0) {
             printf("%s\n", view->nodes[i].service.name);
@@ -81,7 +81,7 @@ static void print_nodes(struct call *call)
 static void print_clients(struct call *call)
 {
     const struct raft_view *view = open_view(call);
-    for (uint64_t left = view != NULL ? view->clients.slots : 0; left != 0; left &= left - 1) {
+    for (uint64_t left = view != nullptr ? view->clients.slots : 0; left != 0; left &= left - 1) {
         printf("%s\n", view->clients.names[__builtin_ctzll(left)]);
     }
 }
@@ -89,7 +89,7 @@ static void print_clients(struct call *call)
 static void print_faults(struct call *call)
 {
     const struct raft_view *view = open_view(call);
-    for (uint32_t i = 0; view != NULL && i < RAFT_FAULTS_MAX; i++) {
+    for (uint32_t i = 0; view != nullptr && i < RAFT_FAULTS_MAX; i++) {
         if (view->faults.list[i].id != 0) {
             printf("f%" PRIu64 "\n", view->faults.list[i].id);
         }
@@ -144,7 +144,7 @@ static void print_breakpoints(struct call *call)
     }
 
     raft_breaks_init(&breaks);
-    if (open_view(call) == NULL || call->shm == NULL ||
+    if (open_view(call) == nullptr || call->shm == nullptr ||
         !raft_shm_breaks_read(call->shm, &epoch, &breaks)) {
         return;
     }
@@ -160,7 +160,7 @@ static void print_fields(struct call *call)
 {
     (void)call;
     const struct raft_field *field;
-    for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
+    for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
         printf("%s\n", field->name);
     }
 }
@@ -170,7 +170,7 @@ static void print_signals(struct call *call)
     (void)call;
     for (int i = 1; i < 32; i++) {
         const char *name = signal_name(i);
-        if (name != NULL) {
+        if (name != nullptr) {
             printf("%s\n", name);
         }
     }
@@ -179,7 +179,7 @@ static void print_signals(struct call *call)
 static void print_apps(struct call *call)
 {
     (void)call;
-    for (size_t i = 0; raft_app_name(i) != NULL; i++) {
+    for (size_t i = 0; raft_app_name(i) != nullptr; i++) {
         printf("%s\n", raft_app_name(i));
     }
 }
@@ -188,7 +188,7 @@ static void print_checkers(struct call *call)
 {
     (void)call;
     char word[64];
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         raft_check_text(1U << i, word, sizeof word);
         puts(word);
     }
@@ -225,12 +225,12 @@ static void print_faults_and_targets(struct call *call)
 
 static const struct {
     const char *kind;
-    void (*print)(struct call *call); /* NULL = only the words */
+    void (*print)(struct call *call); /* nullptr = only the words */
     const char *words;                /* lines that come first */
 } kinds[] = {
-    {"files", NULL, ":files\n"},
-    {"folders", NULL, ":files\n"},
-    {"program", NULL, ":files\n"}, /* only after -- */
+    {"files", nullptr, ":files\n"},
+    {"folders", nullptr, ":files\n"},
+    {"program", nullptr, ":files\n"}, /* only after -- */
     {"stories", print_stories, ":files\n"},
     {"recipes", print_recipes, ""},
     {"exercises", lab_print_names, ""},
@@ -241,10 +241,10 @@ static const struct {
     {"clients", print_clients, ""},
     {"ends", print_ends, ""}, /* of links, and what signals reach */
     {"sup-and-targets", print_targets, "sup\n"},
-    {"roles", NULL, roles},
-    {"substates", NULL, substates},
+    {"roles", nullptr, roles},
+    {"substates", nullptr, substates},
     {"checkers", print_checkers, ""},
-    {"qualities", NULL, qualities},
+    {"qualities", nullptr, qualities},
     {"conditions", print_nodes,
      "leader\nno-"
      "leader\nquorum\nconverged\nstable\nhealthy\nhealed\nup\ndown\npaused\nfrozen\nbreak\n"
@@ -253,21 +253,21 @@ static const struct {
     {"faults", print_faults, ""},
     {"faults-and-targets", print_faults_and_targets, ""},
     {"fields", print_fields, "wide\njson\n"},
-    {"event-types", NULL, event_types},
+    {"event-types", nullptr, event_types},
     {"signals", print_signals, ""},
     {"apps", print_apps, ""},
     {"message-types", print_message_types, ""},
 #define X(name, number, text) text "\n"
-    {"trace-types", NULL, RAFT_MESSAGES(X) "heartbeat\n"},
+    {"trace-types", nullptr, RAFT_MESSAGES(X) "heartbeat\n"},
 #undef X
 #define X(name, text, what) text "\n"
-    {"sim-faults", NULL, "all\nnone\n" RAFT_SIM_FAULTS(X) "power\ntorn\n"},
+    {"sim-faults", nullptr, "all\nnone\n" RAFT_SIM_FAULTS(X) "power\ntorn\n"},
 #undef X
     {"break-actions", print_break_actions, ""},
     {"breakpoints", print_breakpoints, ""},
     {"held", print_targets, "deliver\ndrop\ncopy\n"},
-    {"failover", NULL, "failover\n"},
-    {"poke-fields", NULL, "term=\nvote=\nlog=\n"},
+    {"failover", nullptr, "failover\n"},
+    {"poke-fields", nullptr, "term=\nvote=\nlog=\n"},
 };
 
 /* Prints the names of a kind ("nodes", "conditions", ..). False if there is no such kind. */
@@ -276,7 +276,7 @@ static bool print_names(struct call *call, const char *kind)
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].kind, kind) == 0) {
             fputs(kinds[i].words, stdout);
-            if (kinds[i].print != NULL) {
+            if (kinds[i].print != nullptr) {
                 kinds[i].print(call);
             }
             return true;
@@ -289,12 +289,12 @@ static bool print_names(struct call *call, const char *kind)
 
 /* What was read of the line so far. */
 struct line {
-    const struct command *command;    /* NULL = none yet */
+    const struct command *command;    /* nullptr = none yet */
     const struct option_row *pending; /* an option whose value comes next */
     bool is_unknown;                  /* no command has the typed name */
     int arguments;                    /* how many the command has so far */
     bool only_arguments;              /* after -- */
-    const char *cluster;              /* of -c; NULL = none */
+    const char *cluster;              /* of -c; nullptr = none */
 };
 
 static void read_word(struct line *line, const char *word);
@@ -315,7 +315,7 @@ struct typed_words {
 static void complete_value(struct call *call, const struct option_row *row,
                            struct typed_words typed)
 {
-    const char *kind = row->choices != NULL ? row->choices : row->completes;
+    const char *kind = row->choices != nullptr ? row->choices : row->completes;
     print_kind(call, find_value_kind(kind, typed.previous, typed.current));
 }
 
@@ -325,13 +325,13 @@ static void complete_option(struct call *call, const struct line *line, struct t
     if (strncmp(typed.current, "--", 2) == 0) {
         struct typed_words value = typed;
         const struct option_row *row = find_option(line, typed.current, &value.current);
-        if (row != NULL && value.current != NULL) {
+        if (row != nullptr && value.current != nullptr) {
             complete_value(call, row, value);
             return;
         }
     }
 
-    if (line->command != NULL) {
+    if (line->command != nullptr) {
         print_options(line->command->options);
         print_options(command_further_options(line->command));
     }
@@ -342,7 +342,7 @@ static void complete_argument(struct call *call, const struct line *line, struct
 {
     const char *kind =
         line->arguments == 0 ? line->command->completes : line->command->completes_rest;
-    if (kind == NULL) {
+    if (kind == nullptr) {
         return;
     }
 
@@ -359,7 +359,7 @@ static void complete_argument(struct call *call, const struct line *line, struct
  * For a word like "--timing=" or "role=", the candidates are the values after the sign. */
 static void complete_line(struct call *call, int argc, const char *const *argv)
 {
-    struct line line = {.command = NULL};
+    struct line line = {.command = nullptr};
     for (int i = 0; i + 1 < argc; i++) {
         read_word(&line, argv[i]);
     }
@@ -371,75 +371,75 @@ static void complete_line(struct call *call, int argc, const char *const *argv)
 
     const struct typed_words typed = {.previous = argc > 1 ? argv[argc - 2] : "",
                                       .current = argc > 0 ? argv[argc - 1] : ""};
-    if (line.pending != NULL) {
+    if (line.pending != nullptr) {
         complete_value(call, line.pending, typed);
     } else if (typed.current[0] == '-' && !line.only_arguments) {
         complete_option(call, &line, typed);
-    } else if (line.command == NULL) {
+    } else if (line.command == nullptr) {
         print_summaries();
     } else {
         complete_argument(call, &line, typed);
     }
 }
 
-/* Returns the kind of the VALUE in a word KEY=VALUE of this kind; NULL = nothing to offer. Other
+/* Returns the kind of the VALUE in a word KEY=VALUE of this kind; nullptr = nothing to offer. Other
  * words keep their kind. */
 static const char *find_value_kind(const char *kind, const char *previous, const char *word)
 {
     static const struct {
         const char *kind;
-        const char *previous; /* the word before; NULL = any */
+        const char *previous; /* the word before; nullptr = any */
         const char *key;      /* how the word begins */
         const char *values;
     } rows[] = {
         {"conditions", "state", "", "roles"},
         {"conditions", "substate", "", "substates"},
-        {"conditions", NULL, "leader", "nodes"},
-        {"breakpoints", NULL, "role=", "roles"},
-        {"breakpoints", NULL, "substate=", "substates"},
-        {"poke-fields", NULL, "vote=", "nodes"},
-        {"files", NULL, "", "files"},
-        {"folders", NULL, "", "files"},
-        {"program", NULL, "", "files"},
-        {"stories", NULL, "", "files"},
+        {"conditions", nullptr, "leader", "nodes"},
+        {"breakpoints", nullptr, "role=", "roles"},
+        {"breakpoints", nullptr, "substate=", "substates"},
+        {"poke-fields", nullptr, "vote=", "nodes"},
+        {"files", nullptr, "", "files"},
+        {"folders", nullptr, "", "files"},
+        {"program", nullptr, "", "files"},
+        {"stories", nullptr, "", "files"},
     };
 
-    if (kind == NULL || strchr(word, '=') == NULL) {
+    if (kind == nullptr || strchr(word, '=') == nullptr) {
         return kind;
     }
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (strcmp(rows[i].kind, kind) == 0 &&
-            (rows[i].previous == NULL || strcmp(rows[i].previous, previous) == 0) &&
+            (rows[i].previous == nullptr || strcmp(rows[i].previous, previous) == 0) &&
             strncmp(rows[i].key, word, strlen(rows[i].key)) == 0) {
             return rows[i].values;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Reads a complete word before the one that is being typed. */
 static void read_word(struct line *line, const char *word)
 {
-    const char *value = NULL;
-    if (strcmp(word, "=") == 0 && line->pending != NULL) {
+    const char *value = nullptr;
+    if (strcmp(word, "=") == 0 && line->pending != nullptr) {
         return; /* A saved script for bash may pass --timing=fast as three words. */
     }
 
     const struct option_row *row = line->pending;
-    line->pending = NULL;
-    if (row != NULL) {
+    line->pending = nullptr;
+    if (row != nullptr) {
         value = word;
     } else if (!line->only_arguments && strcmp(word, "--") == 0) {
         line->only_arguments = true;
         return;
     } else if (!line->only_arguments && word[0] == '-' && word[1] != 0) {
         row = find_option(line, word, &value);
-    } else if (line->command == NULL) {
+    } else if (line->command == nullptr) {
         line->command = command_find(word);
-        line->is_unknown = line->command == NULL;
+        line->is_unknown = line->command == nullptr;
         return;
-    } else if (line->arguments == 0 && command_find_verb(line->command, word) != NULL) {
+    } else if (line->arguments == 0 && command_find_verb(line->command, word) != nullptr) {
         line->command = command_find_verb(line->command, word);
         return;
     } else {
@@ -447,9 +447,9 @@ static void read_word(struct line *line, const char *word)
         return;
     }
 
-    if (row != NULL && row->kind != OPTION_FLAG && value == NULL) {
+    if (row != nullptr && row->kind != OPTION_FLAG && value == nullptr) {
         line->pending = row;
-    } else if (row != NULL && strcmp(row->name, "cluster") == 0) {
+    } else if (row != nullptr && strcmp(row->name, "cluster") == 0) {
         line->cluster = value;
     }
 }
@@ -457,7 +457,7 @@ static void read_word(struct line *line, const char *word)
 static bool has_long_name(const struct option_row *row, const char *name, size_t bytes)
 {
     return (strlen(row->name) == bytes && strncmp(row->name, name, bytes) == 0) ||
-           (row->also != NULL && strlen(row->also) == bytes &&
+           (row->also != nullptr && strlen(row->also) == bytes &&
             strncmp(row->also, name, bytes) == 0);
 }
 
@@ -470,7 +470,7 @@ struct option_name {
 
 static const struct option_row *find_in_rows(const struct option_row *rows, struct option_name name)
 {
-    for (; rows != NULL && rows->kind != OPTION_END; rows++) {
+    for (; rows != nullptr && rows->kind != OPTION_END; rows++) {
         bool matches = name.is_long ? has_long_name(rows, name.text, name.bytes)
                                     : rows->letter == name.text[0];
         if (matches) {
@@ -478,31 +478,31 @@ static const struct option_row *find_in_rows(const struct option_row *rows, stru
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
-/* Searches the options of the command, and then the global ones. NULL = it is unknown. */
+/* Searches the options of the command, and then the global ones. nullptr = it is unknown. */
 static const struct option_row *find_row(const struct line *line, struct option_name name)
 {
-    if (line->command == NULL) {
+    if (line->command == nullptr) {
         return find_in_rows(global_options, name);
     }
 
     const struct option_row *own = find_in_rows(line->command->options, name);
-    if (own == NULL) {
+    if (own == nullptr) {
         own = find_in_rows(command_further_options(line->command), name);
     }
-    return own != NULL ? own : find_in_rows(global_options, name);
+    return own != nullptr ? own : find_in_rows(global_options, name);
 }
 
-/* Returns the last option in a word: -c for "-vc". value gets its attached value, or NULL: "demo"
- * for "-vcdemo" and for "--cluster=demo". The word is more than "-" or "--". */
+/* Returns the last option in a word: -c for "-vc". value gets its attached value, or nullptr:
+ * "demo" for "-vcdemo" and for "--cluster=demo". The word is more than "-" or "--". */
 static const struct option_row *find_option(const struct line *line, const char *word,
                                             const char **value)
 {
     if (word[1] == '-') {
         const char *sign = strchr(word, '=');
-        *value = sign != NULL ? sign + 1 : NULL;
+        *value = sign != nullptr ? sign + 1 : nullptr;
         return find_row(line, (struct option_name){word + 2, strcspn(word + 2, "="), true});
     }
 
@@ -510,10 +510,10 @@ static const struct option_row *find_option(const struct line *line, const char 
     for (const char *letter = word + 1;; letter++) {
         const struct option_row *row = find_row(line, (struct option_name){letter, 1, false});
         if (letter[1] == 0) {
-            *value = NULL;
+            *value = nullptr;
             return row;
         }
-        if (row == NULL || row->kind != OPTION_FLAG) {
+        if (row == nullptr || row->kind != OPTION_FLAG) {
             *value = letter + 1;
             return row;
         }
@@ -523,7 +523,7 @@ static const struct option_row *find_option(const struct line *line, const char 
 /* Sets --cluster to the name from the typed line, so that its nodes and faults are offered. */
 static void choose_cluster(struct call *call, const char *name)
 {
-    for (uint32_t i = 0; name != NULL && i < call->options.count; i++) {
+    for (uint32_t i = 0; name != nullptr && i < call->options.count; i++) {
         struct option_value *value = &call->options.values[i];
         if (strcmp(value->row->name, "cluster") == 0) {
             value->given = true;
@@ -535,10 +535,10 @@ static void choose_cluster(struct call *call, const char *name)
 /* Prints the names of a kind, or the words of a list "a|b". */
 static void print_kind(struct call *call, const char *kind)
 {
-    if (kind == NULL) {
+    if (kind == nullptr) {
         return;
     }
-    if (strchr(kind, '|') == NULL) {
+    if (strchr(kind, '|') == nullptr) {
         (void)print_names(call, kind); /* commands and options name only known kinds */
         return;
     }
@@ -556,7 +556,7 @@ static void print_summaries(void)
             continue;
         }
         printf("%s\t%s\n", command->name, command->summary);
-        if (command->alias != NULL) {
+        if (command->alias != nullptr) {
             printf("%s\t%s\n", command->alias, command->summary);
         }
     }
@@ -564,7 +564,7 @@ static void print_summaries(void)
 
 static void print_options(const struct option_row *rows)
 {
-    for (; rows != NULL && rows->kind != OPTION_END; rows++) {
+    for (; rows != nullptr && rows->kind != OPTION_END; rows++) {
         printf("--%s\t%s\n", rows->name, rows->help);
         if (rows->letter != 0) {
             printf("-%c\t%s\n", rows->letter, rows->help);

@@ -26,9 +26,9 @@ static const char commit[] = RAFTCTL_COMMIT;
 
 static void print_json(void)
 {
-    struct raft_json *json = new_object("raftctl.version/1", NULL);
+    struct raft_json *json = new_object("raftctl.version/1", nullptr);
     raft_json_add_string(json, "version", RAFTCTL_VERSION);
-    raft_json_add_string(json, "commit", commit[0] != 0 ? commit : NULL);
+    raft_json_add_string(json, "commit", commit[0] != 0 ? commit : nullptr);
     raft_json_add_integer(json, "table", RAFT_SHM_ABI);
     raft_json_add_integer(json, "wire", RAFT_WIRE_VERSION);
     raft_json_add_integer(json, "library", RAFTCTL_INTERFACE);

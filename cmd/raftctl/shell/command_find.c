@@ -13,11 +13,11 @@ const struct command *command_find(const char *name)
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
         if (strcmp(command->name, name) == 0 ||
-            (command->alias != NULL && strcmp(command->alias, name) == 0)) {
+            (command->alias != nullptr && strcmp(command->alias, name) == 0)) {
             return command;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 int command_find_word(int argc, char *const *argv)
@@ -45,24 +45,26 @@ static const char *find_nearest(const char *name);
 const char *command_nearest(const char *word)
 {
     const char *synonym = phrases_synonym(word);
-    if (synonym != NULL) {
+    if (synonym != nullptr) {
         return synonym;
     }
 
     const char *command = find_by_prefix(word);
-    return command != NULL ? command : find_nearest(word);
+    return command != nullptr ? command : find_nearest(word);
 }
 
 void command_describe_unknown(const char *word, char *text, size_t bytes)
 {
     const char *nearest = command_nearest(word);
-    snprintf(text, bytes, nearest != NULL ? "; did you mean %s?" : " (see raftctl help)", nearest);
+    snprintf(text, bytes, nearest != nullptr ? "; did you mean %s?" : " (see raftctl help)",
+             nearest);
 }
 
-/* Returns the only command that begins with name, or NULL. name needs three characters or more. */
+/* Returns the only command that begins with name, or nullptr. name needs three characters or more.
+ */
 static const char *find_by_prefix(const char *name)
 {
-    const char *found = NULL;
+    const char *found = nullptr;
     uint32_t count = 0;
     for (uint32_t i = 0; i < commands_count; i++) {
         bool is_shown = (commands[i]->flags & COMMAND_HIDDEN) == 0;
@@ -71,13 +73,13 @@ static const char *find_by_prefix(const char *name)
             count++;
         }
     }
-    return count == 1 && strlen(name) > 2 ? found : NULL;
+    return count == 1 && strlen(name) > 2 ? found : nullptr;
 }
 
-/* Returns the command or alias with the smallest edit distance, or NULL if none is close. */
+/* Returns the command or alias with the smallest edit distance, or nullptr if none is close. */
 static const char *find_nearest(const char *name)
 {
-    const char *nearest = NULL;
+    const char *nearest = nullptr;
     size_t limit = strlen(name) > 3 ? 3 : 2; /* A match must have fewer mistakes. */
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
@@ -91,7 +93,7 @@ static const char *find_nearest(const char *name)
             nearest = command->name;
         }
 
-        if (command->alias != NULL && raft_text_mistakes(name, command->alias) < limit) {
+        if (command->alias != nullptr && raft_text_mistakes(name, command->alias) < limit) {
             limit = raft_text_mistakes(name, command->alias);
             nearest = command->alias;
         }

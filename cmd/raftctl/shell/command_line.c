@@ -71,7 +71,7 @@ int command_line_rehearse(struct call *call, int argc, char **argv)
     }
 
     check_arguments(call, argc, argv);
-    return call->command->check != NULL ? EXIT_DONE : EXIT_FALSE;
+    return call->command->check != nullptr ? EXIT_DONE : EXIT_FALSE;
 }
 
 /* Stores the command's name and the words after it. The cluster's events show this text. */
@@ -125,7 +125,7 @@ static void refuse_with_advice(const struct call *call, const char *message)
 {
     for (int i = 0; i < argc && call->options.has_unknown; i++) {
         const struct command *command = command_find(argv[i]);
-        if (command != NULL) {
+        if (command != nullptr) {
             refuse_with_advice(call, message);
             fatal(call, EXIT_USAGE,
                   "%s; put command options after the command: raftctl %s [options]", message,
@@ -164,13 +164,13 @@ static void parse_command_line(struct call *call, int argc, char **argv)
     }
 
     call->command = command_find(call->options.argv[0]);
-    if (call->command == NULL) {
+    if (call->command == nullptr) {
         refuse_command(call);
     }
 
     int used = argc - call->options.argc + 1; /* words up to and including the command's name */
     store_typed(call, argc - used + 1, argv + used - 1);
-    if (used < argc && command_find_verb(call->command, argv[used]) != NULL) {
+    if (used < argc && command_find_verb(call->command, argv[used]) != nullptr) {
         call->command = command_find_verb(call->command, argv[used++]);
     }
 
@@ -198,7 +198,8 @@ static void parse_command_line(struct call *call, int argc, char **argv)
         refuse_with_advice(call, message);
     }
 
-    if (call->options.has_unknown && call->command->app != NULL) { /* It may be a key or a value. */
+    if (call->options.has_unknown &&
+        call->command->app != nullptr) { /* It may be a key or a value. */
         fatal(call, EXIT_USAGE, "%s; if it is an argument, add -- before it: raftctl %s -- %s",
               message, call->command->name, call->command->usage);
     }
@@ -223,7 +224,7 @@ static void check_count(const struct call *call)
               command->usage, has_targets ? " (all means every node)" : "");
     }
 
-    if (call->argc > 0 && command_find_verb(command, call->argv[0]) != NULL) {
+    if (call->argc > 0 && command_find_verb(command, call->argv[0]) != nullptr) {
         fatal(call, EXIT_USAGE, "put the options after the subcommand: raftctl %s %s [options]",
               command->name, call->argv[0]);
     }
@@ -247,8 +248,8 @@ static void join_targets(struct call *call)
     /* Once joined, "pause leader 5s" would be reported as the invalid target "leader,5s". */
     for (int i = 1; i < call->argc; i++) {
         const char *word = call->argv[i];
-        bool is_numeric = word[0] >= '0' && word[0] <= '9' && strchr(word, ',') == NULL;
-        if (is_numeric && !raft_target_is_well_formed(word, NULL)) {
+        bool is_numeric = word[0] >= '0' && word[0] <= '9' && strchr(word, ',') == nullptr;
+        if (is_numeric && !raft_target_is_well_formed(word, nullptr)) {
             fatal(call, EXIT_USAGE,
                   "\"%s\" is not a target (raftctl help targets); usage: raftctl %s %s", word,
                   call->command->name, call->command->usage);
@@ -270,7 +271,7 @@ static void check_arguments(struct call *call, int argc, char **argv)
 
     check_count(call);
     join_targets(call);
-    if (call->command->check != NULL) {
+    if (call->command->check != nullptr) {
         call->command->check(call);
     }
     arguments_warn_of_victims(call, argc, argv);
@@ -282,8 +283,8 @@ static void choose_cluster(struct call *call)
 {
     char message[256] = "";
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
-    const char *asked = options_text(&call->options, "cluster", NULL);
-    if (asked != NULL && asked[0] == 0) {
+    const char *asked = options_text(&call->options, "cluster", nullptr);
+    if (asked != nullptr && asked[0] == 0) {
         /* An unset variable in a script must not reach the default cluster. */
         fatal(call, EXIT_USAGE, "--cluster: the name is empty");
     }
@@ -292,9 +293,9 @@ static void choose_cluster(struct call *call)
         return;
     }
 
-    if (asked == NULL) {
+    if (asked == nullptr) {
         must(cluster_file_name(call, name, sizeof name));
-        asked = name[0] != 0 ? name : NULL;
+        asked = name[0] != 0 ? name : nullptr;
     }
 
     must_succeed(call, raft_paths_choose(asked, name, sizeof name, message, sizeof message),

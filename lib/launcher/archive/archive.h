@@ -53,18 +53,18 @@ struct raft_archive_item {
 
 /* Which run to read. The pointers must outlive the reader. */
 struct raft_archive_source {
-    const char *data;           /* the cluster's data folder; NULL = only the table is read */
-    const struct raft_shm *shm; /* NULL = the run has ended */
+    const char *data;           /* the cluster's data folder; nullptr = only the table is read */
+    const struct raft_shm *shm; /* nullptr = the run has ended */
     uint64_t run;               /* without a table: from raft_archive_find_previous() */
     uint64_t since;             /* the first seq that is wanted; 0 = all */
     bool skips_routine;         /* leaves out the repeated events of older segments */
 };
 
-/* Returns the newest stored run, except that of this table (may be NULL); 0 = there is none. */
+/* Returns the newest stored run, except that of this table (may be nullptr); 0 = there is none. */
 uint64_t raft_archive_find_previous(const char *data, const struct raft_shm *running);
 
 struct raft_archive *raft_archive_open(const struct raft_archive_source *source);
-void raft_archive_close(struct raft_archive **archive); /* NULL is allowed */
+void raft_archive_close(struct raft_archive **archive); /* nullptr is allowed */
 
 /* False: there is no further item yet. */
 bool raft_archive_next(struct raft_archive *archive, struct raft_archive_item *item);

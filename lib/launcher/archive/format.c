@@ -27,7 +27,7 @@ struct stored_field {
     size_t stride; /* between them */
 };
 
-#define SIZE(member) sizeof(((TYPE *)NULL)->member)
+#define SIZE(member) sizeof(((TYPE *)nullptr)->member)
 #define ROW(name, kind, member, max, count, stride)                                                \
     {name, kind, offsetof(TYPE, member), SIZE(member), max, count, stride}
 #define UP_TO(name, member, max) ROW(name, FIELD_NUMBER, member, max, 1, 0)
@@ -65,7 +65,7 @@ static const struct stored_field event_fields[] = {
     NUMBER("has_cuts", data.cuts),
     LIST("link_ids", data.links.ids, data.links.ids[0]),
     LIST("link_rows", data.links.rows, data.links.rows[0]),
-    {.name = NULL}};
+    {.name = nullptr}};
 #undef TYPE
 
 #define TYPE struct raft_archive_state
@@ -94,7 +94,7 @@ static const struct stored_field state_fields[] = {
     OF_RULES("both", both, 1),
     OF_RULES("zeros", zeros, UINT32_MAX),
     RAFT_LINK_QUALITIES(QUALITY) /* a row for each */
-    {.name = NULL}};
+    {.name = nullptr}};
 #undef QUALITY
 #undef OF_RULES
 #undef TYPE
@@ -121,12 +121,12 @@ static const struct stored_field node_fields[] = {
     UP_TO("members_count", node.config.count, RAFT_NODES_MAX),
     LIST("member_ids", node.config.members, node.config.members[0].id),
     LIST("member_flags", node.config.members, node.config.members[0].flags),
-    {.name = NULL}};
+    {.name = nullptr}};
 #undef TYPE
 
 #define TYPE struct raft_archive_gap
 static const struct stored_field gap_fields[] = {
-    NUMBER("first", first), NUMBER("last", last), NUMBER("missing", missing), {.name = NULL}};
+    NUMBER("first", first), NUMBER("last", last), NUMBER("missing", missing), {.name = nullptr}};
 #undef TYPE
 
 #define TYPE struct raft_archive_check
@@ -134,15 +134,16 @@ static const struct stored_field check_fields[] = {UP_TO("state", result.state, 
                                                    NUMBER("compared", result.judged),
                                                    TEXT("text", result.text),
                                                    TEXT("verdict", verdict),
-                                                   {.name = NULL}};
+                                                   {.name = nullptr}};
 #undef TYPE
 
 #define TYPE struct raft_archive_head
-static const struct stored_field head_fields[] = {NUMBER("version", version), {.name = NULL}};
+static const struct stored_field head_fields[] = {NUMBER("version", version), {.name = nullptr}};
 #undef TYPE
 
 static const struct stored_field commit_fields[] = {
-    {.name = "commit", .bytes = sizeof(uint64_t), .max = UINT64_MAX, .count = 1}, {.name = NULL}};
+    {.name = "commit", .bytes = sizeof(uint64_t), .max = UINT64_MAX, .count = 1},
+    {.name = nullptr}};
 
 static_assert(sizeof event_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
                   sizeof state_fields <= FIELDS_MAX * sizeof(struct stored_field) &&
@@ -234,7 +235,7 @@ static void put_map(msgpack_packer *packer, const struct stored_field *fields, c
 {
     size_t lengths[FIELDS_MAX] = {0};
     size_t count = 0;
-    for (size_t i = 0; fields[i].name != NULL; i++) {
+    for (size_t i = 0; fields[i].name != nullptr; i++) {
         lengths[i] = measure_field(&fields[i], object);
         if (lengths[i] > 0) {
             count++;
@@ -242,7 +243,7 @@ static void put_map(msgpack_packer *packer, const struct stored_field *fields, c
     }
 
     msgpack_pack_map(packer, count);
-    for (size_t i = 0; fields[i].name != NULL; i++) {
+    for (size_t i = 0; fields[i].name != nullptr; i++) {
         if (lengths[i] > 0) {
             put_field(packer, &fields[i], object, lengths[i]);
         }
@@ -264,7 +265,7 @@ void raft_archive_put_frame(struct raft_archive_buffer *to, const struct raft_ar
 void raft_archive_encode(struct raft_archive_buffer *to, struct raft_archive_frame frame,
                          const void *object)
 {
-    struct raft_archive_buffer payload = {.data = NULL};
+    struct raft_archive_buffer payload = {.data = nullptr};
     msgpack_packer packer = {.data = &payload, .callback = append_bytes};
     for (size_t i = 0; i < payloads[frame.kind].count; i++) {
         put_map(&packer, payloads[frame.kind].fields,
@@ -313,7 +314,7 @@ static void take_field(struct raft_reader *reader, const struct stored_field *fi
     }
 }
 
-/* Reads a key and returns its field; NULL = there is none. */
+/* Reads a key and returns its field; nullptr = there is none. */
 static const struct stored_field *take_key(struct raft_reader *reader,
                                            const struct stored_field *fields)
 {
@@ -322,13 +323,14 @@ static const struct stored_field *take_key(struct raft_reader *reader,
     raft_reader_require(reader, bytes > 0 && bytes < 32);
     const char *name = (const char *)raft_reader_take(reader, bytes);
 
-    for (const struct stored_field *field = fields; !reader->bad && field->name != NULL; field++) {
+    for (const struct stored_field *field = fields; !reader->bad && field->name != nullptr;
+         field++) {
         if (field->name[0] == name[0] && strlen(field->name) == bytes &&
             memcmp(field->name, name, bytes) == 0) {
             return field;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void take_map(struct raft_reader *reader, const struct stored_field *fields, void *object)
@@ -341,7 +343,7 @@ static void take_map(struct raft_reader *reader, const struct stored_field *fiel
 
     for (uint64_t i = 0; i < count && !reader->bad; i++) {
         const struct stored_field *field = take_key(reader, fields);
-        if (field != NULL) {
+        if (field != nullptr) {
             take_field(reader, field, object);
         } else {
             raft_cursor_skip(reader, 1);

@@ -40,7 +40,7 @@ struct raft_archive {
 static void seek(struct raft_archive *archive)
 {
     const struct raft_archive_segments *segments = &archive->segments;
-    if (archive->source.data != NULL) {
+    if (archive->source.data != nullptr) {
         raft_archive_list(archive->source.data, archive->source.run, &archive->segments);
     }
 
@@ -58,7 +58,7 @@ struct raft_archive *raft_archive_open(const struct raft_archive_source *source)
     archive->source = *source;
     archive->position.seq = source->since > 0 ? source->since - 1 : 0;
 
-    if (source->shm != NULL) {
+    if (source->shm != nullptr) {
         archive->source.run = raft_shm_run(source->shm);
         archive->shift = raft_shm_wall_shift(source->shm);
     }
@@ -69,11 +69,11 @@ struct raft_archive *raft_archive_open(const struct raft_archive_source *source)
 
 void raft_archive_close(struct raft_archive **archive)
 {
-    if (*archive != NULL) {
+    if (*archive != nullptr) {
         free((*archive)->segments.list);
         free((*archive)->buffer.data);
         free(*archive);
-        *archive = NULL;
+        *archive = nullptr;
     }
 }
 
@@ -186,7 +186,7 @@ static bool read_frame(struct raft_archive *archive, const struct raft_archive_f
 static bool read_from_rings(struct raft_archive *archive, struct raft_archive_item *item)
 {
     struct raft_archive_position position = archive->position;
-    if (archive->source.shm == NULL ||
+    if (archive->source.shm == nullptr ||
         !raft_archive_tail_event(archive->source.shm, &position, item) ||
         item->kind != RAFT_ARCHIVE_EVENT) {
         return false;
@@ -258,7 +258,7 @@ static bool read_item(struct raft_archive *archive, struct raft_archive_item *it
     }
 
     item->kind = RAFT_ARCHIVE_EVENT;
-    if (archive->source.shm != NULL) {
+    if (archive->source.shm != nullptr) {
         return read_from_table(archive, item);
     }
 

@@ -54,7 +54,7 @@ void raft_archive_list(const char *data, uint64_t run, struct raft_archive_segme
     DIR *folder = opendir(path);
     segments->count = 0;
 
-    for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&folder)) != nullptr;) {
         if (parse_name(name, &segment) && (run == 0 || segment.run == run)) {
             segments->list = raft_array_reserve(segments->list, &segments->room,
                                                 segments->count + 1, sizeof segment);
@@ -69,12 +69,12 @@ void raft_archive_list(const char *data, uint64_t run, struct raft_archive_segme
 
 uint64_t raft_archive_find_previous(const char *data, const struct raft_shm *running)
 {
-    struct raft_archive_segments all = {.list = NULL};
+    struct raft_archive_segments all = {.list = nullptr};
     uint64_t run = 0;
     raft_archive_list(data, 0, &all);
 
     for (size_t i = 0; i < all.count; i++) {
-        if (running == NULL || all.list[i].run != raft_shm_run(running)) {
+        if (running == nullptr || all.list[i].run != raft_shm_run(running)) {
             run = all.list[i].run;
         }
     }
@@ -121,8 +121,8 @@ static size_t measure(const char *data, const struct raft_archive_segment *segme
  * damaged segment stays as it is: a clean copy would hide its gap. */
 static void thin(const char *data, struct raft_archive_segment *segment)
 {
-    struct raft_archive_buffer whole = {.data = NULL};
-    struct raft_archive_buffer rest = {.data = NULL};
+    struct raft_archive_buffer whole = {.data = nullptr};
+    struct raft_archive_buffer rest = {.data = nullptr};
     struct raft_archive_frame frame;
     char from[PATH_MAX];
     char to[PATH_MAX];
@@ -181,7 +181,7 @@ static void shrink(const char *data, struct raft_archive_segments *all, size_t b
 
 bool raft_archive_create(const char *data, struct raft_archive_segment *segment, size_t bytes_max)
 {
-    struct raft_archive_segments all = {.list = NULL};
+    struct raft_archive_segments all = {.list = nullptr};
     char path[PATH_MAX];
     raft_text_format(path, sizeof path, "%s/record", data);
     if (mkdir(path, 0700) != 0 && errno != EEXIST) {

@@ -52,7 +52,7 @@ void raft_archive_writer_destroy(struct raft_archive_writer **writer)
 {
     free((*writer)->buffer.data);
     free(*writer);
-    *writer = NULL;
+    *writer = nullptr;
 }
 
 static void add_frame(struct raft_archive_writer *writer, enum raft_archive_frame_kind kind,
@@ -85,7 +85,7 @@ static bool begin_segment(struct raft_archive_writer *writer)
 static void read_position(struct raft_archive_writer *writer)
 {
     struct raft_archive_position *position = &writer->position;
-    struct raft_archive_buffer stored = {.data = NULL};
+    struct raft_archive_buffer stored = {.data = nullptr};
     struct raft_archive_frame frame;
     bool is_damaged = false; /* Readers skip such bytes, so they can stay. */
 
@@ -106,7 +106,7 @@ static void read_position(struct raft_archive_writer *writer)
 /* Continues the newest segment of the run, or begins its first one. */
 static bool resume(struct raft_archive_writer *writer)
 {
-    struct raft_archive_segments segments = {.list = NULL};
+    struct raft_archive_segments segments = {.list = nullptr};
     raft_archive_list(writer->data, raft_shm_run(writer->shm), &segments);
 
     writer->position = (struct raft_archive_position){.seq = 0};
@@ -227,7 +227,7 @@ static void add_end(struct raft_archive_writer *writer)
 
     for (enum raft_live_check i = 0; i < RAFT_LIVE_COUNT; i++) {
         raft_live_result(checks.live, i, &results[i].result);
-        if (checks.verdicts[i].text != NULL) {
+        if (checks.verdicts[i].text != nullptr) {
             char *verdict = raft_note_verdict_text(&checks.verdicts[i]);
             raft_text_format(results[i].verdict, sizeof results[i].verdict, "%s", verdict);
             free(verdict);

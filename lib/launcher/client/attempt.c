@@ -203,7 +203,7 @@ uint32_t raft_attempt_find_node(struct raft_client *client, raft_id id)
 static bool looks_for_leader(const struct raft_client *client, const struct client_call *call)
 {
     bool is_pause = call->target == NO_SLOT;
-    return client->find_leader != NULL && !call->is_single && (is_pause || !client->is_once);
+    return client->find_leader != nullptr && !call->is_single && (is_pause || !client->is_once);
 }
 
 /* Sets call->elected if a node other than the target has become leader since the last look. */
@@ -223,8 +223,8 @@ static void look_for_leader(struct raft_client *client, struct client_call *call
 
 static struct raft_client_time read_time(const struct raft_client *client)
 {
-    return client->read_time != NULL ? client->read_time(client->context)
-                                     : (struct raft_client_time){.is_frozen = false};
+    return client->read_time != nullptr ? client->read_time(client->context)
+                                        : (struct raft_client_time){.is_frozen = false};
 }
 
 /* Postpones the end of a wait while the cluster is frozen, because its nodes cannot answer then.
@@ -301,14 +301,14 @@ static enum attempt await_target(struct raft_client *client, struct client_call 
 static bool must_skip(const struct raft_client *client, const struct client_call *call)
 {
     bool is_open_write = call->seq != 0 && call->read == RAFT_READ_NOT && !call->may_have_run;
-    return client->is_once && is_open_write && !call->is_single && client->is_down != NULL &&
+    return client->is_once && is_open_write && !call->is_single && client->is_down != nullptr &&
            client->is_down(client->context, client->wire.members.list[call->target].id);
 }
 
 enum attempt raft_attempt_make(struct raft_client *client, struct client_call *call,
                                bool skips_wait)
 {
-    if (client->find_wrapper != NULL) {
+    if (client->find_wrapper != nullptr) {
         return raft_attempt_service(client, call);
     }
 

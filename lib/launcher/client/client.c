@@ -294,7 +294,7 @@ void raft_client_call(struct raft_client *client, struct raft_span command, raft
     }
 
     /* The cluster may remove the session of an idle client, and refuse its next command. */
-    bool has_session = client->find_wrapper == NULL;
+    bool has_session = client->find_wrapper == nullptr;
     if (has_session && (client->known == 0 || raft_clock_ms() - client->known_ms > IDLE_MS)) {
         struct client_call hello = call;
         hello.command = (struct raft_span){0};
@@ -344,7 +344,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     self->find_wrapper = options->find_wrapper;
     self->read_time = options->read_time;
 
-    if (self->find_leader != NULL) {
+    if (self->find_leader != nullptr) {
         self->found = self->find_leader(self->context);
     }
     memcpy(self->identity, options->client, sizeof self->identity);
@@ -364,10 +364,10 @@ void raft_client_abort(struct raft_client *client)
 
 void raft_client_close(struct raft_client **client)
 {
-    if (*client != NULL) {
+    if (*client != nullptr) {
         raft_client_wire_close(&(*client)->wire);
         free((*client)->message.body);
     }
     free(*client);
-    *client = NULL;
+    *client = nullptr;
 }

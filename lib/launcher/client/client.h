@@ -52,22 +52,22 @@ struct raft_client_options {
     raft_index known;   /* newest committed index, read just now; 0 = none */
     const struct raft_serializer *serializer;
     enum raft_transport transport; /* that the cluster uses */
-    const struct raft_keys *keys;  /* of the cluster; NULL = it has none */
+    const struct raft_keys *keys;  /* of the cluster; nullptr = it has none */
     uint32_t heartbeat_ms; /* a node that is silent for so long may be dead; 0 = not known */
     bool is_once; /* nodes cannot detect duplicates: do not resend a write that may have run */
     /* With is_once, a write skips the nodes for which this is true. The port of a paused node
-     * stays open, and its silence would leave the outcome unknown. NULL = skip none. */
+     * stays open, and its silence would leave the outcome unknown. nullptr = skip none. */
     bool (*is_down)(const void *context, raft_id id);
     /* Tells who leads, without asking a node. It is called every few milliseconds while a call
-     * waits, and a new leader is tried at once. NULL = only replies name the leader. */
+     * waits, and a new leader is tried at once. nullptr = only replies name the leader. */
     struct raft_client_leader (*find_leader)(const void *context);
     /* Finds a node without asking the others, which may all have been replaced while the client
-     * was idle. Returns false for one that has left. NULL = only replies name new nodes. */
+     * was idle. Returns false for one that has left. nullptr = only replies name new nodes. */
     bool (*find_endpoint)(const void *context, raft_id id, struct raft_endpoint *endpoint);
     /* If set, commands go to the nodes' services (service.h), which needs is_once. It returns the
      * pid of a node's wrapper, or 0 to skip the node. */
     uint32_t (*find_wrapper)(const void *context, raft_id id, bool may_be_paused);
-    /* Reads the cluster's clock. NULL = that clock never stops. */
+    /* Reads the cluster's clock. nullptr = that clock never stops. */
     struct raft_client_time (*read_time)(const void *context);
     const void *context;
 };
@@ -115,6 +115,6 @@ void raft_client_read(struct raft_client *client, struct raft_span command,
 /* Ends the call that another thread is in, as at its deadline. Later calls are not affected. */
 void raft_client_abort(struct raft_client *client);
 
-void raft_client_close(struct raft_client **client); /* NULL is fine */
+void raft_client_close(struct raft_client **client); /* nullptr is fine */
 
 #endif

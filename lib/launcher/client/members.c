@@ -153,7 +153,8 @@ static bool send_by_stream(struct raft_client_members *members, struct raft_clie
         raft_stream_close(stream);
     }
 
-    if (stream->fd < 0 && !raft_stream_connect(stream, NULL, &member->address, &members->counts)) {
+    if (stream->fd < 0 &&
+        !raft_stream_connect(stream, nullptr, &member->address, &members->counts)) {
         return false;
     }
 

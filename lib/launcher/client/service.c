@@ -109,7 +109,7 @@ enum attempt raft_attempt_service(struct raft_client *client, struct client_call
     }
 
     free(message->body);
-    *message = (struct raft_service_message){.body = NULL};
+    *message = (struct raft_service_message){.body = nullptr};
     enum raft_service_progress progress = await_message(client, fd, false);
     raft_file_close(&fd);
 

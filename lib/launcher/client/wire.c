@@ -104,8 +104,9 @@ enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
         .context = wire, .seed = (uint32_t)wire->incarnation, .send = send_part};
     wire->bulk = raft_bulk_create(&bulk);
 
-    wire->seal = options->keys != NULL ? raft_sealed_create(options->cluster, options->keys) : NULL;
-    if (options->keys != NULL && wire->seal == NULL) {
+    wire->seal =
+        options->keys != nullptr ? raft_sealed_create(options->cluster, options->keys) : nullptr;
+    if (options->keys != nullptr && wire->seal == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_MEMORY, "client: out of memory");
     }
 
@@ -123,7 +124,7 @@ static bool send_bulk(struct raft_client_wire *wire, uint32_t slot,
     bool is_sent = false;
 
     raft_bulk_run(wire->bulk, raft_clock_ns() / 1000);
-    if (buffer != NULL) {
+    if (buffer != nullptr) {
         struct raft_span datagram = {buffer,
                                      raft_datagram_write(wire->serializer, wire->cluster, packet,
                                                          buffer, RAFT_PACKET_BYTES_MAX)};

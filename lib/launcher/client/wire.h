@@ -21,7 +21,7 @@ struct raft_client_wire {
     struct raft_client_members members;
     struct raft_bulk *bulk;
     bool is_refused;        /* the kernel refused the last datagram */
-    struct raft_seal *seal; /* NULL = no key */
+    struct raft_seal *seal; /* nullptr = no key */
     bool is_paired; /* a pairing has just begun: the caller must resend, and clear this flag */
     struct raft_entry entries[RAFT_PACKET_ENTRIES_MAX];
     uint8_t outgoing[RAFT_PACKET_BYTES_MAX + RAFT_SEAL_BYTES];

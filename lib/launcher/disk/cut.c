@@ -34,7 +34,7 @@ struct unsynced_file {
 };
 
 struct disk_cut {
-    struct raft_random *torn; /* NULL = no unsynced sector stays */
+    struct raft_random *torn; /* nullptr = no unsynced sector stays */
     struct raft_disk_loss *loss;
     uint64_t lost; /* bytes of the present file */
     uint64_t kept; /* unsynced bytes of all files */
@@ -60,7 +60,7 @@ bool raft_disk_open(struct raft_disk *disk, const char *folder)
     char undo[RAFT_DISK_PATH];
     *disk = (struct raft_disk){.undo = ".", .undo_at = -1};
     raft_text_format(undo, sizeof undo, "%s" RAFT_DISK_UNDO, folder);
-    if (realpath(folder, disk->folder) != NULL && (mkdir(undo, 0700) == 0 || errno == EEXIST)) {
+    if (realpath(folder, disk->folder) != nullptr && (mkdir(undo, 0700) == 0 || errno == EEXIST)) {
         disk->undo_at = open(undo, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     }
     return disk->undo_at >= 0;
@@ -85,14 +85,14 @@ static int compare_names(const FTSENT **a, const FTSENT **b)
 /* Visits the files in the order of their names, so that a seed repeats the text of a loss. */
 static bool visit_files(const struct raft_disk *disk, file_visitor *visit, struct disk_cut *cut)
 {
-    char *roots[] = {(char *)disk->folder, NULL};
+    char *roots[] = {(char *)disk->folder, nullptr};
     FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, compare_names);
-    if (walk == NULL) {
+    if (walk == nullptr) {
         return false;
     }
 
     int error = 0;
-    for (FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
+    for (FTSENT *entry; (entry = fts_read(walk)) != nullptr;) {
         struct unsynced_file file = {.disk = disk, .path = entry->fts_path};
         if (entry->fts_level == 0 || statx(AT_FDCWD, file.path, AT_SYMLINK_NOFOLLOW,
                                            STATX_BASIC_STATS | STATX_BTIME, &file.about) != 0) {
@@ -150,12 +150,12 @@ static bool unseal_file(struct unsynced_file *file, struct disk_cut *unused)
 
 void raft_disk_seal(const struct raft_disk *disk)
 {
-    (void)visit_files(disk, seal_file, NULL); /* A record without a seal is dropped later. */
+    (void)visit_files(disk, seal_file, nullptr); /* A record without a seal is dropped later. */
 }
 
 bool raft_disk_unseal(const struct raft_disk *disk)
 {
-    return visit_files(disk, unseal_file, NULL);
+    return visit_files(disk, unseal_file, nullptr);
 }
 
 /* -- the cut ----------------------------------------------------------------------------------- */
@@ -225,7 +225,7 @@ static bool restore_page(const struct unsynced_file *file, int data, long page, 
 
     uint64_t lost_before = cut->lost;
     for (long sector = 0; sector < bytes; sector += SECTOR) {
-        bool stays = cut->torn != NULL && raft_random_below(cut->torn, 2) == 0;
+        bool stays = cut->torn != nullptr && raft_random_below(cut->torn, 2) == 0;
         for (long i = sector; i < MIN(sector + SECTOR, bytes); i++) {
             if (present[i] != slot.page[i] && stays) {
                 cut->kept++;
@@ -255,7 +255,8 @@ static long draw_size(struct raft_random *torn, long least, long size)
 static bool restore_file(const struct unsynced_file *file, int data, struct disk_cut *cut)
 {
     long least = MIN(file->head.least_bytes, (long)file->about.stx_size);
-    long size = cut->torn != NULL ? draw_size(cut->torn, least, (long)file->about.stx_size) : least;
+    long size =
+        cut->torn != nullptr ? draw_size(cut->torn, least, (long)file->about.stx_size) : least;
     long first = file->head.first_page;
     long end = file->head.end_page;
 
@@ -277,7 +278,7 @@ static bool restore_file(const struct unsynced_file *file, int data, struct disk
     return is_restored;
 }
 
-/* Returns why the model may not have seen all changes of the file; NULL = it has. */
+/* Returns why the model may not have seen all changes of the file; nullptr = it has. */
 static const char *find_gap(const struct unsynced_file *file)
 {
     static const char *const gaps[RAFT_DISK_GAPS] = {
@@ -296,7 +297,7 @@ static const char *find_gap(const struct unsynced_file *file)
         return "written by mmap";
     }
 
-    return file->has_record && file->head.gap < RAFT_DISK_GAPS ? gaps[file->head.gap] : NULL;
+    return file->has_record && file->head.gap < RAFT_DISK_GAPS ? gaps[file->head.gap] : nullptr;
 }
 
 static bool cut_file(struct unsynced_file *file, struct disk_cut *cut)
@@ -316,7 +317,7 @@ static bool cut_file(struct unsynced_file *file, struct disk_cut *cut)
         raft_file_close(&data);
     }
 
-    if (gap != NULL) {
+    if (gap != nullptr) {
         add_unchecked(cut->loss, file, gap);
     }
     return is_done;

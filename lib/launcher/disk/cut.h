@@ -34,9 +34,9 @@ void raft_disk_seal(const struct raft_disk *disk);
 /* Drops the records without a valid seal, and removes the seals. False: see errno. */
 bool raft_disk_unseal(const struct raft_disk *disk);
 
-/* Takes back what was not synced. With `torn`, which may be NULL, random sectors of that stay. It
- * follows no symbolic link, enters no other file system, and keeps a file with several hard links.
- * False: some unsynced data remains; see errno. */
+/* Takes back what was not synced. With `torn`, which may be nullptr, random sectors of that stay.
+ * It follows no symbolic link, enters no other file system, and keeps a file with several hard
+ * links. False: some unsynced data remains; see errno. */
 bool raft_disk_cut(const struct raft_disk *disk, struct raft_random *torn,
                    struct raft_disk_loss *loss);
 

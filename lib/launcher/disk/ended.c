@@ -22,11 +22,11 @@ static bool is_later(struct timespec a, struct timespec b)
 /* Returns the hash of the folder. *newest gets its latest ctime. */
 static uint64_t hash_folder(const char *folder, bool is_server, struct timespec *newest)
 {
-    char *roots[] = {(char *)folder, NULL};
+    char *roots[] = {(char *)folder, nullptr};
     uint64_t sum = 0; /* The order of the entries must not matter. */
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, nullptr);
 
-    for (FTSENT *entry; walk != NULL && (entry = fts_read(walk)) != NULL;) {
+    for (FTSENT *entry; walk != nullptr && (entry = fts_read(walk)) != nullptr;) {
         const struct stat *file = entry->fts_info != FTS_NS ? entry->fts_statp : &(struct stat){0};
         const char *name = entry->fts_path + strlen(roots[0]);
         const int64_t facts[] = {(int64_t)file->st_ino, file->st_size, file->st_mtim.tv_sec,
@@ -39,7 +39,7 @@ static uint64_t hash_folder(const char *folder, bool is_server, struct timespec 
         }
     }
 
-    if (walk != NULL) {
+    if (walk != nullptr) {
         fts_close(walk);
     }
     return sum;

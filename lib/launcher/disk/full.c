@@ -35,12 +35,12 @@ static uint64_t measure_folder(const struct raft_disk *disk)
     char folder[PATH_MAX];
     uint64_t bytes = 0;
     raft_text_format(folder, sizeof folder, "%s", disk->folder);
-    FTS *tree = fts_open((char *[]){folder, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    if (tree == NULL) {
+    FTS *tree = fts_open((char *[]){folder, nullptr}, FTS_PHYSICAL | FTS_NOCHDIR, nullptr);
+    if (tree == nullptr) {
         return 0;
     }
 
-    for (const FTSENT *entry; (entry = fts_read(tree)) != NULL;) {
+    for (const FTSENT *entry; (entry = fts_read(tree)) != nullptr;) {
         const struct stat *file = entry->fts_statp;
 
         /* The blocks of a file with several names count once in all. */
@@ -209,7 +209,7 @@ static bool find_path(const struct raft_disk_call *call, char real[PATH_MAX])
                          name[0] == '/' ? "root" : "cwd", name);
     }
 
-    return realpath(path, real) != NULL;
+    return realpath(path, real) != nullptr;
 }
 
 bool raft_full_disk_answers(const struct raft_full_disk *full, const struct raft_disk *disk,
@@ -222,7 +222,7 @@ bool raft_full_disk_answers(const struct raft_full_disk *full, const struct raft
     }
 
     const char *rest = after_prefix(real, disk->folder);
-    if (rest == NULL || (*rest != 0 && *rest != '/') || statfs(real, &result) != 0 ||
+    if (rest == nullptr || (*rest != 0 && *rest != '/') || statfs(real, &result) != 0 ||
         result.f_frsize <= 0) {
         return false;
     }

@@ -193,7 +193,7 @@ static bool visit_names(const struct raft_disk *disk, const char *prefix, name_v
             const struct dirent64 *entry = (const void *)(entries + at);
             add_text(name, entry->d_name);
             const char *rest = after_prefix(name, prefix);
-            is_done &= rest == NULL || visit(disk, path, rest);
+            is_done &= rest == nullptr || visit(disk, path, rest);
             at += entry->d_reclen;
         }
     }
@@ -236,7 +236,7 @@ static bool add_writer(struct raft_disk_writers *writers, const struct raft_disk
 
 static bool has_writer(const struct raft_disk_writers *writers, const struct statx *about)
 {
-    for (int i = 0; writers != NULL && i < writers->count; i++) {
+    for (int i = 0; writers != nullptr && i < writers->count; i++) {
         if (writers->list[i].inode == about->stx_ino) {
             return true;
         }
@@ -325,7 +325,7 @@ static bool change_marks(const struct raft_disk *disk, const struct raft_disk_ef
     if (effect->kind == RAFT_DISK_REMOVES) {
         return delete_path(disk, name);
     }
-    if (effect->kind == RAFT_DISK_WRITES_SYNCED && disk->writers != NULL) {
+    if (effect->kind == RAFT_DISK_WRITES_SYNCED && disk->writers != nullptr) {
         return add_writer(disk->writers, effect);
     }
     return true;
@@ -345,7 +345,7 @@ static bool enter_effect(const struct raft_disk *disk, const struct raft_disk_ef
 
 static int count_pending(const struct raft_disk *disk)
 {
-    return disk->pending != NULL ? disk->pending->count : 0;
+    return disk->pending != nullptr ? disk->pending->count : 0;
 }
 
 bool raft_disk_enter(const struct raft_disk *disk, const struct raft_disk_call *call)

@@ -27,7 +27,7 @@ bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms)
         if (errno != EWOULDBLOCK || raft_clock_ms() >= deadline) {
             return false;
         }
-        (void)poll(NULL, 0, 1); /* flock() has no timeout. */
+        (void)poll(nullptr, 0, 1); /* flock() has no timeout. */
     }
     return true;
 }
@@ -77,7 +77,7 @@ bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_se
 
     /* The mark is removed last. If this process is killed before, the cut stays pending. */
     bool is_cut = count_cut(disk) && raft_disk_unseal(disk) &&
-                  raft_disk_cut(disk, is_torn ? &random : NULL, loss) &&
+                  raft_disk_cut(disk, is_torn ? &random : nullptr, loss) &&
                   unlinkat(disk->undo_at, pending_mark, 0) == 0;
 
     if (is_cut && end_file >= 0) {

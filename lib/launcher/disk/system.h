@@ -36,14 +36,14 @@ static inline char *add_number(char *to, uint64_t number)
     return add_text(to, first);
 }
 
-/* Returns the rest of the text; NULL = it begins in another way. */
+/* Returns the rest of the text; nullptr = it begins in another way. */
 static inline const char *after_prefix(const char *text, const char *prefix)
 {
     while (*prefix != 0 && *text == *prefix) {
         text++;
         prefix++;
     }
-    return *prefix == 0 ? text : NULL;
+    return *prefix == 0 ? text : nullptr;
 }
 
 #endif

@@ -61,7 +61,7 @@ struct raft_live {
     uint64_t lost;                          /* events that were overwritten */
     bool adapters_compare;                  /* the adapters compare the applied commands */
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
-    const char *states_limit; /* what is compared instead of states; NULL = they are */
+    const char *states_limit; /* what is compared instead of states; nullptr = they are */
     bool demands_proofs;
     bool has_groups;   /* the Raft group may be created again */
     bool is_connected; /* the nodes run elsewhere, and may be restored unseen */
@@ -99,13 +99,13 @@ struct raft_live *raft_live_create(void)
 void raft_live_destroy(struct raft_live **live)
 {
     free(*live);
-    *live = NULL;
+    *live = nullptr;
 }
 
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term)
 {
     struct term_record *known = find_term(live, term);
-    if (known == NULL) {
+    if (known == nullptr) {
         return;
     }
 
@@ -152,7 +152,7 @@ void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_
 {
     struct term_record *known = find_term(live, term);
     const struct raft_live_node *node = find_node(live, id);
-    if (known == NULL || node == NULL || candidate == 0) {
+    if (known == nullptr || node == nullptr || candidate == 0) {
         return;
     }
 
@@ -243,7 +243,7 @@ static void judge_promises(struct raft_live *live, const struct raft_live_node *
 void raft_live_node(struct raft_live *live, const struct raft_live_node *node)
 {
     struct raft_live_node *before = find_node(live, node->id);
-    if (before == NULL) {
+    if (before == nullptr) {
         return;
     }
 
@@ -342,7 +342,7 @@ void raft_live_entry(struct raft_live *live, raft_id id, raft_index index, raft_
 static uint64_t find_bit(struct raft_live *live, raft_id id)
 {
     const struct raft_live_node *node = find_node(live, id);
-    return node != NULL ? UINT64_C(1) << (node - live->nodes) : 0;
+    return node != nullptr ? UINT64_C(1) << (node - live->nodes) : 0;
 }
 
 static void keep_applied(struct raft_live *live, const struct raft_live_applied *applied)
@@ -457,7 +457,7 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why)
 {
     (void)snprintf(live->unchecked_reasons[check], sizeof live->unchecked_reasons[check], "%s",
-                   why != NULL ? why : "");
+                   why != nullptr ? why : "");
 }
 
 void raft_live_limit_states(struct raft_live *live, const char *text)
@@ -537,13 +537,13 @@ static void explain_ok(const struct raft_live *live, enum raft_live_check check,
         [RAFT_LIVE_COMPLETENESS] = "in messages, leaders have the committed entries",
         [RAFT_LIVE_PROMISES] = "this check found no lost vote or lost entry"};
 
-    if (live->is_inferred && texts[check] != NULL) {
+    if (live->is_inferred && texts[check] != nullptr) {
         (void)snprintf(result->text, sizeof result->text, "%s; stored logs are not visible",
                        texts[check]);
     } else if (check == RAFT_LIVE_VOTES && !live->is_inferred) {
         (void)snprintf(result->text, sizeof result->text,
                        "%s (a node publishes only its last vote)", raft_live_meaning(check));
-    } else if (check == RAFT_LIVE_STATE_MACHINE && live->states_limit != NULL) {
+    } else if (check == RAFT_LIVE_STATE_MACHINE && live->states_limit != nullptr) {
         raft_text_format(result->text, sizeof result->text, "%s", live->states_limit);
     } else if (check == RAFT_LIVE_STATE_MACHINE && live->adapters_compare && result->judged == 1) {
         (void)snprintf(result->text, sizeof result->text,
@@ -607,31 +607,31 @@ const char *raft_live_meaning(enum raft_live_check check)
     return words[check][1];
 }
 
-/* Returns the record of a node, and adds one for an unknown node; NULL = the table is full. */
+/* Returns the record of a node, and adds one for an unknown node; nullptr = the table is full. */
 static struct raft_live_node *find_node(struct raft_live *live, raft_id id)
 {
-    struct raft_live_node *free_place = NULL;
+    struct raft_live_node *free_place = nullptr;
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if (live->nodes[i].id == id) {
             return &live->nodes[i];
         }
-        if (live->nodes[i].id == 0 && free_place == NULL) {
+        if (live->nodes[i].id == 0 && free_place == nullptr) {
             free_place = &live->nodes[i];
         }
     }
 
-    if (free_place != NULL) {
+    if (free_place != nullptr) {
         free_place->id = id;
     }
     return free_place;
 }
 
-/* Returns NULL for a term that is too old to be remembered, and for term 0. */
+/* Returns nullptr for a term that is too old to be remembered, and for term 0. */
 static struct term_record *find_term(struct raft_live *live, raft_term term)
 {
     struct term_record *known = &live->terms[term % TERMS];
     if (term == 0 || known->term > term) {
-        return NULL;
+        return nullptr;
     }
 
     if (known->term < term) {

@@ -80,7 +80,7 @@ struct raft_live_node {
 struct raft_live;
 
 struct raft_live *raft_live_create(void);
-void raft_live_destroy(struct raft_live **live); /* *live becomes NULL; NULL is fine */
+void raft_live_destroy(struct raft_live **live); /* *live becomes nullptr; nullptr is fine */
 
 /* A node became leader of a term, so it has voted for itself. */
 void raft_live_leader(struct raft_live *live, raft_id id, raft_term term);
@@ -114,7 +114,7 @@ struct raft_live_applied {
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied);
 /* Marks a check as broken, for a finding of another process. Replaces an earlier failure's text. */
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text);
-/* An adapter cannot make its part of this check, for this reason; NULL = it can. */
+/* An adapter cannot make its part of this check, for this reason; nullptr = it can. */
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why);
 /* Says that the digests do not cover the app's state. A pass of that check then shows this text,
  * which must outlive `live`. */

@@ -20,12 +20,12 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_checked, leader, "leader")},
     {RAFT_NOTE_KEY(raft_note_checked, term, "term")},
     {RAFT_NOTE_KEY(raft_note_checked, line, "line")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 bool raft_note_checked_write(const struct raft_shm *shm, uint32_t slot,
                              const struct raft_note_checked *note, struct raft_json *extension)
 {
-    struct raft_json *json = extension != NULL ? extension : raft_json_object();
+    struct raft_json *json = extension != nullptr ? extension : raft_json_object();
     return raft_note_store(shm, RAFT_SHM_NOTE_CHECKED, slot, raft_note_encode(json, keys, note));
 }
 
@@ -33,12 +33,12 @@ bool raft_note_checked_read(const struct raft_shm *shm, uint32_t slot,
                             struct raft_note_checked *note, struct raft_json **extension)
 {
     struct raft_json *json = raft_note_load(shm, RAFT_SHM_NOTE_CHECKED, slot);
-    bool exists = json != NULL;
+    bool exists = json != nullptr;
     *note = (struct raft_note_checked){
-        .has_claims = raft_json_key(raft_json_get(json, RAFT_NOTE_CLAIMS), 0) != NULL};
+        .has_claims = raft_json_key(raft_json_get(json, RAFT_NOTE_CLAIMS), 0) != nullptr};
     raft_note_decode(json, keys, note);
 
-    if (extension != NULL) {
+    if (extension != nullptr) {
         *extension = json;
     } else {
         raft_json_free(&json);

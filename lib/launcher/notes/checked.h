@@ -27,12 +27,12 @@ struct raft_note_checked {
     char line[640];      /* its first append of that term */
 };
 
-/* Takes `extension`, an object with further keys, or NULL. Returns false if the note is too long or
- * cannot be written. */
+/* Takes `extension`, an object with further keys, or nullptr. Returns false if the note is too long
+ * or cannot be written. */
 bool raft_note_checked_write(const struct raft_shm *shm, uint32_t slot,
                              const struct raft_note_checked *note, struct raft_json *extension);
-/* Returns false, and zeros, if there is none. Unless `extension` is NULL, it gets the note's object
- * or NULL, for the caller to free. */
+/* Returns false, and zeros, if there is none. Unless `extension` is nullptr, it gets the note's
+ * object or nullptr, for the caller to free. */
 bool raft_note_checked_read(const struct raft_shm *shm, uint32_t slot,
                             struct raft_note_checked *note, struct raft_json **extension);
 

@@ -40,7 +40,7 @@ const char *raft_note_missed_find(const struct raft_note_missed *note,
             return note->reports[i].text;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_note_missed_write(const struct raft_shm *shm, uint32_t slot,
@@ -66,7 +66,7 @@ void raft_note_missed_read(const struct raft_shm *shm, uint32_t slot, struct raf
     const char *key;
     note->count = 0;
 
-    for (size_t i = 0; (key = raft_json_key(json, i)) != NULL; i++) {
+    for (size_t i = 0; (key = raft_json_key(json, i)) != nullptr; i++) {
         /* The search ends at the latest with the empty word. */
         enum raft_note_obstacle obstacle = RAFT_NOTE_NO_WIRE;
         while (!raft_text_starts_with(key, words[obstacle])) {
@@ -74,7 +74,7 @@ void raft_note_missed_read(const struct raft_shm *shm, uint32_t slot, struct raf
         }
 
         const char *number = key + strlen(words[obstacle]);
-        int relay_kind = number[0] != 0 ? (int)strtol(number, NULL, 10) : RAFT_NOTE_NOT_OF_RELAY;
+        int relay_kind = number[0] != 0 ? (int)strtol(number, nullptr, 10) : RAFT_NOTE_NOT_OF_RELAY;
         raft_note_missed_add(note, obstacle, relay_kind, raft_json_string(json, key, ""));
     }
 

@@ -32,7 +32,7 @@ struct raft_note_missed {
 /* Adds a report, unless there is one with the same obstacle and relay_kind. */
 void raft_note_missed_add(struct raft_note_missed *note, enum raft_note_obstacle obstacle,
                           int relay_kind, const char *text);
-/* Returns the text of the first report with this obstacle, or NULL. */
+/* Returns the text of the first report with this obstacle, or nullptr. */
 const char *raft_note_missed_find(const struct raft_note_missed *note,
                                   enum raft_note_obstacle obstacle);
 

@@ -12,7 +12,7 @@ static void encode_member(struct raft_json *json, const struct raft_note_key *ke
 {
     if (key->type == RAFT_NOTE_TEXT || key->type == RAFT_NOTE_STRING) {
         const char *text = key->type == RAFT_NOTE_TEXT ? at : *(char *const *)at;
-        if (!key->is_optional || (text != NULL && text[0] != 0)) {
+        if (!key->is_optional || (text != nullptr && text[0] != 0)) {
             raft_json_add_string(json, key->name, text);
         }
         return;
@@ -35,7 +35,7 @@ static void encode_member(struct raft_json *json, const struct raft_note_key *ke
 struct raft_json *raft_note_encode(struct raft_json *json, const struct raft_note_key *keys,
                                    const void *note)
 {
-    for (const struct raft_note_key *key = keys; key->name != NULL; key++) {
+    for (const struct raft_note_key *key = keys; key->name != nullptr; key++) {
         encode_member(json, key, (const char *)note + key->offset);
     }
     return json;
@@ -43,9 +43,9 @@ struct raft_json *raft_note_encode(struct raft_json *json, const struct raft_not
 
 void raft_note_decode(const struct raft_json *json, const struct raft_note_key *keys, void *note)
 {
-    for (const struct raft_note_key *key = keys; key->name != NULL; key++) {
+    for (const struct raft_note_key *key = keys; key->name != nullptr; key++) {
         void *at = (char *)note + key->offset;
-        const char *text = raft_json_string(json, key->name, NULL);
+        const char *text = raft_json_string(json, key->name, nullptr);
 
         if (key->type == RAFT_NOTE_BOOL) {
             *(bool *)at = raft_json_bool(json, key->name, *(bool *)at);
@@ -53,9 +53,9 @@ void raft_note_decode(const struct raft_json *json, const struct raft_note_key *
             *(uint32_t *)at = (uint32_t)raft_json_integer(json, key->name, *(uint32_t *)at);
         } else if (key->type == RAFT_NOTE_64) {
             *(int64_t *)at = raft_json_integer(json, key->name, *(int64_t *)at);
-        } else if (key->type == RAFT_NOTE_TEXT && text != NULL) {
+        } else if (key->type == RAFT_NOTE_TEXT && text != nullptr) {
             raft_text_format(at, key->bytes, "%s", text);
-        } else if (text != NULL) {
+        } else if (text != nullptr) {
             free(*(char **)at);
             *(char **)at = raft_strdup(text);
         }
@@ -77,17 +77,17 @@ struct raft_json *raft_note_load(const struct raft_shm *shm, enum raft_shm_note_
 {
     char text[RAFT_SHM_NOTE_BYTES];
     char why[128];
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     size_t bytes = raft_shm_note_read(shm, kind, number, text);
     return bytes > 0 && raft_json_parse(text, bytes, &json, why, sizeof why) == RAFT_OK ? json
-                                                                                        : NULL;
+                                                                                        : nullptr;
 }
 
 bool raft_note_load_keys(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                          const struct raft_note_key *keys, void *note)
 {
     struct raft_json *json = raft_note_load(shm, kind, number);
-    bool exists = json != NULL;
+    bool exists = json != nullptr;
     raft_note_decode(json, keys, note);
     raft_json_free(&json);
     return exists;

@@ -19,7 +19,7 @@ enum raft_note_type {
     RAFT_NOTE_U32,
     RAFT_NOTE_64,    /* int64_t, or a uint64_t up to INT64_MAX */
     RAFT_NOTE_TEXT,  /* an array of char */
-    RAFT_NOTE_STRING /* a char * that the struct owns; may be NULL */
+    RAFT_NOTE_STRING /* a char * that the struct owns; may be nullptr */
 };
 
 /* A table of keys ends with a row without a name. */
@@ -28,7 +28,7 @@ struct raft_note_key {
     enum raft_note_type type;
     size_t offset;
     size_t bytes;
-    bool is_optional; /* It is not written if its value is 0, false, "" or NULL. */
+    bool is_optional; /* It is not written if its value is 0, false, "" or nullptr. */
 };
 
 /* Begins the row that stores `member` of `struct tag` under this key. */
@@ -44,13 +44,13 @@ struct raft_note_key {
 /* Adds the members of a struct to an object, and returns that object. */
 struct raft_json *raft_note_encode(struct raft_json *json, const struct raft_note_key *keys,
                                    const void *note);
-/* Leaves a member as it is if its key is missing or null. json may be NULL. */
+/* Leaves a member as it is if its key is missing or null. json may be nullptr. */
 void raft_note_decode(const struct raft_json *json, const struct raft_note_key *keys, void *note);
 
 /* Writes a note as raft_shm_note_write() does, and frees `json`. */
 bool raft_note_store(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                      struct raft_json *json);
-/* Returns NULL if there is no such note. */
+/* Returns nullptr if there is no such note. */
 struct raft_json *raft_note_load(const struct raft_shm *shm, enum raft_shm_note_kind kind,
                                  uint64_t number);
 /* Loads and decodes a note. Returns false if there is none. */

@@ -38,7 +38,7 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, from_ms, "from_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, until_ms, "until_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, gap_ms, "gap_ms")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 struct raft_json *raft_note_probe_encode(const struct raft_note_probe *probe)
 {
@@ -46,11 +46,11 @@ struct raft_json *raft_note_probe_encode(const struct raft_note_probe *probe)
     struct raft_json *read = raft_json_add_object(json, "read");
     for (uint32_t i = 0; i < probe->values_count; i++) {
         const struct raft_note_value *value = &probe->values[i];
-        raft_json_add_string(read, value->rule, value->is_found ? value->text : NULL);
+        raft_json_add_string(read, value->rule, value->is_found ? value->text : nullptr);
     }
 
     raft_json_add_count(json, "line", probe->line);
-    raft_json_add_string(json, "failure", probe->has_failed ? probe->failure : NULL);
+    raft_json_add_string(json, "failure", probe->has_failed ? probe->failure : nullptr);
     if (probe->http_status != 0) {
         raft_json_add_count(json, "http_status", probe->http_status);
     }
@@ -61,9 +61,9 @@ struct raft_json *raft_note_probe_encode(const struct raft_note_probe *probe)
 /* Returns false, and copies "", if the key has no text. */
 static bool copy_text(const struct raft_json *json, const char *key, char *text, size_t bytes)
 {
-    const char *found = raft_json_string(json, key, NULL);
-    raft_text_format(text, bytes, "%s", found != NULL ? found : "");
-    return found != NULL;
+    const char *found = raft_json_string(json, key, nullptr);
+    raft_text_format(text, bytes, "%s", found != nullptr ? found : "");
+    return found != nullptr;
 }
 
 void raft_note_probe_decode(const struct raft_json *json, struct raft_note_probe *probe)
@@ -76,7 +76,7 @@ void raft_note_probe_decode(const struct raft_json *json, struct raft_note_probe
     const struct raft_json *read = raft_json_get(json, "read");
     const char *rule;
     probe->values_count = 0;
-    for (size_t i = 0; i < RAFT_NOTE_RULES_MAX && (rule = raft_json_key(read, i)) != NULL; i++) {
+    for (size_t i = 0; i < RAFT_NOTE_RULES_MAX && (rule = raft_json_key(read, i)) != nullptr; i++) {
         struct raft_note_value *value = &probe->values[probe->values_count++];
         raft_text_format(value->rule, sizeof value->rule, "%s", rule);
         value->is_found = copy_text(read, rule, value->text, sizeof value->text);
@@ -86,7 +86,7 @@ void raft_note_probe_decode(const struct raft_json *json, struct raft_note_probe
 /* The list is an object such as {"n1": true, "n4": false}, which says whether each member votes. */
 static void encode_list(const struct raft_config *listed, struct raft_json *note)
 {
-    struct raft_json *json = listed->count > 0 ? raft_json_add_object(note, "listed") : NULL;
+    struct raft_json *json = listed->count > 0 ? raft_json_add_object(note, "listed") : nullptr;
     for (uint32_t i = 0; i < listed->count; i++) {
         char name[16];
         raft_text_format(name, sizeof name, "n%u", listed->members[i].id);
@@ -98,7 +98,7 @@ static void decode_list(const struct raft_json *note, struct raft_config *listed
 {
     const struct raft_json *json = raft_json_get(note, "listed");
     const char *name;
-    for (size_t i = 0; i < RAFT_NODES_MAX && (name = raft_json_key(json, i)) != NULL; i++) {
+    for (size_t i = 0; i < RAFT_NODES_MAX && (name = raft_json_key(json, i)) != nullptr; i++) {
         bool votes = raft_json_bool(json, name, false);
         (void)raft_config_set(listed, raft_text_node(name),
                               votes ? RAFT_MEMBER_VOTER : RAFT_MEMBER_LEARNER); /* All fit. */
@@ -115,12 +115,12 @@ void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
 
     struct raft_json *probes = raft_json_add_array(json, "probes");
     for (uint32_t i = 0; i < note->probes_count; i++) {
-        raft_json_add(probes, NULL, raft_note_probe_encode(&note->probes[i]));
+        raft_json_add(probes, nullptr, raft_note_probe_encode(&note->probes[i]));
     }
 
     struct raft_json *ports = raft_json_add_array(json, "unanswered");
     for (uint32_t i = 0; i < note->unanswered.count; i++) {
-        raft_json_add_count(ports, NULL, note->unanswered.list[i]);
+        raft_json_add_count(ports, nullptr, note->unanswered.list[i]);
     }
 
     struct raft_json *http = raft_json_add_object(json, "http");
@@ -137,7 +137,7 @@ void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
 bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot, struct raft_note_probed *note)
 {
     struct raft_json *json = raft_note_load(shm, RAFT_SHM_NOTE_PROBED, slot);
-    bool exists = json != NULL;
+    bool exists = json != nullptr;
     memset(note, 0, sizeof *note);
     note->read_ms = INT64_MAX;
     note->needed = RAFT_NODES_MAX;
@@ -157,7 +157,7 @@ bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot, struct raf
 
     const struct raft_json *http = raft_json_get(json, "http");
     const char *name;
-    for (size_t i = 0; i < RAFT_NODES_MAX && (name = raft_json_key(http, i)) != NULL; i++) {
+    for (size_t i = 0; i < RAFT_NODES_MAX && (name = raft_json_key(http, i)) != nullptr; i++) {
         struct raft_note_member *member = &note->members[note->members_count];
         member->id = raft_text_node(name);
         if (copy_text(http, name, member->http, sizeof member->http)) {

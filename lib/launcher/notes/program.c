@@ -7,18 +7,18 @@
 static const struct raft_note_key clock_keys[] = {
     {RAFT_NOTE_KEY(raft_note_clock, is_off, "is_off")},
     {RAFT_NOTE_KEY(raft_note_clock, real_timer, "real_timer"), .is_optional = true},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const struct raft_note_key command_keys[] = {
     {RAFT_NOTE_KEY(raft_note_command, program, "program")},
     {RAFT_NOTE_KEY(raft_note_command, arguments, "arguments")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const struct raft_note_key campaign_keys[] = {{"term", .type = RAFT_NOTE_64},
-                                                     {.name = NULL}};
+                                                     {.name = nullptr}};
 
 static const struct raft_note_key progress_keys[] = {{"index", .type = RAFT_NOTE_64},
-                                                     {.name = NULL}};
+                                                     {.name = nullptr}};
 
 static const struct raft_note_key applied_keys[] = {
     {RAFT_NOTE_KEY(raft_note_applied, index, "index")},
@@ -26,7 +26,7 @@ static const struct raft_note_key applied_keys[] = {
     {RAFT_NOTE_KEY(raft_note_applied, node, "node")},
     {RAFT_NOTE_KEY(raft_note_applied, is_uncompared, "uncompared")},
     {RAFT_NOTE_KEY(raft_note_applied, line, "line")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 /* A cluster has only one kind of node, so a state takes the place and the keys of a command. */
 static const struct raft_note_key state_keys[] = {
@@ -35,14 +35,14 @@ static const struct raft_note_key state_keys[] = {
     {RAFT_NOTE_KEY(raft_note_state, node, "node")},
     {RAFT_NOTE_KEY(raft_note_state, digest, "line")},
     {RAFT_NOTE_KEY(raft_note_state, life, "life"), .is_optional = true},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const struct raft_note_key coverage_keys[] = {
 #define X(situation, key, words)                                                                   \
     {RAFT_NOTE_KEY(raft_note_coverage, counts[RAFT_SITUATION_##situation], key)},
     RAFT_SITUATIONS(X)
 #undef X
-        {.name = NULL}};
+        {.name = nullptr}};
 
 static void write_note(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                        const struct raft_note_key *keys, const void *note)

@@ -11,13 +11,13 @@
 static const struct raft_note_key owner_keys[] = {
     {RAFT_NOTE_KEY(raft_owner, pid, "pid")},
     {RAFT_NOTE_KEY(raft_owner, start_ticks, "start_ticks")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const struct raft_note_key passed_keys[] = {
 #define X(check, key, what) {RAFT_NOTE_KEY(raft_note_passed, counts[RAFT_LIVE_##check], key)},
     RAFT_LIVE_CHECKS(X)
 #undef X
-        {.name = NULL}};
+        {.name = nullptr}};
 
 /* Beside these, "began" maps faults such as "f3" to their indexes. */
 static const struct raft_note_key idle_keys[] = {
@@ -26,7 +26,7 @@ static const struct raft_note_key idle_keys[] = {
     {RAFT_NOTE_KEY(raft_note_idle, disk_ended, "disk_ended")},
     {RAFT_NOTE_KEY(raft_note_idle, disk_seq, "disk_seq")},
     {RAFT_NOTE_KEY(raft_note_idle, partition, "partition")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 bool raft_note_owner_write(const struct raft_shm *shm, struct raft_owner owner)
 {
@@ -87,9 +87,10 @@ struct raft_note_idle raft_note_idle_read(const struct raft_shm *shm)
 
     const struct raft_json *began = raft_json_get(json, "began");
     const char *name;
-    for (size_t i = 0; i <= RAFT_FAULTS_MAX && (name = raft_json_key(began, i)) != NULL; i++) {
-        note.starts[note.starts_count++] = (struct raft_note_start){
-            name[0] == 'f' ? strtoull(name + 1, NULL, 10) : 0, raft_json_integer(began, name, -1)};
+    for (size_t i = 0; i <= RAFT_FAULTS_MAX && (name = raft_json_key(began, i)) != nullptr; i++) {
+        note.starts[note.starts_count++] =
+            (struct raft_note_start){name[0] == 'f' ? strtoull(name + 1, nullptr, 10) : 0,
+                                     raft_json_integer(began, name, -1)};
     }
 
     raft_json_free(&json);

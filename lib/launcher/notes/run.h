@@ -27,7 +27,7 @@ void raft_note_passed_write(const struct raft_shm *shm, const struct raft_note_p
 struct raft_note_passed raft_note_passed_read(const struct raft_shm *shm);
 
 /* The array "situations" that the last `chaos --json` printed or would have printed. It passes
- * through to the report unread. The reader returns NULL if there is none. */
+ * through to the report unread. The reader returns nullptr if there is none. */
 void raft_note_situations_write(const struct raft_shm *shm, const struct raft_json *list);
 struct raft_json *raft_note_situations_read(const struct raft_shm *shm);
 

@@ -22,7 +22,7 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_verdict, is_after_edit, "edited"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, zero_us, "zero_us"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, end_us, "end_us"), .is_optional = true},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const enum raft_shm_note_kind kinds[] = {[RAFT_NOTE_BY_ADAPTER] = RAFT_SHM_NOTE_PROVED,
                                                 [RAFT_NOTE_BY_COMMAND] = RAFT_SHM_NOTE_FOUND};
@@ -31,8 +31,8 @@ struct raft_note_verdict raft_note_verdict_make(const char *text, const char *ru
                                                 const char *causes)
 {
     return (struct raft_note_verdict){.text = raft_strdup(text),
-                                      .rule = rule != NULL ? raft_strdup(rule) : NULL,
-                                      .causes = causes != NULL ? raft_strdup(causes) : NULL,
+                                      .rule = rule != nullptr ? raft_strdup(rule) : nullptr,
+                                      .causes = causes != nullptr ? raft_strdup(causes) : nullptr,
                                       .messages = raft_json_array(),
                                       .time_ms = -1};
 }
@@ -43,13 +43,13 @@ void raft_note_verdict_finish(struct raft_note_verdict *verdict)
     free(verdict->rule);
     free(verdict->causes);
     raft_json_free(&verdict->messages);
-    *verdict = (struct raft_note_verdict){.text = NULL};
+    *verdict = (struct raft_note_verdict){.text = nullptr};
 }
 
 static void copy_lines(struct raft_json *to, const struct raft_json *from)
 {
     for (size_t i = 0; i < raft_json_count(from); i++) {
-        raft_json_add_string(to, NULL, raft_json_string_at(from, i));
+        raft_json_add_string(to, nullptr, raft_json_string_at(from, i));
     }
 }
 
@@ -72,12 +72,12 @@ char *raft_note_verdict_text(const struct raft_note_verdict *verdict)
 struct raft_note_verdict raft_note_verdict_parse(const char *text)
 {
     char why[128];
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     if (text[0] == 0 || raft_json_parse(text, strlen(text), &json, why, sizeof why) != RAFT_OK) {
-        return (struct raft_note_verdict){.text = NULL};
+        return (struct raft_note_verdict){.text = nullptr};
     }
 
-    struct raft_note_verdict verdict = raft_note_verdict_make("", NULL, NULL);
+    struct raft_note_verdict verdict = raft_note_verdict_make("", nullptr, nullptr);
     raft_note_decode(json, keys, &verdict);
     verdict.node = raft_text_node(raft_json_string(json, "node", ""));
     copy_lines(verdict.messages, raft_json_get(json, "messages"));

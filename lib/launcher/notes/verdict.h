@@ -13,9 +13,9 @@
 
 /* It owns its texts and its messages. All zeros: there is no verdict. */
 struct raft_note_verdict {
-    char *text;                 /* what was found; NULL = there is no verdict */
-    char *rule;                 /* the broken rule in words; may be NULL */
-    char *causes;               /* the usual ones; may be NULL */
+    char *text;                 /* what was found; nullptr = there is no verdict */
+    char *rule;                 /* the broken rule in words; may be nullptr */
+    char *causes;               /* the usual ones; may be nullptr */
     bool is_cause_proved;       /* the messages prove the one cause that is named */
     struct raft_json *messages; /* an array of the lines that prove it */
     raft_id node;               /* whose messages prove it; 0 = it is not about one node */
@@ -33,7 +33,7 @@ struct raft_note_verdict raft_note_verdict_make(const char *text, const char *ru
 void raft_note_verdict_finish(struct raft_note_verdict *verdict);
 
 /* Adds a copy of the messages to an object, as the note and the commands' JSON output have them.
- * NULL gives an empty array. */
+ * nullptr gives an empty array. */
 void raft_note_add_messages(struct raft_json *json, const struct raft_json *messages);
 
 /* Convert to the stored text, which the caller frees, and back. "" gives no verdict. */

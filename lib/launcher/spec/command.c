@@ -130,7 +130,7 @@ enum raft_error raft_command_find_program(const struct raft_spec *spec,
     }
     raft_words_finish(&command);
 
-    if (error == RAFT_OK && realpath(found, path) == NULL) {
+    if (error == RAFT_OK && realpath(found, path) == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_NOT_FOUND, "cannot use %s: %s", found,
                               strerror(errno));
     }
@@ -152,7 +152,7 @@ const char *raft_command_find_problem(const struct raft_spec *spec,
     }
 
     if (node->arguments[0] == 0) {
-        return NULL;
+        return nullptr;
     }
 
     if (!raft_spec_runs_program(spec) || !raft_spec_has_recipe(spec)) {
@@ -162,17 +162,17 @@ const char *raft_command_find_problem(const struct raft_spec *spec,
     if (lacks_port(spec, node->arguments)) {
         return "arguments: a node has only the ports that the cluster's command or recipe uses";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* -- fixed flags --------------------------------------------------------------------------------*/
 
-/* Returns the last value of a flag: "" if it has none, and NULL if the command lacks the flag. As
- * in Go's flag package, the number of dashes does not matter. */
+/* Returns the last value of a flag: "" if it has none, and nullptr if the command lacks the flag.
+ * As in Go's flag package, the number of dashes does not matter. */
 static const char *find_value(const struct raft_words *command, const char *flag)
 {
     const char *name = flag + strspn(flag, "-");
-    const char *value = NULL;
+    const char *value = nullptr;
     for (size_t i = 1; i < command->count; i++) {
         const char *word = command->words[i];
         size_t dashes = strspn(word, "-");
@@ -209,12 +209,12 @@ bool raft_command_read_flag(const char *line, const char *flag, char *value, siz
 
 static bool is_conflict(const char *value, const char *other)
 {
-    return value != NULL && other != NULL && strcmp(value, other) != 0;
+    return value != nullptr && other != nullptr && strcmp(value, other) != 0;
 }
 
 static bool is_change(const char *value, const char *other)
 {
-    return (value == NULL) != (other == NULL) || is_conflict(value, other);
+    return (value == nullptr) != (other == nullptr) || is_conflict(value, other);
 }
 
 static struct raft_fixed_flag find_flag(const char *fixed, const char *line, const char *other,
@@ -272,7 +272,7 @@ enum raft_error raft_command_check_change(const struct raft_spec *former,
 
     for (uint32_t i = 0; i < wanted->nodes_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(former, wanted->nodes[i].id);
-        if (node == NULL) {
+        if (node == nullptr) {
             continue;
         }
 

@@ -45,7 +45,8 @@ enum raft_error raft_command_find_program(const struct raft_spec *spec,
                                           char path[PATH_MAX], char *message,
                                           size_t message_bytes) RAFT_MUST_USE;
 
-/* Returns why the node cannot have its own program or arguments in this cluster; NULL = it can. */
+/* Returns why the node cannot have its own program or arguments in this cluster; nullptr = it can.
+ */
 const char *raft_command_find_problem(const struct raft_spec *spec,
                                       const struct raft_spec_node *node);
 

@@ -93,8 +93,8 @@ bool raft_data_is_copy(const struct raft_paths *paths, char original[PATH_MAX])
 static const char *find_tail(const char *path)
 {
     const char *last = strrchr(path, '/');
-    const char *tail = last != NULL ? memrchr(path, '/', (size_t)(last - path)) : NULL;
-    return tail != NULL ? tail : path;
+    const char *tail = last != nullptr ? memrchr(path, '/', (size_t)(last - path)) : nullptr;
+    return tail != nullptr ? tail : path;
 }
 
 /* Both paths may lead to one folder. That counts as a link only if it is in their last two
@@ -128,7 +128,7 @@ enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raf
 
     /* A node's folder that is a link would let the copy write to the data of the original. */
     DIR *folder = opendir(paths->data);
-    for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&folder)) != nullptr;) {
         struct stat info;
         if (!is_node_file(name) || fstatat(dirfd(folder), name, &info, AT_SYMLINK_NOFOLLOW) != 0) {
             continue;
@@ -164,7 +164,7 @@ static bool copy_bytes(int from, int to)
 {
     ssize_t got;
     do {
-        got = sendfile(to, from, NULL, CHUNK_BYTES);
+        got = sendfile(to, from, nullptr, CHUNK_BYTES);
     } while (got > 0);
     return got == 0 && fsync(to) == 0;
 }
@@ -203,12 +203,12 @@ enum raft_error raft_data_copy_hard_links(const struct raft_paths *paths, char *
     char root[PATH_MAX + 2];
 
     snprintf(root, sizeof root, "%s/", paths->data); /* The slash follows a symbolic link. */
-    char *roots[] = {root, NULL};
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    char *roots[] = {root, nullptr};
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, nullptr);
     enum raft_error error = RAFT_OK;
 
-    for (FTSENT *entry = walk != NULL ? fts_read(walk) : NULL; entry != NULL && error == RAFT_OK;
-         entry = fts_read(walk)) {
+    for (FTSENT *entry = walk != nullptr ? fts_read(walk) : nullptr;
+         entry != nullptr && error == RAFT_OK; entry = fts_read(walk)) {
         if (entry->fts_info == FTS_D && entry->fts_level == 1 && !is_node_file(entry->fts_name)) {
             (void)fts_set(walk, entry, FTS_SKIP); /* raftctl did not make this folder. */
         }
@@ -221,7 +221,7 @@ enum raft_error raft_data_copy_hard_links(const struct raft_paths *paths, char *
         }
     }
 
-    if (walk != NULL) {
+    if (walk != nullptr) {
         fts_close(walk);
     }
     return error;

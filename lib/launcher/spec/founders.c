@@ -40,7 +40,7 @@ void raft_founders_list_removed(const struct raft_spec *spec, struct raft_config
     *removed = (struct raft_config){.count = 0};
     for (uint32_t i = 0; i < spec->founders_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(spec, spec->founders[i]);
-        if (node == NULL || node->member == RAFT_SPEC_GONE) {
+        if (node == nullptr || node->member == RAFT_SPEC_GONE) {
             (void)raft_config_set(removed, spec->founders[i], RAFT_MEMBER_VOTER); /* They fit. */
         }
     }

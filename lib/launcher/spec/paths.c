@@ -73,7 +73,7 @@ enum raft_error raft_paths_in(const char *home, const char *name, struct raft_pa
         return error;
     }
 
-    bool is_found = home != NULL ? set_paths_below_home(paths, home) : set_xdg_paths(paths);
+    bool is_found = home != nullptr ? set_paths_below_home(paths, home) : set_xdg_paths(paths);
     if (!is_found || !join_path(paths->run, "%s/%s", paths->runs, name) ||
         !join_path(paths->data, "%s/%s", paths->datas, name)) {
         return raft_text_fail(message, message_bytes, RAFT_TOO_LARGE,
@@ -189,16 +189,16 @@ enum raft_error raft_paths_choose(const char *name, char *chosen, size_t bytes, 
                                   size_t message_bytes)
 {
     const char *from = name;
-    if (from == NULL || from[0] == 0) {
+    if (from == nullptr || from[0] == 0) {
         from = read_variable("RAFTCTL_CLUSTER");
     }
 
     struct raft_paths paths;
     enum raft_error error =
-        raft_paths_for(from == NULL ? "default" : from, &paths, message, message_bytes);
+        raft_paths_for(from == nullptr ? "default" : from, &paths, message, message_bytes);
 
     /* A given name is only checked. Without one, `use` may have chosen a cluster. */
-    if (error != RAFT_OK || from != NULL) {
+    if (error != RAFT_OK || from != nullptr) {
         snprintf(chosen, bytes, "%s", paths.name);
         return error;
     }
@@ -255,7 +255,7 @@ static bool join_path(char *path, const char *format, ...)
 static const char *read_variable(const char *name)
 {
     const char *value = getenv(name);
-    return value == NULL || value[0] == 0 ? NULL : value;
+    return value == nullptr || value[0] == 0 ? nullptr : value;
 }
 
 /* Checks a relative RAFTCTL_HOME. In files for systemd, cron and docker compose no shell expands
@@ -264,11 +264,11 @@ static enum raft_error check_home(const char *home, char *message, size_t messag
 {
     char here[PATH_MAX];
     char first[NAME_MAX + 1];
-    if (home == NULL || home[0] == '/') {
+    if (home == nullptr || home[0] == '/') {
         return RAFT_OK;
     }
 
-    if (getcwd(here, sizeof here) == NULL) {
+    if (getcwd(here, sizeof here) == nullptr) {
         return raft_text_fail(
             message, message_bytes, RAFT_IO,
             "RAFTCTL_HOME=%.64s is relative to the working directory, which cannot be found: %s",
@@ -288,7 +288,7 @@ static enum raft_error check_home(const char *home, char *message, size_t messag
 static bool set_paths_below_home(struct raft_paths *paths, const char *home)
 {
     char here[PATH_MAX] = "";
-    if (home[0] != '/' && getcwd(here, sizeof here) == NULL) {
+    if (home[0] != '/' && getcwd(here, sizeof here) == nullptr) {
         return false;
     }
 
@@ -308,7 +308,7 @@ static bool set_xdg_paths(struct raft_paths *paths)
     }
 
     const char *runtime = read_variable("XDG_RUNTIME_DIR");
-    if (runtime != NULL && runtime[0] == '/' && is_own_directory(runtime)) {
+    if (runtime != nullptr && runtime[0] == '/' && is_own_directory(runtime)) {
         return join_path(paths->runs, "%s/raftctl", runtime);
     }
 
@@ -319,17 +319,17 @@ static bool set_xdg_paths(struct raft_paths *paths)
 static bool find_state_directory(struct raft_paths *paths, char *state)
 {
     const char *set = read_variable("XDG_STATE_HOME");
-    if (set != NULL && set[0] == '/') {
+    if (set != nullptr && set[0] == '/') {
         return join_path(state, "%s", set);
     }
 
     const char *home = read_variable("HOME");
-    if (home != NULL && home[0] == '/') {
+    if (home != nullptr && home[0] == '/') {
         return join_path(state, "%s/.local/state", home);
     }
 
     const struct passwd *account = getpwuid(geteuid());
-    bool has_home = account != NULL && account->pw_dir != NULL && account->pw_dir[0] == '/' &&
+    bool has_home = account != nullptr && account->pw_dir != nullptr && account->pw_dir[0] == '/' &&
                     is_own_directory(account->pw_dir);
     if (!has_home) {
         paths->is_temporary = true;
@@ -442,8 +442,8 @@ static enum raft_error refuse_owner(const char *path, uid_t user, char *message,
     return raft_text_fail(message, bytes, RAFT_PERMISSION,
                           "%s belongs to user %u%s%s: run this as that user, or set RAFTCTL_HOME "
                           "to a different directory",
-                          path, user, owner != NULL ? ", " : "",
-                          owner != NULL ? owner->pw_name : "");
+                          path, user, owner != nullptr ? ", " : "",
+                          owner != nullptr ? owner->pw_name : "");
 }
 
 /* Writes why a directory cannot be used. `cause` is the errno of open_directory(). */

@@ -40,9 +40,9 @@ uint32_t raft_processes_find(const struct raft_paths *paths,
 {
     struct stat data;
     uint32_t count = 0;
-    DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : NULL;
-    for (const char *name; (name = raft_file_next(&processes)) != NULL;) {
-        pid_t pid = (pid_t)strtol(name, NULL, 10);
+    DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : nullptr;
+    for (const char *name; (name = raft_file_next(&processes)) != nullptr;) {
+        pid_t pid = (pid_t)strtol(name, nullptr, 10);
         if (count < RAFT_PROCESSES_MAX && pid > 0 &&
             read_cluster_process(paths, &data, pid, &list[count])) {
             count++;
@@ -67,24 +67,24 @@ static const char *next_word(const char *word)
     return word + strlen(word) + 1;
 }
 
-/* The word after an option; NULL if there is none. */
+/* The word after an option; nullptr if there is none. */
 static const char *find_option(const char *words, const char *option)
 {
     for (const char *word = words; *word != 0; word = next_word(word)) {
         if (strcmp(word, option) == 0) {
-            return *next_word(word) != 0 ? next_word(word) : NULL;
+            return *next_word(word) != 0 ? next_word(word) : nullptr;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_processes_option(int64_t pid, const char *option, char *text, size_t bytes)
 {
     char words[WORDS_BYTES];
     const char *word =
-        raft_process_words(pid, words, sizeof words) ? find_option(words, option) : NULL;
-    snprintf(text, bytes, "%s", word != NULL ? word : "");
-    return word != NULL;
+        raft_process_words(pid, words, sizeof words) ? find_option(words, option) : nullptr;
+    snprintf(text, bytes, "%s", word != nullptr ? word : "");
+    return word != nullptr;
 }
 
 /* Is the folder of this path, as the process sees it, the cluster's data folder? */
@@ -93,7 +93,7 @@ static bool is_in_folder(pid_t pid, const char *path, const struct stat *data)
     char folder[LINK_BYTES];
     const char *slash = strrchr(path, '/');
     struct stat status;
-    if (slash == NULL || path[0] != '/') {
+    if (slash == nullptr || path[0] != '/') {
         return false;
     }
 
@@ -125,7 +125,7 @@ static bool looks_like_supervisor(const struct raft_paths *paths, const struct s
 {
     const char *name = find_option(words, "--cluster");
     return strcmp(words, "raftctl") == 0 && strcmp(next_word(words), "supervise") == 0 &&
-           name != NULL && strcmp(name, paths->name) == 0 && logs_to_folder(pid, data);
+           name != nullptr && strcmp(name, paths->name) == 0 && logs_to_folder(pid, data);
 }
 
 /* A supervisor forks a keeper with the same command line for the helper of a recipe. */
@@ -168,10 +168,10 @@ static bool read_cluster_process(const struct raft_paths *paths, const struct st
     const char *id = find_option(words, "--id");
     const char *spec = find_option(words, "--spec");
     const char *incarnation = find_option(words, "--incarnation");
-    if (strcmp(words, "raftnode") == 0 && id != NULL && spec != NULL && incarnation != NULL &&
-        (is_in_folder(pid, spec, data) || logs_to_folder(pid, data)) &&
+    if (strcmp(words, "raftnode") == 0 && id != nullptr && spec != nullptr &&
+        incarnation != nullptr && (is_in_folder(pid, spec, data) || logs_to_folder(pid, data)) &&
         !is_forked_by_node(pid, incarnation)) {
-        process->id = (raft_id)strtoul(id, NULL, 10);
+        process->id = (raft_id)strtoul(id, nullptr, 10);
     }
 
     return (process->id != 0 || is_supervisor(paths, data, pid, words)) &&
@@ -206,12 +206,12 @@ bool raft_processes_find_twin(const struct raft_paths *paths, uint64_t cluster,
     char last_folder[PATH_MAX] = "";
     struct stat data;
     bool is_found = false;
-    DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : NULL;
-    for (const char *name; (name = raft_file_next(&processes)) != NULL;) {
+    DIR *processes = stat(paths->data, &data) == 0 ? opendir("/proc") : nullptr;
+    for (const char *name; (name = raft_file_next(&processes)) != nullptr;) {
         char path[LINK_BYTES + 16];
         char message[256];
         struct raft_spec spec;
-        pid_t pid = (pid_t)strtol(name, NULL, 10);
+        pid_t pid = (pid_t)strtol(name, nullptr, 10);
 
         /* A process that logs to our own directory belongs to this cluster, and is no twin. */
         if (is_found || pid <= 0 || !is_of_any_cluster(pid, data.st_uid) ||

@@ -34,7 +34,7 @@ static bool make_absolute(const char *base_dir, const char *name, char path[PATH
     }
 
     (void)snprintf(dots_path, sizeof dots_path, "%s/%.*s", base_dir, dots, name);
-    if (name[0] != '/' && realpath(dots_path, directory) == NULL) {
+    if (name[0] != '/' && realpath(dots_path, directory) == nullptr) {
         return false;
     }
 
@@ -53,7 +53,7 @@ bool raft_spec_find_file(const char *base_dir, const char *name, char path[PATH_
 /* A relative or empty entry of PATH begins in base_dir. */
 static bool find_in_path(const char *base_dir, const char *name, char path[PATH_MAX])
 {
-    for (const char *at = getenv("PATH"); at != NULL && *at != 0;) {
+    for (const char *at = getenv("PATH"); at != nullptr && *at != 0;) {
         char candidate[PATH_MAX];
         size_t bytes = strcspn(at, ":");
         raft_text_format(candidate, sizeof candidate, "%.*s%s%s", (int)bytes, at,
@@ -140,11 +140,12 @@ static bool has_executable_format(const char *path)
 static const char *advise_on_missing(const char *word)
 {
     /* A word such as ~/raft or DEBUG=1 was meant for a shell. */
-    if (strpbrk(word, "~$=>|") != NULL) {
+    if (strpbrk(word, "~$=>|") != nullptr) {
         return "; " NO_SHELL;
     }
 
-    return strchr(word, ' ') != NULL ? "; do not quote a program together with its arguments" : "";
+    return strchr(word, ' ') != nullptr ? "; do not quote a program together with its arguments"
+                                        : "";
 }
 
 /* Looks further for a program that PATH does not have. */
@@ -152,7 +153,7 @@ static enum raft_error find_outside_path(const char *word, struct found_word *fo
                                          size_t message_bytes)
 {
     /* Debian has some servers in a folder that only the PATH of root lists. */
-    if (strchr(word, '/') == NULL && !found->is_file) {
+    if (strchr(word, '/') == nullptr && !found->is_file) {
         found->is_file = raft_spec_find_file("/usr/sbin", word, found->path);
     }
 
@@ -174,11 +175,11 @@ static enum raft_error find_outside_path(const char *word, struct found_word *fo
 /* Only the nodes can look up a program whose name has a placeholder, such as ./etcd{id}. */
 static bool defer_program(const char *word, const char *base_dir, struct found_word *found)
 {
-    if (found->is_file || raft_recipe_find_node_word(word) == NULL) {
+    if (found->is_file || raft_recipe_find_node_word(word) == nullptr) {
         return false;
     }
 
-    found->is_file = strchr(word, '/') != NULL && !raft_recipe_begins_with_word(word) &&
+    found->is_file = strchr(word, '/') != nullptr && !raft_recipe_begins_with_word(word) &&
                      make_absolute(base_dir, word, found->path);
     return true;
 }
@@ -186,7 +187,7 @@ static bool defer_program(const char *word, const char *base_dir, struct found_w
 enum raft_error raft_spec_program_locate(const char *name, const char *base_dir,
                                          char path[PATH_MAX], char *message, size_t message_bytes)
 {
-    if (strchr(name, '/') == NULL && find_in_path(base_dir, name, path)) {
+    if (strchr(name, '/') == nullptr && find_in_path(base_dir, name, path)) {
         return RAFT_OK;
     }
 
@@ -201,12 +202,12 @@ enum raft_error raft_spec_program_locate(const char *name, const char *base_dir,
 
 static bool has_wrong_character(const char *word, const struct found_word *found)
 {
-    if (strpbrk(word, "\n\r\t") != NULL) {
+    if (strpbrk(word, "\n\r\t") != nullptr) {
         return true;
     }
 
     /* A typographic dash or quote is taken for a mistake, unless a file really has this name. */
-    return !found->is_file && raft_text_find_lookalike(word) != NULL;
+    return !found->is_file && raft_text_find_lookalike(word) != nullptr;
 }
 
 enum raft_error raft_spec_program_extend(char *const *words, size_t count, const char *base_dir,
@@ -219,8 +220,8 @@ enum raft_error raft_spec_program_extend(char *const *words, size_t count, const
 
         /* As in a shell, only a name without a slash is looked up. */
         bool is_program = line[0] == 0;
-        found.is_installed =
-            is_program && strchr(words[i], '/') == NULL && raft_spec_program_is_installed(words[i]);
+        found.is_installed = is_program && strchr(words[i], '/') == nullptr &&
+                             raft_spec_program_is_installed(words[i]);
         if (is_program && !found.is_installed && !defer_program(words[i], base_dir, &found)) {
             enum raft_error error = find_outside_path(words[i], &found, message, message_bytes);
             if (error != RAFT_OK) {
@@ -251,7 +252,8 @@ enum raft_error raft_spec_program_extend(char *const *words, size_t count, const
 static bool is_same_word(const char *word, const char *stored)
 {
     char path[PATH_MAX];
-    return strcmp(word, stored) == 0 || (realpath(word, path) != NULL && strcmp(path, stored) == 0);
+    return strcmp(word, stored) == 0 ||
+           (realpath(word, path) != nullptr && strcmp(path, stored) == 0);
 }
 
 static size_t count_all(const struct raft_words *words)
@@ -263,7 +265,7 @@ static size_t count_start(const struct raft_words *words)
 {
     size_t count = 1;
     while (count < words->count && words->words[count][0] != '-' &&
-           strchr(words->words[count], '{') == NULL) {
+           strchr(words->words[count], '{') == nullptr) {
         count++;
     }
     return MIN(count, words->count);
@@ -339,7 +341,7 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
         /* An argument in /usr, such as a jar, is a file of the recipe's package: it is missing if
          * the package is not installed. Of a class path A:B, only A is checked. */
         if (recipe->package[0] != 0 && strncmp(word, "/usr/", 5) == 0 &&
-            strchr(word, '{') == NULL) {
+            strchr(word, '{') == nullptr) {
             word[strcspn(word, ":")] = 0;
             if (access(word, F_OK) != 0) {
                 error = raft_text_fail(message, message_bytes, RAFT_NOT_FOUND,
@@ -347,8 +349,8 @@ enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft
             }
         }
 
-        bool needs_shell =
-            strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 || strstr(word, "=$") != NULL;
+        bool needs_shell = strspn(word, "~$<>|&") > 0 || strncmp(word, "2>", 2) == 0 ||
+                           strstr(word, "=$") != nullptr;
         if (needs_shell && strcmp(words.words[i - 1], "-c") != 0) { /* only a warning */
             snprintf(message, message_bytes, "the program receives \"%.60s\" literally: " NO_SHELL,
                      word);
@@ -368,7 +370,7 @@ static bool lacks_command(const char *errors)
         return false;
     }
 
-    bool is_reported = regexec(&report, errors, 0, NULL, 0) == 0;
+    bool is_reported = regexec(&report, errors, 0, nullptr, 0) == 0;
     regfree(&report);
     return is_reported;
 }
@@ -380,9 +382,9 @@ const char *raft_spec_module_hint(const char *errors, bool is_server, const char
     }
 
     /* `python3 -m` prints only the sentence, and an import prints it after the exception's name. */
-    bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != NULL ||
-                        strstr(errors, ": No module named ") != NULL ||
-                        strstr(errors, "Error: Cannot find module '") != NULL;
+    bool lacks_module = strstr(errors, "ModuleNotFoundError: ") != nullptr ||
+                        strstr(errors, ": No module named ") != nullptr ||
+                        strstr(errors, "Error: Cannot find module '") != nullptr;
 
     /* A server has no data_dir, so in a shared folder its nodes would store the same files. */
     if (lacks_module && is_server) {
@@ -396,7 +398,7 @@ const char *raft_spec_module_hint(const char *errors, bool is_server, const char
                                         "NotFound",     "NoSuchFile",  "not exist",
                                         "not find",     "cannot open", "can't open"};
     for (size_t i = 0; i < sizeof signs / sizeof signs[0]; i++) {
-        if (strcasestr(errors, signs[i]) != NULL) {
+        if (strcasestr(errors, signs[i]) != nullptr) {
             return for_file;
         }
     }
@@ -406,18 +408,18 @@ const char *raft_spec_module_hint(const char *errors, bool is_server, const char
 /* A directory, which is stored as it was typed, seldom has an extension. */
 static bool is_missing_file(const char *word)
 {
-    const char *name = strrchr(word, '/') != NULL ? strrchr(word, '/') + 1 : word;
-    bool has_extension = name[0] != '\0' && name[0] != '.' && strchr(name, '.') != NULL;
+    const char *name = strrchr(word, '/') != nullptr ? strrchr(word, '/') + 1 : word;
+    bool has_extension = name[0] != '\0' && name[0] != '.' && strchr(name, '.') != nullptr;
     return word[0] != '-' && has_extension && access(word, F_OK) != 0;
 }
 
 bool raft_spec_missing_file_hint(const char *line, const char *errors, char *hint, size_t bytes)
 {
-    static const struct raft_words_rules rules = {.value = NULL};
+    static const struct raft_words_rules rules = {.value = nullptr};
     struct raft_words words;
     char message[256];
-    if (strcasestr(errors, "no such file") == NULL &&
-        strstr(errors, "Cannot find module") == NULL) {
+    if (strcasestr(errors, "no such file") == nullptr &&
+        strstr(errors, "Cannot find module") == nullptr) {
         return false;
     }
 
@@ -426,7 +428,7 @@ bool raft_spec_missing_file_hint(const char *line, const char *errors, char *hin
     for (size_t i = 1; is_split && !is_found && i < words.count; i++) {
         const char *word = words.words[i];
         const char *path = strncmp(word, "./", 2) == 0 ? word + 2 : word;
-        is_found = is_missing_file(word) && strstr(errors, path) != NULL;
+        is_found = is_missing_file(word) && strstr(errors, path) != nullptr;
         if (is_found) {
             raft_text_format(hint, bytes, "%.60s does not exist; check its name", word);
         }
@@ -441,7 +443,7 @@ static uint32_t count_protos(const char *folder, char path[PATH_MAX])
 {
     DIR *files = opendir(folder);
     uint32_t count = 0;
-    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&files)) != nullptr;) {
         char found[PATH_MAX];
         raft_text_format(found, sizeof found, "%s/%s", folder, name);
         if (fnmatch("*.proto", name, FNM_PERIOD) == 0 && !raft_file_is_same(found, path)) {

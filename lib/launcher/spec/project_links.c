@@ -125,7 +125,7 @@ bool raft_project_links_add(struct raft_project_links *links, const char *folder
                             char *why, size_t why_bytes)
 {
     char real[PATH_MAX];
-    if (realpath(folder, real) == NULL) {
+    if (realpath(folder, real) == nullptr) {
         raft_text_format(why, why_bytes, "cannot use %s: %s", folder, strerror(errno));
         return false;
     }
@@ -148,7 +148,7 @@ bool raft_project_links_add(struct raft_project_links *links, const char *folder
  * link in the place of one must not be followed. */
 static bool has_plain_parents(char *path, size_t bytes)
 {
-    for (char *at = path + bytes; (at = strchr(at + 1, '/')) != NULL;) {
+    for (char *at = path + bytes; (at = strchr(at + 1, '/')) != nullptr;) {
         struct stat about;
         *at = 0;
         bool is_taken = lstat(path, &about) == 0 && !S_ISDIR(about.st_mode);
@@ -195,13 +195,14 @@ bool raft_project_links_make(const struct raft_project_links *links, const char 
 static uint64_t hash_tree(char *root)
 {
     uint64_t sum = 0; /* The order of the entries must not matter. */
-    FTS *walk = fts_open((char *[]){root, NULL}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
-    if (walk == NULL) {
+    FTS *walk =
+        fts_open((char *[]){root, nullptr}, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, nullptr);
+    if (walk == nullptr) {
         return sum;
     }
 
     FTSENT *entry;
-    for (int count = 0; count < SURVEYED_MAX && (entry = fts_read(walk)) != NULL;) {
+    for (int count = 0; count < SURVEYED_MAX && (entry = fts_read(walk)) != nullptr;) {
         /* Python writes its cache beside the modules that it reads. */
         if (strcmp(entry->fts_name, "__pycache__") == 0) {
             (void)fts_set(walk, entry, FTS_SKIP); /* fails only for an invalid instruction */

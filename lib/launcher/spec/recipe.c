@@ -43,7 +43,7 @@ static bool is_any_text(const char *text)
     return true;
 }
 
-static const char *const number_forms[] = {"text", "little-endian", "big-endian", NULL};
+static const char *const number_forms[] = {"text", "little-endian", "big-endian", nullptr};
 
 static const struct raft_fields_shape pairs_shape = {.types = RAFT_TYPE_MAP,
                                                      .items = RAFT_TYPE_SCALAR};
@@ -96,21 +96,21 @@ const char *raft_recipe_rule_name(enum raft_recipe_rule rule)
 
 bool raft_recipe_is_path(const char *rule)
 {
-    return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == NULL;
+    return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == nullptr;
 }
 
 void raft_recipe_check_value(struct raft_fields *fields, const struct raft_tree *value,
                              enum raft_recipe_place place)
 {
     char why[128];
-    if (value != NULL && !raft_recipe_check_words(value->text, place, why, sizeof why)) {
+    if (value != nullptr && !raft_recipe_check_words(value->text, place, why, sizeof why)) {
         raft_fields_complain(fields, value, "%s", why);
     }
 }
 
 static bool is_inside_folder(const char *name)
 {
-    return name[0] != 0 && name[0] != '/' && strstr(name, "..") == NULL;
+    return name[0] != 0 && name[0] != '/' && strstr(name, "..") == nullptr;
 }
 
 /* Checks the form "GET {port}/status" or "GET http://HOST/status": a method of 1 to 15 capitals, a
@@ -123,8 +123,9 @@ static bool is_http_target(const char *text)
     }
 
     const char *url = text + method_bytes + 1;
-    bool has_scheme_or_port = strncmp(url, "http", 4) == 0 || strchr("{123456789", url[0]) != NULL;
-    return has_scheme_or_port && strpbrk(url, " \t\r\n") == NULL && strchr(url, '/') != NULL;
+    bool has_scheme_or_port =
+        strncmp(url, "http", 4) == 0 || strchr("{123456789", url[0]) != nullptr;
+    return has_scheme_or_port && strpbrk(url, " \t\r\n") == nullptr && strchr(url, '/') != nullptr;
 }
 
 /* Checks the form "{port}/package.Service/Method". The method is looked up in the .proto file
@@ -149,9 +150,9 @@ static void check_netrpc_target(struct raft_fields *fields, const struct raft_tr
     const char *text = value->text;
     const char *path = text + strcspn(text, ":./");
     bool has_port = raft_text_starts_with(text, "{port") || strspn(text, "0123456789") > 0;
-    bool has_method = path[0] == '/' && strchr(strrchr(path, '/'), '.') != NULL;
+    bool has_method = path[0] == '/' && strchr(strrchr(path, '/'), '.') != nullptr;
 
-    if (!has_port || !has_method || strpbrk(path, "{ \t\r\n") != NULL) {
+    if (!has_port || !has_method || strpbrk(path, "{ \t\r\n") != nullptr) {
         raft_fields_expect(fields, value,
                            "a port and a method, such as '{port}/Store.Put', or "
                            "'{port}/_goRPC_/Store.Put' over HTTP");
@@ -253,7 +254,7 @@ static void check_digest(struct raft_fields *fields, const struct raft_tree *map
                          const struct raft_recipe_step *step)
 {
     const struct raft_tree *digest = raft_tree_find(map, "digest");
-    if (digest == NULL) {
+    if (digest == nullptr) {
         return;
     }
 
@@ -274,7 +275,7 @@ static void check_new_group(struct raft_fields *fields, const struct raft_tree *
 {
     const struct raft_tree *rule = raft_tree_find(map, "new_group");
     bool reads_lines = step->source == RAFT_RECIPE_FILE && step->rules[RAFT_RECIPE_ROLE][0] != 0;
-    if (rule != NULL && !reads_lines) {
+    if (rule != nullptr && !reads_lines) {
         raft_fields_complain(fields, rule,
                              "this rule requires file and a role rule in the same probe");
     }
@@ -283,7 +284,7 @@ static void check_new_group(struct raft_fields *fields, const struct raft_tree *
 static void check_learners(struct raft_fields *fields, const struct raft_tree *map)
 {
     const struct raft_tree *rule = raft_tree_find(map, "learners");
-    if (rule != NULL && raft_tree_find(map, "voters") == NULL) {
+    if (rule != nullptr && raft_tree_find(map, "voters") == nullptr) {
         raft_fields_complain(fields, rule, "this rule requires a voters rule in the same probe");
     }
 }
@@ -293,7 +294,7 @@ static void check_unhealthy(struct raft_fields *fields, const struct raft_tree *
                             const struct raft_recipe_step *step)
 {
     const struct raft_tree *rule = raft_tree_find(map, "unhealthy");
-    if (rule != NULL && step->source == RAFT_RECIPE_FILE) {
+    if (rule != nullptr && step->source == RAFT_RECIPE_FILE) {
         raft_fields_complain(fields, rule, "this rule requires a request, not file");
     }
 }
@@ -333,17 +334,17 @@ static void check_session(struct raft_fields *fields, const struct raft_tree *ma
                              "request to send");
     } else if (step->send[0] == 0) {
         raft_fields_complain(fields, map, "send is missing: expected the line of the request");
-    } else if (line_end != NULL && line_end[1] != 0) {
+    } else if (line_end != nullptr && line_end[1] != 0) {
         raft_fields_complain(fields, raft_tree_find(map, "send"),
                              "the request of a session must be one line");
     }
 }
 
-/* Checks the keys of a step, and that it has needed_rule, or any rule if that is NULL. */
+/* Checks the keys of a step, and that it has needed_rule, or any rule if that is nullptr. */
 static void check_step(struct raft_fields *fields, const struct raft_tree *map,
                        const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
-    for (const struct raft_tree *item = map->first; item != NULL; item = item->next) {
+    for (const struct raft_tree *item = map->first; item != nullptr; item = item->next) {
         check_source(fields, item, step->source);
         check_request_words(fields, item, step, form);
     }
@@ -354,15 +355,15 @@ static void check_step(struct raft_fields *fields, const struct raft_tree *map,
     check_learners(fields, map);
     check_unhealthy(fields, map, step);
     check_numbers(fields, map, step);
-    if (needed_rule == NULL && !has_any_rule(step)) {
+    if (needed_rule == nullptr && !has_any_rule(step)) {
         complain_of_missing_rule(fields, map, "role, term, leader or commit");
     }
-    if (needed_rule != NULL && raft_tree_find(map, needed_rule) == NULL) {
+    if (needed_rule != nullptr && raft_tree_find(map, needed_rule) == nullptr) {
         complain_of_missing_rule(fields, map, needed_rule);
     }
 }
 
-/* needed_rule: the rule that the step must have; NULL = it is a probe, and any rule will do. */
+/* needed_rule: the rule that the step must have; nullptr = it is a probe, and any rule will do. */
 static void read_step(struct raft_fields *fields, const struct raft_tree *map,
                       struct raft_recipe_step *step, unsigned form, const char *needed_rule)
 {
@@ -375,7 +376,7 @@ static void read_step(struct raft_fields *fields, const struct raft_tree *map,
     if (fields->failed || __builtin_popcount(inner.given) != 1) {
         raft_fields_complain(fields, map,
                              "expected exactly one of http, grpc, netrpc, tcp, command%s",
-                             needed_rule != NULL ? " and session" : ", session and file");
+                             needed_rule != nullptr ? " and session" : ", session and file");
         return;
     }
 
@@ -391,13 +392,13 @@ static void take_probes(struct raft_fields *fields, const struct raft_tree *valu
 {
     struct raft_recipe *recipe = fields->into;
     if (value->kind != RAFT_TREE_LIST) {
-        read_step(fields, value, &recipe->probes[recipe->probes_count++], IN_PROBE, NULL);
+        read_step(fields, value, &recipe->probes[recipe->probes_count++], IN_PROBE, nullptr);
     } else if (value->count > RAFT_RECIPE_STEPS_MAX) {
         raft_fields_complain(fields, value, "too many probes (the maximum is %d)",
                              RAFT_RECIPE_STEPS_MAX);
     } else {
-        for (const struct raft_tree *at = value->first; at != NULL; at = at->next) {
-            read_step(fields, at, &recipe->probes[recipe->probes_count++], IN_PROBE, NULL);
+        for (const struct raft_tree *at = value->first; at != nullptr; at = at->next) {
+            read_step(fields, at, &recipe->probes[recipe->probes_count++], IN_PROBE, nullptr);
         }
     }
 }
@@ -503,7 +504,7 @@ static void take_kept(struct raft_fields *fields, const struct raft_tree *map)
                            RAFT_RECIPE_KEPT_MAX);
     }
 
-    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; !fields->failed && at != nullptr; at = at->next) {
         struct raft_recipe_kept *kept = &recipe->kept[recipe->kept_count];
         size_t bytes = strspn(at->key, "abcdefghijklmnopqrstuvwxyz0123456789_");
         char word[sizeof kept->name + 16];
@@ -511,7 +512,7 @@ static void take_kept(struct raft_fields *fields, const struct raft_tree *map)
         if (bytes == 0 || bytes >= sizeof kept->name || at->key[bytes] != 0) {
             raft_fields_complain(fields, at,
                                  "expected a name of at most 31 lowercase letters, digits and _");
-        } else if (raft_recipe_find_kept(recipe, word) != NULL) {
+        } else if (raft_recipe_find_kept(recipe, word) != nullptr) {
             raft_fields_complain(fields, at, "an earlier step already uses this name");
         } else if (at->kind != RAFT_TREE_TEXT || at->bytes == 0 || at->bytes >= sizeof kept->rule) {
             raft_fields_expect(fields, at, "a JSON path or a regular expression of 1 to 255 bytes");
@@ -536,14 +537,14 @@ static void take_sequence(struct raft_fields *fields, const struct raft_tree *va
                              RAFT_RECIPE_STEPS_MAX);
     }
 
-    for (const struct raft_tree *at = is_list ? value->first : value; !fields->failed && at != NULL;
-         at = is_list ? at->next : NULL) {
+    for (const struct raft_tree *at = is_list ? value->first : value;
+         !fields->failed && at != nullptr; at = is_list ? at->next : nullptr) {
         read_step(fields, at, &sequence->steps[sequence->count++], IN_SEQUENCE, "ok");
 
-        const struct raft_tree *keep = fields->failed ? NULL : raft_tree_find(at, "keep");
-        if (keep != NULL && is_setup) {
+        const struct raft_tree *keep = fields->failed ? nullptr : raft_tree_find(at, "keep");
+        if (keep != nullptr && is_setup) {
             take_kept(fields, keep);
-        } else if (keep != NULL) {
+        } else if (keep != nullptr) {
             raft_fields_complain(fields, keep, "only allowed in setup");
         }
     }
@@ -559,7 +560,7 @@ static void take_pairs(struct raft_fields *fields, const struct raft_tree *map)
         raft_fields_expect(fields, map, "a map of at most %d %s", RAFT_RECIPE_PAIRS_MAX, map->key);
     }
 
-    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; !fields->failed && at != nullptr; at = at->next) {
         char why[128];
         if (is_files && !raft_recipe_check_words(at->key, 0, why, sizeof why)) {
             raft_fields_complain(fields, at, "%s", why);
@@ -589,9 +590,9 @@ static void take_env(struct raft_fields *fields, const struct raft_tree *map)
         raft_fields_expect(fields, map, "a map of at most %d variables", RAFT_RECIPE_PAIRS_MAX);
     }
 
-    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; !fields->failed && at != nullptr; at = at->next) {
         size_t bytes = strlen(at->key);
-        if (bytes == 0 || bytes >= sizeof env->list[0].name || strchr(at->key, '=') != NULL) {
+        if (bytes == 0 || bytes >= sizeof env->list[0].name || strchr(at->key, '=') != nullptr) {
             raft_fields_complain(fields, at,
                                  "expected a variable name of 1 to 255 bytes, without =");
         } else if (at->kind != RAFT_TREE_TEXT || at->bytes >= sizeof env->list[0].text) {
@@ -611,7 +612,7 @@ static void take_headers(struct raft_fields *fields, const struct raft_tree *map
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
     struct raft_recipe *recipe = fields->into;
     bool is_fine = map->kind == RAFT_TREE_MAP && map->count <= RAFT_RECIPE_HEADERS_MAX;
-    for (const struct raft_tree *at = map->first; is_fine && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; is_fine && at != nullptr; at = at->next) {
         /* Line breaks are allowed only at the end, and are dropped. Within the text they would
          * begin another header. */
         size_t bytes = strcspn(at->text, "\r\n");
@@ -656,16 +657,16 @@ static void take_base_ports(struct raft_fields *fields, const struct raft_tree *
     bool is_list = value->kind == RAFT_TREE_LIST && value->count <= RAFT_SPEC_SERVER_PORTS;
     const struct raft_tree *at = is_list ? value->first : value;
     uint64_t port = 0;
-    for (int i = 0; at != NULL && raft_fields_number(fields, at, range, &port); i++) {
+    for (int i = 0; at != nullptr && raft_fields_number(fields, at, range, &port); i++) {
         recipe->base_ports[i] = (uint16_t)port;
-        at = is_list ? at->next : NULL;
+        at = is_list ? at->next : nullptr;
     }
 }
 
 /* A member gets the position of its word; for a bool, the first word is false. */
-static const char *const wires[] = {"auto", "bytes", "etcd", NULL};
-static const char *const reads[] = {"stale", "linearizable", NULL};
-static const char *const radixes[] = {"10", "16", NULL};
+static const char *const wires[] = {"auto", "bytes", "etcd", nullptr};
+static const char *const reads[] = {"stale", "linearizable", nullptr};
+static const char *const radixes[] = {"10", "16", nullptr};
 
 #define ONE_STEP(name, in) {RAFT_TYPE_MAP, 0, name, ROWS(step_rows), .form = (in)}
 #define STEPS(name, in)                                                                            \
@@ -792,7 +793,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
                                  .message_bytes = message_bytes,
                                  .form = IN_FILE,
                                  .into = recipe};
-    struct raft_tree *root = NULL;
+    struct raft_tree *root = nullptr;
 
     memset(recipe, 0, sizeof *recipe);
     snprintf(recipe->each, sizeof recipe->each, "{host}:{port}");
@@ -814,7 +815,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
         raft_recipe_check_value(&fields, raft_tree_find(root, "add_args"), RAFT_RECIPE_IN_NODE);
     }
 
-    if (error == RAFT_OK && !fields.failed && raft_tree_find(root, "owner_only") == NULL) {
+    if (error == RAFT_OK && !fields.failed && raft_tree_find(root, "owner_only") == nullptr) {
         recipe->owner_only = !spec->is_embedded && raft_recipe_was_bundled(recipe);
     }
 
@@ -833,7 +834,7 @@ const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe 
     if (strcmp(name, "snapshot") == 0) {
         return &recipe->snapshot;
     }
-    return strcmp(name, "transfer") == 0 ? &recipe->transfer : NULL;
+    return strcmp(name, "transfer") == 0 ? &recipe->transfer : nullptr;
 }
 
 bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule)

@@ -235,8 +235,8 @@ bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);
 
-/* Returns the step that carries out the command of this name, even if the recipe lacks it. NULL =
- * no step stands for that command. */
+/* Returns the step that carries out the command of this name, even if the recipe lacks it. nullptr
+ * = no step stands for that command. */
 const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
                                                        const char *name);
 
@@ -295,7 +295,8 @@ bool raft_recipe_marks_server(const char *program);
 /* Returns whether raftctl tells the server its members. Otherwise it has a list of its own. */
 bool raft_recipe_passes_members(const struct raft_spec *spec);
 
-/* Returns the first word in a text that stands for a node or all nodes, as "{id}"; NULL = none. */
+/* Returns the first word in a text that stands for a node or all nodes, as "{id}"; nullptr = none.
+ */
 const char *raft_recipe_find_node_word(const char *text);
 
 /* Returns whether a text begins with any word other than {setup.NAME}. */
@@ -321,14 +322,15 @@ struct raft_recipe_words {
     const struct raft_spec *spec;
     const struct raft_spec_node *node; /* one of spec->nodes */
     const char *folder;                /* of the node */
-    const struct raft_spec_node *to;   /* the new leader, or the member; NULL = `node` */
-    const char *to_self; /* its `self`; "" = unknown, NULL = the step is only checked */
+    const struct raft_spec_node *to;   /* the new leader, or the member; nullptr = `node` */
+    const char *to_self; /* its `self`; "" = unknown, nullptr = the step is only checked */
     struct raft_span key, value, old; /* of a client; old is what cas expects */
-    const char *file;                 /* of `backup` and `restore`; NULL = {file} is text */
+    const char *file;                 /* of `backup` and `restore`; nullptr = {file} is text */
     uint64_t request_number;          /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */
-    char (*kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; NULL = they are files */
-    uint64_t random;                       /* {random}; 0 = it is drawn */
+    char (
+        *kept)[RAFT_RECIPE_VALUE_BYTES]; /* the values of recipe->kept; nullptr = they are files */
+    uint64_t random;                     /* {random}; 0 = it is drawn */
 };
 
 /* Makes the arguments of the server. False: message says why. Call raft_words_finish() in any
@@ -360,13 +362,15 @@ char *raft_recipe_text(const struct raft_recipe_words *words, const char *text);
 char *raft_recipe_step_text(const struct raft_recipe_words *words,
                             const struct raft_recipe_step *step, const char *text);
 
-/* The same for a header. NULL: it needs a value that `setup` has not kept, or that does not fit. */
+/* The same for a header. nullptr: it needs a value that `setup` has not kept, or that does not fit.
+ */
 char *raft_recipe_header(const struct raft_recipe_words *words, const char *text);
 
 /* Writes the path of a file in the shared folder, or with "" that of the folder. */
 void raft_recipe_shared_path(const char *node_folder, const char *name, char path[PATH_MAX]);
 
-/* Returns the value whose word {setup.NAME} begins at `at`; NULL = the recipe keeps no such one. */
+/* Returns the value whose word {setup.NAME} begins at `at`; nullptr = the recipe keeps no such one.
+ */
 const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *recipe,
                                                      const char *at);
 
@@ -374,7 +378,7 @@ const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *r
 struct raft_recipe_request {
     char method[16]; /* http */
     char *target;    /* http: the whole URL; grpc, netrpc and tcp: the port; file: its name */
-    char *data;      /* the body; tcp, session: what is sent. NULL = nothing */
+    char *data;      /* the body; tcp, session: what is sent. nullptr = nothing */
     size_t data_bytes;
     bool is_json;              /* the body is JSON */
     struct raft_words command; /* its arguments */

@@ -31,8 +31,8 @@ bool raft_recipe_write_hex(FILE *out, const char *at)
         }
 
         const char pair[] = {at[0], at[1], 0};
-        if (out != NULL) {
-            fputc((int)strtoul(pair, NULL, 16), out);
+        if (out != nullptr) {
+            fputc((int)strtoul(pair, nullptr, 16), out);
         }
         at += 2;
     }

@@ -14,7 +14,7 @@
 /* Returns the length of the word at `at`; 0 = none begins there. It may be invalid. */
 size_t raft_recipe_measure_hex(const char *at);
 
-/* Writes the bytes of the word at `at`, unless `out` is NULL. False: the word is invalid. */
+/* Writes the bytes of the word at `at`, unless `out` is nullptr. False: the word is invalid. */
 bool raft_recipe_write_hex(FILE *out, const char *at);
 
 #endif

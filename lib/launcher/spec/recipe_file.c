@@ -45,11 +45,11 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
     struct raft_spec *spec = fields->into;
     /* Looks for typographic quotes and the like. In a command, check_target() does that. */
     bool is_command =
-        at->key != NULL && (strcmp(at->key, "command") == 0 || strcmp(at->key, "session") == 0);
+        at->key != nullptr && (strcmp(at->key, "command") == 0 || strcmp(at->key, "session") == 0);
     bool may_have_lookalike = at->is_plain && !is_command;
-    const char *lookalike = may_have_lookalike ? raft_text_find_lookalike(at->text) : NULL;
-    if (lookalike != NULL) { /* At the start of the text it is an error, else a notice. */
-        (raft_text_lookalike(at->text) != NULL ? raft_fields_complain : raft_fields_notice)(
+    const char *lookalike = may_have_lookalike ? raft_text_find_lookalike(at->text) : nullptr;
+    if (lookalike != nullptr) { /* At the start of the text it is an error, else a notice. */
+        (raft_text_lookalike(at->text) != nullptr ? raft_fields_complain : raft_fields_notice)(
             fields, at, "%s; put the text in plain quotes if you mean that character", lookalike);
     }
 
@@ -57,7 +57,7 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
         raft_text_append(spec->recipe, sizeof spec->recipe, "\n");
     }
 
-    if (at->key != NULL) {
+    if (at->key != nullptr) {
         append_json_string(spec, at->key, ":");
     }
 
@@ -65,7 +65,7 @@ static void append_value_start(struct raft_fields *fields, const struct raft_tre
         int brackets = at->count == 0 ? 2 : 1; /* An empty one is closed at once. */
         raft_text_append(spec->recipe, sizeof spec->recipe, "%.*s", brackets,
                          at->kind == RAFT_TREE_MAP ? "{}" : "[]");
-    } else if (at->parent->key != NULL && strcmp(at->parent->key, "tls") == 0) {
+    } else if (at->parent->key != nullptr && strcmp(at->parent->key, "tls") == 0) {
         append_tls_file(fields, at);
     } else {
         append_json_string(spec, at->text, "");
@@ -78,13 +78,14 @@ static void append_tree(struct raft_fields *fields, const struct raft_tree *top,
     struct raft_spec *spec = fields->into;
     for (const struct raft_tree *at = top;; at = at->next) {
         append_value_start(fields, at, line);
-        while (at->first != NULL) {
+        while (at->first != nullptr) {
             at = at->first;
             append_value_start(fields, at, line);
         }
 
-        for (; at != top && at->next == NULL; at = at->parent) { /* Closes the finished parents. */
-            raft_text_append(spec->recipe, sizeof spec->recipe, at->key != NULL ? "}" : "]");
+        for (; at != top && at->next == nullptr;
+             at = at->parent) { /* Closes the finished parents. */
+            raft_text_append(spec->recipe, sizeof spec->recipe, at->key != nullptr ? "}" : "]");
         }
 
         if (at == top) {
@@ -98,11 +99,11 @@ static void append_tree(struct raft_fields *fields, const struct raft_tree *top,
 static bool has_word(const struct raft_tree *step, const char *key, const char *word)
 {
     const struct raft_tree *value = raft_tree_find(step, key);
-    const char *at = value != NULL ? strstr(value->text, word) : NULL;
-    while (at != NULL && at > value->text && at[-1] == '$') {
+    const char *at = value != nullptr ? strstr(value->text, word) : nullptr;
+    while (at != nullptr && at > value->text && at[-1] == '$') {
         at = strstr(at + 1, word);
     }
-    return at != NULL;
+    return at != nullptr;
 }
 
 /* Whether the request of a step has one of these words. */
@@ -128,9 +129,9 @@ static void check_sends(struct raft_fields *fields, const struct raft_tree *step
 {
     /* A queue has no keys, and they matter only if a step reads them. Another server may have only
      * one value, so it gets only a notice. */
-    bool is_read =
-        raft_tree_find(step->parent, "get") != NULL || raft_tree_find(step->parent, "cas") != NULL;
-    bool needs_key = is_read && raft_tree_find(step->parent, "list") == NULL;
+    bool is_read = raft_tree_find(step->parent, "get") != nullptr ||
+                   raft_tree_find(step->parent, "cas") != nullptr;
+    bool needs_key = is_read && raft_tree_find(step->parent, "list") == nullptr;
 
     if (strcmp(step->key, "get") != 0 && !sends_word(step, "{value}", "{value64}")) {
         raft_fields_complain(fields, step,
@@ -167,13 +168,14 @@ static void check_request(struct raft_fields *fields, const struct raft_tree *st
 
     for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
         const struct raft_tree *key = raft_tree_find(step, keys[k].key);
-        if (key != NULL && (keys[k].kinds & kind) == 0) {
+        if (key != nullptr && (keys[k].kinds & kind) == 0) {
             raft_fields_complain(fields, key, "only %s this field", keys[k].names);
         }
     }
 
     const struct raft_tree *body = raft_tree_find(step, "body");
-    if (body != NULL && raft_tree_find(step, "send") != NULL && !has_word(step, "send", "{body}")) {
+    if (body != nullptr && raft_tree_find(step, "send") != nullptr &&
+        !has_word(step, "send", "{body}")) {
         raft_fields_complain(fields, body,
                              "the body is never sent; add {body} to the \"send\" field");
     }
@@ -198,25 +200,25 @@ static void check_requests(struct raft_fields *fields, const struct raft_tree *r
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         const struct raft_tree *step = raft_tree_find(root, requests[i].key);
-        bool is_list = step != NULL && step->kind == RAFT_TREE_LIST;
-        for (step = is_list ? step->first : step; !fields->failed && step != NULL;
-             step = is_list ? step->next : NULL) {
+        bool is_list = step != nullptr && step->kind == RAFT_TREE_LIST;
+        for (step = is_list ? step->first : step; !fields->failed && step != nullptr;
+             step = is_list ? step->next : nullptr) {
             check_request(fields, step, requests[i].kind);
         }
     }
 }
 
-/* Returns the value after this one, depth first; NULL = it is the last one below `top`. */
+/* Returns the value after this one, depth first; nullptr = it is the last one below `top`. */
 static const struct raft_tree *find_next(const struct raft_tree *at, const struct raft_tree *top)
 {
-    if (at->first != NULL) {
+    if (at->first != nullptr) {
         return at->first;
     }
 
-    while (at != top && at->next == NULL) {
+    while (at != top && at->next == nullptr) {
         at = at->parent;
     }
-    return at != top ? at->next : NULL;
+    return at != top ? at->next : nullptr;
 }
 
 /* `top` is a key of the file. A server starts before `setup`, so its start cannot use a value. */
@@ -226,14 +228,14 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
     bool is_for_start = strcmp(top->key, "run") == 0 || strcmp(top->key, "files") == 0 ||
                         strcmp(top->key, "each") == 0 || strcmp(top->key, "env") == 0 ||
                         strcmp(top->key, "helper") == 0 || strcmp(top->key, "add_args") == 0;
-    for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
-        for (const char *word = strstr(at->text, "{setup."); word != NULL;
+    for (const struct raft_tree *at = top; at != nullptr; at = find_next(at, top)) {
+        for (const char *word = strstr(at->text, "{setup."); word != nullptr;
              word = strstr(word + 1, "{setup.")) {
             if (word > at->text && word[-1] == '$') {
                 continue;
             }
 
-            if (raft_recipe_find_kept(recipe, word) == NULL) {
+            if (raft_recipe_find_kept(recipe, word) == nullptr) {
                 raft_fields_complain(fields, at, "no setup step defines %.*s}",
                                      (int)strcspn(word, "} "), word);
             } else if (is_for_start) {
@@ -247,16 +249,16 @@ static void check_kept_words(struct raft_fields *fields, const struct raft_tree 
 /* Warns of two ways to write a byte that send something else. `top` is a key of the file. */
 static void check_bytes(struct raft_fields *fields, const struct raft_tree *top)
 {
-    for (const struct raft_tree *at = top; at != NULL; at = find_next(at, top)) {
+    for (const struct raft_tree *at = top; at != nullptr; at = find_next(at, top)) {
         const char *hex = strstr(at->text, RAFT_RECIPE_HEX);
-        if (at->key == NULL || hex == NULL || raft_recipe_measure_hex(hex) == 0) {
+        if (at->key == nullptr || hex == nullptr || raft_recipe_measure_hex(hex) == 0) {
             continue;
         }
 
         /* In UTF-8, the characters U+0080 to U+00FF begin with one of these two bytes. */
         if (strcmp(at->key, "send") != 0) {
             raft_fields_notice(fields, at, "{hex:...} stands for bytes only in send");
-        } else if (strpbrk(at->text, "\xc2\xc3") != NULL) {
+        } else if (strpbrk(at->text, "\xc2\xc3") != nullptr) {
             raft_fields_notice(fields, at,
                                "a character from \\x80 to \\xff is sent as two bytes of UTF-8; "
                                "write a single byte as {hex:ff}");
@@ -266,7 +268,7 @@ static void check_bytes(struct raft_fields *fields, const struct raft_tree *top)
 
 static bool is_rule(const struct raft_tree *at)
 {
-    if (at->parent->key != NULL && strcmp(at->parent->key, "keep") == 0) {
+    if (at->parent->key != nullptr && strcmp(at->parent->key, "keep") == 0) {
         return true;
     }
 
@@ -306,20 +308,20 @@ static void check_rule_words(struct raft_fields *fields, const struct raft_tree 
         has_steps |= strcmp(top->key, steps[i]) == 0;
     }
 
-    for (const struct raft_tree *at = top; has_steps && at != NULL; at = find_next(at, top)) {
-        if (at->key == NULL || !is_rule(at)) {
+    for (const struct raft_tree *at = top; has_steps && at != nullptr; at = find_next(at, top)) {
+        if (at->key == nullptr || !is_rule(at)) {
             continue;
         }
 
         char why[128];
         const char *word = raft_recipe_find_stray_word(at->text, find_rule_words(top->key, at));
-        if (word != NULL) {
+        if (word != nullptr) {
             int bytes = (int)strcspn(word, "}");
             raft_fields_complain(fields, at,
                                  "%.*s} cannot be used in this rule; to match these characters, "
                                  "write \\%.*s}",
                                  bytes, word, bytes, word);
-        } else if (strstr(at->text, "\\{") == NULL &&
+        } else if (strstr(at->text, "\\{") == nullptr &&
                    !raft_recipe_check_words(at->text, RAFT_RECIPE_IN_NODE | RAFT_RECIPE_IN_CLIENT,
                                             why, sizeof why)) {
             raft_fields_notice(fields, at, "%s",
@@ -353,7 +355,7 @@ static void check_members(struct raft_fields *fields, const struct raft_tree *ro
 
     for (size_t i = 0; i < sizeof needs / sizeof needs[0]; i++) {
         const struct raft_tree *key = raft_tree_find(root, needs[i].key);
-        if (key != NULL && !raft_recipe_has_rule(recipe, needs[i].rule)) {
+        if (key != nullptr && !raft_recipe_has_rule(recipe, needs[i].rule)) {
             raft_fields_complain(fields, key, "this field requires a probe with a %s rule",
                                  raft_recipe_rule_name(needs[i].rule));
         }
@@ -361,8 +363,8 @@ static void check_members(struct raft_fields *fields, const struct raft_tree *ro
 
     const struct raft_tree *remove = raft_tree_find(root, "remove");
     bool has_index =
-        strstr(spec->program, "{index}") != NULL || strstr(spec->recipe, "{index}") != NULL;
-    if (remove != NULL && has_index) {
+        strstr(spec->program, "{index}") != nullptr || strstr(spec->recipe, "{index}") != nullptr;
+    if (remove != nullptr && has_index) {
         raft_fields_complain(fields, remove,
                              "a removal would change the {index} of other nodes; use {id} instead");
     }
@@ -371,13 +373,13 @@ static void check_members(struct raft_fields *fields, const struct raft_tree *ro
 static void check_list(struct raft_fields *fields, const struct raft_tree *root)
 {
     const struct raft_tree *list = raft_tree_find(root, "list");
-    if (list == NULL) {
+    if (list == nullptr) {
         return;
     }
 
-    if (raft_tree_find(root, "put") == NULL) {
+    if (raft_tree_find(root, "put") == nullptr) {
         raft_fields_complain(fields, list, "this step requires a put step");
-    } else if (raft_tree_find(root, "get") != NULL) {
+    } else if (raft_tree_find(root, "get") != nullptr) {
         raft_fields_complain(fields, list,
                              "chaos reads the writes back with either get or list; omit one");
     }
@@ -387,9 +389,9 @@ static void check_helper(struct raft_fields *fields, const struct raft_tree *roo
 {
     static const char *const node_words[] = {"{id}", "{index}", "{host}", "{folder}", "{peers}"};
     const struct raft_tree *helper = raft_tree_find(root, "helper");
-    if (helper == NULL) {
-        for (const struct raft_tree *at = root; at != NULL; at = find_next(at, root)) {
-            if (strstr(at->text, "{helper_port}") != NULL) {
+    if (helper == nullptr) {
+        for (const struct raft_tree *at = root; at != nullptr; at = find_next(at, root)) {
+            if (strstr(at->text, "{helper_port}") != nullptr) {
                 raft_fields_complain(fields, at, "{helper_port} requires the field helper");
             }
         }
@@ -427,7 +429,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     uint32_t line = 1;
 
     snprintf(spec->recipe, sizeof spec->recipe, "{");
-    for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
+    for (const struct raft_tree *at = root->first; at != nullptr; at = at->next) {
         for (size_t i = 0; i < raft_recipe_fields.count; i++) {
             if (strcmp(raft_recipe_fields.rows[i].name, at->key) == 0) {
                 raft_text_append(spec->recipe, sizeof spec->recipe, spec->recipe[1] ? "," : "");
@@ -456,7 +458,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
     check_helper(fields, root);
     check_all_vote(fields, root, recipe);
     check_members(fields, root, recipe);
-    for (const struct raft_tree *at = root->first; at != NULL; at = at->next) {
+    for (const struct raft_tree *at = root->first; at != nullptr; at = at->next) {
         check_kept_words(fields, at, recipe);
         check_rule_words(fields, at);
         check_bytes(fields, at);
@@ -472,7 +474,7 @@ void raft_spec_take_recipe(struct raft_fields *fields, const struct raft_tree *r
                 "the host must be an address from 127.0.0.1 to 127.255.255.254 if \"run\" is set");
         }
 
-        if (raft_spec_reading_of(fields)->starts[i] != NULL) {
+        if (raft_spec_reading_of(fields)->starts[i] != nullptr) {
             raft_fields_complain(fields, raft_spec_reading_of(fields)->starts[i],
                                  "a server cannot have a start state");
         }

@@ -9,8 +9,9 @@
 enum raft_error raft_recipe_check_nats(const struct raft_recipe_step *step, char *message,
                                        size_t message_bytes)
 {
-    bool is_nats = strstr(step->send, "\r\nSUB ") != NULL && strstr(step->send, "\r\nPUB ") != NULL;
-    if (!is_nats || strstr(step->send, "{random}") != NULL) {
+    bool is_nats =
+        strstr(step->send, "\r\nSUB ") != nullptr && strstr(step->send, "\r\nPUB ") != nullptr;
+    if (!is_nats || strstr(step->send, "{random}") != nullptr) {
         return RAFT_OK;
     }
 

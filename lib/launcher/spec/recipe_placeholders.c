@@ -126,7 +126,7 @@ struct raft_placeholder raft_recipe_placeholder_read(const char *text, const cha
 
 bool raft_recipe_placeholder_is_in(const char *text, enum raft_word word)
 {
-    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+    for (const char *at = strchr(text, '{'); at != nullptr; at = strchr(at + 1, '{')) {
         if (raft_recipe_placeholder_read(text, at).word == word) {
             return true;
         }
@@ -144,7 +144,7 @@ const char *raft_recipe_placeholder_spelling(enum raft_word word)
 static enum raft_word find_first(const char *text, enum raft_word_kind one,
                                  enum raft_word_kind other)
 {
-    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+    for (const char *at = strchr(text, '{'); at != nullptr; at = strchr(at + 1, '{')) {
         const struct raft_placeholder found = raft_recipe_placeholder_read(text, at);
         if (found.kind == one || found.kind == other) {
             return found.word;
@@ -169,7 +169,7 @@ bool raft_recipe_names_successor(const struct raft_recipe *recipe)
 uint32_t raft_recipe_count_ports(const char *text)
 {
     uint32_t count = 0;
-    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+    for (const char *at = strchr(text, '{'); at != nullptr; at = strchr(at + 1, '{')) {
         enum raft_word word = raft_recipe_placeholder_read(text, at).word;
         bool is_port = word < RAFT_WORD_ID;
         if (is_port && word >= count) {
@@ -183,7 +183,8 @@ bool raft_recipe_passes_members(const struct raft_spec *spec)
 {
     static const char *const words[] = {"{peers}", "{all}", "{count}"};
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strstr(spec->program, words[i]) != NULL || strstr(spec->recipe, words[i]) != NULL) {
+        if (strstr(spec->program, words[i]) != nullptr ||
+            strstr(spec->recipe, words[i]) != nullptr) {
             return true;
         }
     }
@@ -203,7 +204,7 @@ bool raft_recipe_marks_server(const char *program)
     /* The list may be an argument of its own, or the value of an option as in --peers={all}. */
     for (size_t i = 0; is_split && i < words.count; i++) {
         const char *equals = strchr(words.words[i], '=');
-        const char *value = equals != NULL ? equals + 1 : words.words[i];
+        const char *value = equals != nullptr ? equals + 1 : words.words[i];
         is_server |= strcmp(value, "{all}") == 0 || strcmp(value, "{peers}") == 0;
     }
 
@@ -214,7 +215,7 @@ bool raft_recipe_marks_server(const char *program)
 const char *raft_recipe_find_node_word(const char *text)
 {
     enum raft_word word = find_first(text, RAFT_WORD_OF_NODE, RAFT_WORD_OF_CLUSTER);
-    return word != RAFT_WORD_NONE ? table[word].spelling : NULL;
+    return word != RAFT_WORD_NONE ? table[word].spelling : nullptr;
 }
 
 bool raft_recipe_has_request_word(const char *text)
@@ -280,7 +281,7 @@ static bool check_word(const char *text, const char *at, enum raft_recipe_place 
     }
 
     bool is_hex = found.word == RAFT_WORD_HEX && (place & RAFT_RECIPE_IN_SEND) != 0;
-    if (is_hex && !raft_recipe_write_hex(NULL, at)) {
+    if (is_hex && !raft_recipe_write_hex(nullptr, at)) {
         snprintf(why, why_bytes, "expected pairs of hexadecimal digits, as in {hex:00ff}");
         return false;
     }
@@ -291,7 +292,7 @@ bool raft_recipe_check_words(const char *text, enum raft_recipe_place place, cha
                              size_t why_bytes)
 {
     why[0] = 0;
-    for (const char *at = strchr(text, '{'); at != NULL; at = strchr(at + 1, '{')) {
+    for (const char *at = strchr(text, '{'); at != nullptr; at = strchr(at + 1, '{')) {
         if (!check_word(text, at, place, why, why_bytes)) {
             return false;
         }

@@ -18,20 +18,20 @@ static const char *skip_escape(const char *at)
 {
     if (at[1] == 'Q') {
         const char *end = strstr(at, "\\E");
-        return end != NULL ? end + 2 : at + strlen(at);
+        return end != nullptr ? end + 2 : at + strlen(at);
     }
     if (at[1] == 0) {
         return at + 1;
     }
 
-    bool takes_braces = strchr("gkopxNP", at[1]) != NULL && at[2] == '{';
+    bool takes_braces = strchr("gkopxNP", at[1]) != nullptr && at[2] == '{';
     return takes_braces ? at + 3 : at + 2;
 }
 
-/* Returns the next brace that may begin a word; NULL = none. */
+/* Returns the next brace that may begin a word; nullptr = none. */
 static const char *find_brace(const char *at)
 {
-    while ((at = strpbrk(at, "\\{")) != NULL && *at == '\\') {
+    while ((at = strpbrk(at, "\\{")) != nullptr && *at == '\\') {
         at = skip_escape(at);
     }
     return at;
@@ -63,7 +63,7 @@ static bool is_allowed(const char *at, unsigned allowed)
 const char *raft_recipe_find_stray_word(const char *rule, unsigned allowed)
 {
     const char *at = find_brace(rule);
-    while (at != NULL && is_allowed(at, allowed)) {
+    while (at != nullptr && is_allowed(at, allowed)) {
         at = find_brace(at + 1);
     }
     return at;
@@ -74,8 +74,8 @@ static void add_escaped(struct raft_buffer *rule, const struct raft_recipe_words
 {
     const struct raft_span texts[TEXTS] = {words->key, words->value, words->old};
     struct raft_span text = texts[index % TEXTS];
-    char *encoded = index >= TEXTS ? raft_base64_text(text) : NULL;
-    if (encoded != NULL) {
+    char *encoded = index >= TEXTS ? raft_base64_text(text) : nullptr;
+    if (encoded != nullptr) {
         text = (struct raft_span){encoded, strlen(encoded)};
     }
 
@@ -88,12 +88,12 @@ static void add_escaped(struct raft_buffer *rule, const struct raft_recipe_words
 }
 
 /* Appends the rule with each word of a client replaced, or with a letter in its place if `words` is
- * NULL. Returns whether it has such a word. */
+ * nullptr. Returns whether it has such a word. */
 static bool replace_words(struct raft_buffer *result, const char *rule,
                           const struct raft_recipe_words *words, bool is_path)
 {
     const char *rest = rule;
-    for (const char *at = find_brace(rule); at != NULL; at = find_brace(at + 1)) {
+    for (const char *at = find_brace(rule); at != nullptr; at = find_brace(at + 1)) {
         size_t index = read_client_word(at);
         if (index == WORDS) {
             continue;
@@ -102,7 +102,7 @@ static bool replace_words(struct raft_buffer *result, const char *rule,
         raft_buffer_add(result, rest, (size_t)(at - rest));
         rest = at + raft_recipe_placeholder_read(at, at).bytes;
 
-        if (words == NULL) {
+        if (words == nullptr) {
             raft_buffer_add(result, "x", 1);
         } else if (is_path) {
             add_escaped(result, words, index);
@@ -120,7 +120,7 @@ static bool replace_words(struct raft_buffer *result, const char *rule,
 char *raft_recipe_fill_rule(const struct raft_recipe_words *words, const char *rule, bool *is_path)
 {
     struct raft_buffer outline = {0};
-    bool has_word = replace_words(&outline, rule, NULL, false);
+    bool has_word = replace_words(&outline, rule, nullptr, false);
     *is_path = raft_recipe_is_path(outline.data);
     free(outline.data);
 

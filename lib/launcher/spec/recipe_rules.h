@@ -18,11 +18,11 @@ enum {
     RAFT_RECIPE_RULE_NODE = 8 /* the words of a node, and {setup.NAME} */
 };
 
-/* Returns the first word in a rule that these bits do not allow; NULL = none. */
+/* Returns the first word in a rule that these bits do not allow; nullptr = none. */
 const char *raft_recipe_find_stray_word(const char *rule, unsigned allowed);
 
-/* Returns the allocated rule with each byte of a client's text as \xHH; NULL = the rule has no such
- * word. *is_path tells whether it is a JSON path, such as .data.{key}. */
+/* Returns the allocated rule with each byte of a client's text as \xHH; nullptr = the rule has no
+ * such word. *is_path tells whether it is a JSON path, such as .data.{key}. */
 char *raft_recipe_fill_rule(const struct raft_recipe_words *words, const char *rule, bool *is_path);
 
 #endif

@@ -40,8 +40,8 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
 
 static bool uses_word(const struct raft_recipe_words *words, const char *word)
 {
-    return strstr(raft_command_of(words->spec, words->node).line, word) != NULL ||
-           strstr(words->spec->recipe, word) != NULL;
+    return strstr(raft_command_of(words->spec, words->node).line, word) != nullptr ||
+           strstr(words->spec->recipe, word) != nullptr;
 }
 
 static bool uses_shared_folder(const struct raft_recipe_words *words)
@@ -102,7 +102,7 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
                 return raft_text_fail(message, message_bytes, RAFT_BUSY,
                                       "another program has its port %u", port);
             }
-            (void)poll(NULL, 0, PORT_PAUSE_MS); /* A signal may shorten the pause. */
+            (void)poll(nullptr, 0, PORT_PAUSE_MS); /* A signal may shorten the pause. */
         }
     }
 

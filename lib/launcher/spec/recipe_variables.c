@@ -33,8 +33,8 @@ bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *
         /* A relative path without ".." stays in the working directory. The value may be a list,
          * such as "stderr,/var/log/etcd.log". */
         const char *value = variable + bytes;
-        return !settings[i].is_path || value[0] == '/' || strstr(value, ",/") != NULL ||
-               strstr(value, "..") != NULL;
+        return !settings[i].is_path || value[0] == '/' || strstr(value, ",/") != nullptr ||
+               strstr(value, "..") != nullptr;
     }
     return false;
 }
@@ -56,10 +56,10 @@ bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *va
 static bool has_flag(const char *command, const char *flag)
 {
     size_t bytes = strlen(flag);
-    for (const char *at = strstr(command, flag); at != NULL; at = strstr(at + 1, flag)) {
+    for (const char *at = strstr(command, flag); at != nullptr; at = strstr(at + 1, flag)) {
         const char *first = at > command && at[-1] == '-' ? at - 1 : at;
-        if (first > command && strchr(" '", first[-1]) != NULL &&
-            strchr(" ='", at[bytes]) != NULL) {
+        if (first > command && strchr(" '", first[-1]) != nullptr &&
+            strchr(" ='", at[bytes]) != nullptr) {
             return true;
         }
     }
@@ -84,7 +84,7 @@ static bool is_shadowed_in_etcd(const char *command, const char *name)
 
 static bool is_overridden(const struct raft_recipe *recipe, const char *command, const char *name)
 {
-    bool is_inherited = getenv(name) != NULL && !raft_recipe_drops_variable(recipe, name);
+    bool is_inherited = getenv(name) != nullptr && !raft_recipe_drops_variable(recipe, name);
     return is_inherited || is_shadowed_in_etcd(command, name);
 }
 

@@ -38,12 +38,12 @@ enum escape {
 /* The state while the words of one request or text are replaced. */
 struct expansion {
     const struct raft_recipe_words *words;
-    const struct raft_recipe_step *step; /* NULL = the text is not part of a request */
+    const struct raft_recipe_step *step; /* nullptr = the text is not part of a request */
     enum escape escape;
     bool is_send;          /* the text is the field `send` */
     struct raft_span body; /* for {body} and {bytes} */
     uint64_t random;       /* the same in all of one request */
-    const char *refused;   /* the word that could not be written; NULL = none */
+    const char *refused;   /* the word that could not be written; nullptr = none */
     const char *kept;      /* the same for a value of `setup` */
     bool lacks_self;       /* the same for {to.self} and {member.self} */
 };
@@ -53,7 +53,7 @@ static bool has_only(struct raft_span text, const char *allowed)
 {
     for (size_t i = 0; i < text.bytes; i++) {
         char byte = ((const char *)text.data)[i];
-        if (byte == 0 || strchr(allowed, byte) == NULL) {
+        if (byte == 0 || strchr(allowed, byte) == nullptr) {
             return false;
         }
     }
@@ -96,13 +96,13 @@ static bool write_value(FILE *out, struct raft_span value, enum escape escape, b
     }
 
     if (escape == PLAIN &&
-        (!has_only(value, LETTERS "_-.:/+=@") || strchr("-@", bytes[0]) != NULL)) {
+        (!has_only(value, LETTERS "_-.:/+=@") || strchr("-@", bytes[0]) != nullptr)) {
         return false; /* A command takes -x for an option, and curl or java @x for a file. */
     }
 
     if (escape != RAW && value.bytes > 0 &&
-        (has_only(value, ".") || memmem(bytes, value.bytes, "../", 3) != NULL ||
-         memmem(bytes, value.bytes, "/..", 3) != NULL)) {
+        (has_only(value, ".") || memmem(bytes, value.bytes, "../", 3) != nullptr ||
+         memmem(bytes, value.bytes, "/..", 3) != nullptr)) {
         return false; /* It could leave a path, even if it is encoded: many servers decode first. */
     }
 
@@ -134,21 +134,21 @@ static void write_request_word(FILE *out, const struct raft_recipe_words *words,
 
 static bool sends_length(const struct raft_recipe_step *step, enum raft_word word)
 {
-    if (step == NULL || word >= RAFT_WORD_KEY64) {
+    if (step == nullptr || word >= RAFT_WORD_KEY64) {
         return false;
     }
 
     const char *length =
         raft_recipe_placeholder_spelling(RAFT_WORD_KEY_BYTES + (word - RAFT_WORD_KEY));
-    return strstr(step->send, length) != NULL || strstr(step->body, length) != NULL;
+    return strstr(step->send, length) != nullptr || strstr(step->body, length) != nullptr;
 }
 
 static void write_client_text(FILE *out, struct expansion *expansion, enum raft_word word,
                               bool is_in_string)
 {
     struct raft_span value = find_client_text(expansion->words, word - RAFT_WORD_KEY);
-    char *encoded = word >= RAFT_WORD_KEY64 ? raft_base64_text(value) : NULL;
-    if (encoded != NULL) {
+    char *encoded = word >= RAFT_WORD_KEY64 ? raft_base64_text(value) : nullptr;
+    if (encoded != nullptr) {
         value = (struct raft_span){encoded, strlen(encoded)};
     }
 
@@ -174,21 +174,21 @@ const struct raft_recipe_kept *raft_recipe_find_kept(const struct raft_recipe *r
             return &recipe->kept[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* It does not use "..", because the node's folder may be a symbolic link. */
 void raft_recipe_shared_path(const char *node_folder, const char *name, char path[PATH_MAX])
 {
     const char *slash = strrchr(node_folder, '/');
-    int bytes = slash != NULL ? (int)(slash + 1 - node_folder) : 0;
+    int bytes = slash != nullptr ? (int)(slash + 1 - node_folder) : 0;
     raft_text_format(path, PATH_MAX, "%.*s" RAFT_RECIPE_SHARED_FOLDER "%s%s", bytes, node_folder,
                      name[0] != 0 ? "/" : "", name);
 }
 
 static const char *find_folder(const struct raft_recipe_words *words)
 {
-    return words->folder != NULL ? words->folder : ".";
+    return words->folder != nullptr ? words->folder : ".";
 }
 
 /* The value comes from the server, so it is escaped like that of a client. */
@@ -201,7 +201,7 @@ static void write_kept(FILE *out, struct expansion *expansion, const struct raft
     const char *value = stored;
     size_t bytes;
 
-    if (words->kept != NULL) {
+    if (words->kept != nullptr) {
         value = words->kept[kept - words->recipe->kept];
         bytes = strlen(value);
     } else {
@@ -219,7 +219,7 @@ static void write_node_word(FILE *out, const struct raft_spec *spec,
                             const struct raft_spec_node *node, enum raft_word word)
 {
     if (word == RAFT_WORD_HOST) {
-        fprintf(out, strchr(node->server.host, ':') != NULL ? "[%s]" : "%s", node->server.host);
+        fprintf(out, strchr(node->server.host, ':') != nullptr ? "[%s]" : "%s", node->server.host);
     } else if (word == RAFT_WORD_ID) {
         fprintf(out, "%u", node->id);
     } else if (word == RAFT_WORD_INDEX) {
@@ -311,12 +311,12 @@ static void write_successor_word(FILE *out, struct expansion *expansion, enum ra
 {
     const struct raft_recipe_words *words = expansion->words;
     if (part != RAFT_WORD_SELF) {
-        write_node_word(out, words->spec, words->to != NULL ? words->to : words->node, part);
+        write_node_word(out, words->spec, words->to != nullptr ? words->to : words->node, part);
         return;
     }
 
     /* The name comes from the server, so it is escaped like the text of a client. */
-    const char *self = words->to_self != NULL ? words->to_self : "1";
+    const char *self = words->to_self != nullptr ? words->to_self : "1";
     expansion->lacks_self |=
         self[0] == 0 ||
         !write_value(out, (struct raft_span){self, strlen(self)}, expansion->escape, is_in_string);
@@ -355,13 +355,13 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         write_send_word(out, expansion, found->word);
         return true;
     case RAFT_WORD_OF_REQUEST:
-        if (step == NULL || (raft_recipe_runs_program(step) && !expansion->is_send)) {
+        if (step == nullptr || (raft_recipe_runs_program(step) && !expansion->is_send)) {
             return false;
         }
         write_request_word(out, words, found->word);
         return true;
     case RAFT_WORD_OF_TOOL:
-        return words->file != NULL && fputs(words->file, out) >= 0;
+        return words->file != nullptr && fputs(words->file, out) >= 0;
     case RAFT_WORD_OF_BYTES:
         return expansion->is_send && raft_recipe_write_hex(out, at);
     case RAFT_WORD_OF_SUCCESSOR:
@@ -378,10 +378,10 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
         return true;
     case RAFT_WORD_OF_SETUP: {
         const struct raft_recipe_kept *kept = raft_recipe_find_kept(words->recipe, at);
-        if (kept != NULL) {
+        if (kept != nullptr) {
             write_kept(out, expansion, kept, is_in_string);
         }
-        return kept != NULL;
+        return kept != nullptr;
     }
     }
     return false;
@@ -391,11 +391,11 @@ static bool write_word(FILE *out, struct expansion *expansion, const char *at,
  * inserted value is never searched for words. */
 static char *expand(struct expansion *expansion, const char *text, size_t *bytes)
 {
-    char *result = NULL;
+    char *result = nullptr;
     bool is_in_string = false; /* of JSON */
     bool is_escaped = false;
     FILE *out = open_memstream(&result, bytes);
-    ASSERT(out != NULL);
+    ASSERT(out != nullptr);
 
     for (const char *at = text; *at != 0;) {
         if (*at == '"' && !is_escaped) {
@@ -434,9 +434,9 @@ char *raft_recipe_header(const struct raft_recipe_words *words, const char *text
     struct expansion expansion = {.words = words};
     size_t bytes = 0;
     char *header = expand(&expansion, text, &bytes);
-    if (expansion.kept != NULL) {
+    if (expansion.kept != nullptr) {
         free(header);
-        return NULL;
+        return nullptr;
     }
     return header;
 }
@@ -455,12 +455,12 @@ static bool expand_command(struct expansion *expansion, const char *line,
         bool is_list = strcmp(expansion->words->recipe->join, " ") == 0 &&
                        (strcmp(word, "{all}") == 0 || strcmp(word, "{peers}") == 0);
         char *text = expand(expansion, word, &bytes);
-        char *rest = is_list && bytes == 0 ? NULL : text; /* An empty list gives no argument. */
-        while (rest != NULL && command->count < RAFT_WORDS_MAX) {
+        char *rest = is_list && bytes == 0 ? nullptr : text; /* An empty list gives no argument. */
+        while (rest != nullptr && command->count < RAFT_WORDS_MAX) {
             command->words[command->count++] = raft_strdup(strsep(&rest, is_list ? " " : ""));
         }
 
-        if (rest != NULL) {
+        if (rest != nullptr) {
             snprintf(message, message_bytes, "the command has more than %d words", RAFT_WORDS_MAX);
             is_fine = false;
         } else if (bytes >= ARGUMENT_BYTES_MAX) {
@@ -516,12 +516,12 @@ static enum escape choose_escape(const char *text, bool has_length, bool is_http
     }
 
     /* A text that begins with a word such as {key} also begins with a brace, but is no JSON. */
-    if (*first != 0 && strchr("{[\"", *first) != NULL && !raft_recipe_begins_with_word(first)) {
+    if (*first != 0 && strchr("{[\"", *first) != nullptr && !raft_recipe_begins_with_word(first)) {
         return JSON;
     }
 
     /* A form looks like "key={key}&value={value}". */
-    bool is_form = is_http && strchr(text, '=') != NULL && strchr(text, ' ') == NULL;
+    bool is_form = is_http && strchr(text, '=') != nullptr && strchr(text, ' ') == nullptr;
     return is_form ? PERCENT : PLAIN;
 }
 
@@ -544,7 +544,7 @@ static bool end_line(struct raft_recipe_request *request, const char *send)
 {
     struct raft_buffer line = {0};
     raft_buffer_add(&line, request->data, request->data_bytes);
-    if (strchr(send, '\n') == NULL) {
+    if (strchr(send, '\n') == nullptr) {
         raft_buffer_add(&line, "\n", 1);
     }
 
@@ -556,7 +556,7 @@ static bool end_line(struct raft_recipe_request *request, const char *send)
     const char *carriage_return = memchr(line.data, '\r', line.bytes);
     const char *last = line.data + line.bytes - 1;
     return memchr(line.data, '\n', line.bytes) == last &&
-           (carriage_return == NULL || carriage_return + 1 == last);
+           (carriage_return == nullptr || carriage_return + 1 == last);
 }
 
 enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
@@ -583,7 +583,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         request->data =
             expand(&expansion, step->body[0] != 0 ? step->body : "{}", &request->data_bytes);
     } else if (step->body[0] != 0) {
-        bool has_length = is_http || strstr(step->send, "{bytes}") != NULL;
+        bool has_length = is_http || strstr(step->send, "{bytes}") != nullptr;
         expansion.escape = choose_escape(step->body, has_length, is_http);
         request->is_json = expansion.escape == JSON;
         request->data = expand(&expansion, step->body, &request->data_bytes);
@@ -608,7 +608,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
         request->target[strcspn(request->target, "/")] = 0;
     }
 
-    if (expansion.kept != NULL) {
+    if (expansion.kept != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "{setup.%s} (line %u) has no value yet, or cannot be passed safely",
                               expansion.kept, step->line);
@@ -628,7 +628,7 @@ enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                               step->line);
     }
 
-    if (expansion.refused != NULL) {
+    if (expansion.refused != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "the recipe cannot pass this text safely as %s (line %u); see "
                               "PLACEHOLDERS in raftctl help recipes",

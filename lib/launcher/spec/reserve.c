@@ -110,7 +110,7 @@ const struct raft_endpoint *raft_reserve_endpoint(enum raft_reserve what,
     enum raft_reserve of_transport =
         transport == RAFT_TRANSPORT_TCP ? RAFT_RESERVE_TCP : RAFT_RESERVE_UDP;
     bool is_used = what == RAFT_RESERVE_HTTP || what == of_transport;
-    return is_used && endpoint->port != 0 ? endpoint : NULL;
+    return is_used && endpoint->port != 0 ? endpoint : nullptr;
 }
 
 const char *raft_reserve_name(enum raft_reserve what)

@@ -32,7 +32,7 @@ bool raft_reserve_is_free(const char *host, uint16_t port);
 /* Is this descriptor a socket that reserves this endpoint? */
 bool raft_reserve_is(enum raft_reserve what, int fd, const struct raft_endpoint *endpoint);
 
-/* Returns the endpoint of a node for UDP, TCP or HTTP; NULL if it has none. */
+/* Returns the endpoint of a node for UDP, TCP or HTTP; nullptr if it has none. */
 const struct raft_endpoint *raft_reserve_endpoint(enum raft_reserve what,
                                                   enum raft_transport transport,
                                                   const struct raft_spec_node *node);

@@ -40,7 +40,7 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes);
 
 void raft_running_find(const struct raft_paths *paths, struct raft_running *running)
 {
-    if (paths->running != NULL) { /* The caller knows the record already. */
+    if (paths->running != nullptr) { /* The caller knows the record already. */
         *running = *paths->running;
         (void)find_recorded_table(paths, running); /* This process has the table open. */
         return;
@@ -189,10 +189,10 @@ enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *
                                           size_t message_bytes)
 {
     /* A node that /proc shows holds such a lock too. Then a lock does not prove a hidden node. */
-    DIR *files = has_visible_node(paths) ? NULL : opendir(paths->data);
+    DIR *files = has_visible_node(paths) ? nullptr : opendir(paths->data);
     enum raft_error error = RAFT_OK;
 
-    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&files)) != nullptr;) {
         char path[PATH_MAX + NAME_MAX + sizeof "//owner.lock"];
         snprintf(path, sizeof path, "%s/%s/owner.lock", paths->data, name);
         if (error == RAFT_OK && name[0] == 'n' && !is_shared_with_original(paths, path) &&
@@ -291,13 +291,13 @@ enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, cha
 static bool read_numbers(const char *line, const char *key, uint64_t *first, uint64_t *second)
 {
     size_t bytes = strlen(key);
-    char *end = NULL;
+    char *end = nullptr;
     if (strncmp(line, key, bytes) != 0) {
         return false;
     }
 
     *first = strtoull(line + bytes, &end, 10);
-    *second = strtoull(end, NULL, 10);
+    *second = strtoull(end, nullptr, 10);
     return true;
 }
 
@@ -336,14 +336,14 @@ static bool read_record(const struct raft_paths *paths, struct raft_running *run
     memset(running, 0, sizeof *running);
 
     snprintf(path, sizeof path, "%.*s/running", PATH_MAX - 16, paths->data);
-    FILE *file = stat(paths->data, &data) == 0 ? fopen(path, "re") : NULL;
-    if (file == NULL) {
+    FILE *file = stat(paths->data, &data) == 0 ? fopen(path, "re") : nullptr;
+    if (file == nullptr) {
         return false;
     }
 
     /* The lines are "data DEVICE INODE", "supervisor PID TICKS", "table DEVICE INODE", "run PATH"
      * and "sockets PATH". */
-    while (fgets(line, sizeof line, file) != NULL) {
+    while (fgets(line, sizeof line, file) != nullptr) {
         line[strcspn(line, "\n")] = 0;
         (void)(read_numbers(line, "data ", &device, &inode) || /* Unknown lines are ignored. */
                read_numbers(line, "supervisor ", &pid, &running->start_ticks) ||
@@ -412,7 +412,7 @@ static bool find_table_of_process(struct raft_running *running, uint32_t pid)
 static bool find_default_table(struct raft_running *running, uint32_t pid)
 {
     char message[256];
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     struct raft_shm_cluster cluster;
     char *path = running->table;
     snprintf(path, sizeof running->table, "%.*s/table", PATH_MAX - 8, running->run);
@@ -463,7 +463,7 @@ bool raft_running_has_nodes(const struct raft_shm *shm, const char *table)
     for (uint32_t slot = 0; !is_found && slot < RAFT_NODES_MAX; slot++) {
         is_found = raft_shm_service_read(shm, slot, &record) &&
                    raft_process_state(record.pid, record.start_ticks) != 0 &&
-                   (table == NULL || uses_table(record.pid, table));
+                   (table == nullptr || uses_table(record.pid, table));
     }
     return is_found;
 }
@@ -482,7 +482,7 @@ bool raft_running_is_left(const struct raft_paths *paths)
     char path[PATH_MAX];
     char message[256];
     struct raft_spec spec;
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     struct raft_shm_cluster cluster;
     raft_paths_spec(paths, path, sizeof path);
     if (raft_spec_read(path, &spec, message, sizeof message) != RAFT_OK) {
@@ -502,7 +502,7 @@ bool raft_running_is_left(const struct raft_paths *paths)
 static bool is_table_name(const char *name)
 {
     const char *slash = strrchr(name, '/');
-    return slash != NULL &&
+    return slash != nullptr &&
            (strcmp(slash, "/table") == 0 || strcmp(slash, "/table (deleted)") == 0);
 }
 
@@ -516,7 +516,7 @@ static bool find_table_descriptor(pid_t pid, char *path, size_t bytes)
     bool is_found = false;
 
     /* The loop always runs to the end, where raft_file_next() closes the folder. */
-    for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&descriptors)) != nullptr;) {
         ssize_t got =
             is_found ? 0 : readlinkat(dirfd(descriptors), name, target, sizeof target - 1);
         target[got > 0 ? got : 0] = 0;

@@ -36,8 +36,8 @@ struct raft_running {
  * "" or a table that a crash left behind. */
 void raft_running_find(const struct raft_paths *paths, struct raft_running *running);
 
-/* Does a node run that is listed in this status table? If `table` is not NULL, the node must also
- * use the file at this path; this tells a table from a copy of it. */
+/* Does a node run that is listed in this status table? If `table` is not nullptr, the node must
+ * also use the file at this path; this tells a table from a copy of it. */
 bool raft_running_has_nodes(const struct raft_shm *shm, const char *table);
 
 /* Does paths->run hold a leftover status table of this cluster, which no process uses? */

@@ -26,7 +26,7 @@ static void add_types(struct raft_json *to, uint32_t types)
     struct raft_json *list = raft_json_add_array(to, "type");
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if ((types >> i & 1) != 0) {
-            raft_json_add_string(list, NULL, names[i]);
+            raft_json_add_string(list, nullptr, names[i]);
         }
     }
 }
@@ -51,7 +51,7 @@ static void add_reference(struct raft_json *to, const struct raft_fields_shape *
     remember_map(maps, map);
 
     /* Draft 7 ignores whatever stands beside a $ref. */
-    struct raft_json *part = raft_json_add_object(raft_json_add_array(to, "allOf"), NULL);
+    struct raft_json *part = raft_json_add_object(raft_json_add_array(to, "allOf"), nullptr);
     raft_json_add_string(part, "$ref", reference);
 }
 
@@ -59,7 +59,7 @@ static void add_reference(struct raft_json *to, const struct raft_fields_shape *
 static void add_word_pattern(struct raft_json *to, const char *const *words)
 {
     char pattern[PATTERN_BYTES] = "^(";
-    for (size_t i = 0; words[i] != NULL; i++) {
+    for (size_t i = 0; words[i] != nullptr; i++) {
         raft_text_append(pattern, sizeof pattern, "%s", i > 0 ? "|" : "");
         for (const unsigned char *at = (const unsigned char *)words[i]; *at != 0; at++) {
             if (isalpha(*at)) {
@@ -88,12 +88,12 @@ static struct raft_json *accept_words(struct raft_json *to, const char *const *w
 static void add_words(struct raft_json *to, const char *keyword, const char *const *words)
 {
     struct raft_json *values = raft_json_add_array(to, keyword);
-    for (size_t i = 0; words[i] != NULL; i++) {
+    for (size_t i = 0; words[i] != nullptr; i++) {
         uint64_t number;
         if (raft_fields_digits(words[i], INT64_MAX, &number)) {
-            raft_json_add_count(values, NULL, number);
+            raft_json_add_count(values, nullptr, number);
         } else {
-            raft_json_add_string(values, NULL, words[i]);
+            raft_json_add_string(values, nullptr, words[i]);
         }
     }
 }
@@ -111,10 +111,10 @@ static void describe_bool(struct raft_json *to)
 {
     add_types(to, RAFT_TYPE_BOOL | RAFT_TYPE_TEXT);
 
-    struct raft_json *others = accept_words(to, (const char *const[]){"true", "false", NULL});
+    struct raft_json *others = accept_words(to, (const char *const[]){"true", "false", nullptr});
     struct raft_json *values = raft_json_add_array(others, "enum");
-    raft_json_add_bool(values, NULL, true);
-    raft_json_add_bool(values, NULL, false);
+    raft_json_add_bool(values, nullptr, true);
+    raft_json_add_bool(values, nullptr, false);
 }
 
 /* A number may stand in quotes. */
@@ -154,18 +154,18 @@ static void describe_limits(struct raft_json *to, const struct raft_fields_shape
 
 static void describe_syntax(struct raft_json *to, const struct raft_fields_shape *shape)
 {
-    const char *words[WORDS_MAX + 1] = {NULL};
-    for (size_t i = 0; shape->word != NULL && shape->word(i) != NULL; i++) {
+    const char *words[WORDS_MAX + 1] = {nullptr};
+    for (size_t i = 0; shape->word != nullptr && shape->word(i) != nullptr; i++) {
         ASSERT(i < WORDS_MAX);
         words[i] = shape->word(i);
     }
 
-    if (words[0] != NULL && shape->pattern != NULL) {
+    if (words[0] != nullptr && shape->pattern != nullptr) {
         add_words(to, "examples", words);
         add_pattern(accept_words(to, words), shape->pattern, shape->wanted);
-    } else if (words[0] != NULL) {
+    } else if (words[0] != nullptr) {
         describe_words(to, words);
-    } else if (shape->pattern != NULL) {
+    } else if (shape->pattern != nullptr) {
         add_pattern(to, shape->pattern, shape->wanted);
     }
 }
@@ -177,7 +177,7 @@ static void describe_shape(struct raft_json *to, const struct raft_fields_shape 
     describe_limits(to, shape);
     describe_syntax(to, shape);
 
-    if ((shape->types & RAFT_TYPE_MAP) != 0 && shape->name != NULL) {
+    if ((shape->types & RAFT_TYPE_MAP) != 0 && shape->name != nullptr) {
         add_reference(to, shape, maps);
     } else if ((shape->types & RAFT_TYPE_MAP) != 0) {
         add_types(raft_json_add_object(to, "additionalProperties"), shape->items);
@@ -186,7 +186,7 @@ static void describe_shape(struct raft_json *to, const struct raft_fields_shape 
     if ((shape->types & RAFT_TYPE_LIST) != 0) {
         struct raft_json *items = raft_json_add_object(to, "items");
         add_types(items, shape->items);
-        if (shape->name != NULL) {
+        if (shape->name != nullptr) {
             add_reference(items, shape, maps);
         }
     }
@@ -195,11 +195,11 @@ static void describe_shape(struct raft_json *to, const struct raft_fields_shape 
 static void describe_row(struct raft_json *to, const struct raft_fields_row *row,
                          struct schema_maps *maps)
 {
-    if (row->about != NULL) {
+    if (row->about != nullptr) {
         raft_json_add_string(to, "description", row->about);
     }
 
-    if (row->shape != NULL) {
+    if (row->shape != nullptr) {
         describe_shape(to, row->shape, maps);
         return;
     }
@@ -259,7 +259,7 @@ static void add_definition(struct raft_json *definitions, const struct raft_fiel
         describe_row(raft_json_add_object(properties, row->name),
                      is_cluster ? find_reader(row) : row, maps);
         if ((row->needed & map->form) != 0) {
-            raft_json_add_string(required, NULL, row->name);
+            raft_json_add_string(required, nullptr, row->name);
         }
     }
 }
@@ -277,7 +277,7 @@ struct raft_json *raft_spec_schema(void)
 
     /* A file with `addresses` is a course's config.json, in which unknown fields are ignored. */
     struct raft_json *is_course = raft_json_add_object(schema, "if");
-    raft_json_add_string(raft_json_add_array(is_course, "required"), NULL, "addresses");
+    raft_json_add_string(raft_json_add_array(is_course, "required"), nullptr, "addresses");
     add_reference(raft_json_add_object(schema, "else"), &cluster, &maps);
 
     /* The list grows while its maps are defined. */

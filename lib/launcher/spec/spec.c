@@ -30,7 +30,7 @@ static const struct {
 
 const char *raft_timing_name(size_t n)
 {
-    return n < sizeof timings / sizeof timings[0] ? timings[n].name : NULL;
+    return n < sizeof timings / sizeof timings[0] ? timings[n].name : nullptr;
 }
 
 bool raft_spec_timing(const char *name, raft_time *election_timeout, raft_time *heartbeat_interval)
@@ -69,7 +69,7 @@ const struct raft_spec_node *raft_spec_find(const struct raft_spec *spec, raft_i
             return &spec->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, const char *name)
@@ -79,7 +79,7 @@ const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, c
             return &spec->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Is it a word that selects nodes (view/target.h), or the "not" of a condition? */
@@ -104,7 +104,7 @@ bool raft_spec_is_node_name(const char *text)
     bool is_id = (text[0] == 'n' || text[0] == 'f') && bytes > 1 &&
                  strspn(text + 1, "0123456789") == bytes - 1;
     return bytes >= 1 && bytes <= RAFT_SPEC_NODE_NAME_MAX && strspn(text, allowed) == bytes &&
-           strchr("0123456789_", text[0]) == NULL && !is_id && !is_reserved(text);
+           strchr("0123456789_", text[0]) == nullptr && !is_id && !is_reserved(text);
 }
 
 static bool is_host(const struct raft_endpoint *endpoint)
@@ -119,7 +119,7 @@ static const char *find_http_problem(const struct raft_spec *spec,
 {
     union raft_socket_address address;
     if (node->http.port == 0) {
-        return NULL;
+        return nullptr;
     }
 
     if (!is_host(&node->http)) {
@@ -132,7 +132,7 @@ static const char *find_http_problem(const struct raft_spec *spec,
         return "http_host: a non-loopback address requires an http_token";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static bool is_same_endpoint(const struct raft_endpoint *a, const struct raft_endpoint *b)
@@ -140,7 +140,8 @@ static bool is_same_endpoint(const struct raft_endpoint *a, const struct raft_en
     return a->port != 0 && raft_endpoint_is_same(a, b);
 }
 
-/* Returns the message for a conflict between a node and an earlier one; NULL if there is none. */
+/* Returns the message for a conflict between a node and an earlier one; nullptr if there is none.
+ */
 static const char *find_clash(enum raft_transport transport, const struct raft_spec_node *node,
                               const struct raft_spec_node *other)
 {
@@ -163,10 +164,10 @@ static const char *find_clash(enum raft_transport transport, const struct raft_s
         return "http_port: must differ from the ports for Raft messages";
     }
     bool has_name = node->name[0] != 0;
-    return has_name && strcmp(other->name, node->name) == 0 ? "name: must be unique" : NULL;
+    return has_name && strcmp(other->name, node->name) == 0 ? "name: must be unique" : nullptr;
 }
 
-/* Returns what is wrong with a node; NULL if nothing. */
+/* Returns what is wrong with a node; nullptr if nothing. */
 static const char *find_node_problem(const struct raft_spec *spec,
                                      const struct raft_spec_node *node)
 {
@@ -190,11 +191,11 @@ static const char *find_node_problem(const struct raft_spec *spec,
     }
 
     const char *problem = raft_command_find_problem(spec, node);
-    if (problem == NULL) {
+    if (problem == nullptr) {
         problem = find_http_problem(spec, node);
     }
 
-    for (const struct raft_spec_node *other = spec->nodes; problem == NULL && other < node;
+    for (const struct raft_spec_node *other = spec->nodes; problem == nullptr && other < node;
          other++) {
         problem = find_clash(spec->transport, node, other);
     }
@@ -224,13 +225,13 @@ static const char *find_timing_problem(const struct raft_spec *spec)
     }
 
     if (spec->election_timeout_max == 0) { /* not set */
-        return NULL;
+        return nullptr;
     }
     if (spec->election_timeout_max < spec->election_timeout ||
         spec->election_timeout_max > 2 * spec->election_timeout) {
         return "election_timeout_max_ms: expected 1 to 2 times election_timeout_ms";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Finds an option of Raft that lacks something which it depends on. */
@@ -245,7 +246,7 @@ static const char *find_option_problem(const struct raft_spec *spec)
     if (spec->lease_reads && !spec->check_quorum) {
         return "lease_reads: needs check_quorum, so that a leader without a majority steps down";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* For a cluster of a user's program. */
@@ -257,7 +258,7 @@ static const char *find_program_problem(const struct raft_spec *spec)
     if (spec->lease_reads) {
         return "lease_reads: not supported, because a stdio node implements its own reads";
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_helper(const struct raft_spec *spec)
@@ -295,7 +296,7 @@ static const char *find_server_problem(const struct raft_spec *spec)
         return "raftctl cannot configure pre-vote, check quorum, snapshots or appends for a "
                "server: pass the server's own options in run";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A recipe that is malformed is reported later. */
@@ -305,7 +306,7 @@ static const char *find_service_problem(const struct raft_spec *spec)
     struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
     bool is_read = raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) == RAFT_OK;
 
-    const char *problem = NULL;
+    const char *problem = nullptr;
     if (is_read && (recipe->probes_count > 0 || recipe->wire != RAFT_RECIPE_AUTO)) {
         problem = "embedded: the node reports its own state, so omit probe and wire";
     } else if (is_read && recipe->put.source == RAFT_RECIPE_NONE &&
@@ -344,10 +345,10 @@ static const char *find_kind_problem(const struct raft_spec *spec)
     if (raft_spec_has_servers(spec)) {
         return find_server_problem(spec);
     }
-    return raft_spec_runs_program(spec) ? find_program_problem(spec) : NULL;
+    return raft_spec_runs_program(spec) ? find_program_problem(spec) : nullptr;
 }
 
-/* Returns the first thing that is wrong with the settings; NULL if nothing. */
+/* Returns the first thing that is wrong with the settings; nullptr if nothing. */
 static const char *find_settings_problem(const struct raft_spec *spec)
 {
     if (!raft_paths_is_name(spec->name)) {
@@ -361,20 +362,20 @@ static const char *find_settings_problem(const struct raft_spec *spec)
     }
 
     const char *problem = find_timing_problem(spec);
-    if (problem == NULL) {
+    if (problem == nullptr) {
         problem = find_option_problem(spec);
     }
-    if (problem == NULL) {
+    if (problem == nullptr) {
         problem = find_kind_problem(spec);
     }
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return problem;
     }
 
     if (spec->http_open && spec->http_token[0] != 0) {
         return "http_open: conflicts with http_token, which every request must contain";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A recipe that is malformed is reported later. */
@@ -408,7 +409,7 @@ enum raft_error raft_spec_check_count(const struct raft_spec *spec, char *messag
 enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, size_t message_bytes)
 {
     const char *problem = find_settings_problem(spec);
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", problem);
     }
 
@@ -418,7 +419,7 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, siz
 
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         problem = find_node_problem(spec, &spec->nodes[i]);
-        if (problem != NULL) {
+        if (problem != nullptr) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "nodes[%u].%s", i, problem);
         }
     }

@@ -152,11 +152,12 @@ enum raft_error raft_spec_check(const struct raft_spec *spec, char *message,
 enum raft_error raft_spec_check_count(const struct raft_spec *spec, char *message,
                                       size_t message_bytes) RAFT_MUST_USE;
 
-/* Options of the first `up`. For 0 and NULL the value of the file is used, or else the default. */
+/* Options of the first `up`. For 0 and nullptr the value of the file is used, or else the default.
+ */
 struct raft_spec_file;
 struct raft_spec_options {
     const char *name;
-    const struct raft_spec_file *file; /* NULL = none; then nodes must be given */
+    const struct raft_spec_file *file; /* nullptr = none; then nodes must be given */
     uint32_t nodes;                    /* 1..RAFT_NODES_MAX */
     const char *app;                   /* one of app/apps.h */
     const char *timing;                /* "fast", "lan", "wan", or times (timing.h) */
@@ -169,14 +170,14 @@ struct raft_spec_options {
     bool fast_failover; /* true overrides the file */
     bool paper;         /* no pre-vote, no check of the quorum; true overrides the file */
     bool http_open;     /* true overrides the file */
-    uint32_t snapshot_every;                /* 0 = from the file, or the default */
-    const char *program;                    /* a line of program.h; NULL = from the file, or none */
-    const char *program_folder;             /* NULL = from the file, or one for each node */
-    const struct raft_project_links *links; /* NULL or empty = from the file, or none */
-    const char *recipe;                     /* JSON (recipe.h); NULL = from the file, or none */
+    uint32_t snapshot_every;    /* 0 = from the file, or the default */
+    const char *program;        /* a line of program.h; nullptr = from the file, or none */
+    const char *program_folder; /* nullptr = from the file, or one for each node */
+    const struct raft_project_links *links; /* nullptr or empty = from the file, or none */
+    const char *recipe;                     /* JSON (recipe.h); nullptr = from the file, or none */
     bool is_embedded;                       /* true overrides the file */
-    const char *write;                      /* NULL = from the file, or none */
-    struct raft_spec_sockets *sockets;      /* NULL = the ports are not kept reserved */
+    const char *write;                      /* nullptr = from the file, or none */
+    struct raft_spec_sockets *sockets;      /* nullptr = the ports are not kept reserved */
 };
 
 /* Sockets that reserve ports (reserve.h). The caller keeps them open until the supervisor has them,
@@ -277,7 +278,7 @@ static inline uint64_t raft_spec_stores(const struct raft_spec *spec)
 bool raft_spec_is_founder(const struct raft_spec *spec, raft_id id);
 const char *raft_spec_member_name(enum raft_spec_member member);
 
-/* NULL if no such node. */
+/* nullptr if no such node. */
 const struct raft_spec_node *raft_spec_find(const struct raft_spec *spec, raft_id id);
 const struct raft_spec_node *raft_spec_find_name(const struct raft_spec *spec, const char *name);
 

@@ -256,7 +256,7 @@ static bool differs_in_nodes(const struct raft_spec_file *file, const struct raf
     for (uint32_t i = 0; text[0] == 0 && i < spec->nodes_count; i++) {
         const struct raft_spec_node *wanted = &spec->nodes[i];
         const struct raft_spec_node *node = raft_spec_find(stored, wanted->id);
-        if (node == NULL) {
+        if (node == nullptr) {
             snprintf(text, bytes, "no node n%u", wanted->id);
             continue;
         }

@@ -21,7 +21,7 @@ static raft_id find_name(const void *context, const char *name)
 {
     const struct raft_spec *spec = context;
     const struct raft_spec_node *node = raft_spec_find_name(spec, name);
-    if (node != NULL) {
+    if (node != nullptr) {
         return node->id;
     }
 
@@ -49,7 +49,7 @@ static void enrol(struct raft_roster *roster, raft_id id)
 static uint64_t find_slot(const struct raft_spec *spec, raft_id id)
 {
     const struct raft_spec_node *node = raft_spec_find(spec, id);
-    return node != NULL ? UINT64_C(1) << node->slot : 0;
+    return node != nullptr ? UINT64_C(1) << node->slot : 0;
 }
 
 /* Returns the slots of a node and of its heirs. */
@@ -164,13 +164,13 @@ static void add_predecessor(struct raft_spec *spec, raft_id id, const char *name
 void raft_spec_inherit_links(struct raft_spec *spec, raft_id heir, raft_id replaced)
 {
     const struct raft_spec_node *node = raft_spec_find(spec, replaced);
-    if (node == NULL) {
+    if (node == nullptr) {
         return;
     }
 
     uint32_t kept = 0;
     for (uint32_t i = 0; i < spec->predecessors_count; i++) {
-        if (raft_spec_find(spec, spec->predecessors[i].heir) != NULL) {
+        if (raft_spec_find(spec, spec->predecessors[i].heir) != nullptr) {
             spec->predecessors[kept++] = spec->predecessors[i];
         }
     }
@@ -191,7 +191,7 @@ static bool find_problem(const struct raft_spec *spec, const struct raft_spec_fa
 {
     const char *why =
         raft_link_refusal(&item->link, raft_spec_fault_place(raft_recipe_lacks(spec)));
-    if (why != NULL) {
+    if (why != nullptr) {
         raft_text_format(text, bytes, ": %s", why);
         return true;
     }

@@ -24,13 +24,13 @@ enum { IN_ALL = 0 };
 #define OF_RECIPE        .forms = IN_FILE, .given = RAFT_SPEC_GIVEN_RECIPE /* recipe.c reads it */
 #define TIME_WANTED      "milliseconds 1..600000"
 
-static const char *const schemas[] = {"raftctl.cluster/1", NULL};
-static const char *const restarts[] = {"never", "crash", NULL};
-static const char *const stored_restarts[] = {"no", "crash", NULL};
+static const char *const schemas[] = {"raftctl.cluster/1", nullptr};
+static const char *const restarts[] = {"never", "crash", nullptr};
+static const char *const stored_restarts[] = {"no", "crash", nullptr};
 #define X(name, text) text,
-static const char *const transports[] = {RAFT_TRANSPORTS(X) NULL};
-static const char *const foundings[] = {RAFT_FOUNDINGS(X) NULL};
-static const char *const copies[] = {RAFT_COPIES(X) NULL};
+static const char *const transports[] = {RAFT_TRANSPORTS(X) nullptr};
+static const char *const foundings[] = {RAFT_FOUNDINGS(X) nullptr};
+static const char *const copies[] = {RAFT_COPIES(X) nullptr};
 #undef X
 
 static const struct raft_fields_shape names_shape = {.types = RAFT_TYPE_WORD | RAFT_TYPE_LIST,
@@ -77,7 +77,7 @@ static void take_election_timeout(struct raft_fields *fields, const struct raft_
 {
     if (!raft_timing_read_range(value->text, fields->into)) {
         bool is_range = value->kind == RAFT_TREE_LIST ||
-                        (value->kind == RAFT_TREE_TEXT && strpbrk(value->text, "-.") != NULL);
+                        (value->kind == RAFT_TREE_TEXT && strpbrk(value->text, "-.") != nullptr);
         raft_fields_expect(fields, value, is_range ? RAFT_RANGE_WANTED : TIME_WANTED);
     }
 }

@@ -22,30 +22,30 @@ static void resolve_timing(struct raft_fields *fields, const struct raft_tree *r
     bool is_cluster_file = fields->form == IN_FILE;
     const struct raft_tree *name = raft_tree_find(root, "timing");
     const struct raft_tree *election =
-        is_cluster_file ? raft_tree_find(root, "election_timeout_ms") : NULL;
+        is_cluster_file ? raft_tree_find(root, "election_timeout_ms") : nullptr;
     const struct raft_tree *heartbeat =
-        is_cluster_file ? raft_tree_find(root, "heartbeat_ms") : NULL;
+        is_cluster_file ? raft_tree_find(root, "heartbeat_ms") : nullptr;
 
-    if (name != NULL && (election != NULL || heartbeat != NULL)) {
+    if (name != nullptr && (election != nullptr || heartbeat != nullptr)) {
         raft_fields_complain(fields, name, "set either timing or %s, not both",
-                             election != NULL ? election->key : heartbeat->key);
-    } else if (name != NULL) {
+                             election != nullptr ? election->key : heartbeat->key);
+    } else if (name != nullptr) {
         char text[sizeof spec->timing];
         char message[256];
         memcpy(text, spec->timing, sizeof text);
         if (raft_timing_read(text, spec, message, sizeof message) != RAFT_OK) {
             raft_fields_expect(fields, name, RAFT_TIMING_WANTED);
         }
-    } else if (election != NULL) {
+    } else if (election != nullptr) {
         snprintf(spec->timing, sizeof spec->timing, "%s", RAFT_TIMING_CUSTOM);
-        if (heartbeat == NULL) {
+        if (heartbeat == nullptr) {
             spec->heartbeat_interval = raft_timing_default_heartbeat(spec->election_timeout);
         }
         if (spec->election_timeout < 2 * spec->heartbeat_interval) {
             raft_fields_expect(fields, election, "at least twice the heartbeat of %llu ms",
                                (unsigned long long)spec->heartbeat_interval / 1000);
         }
-    } else if (heartbeat != NULL) {
+    } else if (heartbeat != nullptr) {
         raft_fields_complain(fields, heartbeat, "this field requires election_timeout_ms");
     }
 }
@@ -53,8 +53,8 @@ static void resolve_timing(struct raft_fields *fields, const struct raft_tree *r
 void raft_spec_find_folder(const char *file, char folder[PATH_MAX])
 {
     const char *slash = strrchr(file, '/');
-    (void)snprintf(folder, PATH_MAX, "%.*s", slash != NULL ? (int)(slash - file) + 1 : 1,
-                   slash != NULL ? file : ".");
+    (void)snprintf(folder, PATH_MAX, "%.*s", slash != nullptr ? (int)(slash - file) + 1 : 1,
+                   slash != nullptr ? file : ".");
 }
 
 /* Makes program_folder absolute. A missing folder is only a notice if the file names no program,
@@ -74,7 +74,7 @@ static void resolve_program_folder(struct raft_fields *fields, const struct raft
     (void)snprintf(path, sizeof path, "%s%s%s", is_absolute ? "" : folder, is_absolute ? "" : "/",
                    spec->program_folder);
 
-    if (realpath(path, folder) != NULL) {
+    if (realpath(path, folder) != nullptr) {
         (void)snprintf(spec->program_folder, sizeof spec->program_folder, "%s", folder);
     } else if (spec->program[0] != 0) {
         raft_fields_complain(fields, value, "directory %s does not exist", path);
@@ -90,8 +90,8 @@ void raft_spec_take_project_links(struct raft_fields *fields, const struct raft_
     char folder[PATH_MAX];
     raft_spec_find_folder(fields->file, folder);
 
-    for (const struct raft_tree *at = is_list ? value->first : value; at != NULL && !fields->failed;
-         at = is_list ? at->next : NULL) {
+    for (const struct raft_tree *at = is_list ? value->first : value;
+         at != nullptr && !fields->failed; at = is_list ? at->next : nullptr) {
         char why[512];
         if (at->kind != RAFT_TREE_TEXT) {
             raft_fields_expect(fields, at, "a file or a directory, or a list of them");
@@ -128,7 +128,7 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
     char why[256];
 
     resolve_proto(fields, root);
-    if (run != NULL && program != NULL) {
+    if (run != nullptr && program != nullptr) {
         raft_fields_complain(fields, program, "set either run or program, not both");
     }
 
@@ -136,12 +136,12 @@ static void resolve_program(struct raft_fields *fields, const struct raft_tree *
         return;
     }
 
-    if (run != NULL) {
+    if (run != nullptr) {
         program = run;
     }
 
     const char *recipe_path = raft_spec_reading_of(fields)->recipe_path;
-    raft_spec_find_folder(recipe_path != NULL ? recipe_path : fields->file, folder);
+    raft_spec_find_folder(recipe_path != nullptr ? recipe_path : fields->file, folder);
     enum raft_error error =
         raft_spec_program_settle(folder, recipe, spec->program, why, sizeof why);
     if (error != RAFT_OK) {
@@ -239,7 +239,7 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
         reading->node = &file->spec.nodes[i];
         reading->start = &file->starts[i];
         reading->start->id = reading->node->id;
-        if (reading->starts[i] != NULL) {
+        if (reading->starts[i] != nullptr) {
             raft_spec_take_start(fields, reading->starts[i]);
         }
         file->has_starts = file->has_starts || raft_start_is_given(reading->start);
@@ -268,8 +268,8 @@ static void read_root(struct raft_fields *fields, const struct raft_tree *root)
 
 static bool has_timing(const struct raft_tree *root)
 {
-    return raft_tree_find(root, "timing") != NULL ||
-           raft_tree_find(root, "election_timeout_ms") != NULL;
+    return raft_tree_find(root, "timing") != nullptr ||
+           raft_tree_find(root, "election_timeout_ms") != nullptr;
 }
 
 /* Adds the fields of a recipe that the file does not set itself. */
@@ -278,25 +278,25 @@ static void add_recipe(struct raft_fields *fields, struct raft_tree *root, const
     static const char *const programs[] = {"run", "program", "embedded", "addresses"};
     for (size_t i = 0; i < sizeof programs / sizeof programs[0]; i++) {
         const struct raft_tree *own = raft_tree_find(root, programs[i]);
-        if (own != NULL) {
+        if (own != nullptr) {
             raft_fields_complain(fields, own,
                                  "the file chooses its own program, so omit --like or this field");
             return;
         }
     }
 
-    struct raft_tree *recipe = NULL;
+    struct raft_tree *recipe = nullptr;
     if (raft_tree_read(path, &recipe, fields->message, fields->message_bytes) != RAFT_OK) {
         fields->failed = true;
         return;
     }
 
     bool keeps_timing = has_timing(root);
-    for (const struct raft_tree *at = recipe->first, *next; at != NULL; at = next) {
+    for (const struct raft_tree *at = recipe->first, *next; at != nullptr; at = next) {
         next = at->next;
         bool is_timing =
             strcmp(at->key, "election_timeout_ms") == 0 || strcmp(at->key, "heartbeat_ms") == 0;
-        if (raft_tree_find(root, at->key) == NULL && !(is_timing && keeps_timing)) {
+        if (raft_tree_find(root, at->key) == nullptr && !(is_timing && keeps_timing)) {
             raft_tree_move(root, recipe, at->key);
         }
     }
@@ -317,7 +317,7 @@ static enum raft_error load(const char *path, enum expected expected, const char
                                  .notices_bytes = sizeof file->notices,
                                  .into = &file->spec,
                                  .context = &reading};
-    struct raft_tree *root = NULL;
+    struct raft_tree *root = nullptr;
 
     memset(file, 0, sizeof *file);
     file->spec.pre_vote = true;
@@ -328,17 +328,17 @@ static enum raft_error load(const char *path, enum expected expected, const char
         return error;
     }
 
-    file->is_course = expected == COURSE_FILE || raft_tree_find(root, "addresses") != NULL;
+    file->is_course = expected == COURSE_FILE || raft_tree_find(root, "addresses") != nullptr;
     reading.has_hosts = expected == HOSTS_FILE && !file->is_course;
     fields.is_lenient = file->is_course;
     fields.form = file->is_course ? IN_COURSE : IN_FILE;
 
     /* Beside `run`, election_timeout_ms states the server's default. */
-    file->asks_for_timing = raft_tree_find(root, "run") == NULL
+    file->asks_for_timing = raft_tree_find(root, "run") == nullptr
                                 ? has_timing(root)
-                                : raft_tree_find(root, "timing") != NULL;
+                                : raft_tree_find(root, "timing") != nullptr;
 
-    if (recipe_path != NULL && root->kind == RAFT_TREE_MAP) {
+    if (recipe_path != nullptr && root->kind == RAFT_TREE_MAP) {
         add_recipe(&fields, root, recipe_path);
     }
     if (!fields.failed) {
@@ -352,13 +352,13 @@ static enum raft_error load(const char *path, enum expected expected, const char
 enum raft_error raft_spec_load(const char *path, struct raft_spec_file *file, char *message,
                                size_t message_bytes)
 {
-    return load(path, ANY_FILE, NULL, file, message, message_bytes);
+    return load(path, ANY_FILE, nullptr, file, message, message_bytes);
 }
 
 enum raft_error raft_spec_load_hosts(const char *path, struct raft_spec_file *file, char *message,
                                      size_t message_bytes)
 {
-    return load(path, HOSTS_FILE, NULL, file, message, message_bytes);
+    return load(path, HOSTS_FILE, nullptr, file, message, message_bytes);
 }
 
 enum raft_error raft_spec_load_with_recipe(const char *path, const char *recipe_path,
@@ -371,7 +371,7 @@ enum raft_error raft_spec_load_with_recipe(const char *path, const char *recipe_
 enum raft_error raft_spec_course(const char *path, uint32_t index, struct raft_spec_file *file,
                                  char *message, size_t message_bytes)
 {
-    enum raft_error error = load(path, COURSE_FILE, NULL, file, message, message_bytes);
+    enum raft_error error = load(path, COURSE_FILE, nullptr, file, message, message_bytes);
     if (error == RAFT_OK && index >= file->spec.nodes_count) {
         snprintf(message, message_bytes,
                  "%s: the file lists %u address%s (0..%u), so index %u is out of range", path,

@@ -21,7 +21,7 @@ static const struct raft_tree *find_node_field(const struct raft_spec_reading *r
     const struct raft_tree *node = reading->nodes[i];
     const struct raft_tree *field =
         raft_tree_find(node, reading->file->is_course ? course_key : key);
-    return field != NULL ? field : node;
+    return field != nullptr ? field : node;
 }
 
 static bool is_same_address(const struct raft_endpoint *a, const struct raft_endpoint *b)
@@ -143,7 +143,7 @@ static void check_addresses(struct raft_fields *fields, uint32_t i)
             node->http.host);
     }
 
-    for (const struct raft_tree *at = reading->nodes[i]->first; at != NULL; at = at->next) {
+    for (const struct raft_tree *at = reading->nodes[i]->first; at != nullptr; at = at->next) {
         bool may_have_more_ports = reading->file->spec.recipe[0] != 0 || reading->file->is_course;
         if (!may_have_more_ports && strncmp(at->key, "port", 4) == 0 && at->key[4] != 0) {
             raft_fields_complain(fields, at,
@@ -263,7 +263,7 @@ static void check_and_complete_start(struct raft_fields *fields, uint32_t i)
     const struct raft_tree *term = raft_tree_find(where, "term");
     bool has_campaigned = start->role == RAFT_START_LEADER || start->role == RAFT_START_CANDIDATE;
 
-    if (term == NULL) {
+    if (term == nullptr) {
         start->term = raft_start_last_term(start);
     } else if (start->term < raft_start_last_term(start)) {
         raft_fields_expect(fields, term, "at least %llu, the term of the last entry",
@@ -271,7 +271,7 @@ static void check_and_complete_start(struct raft_fields *fields, uint32_t i)
     }
 
     if (has_campaigned && start->term == 0) {
-        raft_fields_complain(fields, term != NULL ? term : where,
+        raft_fields_complain(fields, term != nullptr ? term : where,
                              "a %s must have a term of at least 1",
                              raft_start_role_name(start->role));
     }
@@ -378,7 +378,7 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
     const struct raft_spec *spec = &reading->file->spec;
 
     check_settings(fields, root);
-    for (uint32_t i = 0; !fields->failed && i < spec->nodes_count && reading->nodes[i] != NULL;
+    for (uint32_t i = 0; !fields->failed && i < spec->nodes_count && reading->nodes[i] != nullptr;
          i++) {
         set_default_http_port(reading->file, i);
         check_addresses(fields, i);
@@ -387,14 +387,14 @@ void raft_spec_check_file(struct raft_fields *fields, const struct raft_tree *ro
     /* Each start state is completed first, because the comparisons below need the terms and votes
      * of all. */
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
-        if (reading->starts[i] != NULL) {
+        if (reading->starts[i] != nullptr) {
             check_and_complete_start(fields, i);
             check_one_leader_per_term(fields, i);
         }
     }
 
     for (uint32_t i = 0; !fields->failed && i < spec->nodes_count; i++) {
-        if (reading->starts[i] != NULL) {
+        if (reading->starts[i] != nullptr) {
             for (uint32_t j = 0; j < i; j++) {
                 check_pair_of_logs(fields, i, j);
             }

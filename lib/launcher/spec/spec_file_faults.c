@@ -150,7 +150,8 @@ static uint32_t read_list(struct raft_fields *fields, const struct raft_tree *va
 
     void *spec = fields->into;
     uint32_t count = 0;
-    for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = value->first; !fields->failed && at != nullptr;
+         at = at->next) {
         struct raft_spec_fault *item = &list[count++];
         *item = (struct raft_spec_fault){.links = ""};
         fields->into = item; /* The rows write into this struct. */
@@ -190,8 +191,8 @@ static void check_list(struct raft_fields *fields, const struct raft_tree *value
                        const struct raft_spec_fault *list)
 {
     const struct raft_spec *spec = &raft_spec_reading_of(fields)->file->spec;
-    const struct raft_tree *at = value != NULL ? value->first : NULL;
-    for (uint32_t i = 0; !fields->failed && spec->nodes_count > 0 && at != NULL;
+    const struct raft_tree *at = value != nullptr ? value->first : nullptr;
+    for (uint32_t i = 0; !fields->failed && spec->nodes_count > 0 && at != nullptr;
          i++, at = at->next) {
         struct raft_fault fault = {.id = 0};
         char missing[RAFT_SPEC_LINKS_BYTES];

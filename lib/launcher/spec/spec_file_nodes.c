@@ -22,11 +22,11 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
     const char *digits = value->text;
     uint64_t number = 0;
     const struct raft_spec_reading *reading = raft_spec_reading_of(fields);
-    bool allows_name = reading->start != NULL; /* Names are known when start states are read. */
+    bool allows_name = reading->start != nullptr; /* Names are known when start states are read. */
     const struct raft_spec_node *named =
         value->kind == RAFT_TREE_TEXT && allows_name
             ? raft_spec_find_name(&reading->file->spec, value->text)
-            : NULL;
+            : nullptr;
 
     /* A config.json counts its nodes from 0, and ids begin at 1. */
     if (reading->file->is_course) {
@@ -40,7 +40,7 @@ bool raft_spec_take_id(struct raft_fields *fields, const struct raft_tree *value
         digits++;
     }
 
-    if (named != NULL) {
+    if (named != nullptr) {
         *id = named->id;
         return true;
     }
@@ -171,7 +171,7 @@ static bool has_text(const char *text)
     0, 0, NODE(server.ports[i]), 1, UINT16_MAX, .wanted = PORT_WANTED, .names_max = true
 
 #define X(name, text) text,
-static const char *const members[] = {RAFT_SPEC_MEMBERS(X) NULL};
+static const char *const members[] = {RAFT_SPEC_MEMBERS(X) nullptr};
 #undef X
 
 const char *raft_spec_member_name(enum raft_spec_member member)
@@ -288,7 +288,8 @@ static void set_defaults(struct raft_spec_node *node, uint32_t i)
 static void take_list(struct raft_fields *fields, const struct raft_tree *list)
 {
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
-    for (const struct raft_tree *at = list->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = list->first; !fields->failed && at != nullptr;
+         at = at->next) {
         uint32_t i = reading->file->spec.nodes_count++;
         reading->node = &reading->file->spec.nodes[i];
         reading->nodes[i] = at;

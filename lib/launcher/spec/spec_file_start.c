@@ -23,7 +23,7 @@ static void take_vote(struct raft_fields *fields, const struct raft_tree *value)
         return; /* null: no vote */
     }
 
-    if (raft_spec_find(&reading->file->spec, id) == NULL) {
+    if (raft_spec_find(&reading->file->spec, id) == nullptr) {
         raft_fields_expect(fields, value, "a node defined in this file");
     }
 
@@ -78,12 +78,12 @@ static void take_progress_list(struct raft_fields *fields, const struct raft_tre
 static void take_progress_map(struct raft_fields *fields, const struct raft_tree *map)
 {
     struct raft_spec_reading *reading = raft_spec_reading_of(fields);
-    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; !fields->failed && at != nullptr; at = at->next) {
         const struct raft_spec_node *named = raft_spec_find_name(&reading->file->spec, at->key);
-        uint64_t id = named != NULL ? named->id : 0;
+        uint64_t id = named != nullptr ? named->id : 0;
         const char *digits = at->key[0] == 'n' ? at->key + 1 : at->key;
-        bool has_id = named != NULL || raft_fields_digits(digits, UINT32_MAX, &id);
-        if (!has_id || raft_spec_find(&reading->file->spec, (raft_id)id) == NULL ||
+        bool has_id = named != nullptr || raft_fields_digits(digits, UINT32_MAX, &id);
+        if (!has_id || raft_spec_find(&reading->file->spec, (raft_id)id) == nullptr ||
             id == reading->node->id) {
             raft_fields_complain(fields, at,
                                  "expected another node defined in this file, such as n2");
@@ -154,7 +154,7 @@ static void take_entry(struct raft_fields *fields, const struct raft_tree *value
 
     uint8_t *encoded = raft_malloc(RAFT_SPEC_COMMAND_BYTES_MAX);
     const struct raft_tree *command = raft_tree_find(value, "command");
-    size_t bytes = command != NULL ? raft_spec_take_command(fields, command, encoded) : 0;
+    size_t bytes = command != nullptr ? raft_spec_take_command(fields, command, encoded) : 0;
     if (!fields->failed && !raft_start_append(start, term, encoded, bytes)) {
         raft_fields_complain(fields, value, "more than %d entries", RAFT_START_ENTRIES_MAX);
     }
@@ -170,7 +170,8 @@ static void take_log(struct raft_fields *fields, const struct raft_tree *value)
         return;
     }
 
-    for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = value->first; !fields->failed && at != nullptr;
+         at = at->next) {
         take_entry(fields, at);
     }
 }
@@ -179,7 +180,7 @@ static void take_log(struct raft_fields *fields, const struct raft_tree *value)
 #define PEER(member)  RAFT_FIELD_MEMBER(raft_start_peer, member)
 
 #define X(name, text) text,
-static const char *const roles[] = {RAFT_START_ROLES(X) NULL};
+static const char *const roles[] = {RAFT_START_ROLES(X) nullptr};
 #undef X
 
 const char *raft_start_role_name(enum raft_start_role role)

@@ -33,7 +33,7 @@ static void make_nodes(struct raft_spec *spec, uint32_t count)
 
 static bool lists_nodes(const struct raft_spec_file *file)
 {
-    return file != NULL && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
+    return file != nullptr && (file->given & RAFT_SPEC_GIVEN_NODES) != 0;
 }
 
 /* Refuses options that contradict each other or the file. */
@@ -41,15 +41,15 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
                                      size_t message_bytes)
 {
     const struct raft_spec_file *file = options->file;
-    const char *app = file != NULL && file->spec.app[0] != 0 ? file->spec.app : APP_DEFAULT;
-    if (options->nodes > RAFT_NODES_MAX || (options->nodes == 0 && file == NULL)) {
+    const char *app = file != nullptr && file->spec.app[0] != 0 ? file->spec.app : APP_DEFAULT;
+    if (options->nodes > RAFT_NODES_MAX || (options->nodes == 0 && file == nullptr)) {
         snprintf(message, message_bytes, "invalid node count %u: expected 1 to %d", options->nodes,
                  RAFT_NODES_MAX);
     } else if (lists_nodes(file) && options->nodes != 0 &&
                options->nodes != file->spec.nodes_count) {
         snprintf(message, message_bytes, "the file lists %u node%s; omit the node count %u",
                  file->spec.nodes_count, raft_plural(file->spec.nodes_count), options->nodes);
-    } else if (file != NULL && file->has_starts && options->app != NULL &&
+    } else if (file != nullptr && file->has_starts && options->app != nullptr &&
                strcmp(options->app, app) != 0) {
         snprintf(message, message_bytes, "the initial logs in the file are for the app %s, not %s",
                  app, options->app);
@@ -63,9 +63,9 @@ static enum raft_error check_options(const struct raft_spec_options *options, ch
  * is chosen. In a config.json the given port is for HTTP. */
 static void choose_transport(const struct raft_spec_options *options, struct raft_spec *spec)
 {
-    bool is_config_json = options->file != NULL && options->file->is_course;
+    bool is_config_json = options->file != nullptr && options->file->is_course;
     bool was_udp = spec->transport == RAFT_TRANSPORT_UDP;
-    if (options->transport != NULL) {
+    if (options->transport != nullptr) {
         bool is_tcp = strcmp(options->transport, raft_transport_name(RAFT_TRANSPORT_TCP)) == 0;
         spec->transport = is_tcp ? RAFT_TRANSPORT_TCP : RAFT_TRANSPORT_UDP;
     }
@@ -84,20 +84,20 @@ static void choose_transport(const struct raft_spec_options *options, struct raf
  * recipe (recipe.h). */
 static void choose_program(const struct raft_spec_options *options, struct raft_spec *spec)
 {
-    if (options->program != NULL) {
+    if (options->program != nullptr) {
         snprintf(spec->program, sizeof spec->program, "%s", options->program);
     }
-    if (options->program_folder != NULL) {
+    if (options->program_folder != nullptr) {
         snprintf(spec->program_folder, sizeof spec->program_folder, "%s", options->program_folder);
     }
-    if (options->links != NULL && options->links->names[0] != 0) {
+    if (options->links != nullptr && options->links->names[0] != 0) {
         spec->project_links = *options->links;
     }
-    if (options->recipe != NULL) {
+    if (options->recipe != nullptr) {
         snprintf(spec->recipe, sizeof spec->recipe, "%s", options->recipe);
     }
 
-    if (options->write != NULL) {
+    if (options->write != nullptr) {
         snprintf(spec->write, sizeof spec->write, "%s", options->write);
     }
 
@@ -117,7 +117,7 @@ static enum raft_error choose_timing(const struct raft_spec_options *options,
                                      struct raft_spec *spec, char *message, size_t message_bytes)
 {
     bool is_ignored = options->is_timing_inherited && raft_recipe_takes_timing(spec);
-    if (options->timing != NULL && !is_ignored) {
+    if (options->timing != nullptr && !is_ignored) {
         return raft_timing_read(options->timing, spec, message, message_bytes);
     }
     if (spec->timing[0] == 0) {
@@ -142,7 +142,7 @@ static void choose_nodes(const struct raft_spec_options *options, struct raft_sp
 
 static void choose_app(const struct raft_spec_options *options, struct raft_spec *spec)
 {
-    if (options->app != NULL) {
+    if (options->app != nullptr) {
         snprintf(spec->app, sizeof spec->app, "%s", options->app);
     } else if (spec->app[0] == 0) {
         snprintf(spec->app, sizeof spec->app, "%s",
@@ -207,7 +207,7 @@ enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct r
         return error;
     }
 
-    if (options->file != NULL) {
+    if (options->file != nullptr) {
         *spec = options->file->spec;
         spec->file = options->file->digest;
     } else {
@@ -243,7 +243,7 @@ enum raft_error raft_spec_make(const struct raft_spec_options *options, struct r
 {
     struct raft_spec_ports ports = {.base_port = options->base_port,
                                     .without_http =
-                                        options->file != NULL ? options->file->without_http : 0,
+                                        options->file != nullptr ? options->file->without_http : 0,
                                     .sockets = options->sockets};
 
     enum raft_error error = raft_spec_fill(options, spec, message, message_bytes);

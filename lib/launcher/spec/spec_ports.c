@@ -62,7 +62,7 @@ static enum raft_reserve transport_socket_kind(const struct raft_spec *spec)
 }
 
 /* Is this a port of another node on this host? Binding alone is no proof: the port of a node that
- * has just died can be free for a moment. host NULL = on any host. */
+ * has just died can be free for a moment. host nullptr = on any host. */
 static bool is_port_in_spec(const struct raft_spec *spec, const char *host, uint16_t port)
 {
     if (port != 0 && port == spec->helper_port) {
@@ -72,7 +72,7 @@ static bool is_port_in_spec(const struct raft_spec *spec, const char *host, uint
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
         bool is_taken = node->endpoint.port == port || node->http.port == port;
-        bool shares_host = host == NULL || strcmp(host, node->server.host) == 0;
+        bool shares_host = host == nullptr || strcmp(host, node->server.host) == 0;
         for (int k = 0; k < RAFT_SPEC_SERVER_PORTS && shares_host; k++) {
             is_taken |= node->server.ports[k] == port;
         }
@@ -93,7 +93,7 @@ static uint16_t draw_port(struct raft_random *random)
     uint64_t number = raft_random_below(random, PORT_COUNT);
     struct stat file;
 
-    int fd = path != NULL ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666) : -1;
+    int fd = path != nullptr ? open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666) : -1;
     if (fd >= 0 && fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && write(fd, "..", 2) == 2) {
         struct raft_random start;
         raft_random_seed(&start, file.st_ino);
@@ -121,7 +121,7 @@ static enum raft_error choose_ports(const struct raft_spec *spec, struct raft_sp
     for (int i = 0; error == RAFT_BUSY && i < PORT_TRIES; i++) {
         uint16_t port = draw_port(&random);
         uint16_t http_port = (uint16_t)(port + (is_tcp ? 1 : 0));
-        if (is_port_in_spec(spec, NULL, port) || is_port_in_spec(spec, NULL, http_port)) {
+        if (is_port_in_spec(spec, nullptr, port) || is_port_in_spec(spec, nullptr, http_port)) {
             continue;
         }
 
@@ -209,7 +209,7 @@ static bool is_port_needed(const struct raft_spec *spec, uint32_t k)
 {
     char word[24];
     (void)snprintf(word, sizeof word, "{port%u}", k + 1);
-    return k == 0 || strstr(spec->recipe, word) != NULL;
+    return k == 0 || strstr(spec->recipe, word) != nullptr;
 }
 
 /* Sets port k of a server: the one from the file, else `from_base` (0 = none), else a free one. */
@@ -368,7 +368,7 @@ enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spe
         error = raft_spec_check(spec, message, message_bytes);
     }
 
-    if (error != RAFT_OK || ports->sockets == NULL) {
+    if (error != RAFT_OK || ports->sockets == nullptr) {
         raft_spec_sockets_close(&sockets);
     } else {
         *ports->sockets = sockets;
@@ -408,20 +408,20 @@ static enum raft_error give_ports_like_first(struct raft_spec *spec, char *messa
 /* After a finished upgrade, the cluster's own program may be too old to join. */
 static void inherit_program(const struct raft_spec *spec, struct raft_spec_node *node)
 {
-    const char *shared = NULL;
+    const char *shared = nullptr;
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *other = &spec->nodes[i];
         if (other->member == RAFT_SPEC_GONE) {
             continue;
         }
 
-        if (shared != NULL && strcmp(shared, other->program) != 0) {
+        if (shared != nullptr && strcmp(shared, other->program) != 0) {
             return;
         }
         shared = other->program;
     }
 
-    snprintf(node->program, sizeof node->program, "%s", shared != NULL ? shared : "");
+    snprintf(node->program, sizeof node->program, "%s", shared != nullptr ? shared : "");
 }
 
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,

@@ -47,12 +47,12 @@ struct raft_spec_reading {
     struct raft_spec_file *file;
     bool has_hosts;                                 /* the nodes may be on several hosts */
     struct raft_spec_node *node;                    /* the present one */
-    struct raft_start_state *start;                 /* of that node; NULL while nodes are read */
-    const struct raft_tree *faults;                 /* the list; NULL = none */
+    struct raft_start_state *start;                 /* of that node; nullptr while nodes are read */
+    const struct raft_tree *faults;                 /* the list; nullptr = none */
     const struct raft_tree *network;                /* the same */
-    const char *recipe_path;                        /* of the file with `run`; NULL = this one */
+    const char *recipe_path;                        /* of the file with `run`; nullptr = this one */
     const struct raft_tree *nodes[RAFT_NODES_MAX];  /* the value of each node */
-    const struct raft_tree *starts[RAFT_NODES_MAX]; /* its start state; NULL = none */
+    const struct raft_tree *starts[RAFT_NODES_MAX]; /* its start state; nullptr = none */
 };
 
 static inline struct raft_spec_reading *raft_spec_reading_of(struct raft_fields *fields)
@@ -95,7 +95,7 @@ uint64_t raft_spec_file_hash(const struct raft_spec_file *file);
 
 extern const struct raft_fields_rows raft_recipe_fields;
 
-/* Refuses a word that is mistyped, or that has no meaning in this place. value may be NULL. */
+/* Refuses a word that is mistyped, or that has no meaning in this place. value may be nullptr. */
 void raft_recipe_check_value(struct raft_fields *fields, const struct raft_tree *value,
                              enum raft_recipe_place place);
 

@@ -17,7 +17,7 @@ static_assert((int)RAFT_SPEC_COMMAND_BYTES_MAX >= (int)RAFT_KV_COMMAND_BYTES_MAX
 /* A command as a verb, a word, and the rest of the line. */
 struct words {
     struct raft_span verb;
-    struct raft_span first; /* its data is NULL if the command has no such word */
+    struct raft_span first; /* its data is nullptr if the command has no such word */
     struct raft_span rest;  /* likewise */
 };
 
@@ -30,10 +30,10 @@ static bool is_word(struct raft_span span, const char *word)
 static size_t encode_kv(const struct words *words, uint8_t *command)
 {
     struct raft_kv_command kv = {.key = words->first};
-    if (is_word(words->verb, "put") && words->rest.data != NULL) {
+    if (is_word(words->verb, "put") && words->rest.data != nullptr) {
         kv.op = RAFT_KV_PUT;
         kv.value = words->rest;
-    } else if (is_word(words->verb, "del") && words->rest.data == NULL) {
+    } else if (is_word(words->verb, "del") && words->rest.data == nullptr) {
         kv.op = RAFT_KV_DEL;
     } else {
         return 0;
@@ -52,7 +52,7 @@ static size_t encode_bank(const struct words *words, uint8_t *command)
         return 0;
     }
 
-    if (words->first.data == NULL || words->rest.data != NULL ||
+    if (words->first.data == nullptr || words->rest.data != nullptr ||
         !raft_fields_digits(words->first.data, INT64_MAX, &amount) || amount == 0) {
         return 0;
     }
@@ -64,11 +64,11 @@ static size_t encode_bank(const struct words *words, uint8_t *command)
 static size_t encode_queue(const struct words *words, uint8_t *command)
 {
     struct raft_queue_command queue = {.topic = words->first, .message = words->rest};
-    if (is_word(words->verb, "create") && words->rest.data == NULL) {
+    if (is_word(words->verb, "create") && words->rest.data == nullptr) {
         queue.op = RAFT_QUEUE_CREATE;
-    } else if (is_word(words->verb, "put") && words->rest.data != NULL) {
+    } else if (is_word(words->verb, "put") && words->rest.data != nullptr) {
         queue.op = RAFT_QUEUE_PUT;
-    } else if (is_word(words->verb, "get") && words->rest.data == NULL) {
+    } else if (is_word(words->verb, "get") && words->rest.data == nullptr) {
         queue.op = RAFT_QUEUE_GET;
     } else {
         return 0;
@@ -102,8 +102,8 @@ static size_t find_syntax(struct raft_fields *fields)
 
 static struct raft_span word_at(const struct raft_words *split, size_t i)
 {
-    const char *word = i < split->count ? split->words[i] : NULL;
-    return (struct raft_span){word, word != NULL ? strlen(word) : 0};
+    const char *word = i < split->count ? split->words[i] : nullptr;
+    return (struct raft_span){word, word != nullptr ? strlen(word) : 0};
 }
 
 /* Encodes a text such as "put KEY VALUE". Returns its size, or 0 after an error in `fields`. */
@@ -141,7 +141,7 @@ static const struct raft_tree *find_text(struct raft_fields *fields, const struc
                                          const char *key)
 {
     const struct raft_tree *text = raft_tree_find(body, key);
-    if (text == NULL) {
+    if (text == nullptr) {
         raft_fields_complain(fields, body, "%s is missing: expected a string", key);
     } else if (text->kind != RAFT_TREE_TEXT) {
         raft_fields_expect(fields, text, "a text");
@@ -152,7 +152,7 @@ static const struct raft_tree *find_text(struct raft_fields *fields, const struc
 static bool has_value(const struct raft_tree *map, const char *key, const char *word)
 {
     const struct raft_tree *value = raft_tree_find(map, key);
-    return value != NULL && value->kind == RAFT_TREE_TEXT && strcmp(value->text, word) == 0;
+    return value != nullptr && value->kind == RAFT_TREE_TEXT && strcmp(value->text, word) == 0;
 }
 
 /* {"endpoint": "topic" or "message", "method": "PUT" or "GET", "body": {"topic", "message"}} */
@@ -168,7 +168,7 @@ static size_t encode_http_request(struct raft_fields *fields, const struct raft_
 
     bool is_valid_endpoint = is_message || has_value(value, "endpoint", "topic");
     bool is_valid_method = queue.op == RAFT_QUEUE_GET || has_value(value, "method", "PUT");
-    if (!is_valid_endpoint || !is_valid_method || body == NULL) {
+    if (!is_valid_endpoint || !is_valid_method || body == nullptr) {
         raft_fields_complain(fields, value,
                              "expected a PUT of a topic, a PUT of a message or a GET of a message, "
                              "with its endpoint, method and body");
@@ -177,14 +177,14 @@ static size_t encode_http_request(struct raft_fields *fields, const struct raft_
 
     const struct raft_tree *topic = find_text(fields, body, "topic");
     const struct raft_tree *message =
-        queue.op == RAFT_QUEUE_PUT ? find_text(fields, body, "message") : NULL;
+        queue.op == RAFT_QUEUE_PUT ? find_text(fields, body, "message") : nullptr;
     if (fields->failed) {
         return 0;
     }
 
     queue.topic = (struct raft_span){topic->text, topic->bytes};
-    queue.message = message != NULL ? (struct raft_span){message->text, message->bytes}
-                                    : (struct raft_span){NULL, 0};
+    queue.message = message != nullptr ? (struct raft_span){message->text, message->bytes}
+                                       : (struct raft_span){nullptr, 0};
 
     size_t bytes = raft_queue_encode(&queue, command, RAFT_SPEC_COMMAND_BYTES_MAX);
     if (bytes == 0) {

@@ -20,7 +20,7 @@ raft_term raft_start_last_term(const struct raft_start_state *state)
 
 raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count, raft_term term)
 {
-    const struct raft_start_state *leader = NULL;
+    const struct raft_start_state *leader = nullptr;
     for (uint32_t i = 0; i < count; i++) {
         if (states[i].role == RAFT_START_LEADER && states[i].term == term) {
             return states[i].id;
@@ -29,12 +29,12 @@ raft_id raft_start_leader(const struct raft_start_state *states, uint32_t count,
         /* Only the leader of a term creates its entries, so no other log that ends in this term is
          * longer than the leader's. */
         if (term != 0 && raft_start_last_term(&states[i]) == term &&
-            (leader == NULL || states[i].entries_count > leader->entries_count)) {
+            (leader == nullptr || states[i].entries_count > leader->entries_count)) {
             leader = &states[i];
         }
     }
 
-    return leader != NULL ? leader->id : 0;
+    return leader != nullptr ? leader->id : 0;
 }
 
 /* Returns the newest term that is known to have had a leader (`led` below); 0 = none. */

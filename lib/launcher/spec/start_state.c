@@ -37,7 +37,7 @@ bool raft_start_append(struct raft_start_state *state, raft_term term, const voi
 
 void raft_start_finish(struct raft_start_state *state)
 {
-    if (state == NULL) {
+    if (state == nullptr) {
         return;
     }
 

@@ -46,7 +46,7 @@ struct raft_start_peer {
 
 struct raft_start_entry {
     raft_term term;
-    uint8_t *command; /* as the app encodes it; NULL = a no-op */
+    uint8_t *command; /* as the app encodes it; nullptr = a no-op */
     size_t bytes;
 };
 
@@ -93,7 +93,7 @@ raft_id raft_start_find_refusal(const struct raft_start_state *states, uint32_t 
  * not. */
 raft_term raft_start_find_open_term(const struct raft_start_state *states, uint32_t count);
 
-/* Frees the entries and clears the state; NULL is allowed. */
+/* Frees the entries and clears the state; nullptr is allowed. */
 void raft_start_finish(struct raft_start_state *state);
 
 /* Prints "leader of term 6, voted for n1, log of 5 entries (terms 1 1 1 4 4)". */

@@ -23,8 +23,8 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
                                  .is_lenient = true, /* a newer version may add fields */
                                  .form = IN_STORE,
                                  .into = into};
-    struct raft_tree *root = NULL;
-    char *contents = NULL;
+    struct raft_tree *root = nullptr;
+    char *contents = nullptr;
 
     enum raft_error error = raft_input_read(path, RAFT_STORED_BYTES_MAX, &contents, &text.bytes,
                                             message, message_bytes);
@@ -45,11 +45,11 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
 enum raft_error raft_stored_write(const char *path, struct raft_json **json, char *message,
                                   size_t message_bytes)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
 
     FILE *file = open_memstream(&text, &bytes);
-    ASSERT(file != NULL);
+    ASSERT(file != nullptr);
     raft_json_print(*json, file, true);
     raft_json_free(json);
 
@@ -114,7 +114,8 @@ static bool is_utf8(const char *text)
     return raft_input_decode(&(struct raft_span){text, strlen(text)}, &fault);
 }
 
-/* Paths may have any bytes, but JSON holds only UTF-8. Returns NULL if all texts can be stored. */
+/* Paths may have any bytes, but JSON holds only UTF-8. Returns nullptr if all texts can be stored.
+ */
 static const char *find_unstorable(const struct raft_spec *spec)
 {
     const char *const texts[] = {spec->program, spec->program_folder, spec->project_links.folder,
@@ -133,14 +134,14 @@ static const char *find_unstorable(const struct raft_spec *spec)
             return spec->nodes[i].arguments;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
                                 size_t message_bytes)
 {
     const char *unstorable = find_unstorable(spec);
-    if (unstorable != NULL) {
+    if (unstorable != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "cluster settings must be valid UTF-8; rename the file or "
                               "directory, or use a wrapper script: %s",

@@ -39,7 +39,7 @@ void raft_summary_program(const char *const *words, size_t count, char text[RAFT
         if (words[i][0] == '-' || strcmp(words[i - 1], "-cp") == 0) {
             continue;
         }
-        if (strchr(words[i], ' ') == NULL) { /* Else it may be code, as after sh -c. */
+        if (strchr(words[i], ' ') == nullptr) { /* Else it may be code, as after sh -c. */
             raft_text_append(text, RAFT_SUMMARY_TEXT, " %s", basename(words[i]));
         }
         return;

@@ -21,7 +21,7 @@ struct raft_summary {
 };
 
 /* Describes the cluster as cluster.json has it. The timeout that servers get depends on the
- * environment of `up`, so only the table of their run has it; NULL = that table is gone. */
+ * environment of `up`, so only the table of their run has it; nullptr = that table is gone. */
 struct raft_shm;
 struct raft_summary raft_summary_read(const struct raft_paths *paths, const struct raft_shm *shm);
 

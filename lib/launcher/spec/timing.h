@@ -15,7 +15,7 @@ enum { RAFT_TIMING_TEXT = 64 };
 
 #define RAFT_RANGE_WANTED "a range such as 150-300, whose maximum is 1 to 2 times its minimum"
 
-/* Returns the name of named timing n, from 0 on; NULL after the last one. */
+/* Returns the name of named timing n, from 0 on; nullptr after the last one. */
 const char *raft_timing_name(size_t n);
 
 /* Sets the election timeout from "150" or "150-155". False: the text is no valid range. */

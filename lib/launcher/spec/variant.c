@@ -79,32 +79,32 @@ static const struct raft_fields_row *find_row(const char *field)
             return row;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns NULL if there is no valid recipe. */
+/* Returns nullptr if there is no valid recipe. */
 static struct raft_json *parse_recipe(const struct raft_spec *spec)
 {
-    struct raft_json *recipe = NULL;
+    struct raft_json *recipe = nullptr;
     char why[256];
     if (raft_json_parse(spec->recipe, strlen(spec->recipe), &recipe, why, sizeof why) != RAFT_OK) {
-        return NULL;
+        return nullptr;
     }
     return recipe;
 }
 
-/* Replaces a key of the recipe, and takes the value; NULL removes the key. raft_variant_make()
+/* Replaces a key of the recipe, and takes the value; nullptr removes the key. raft_variant_make()
  * checks the result. */
 static void replace_in_recipe(struct raft_spec *spec, const char *key, struct raft_json *value)
 {
     struct raft_json *recipe = parse_recipe(spec);
-    if (recipe == NULL) {
+    if (recipe == nullptr) {
         raft_json_free(&value);
         return;
     }
 
     struct raft_json *former = raft_json_take(recipe, key);
-    if (value != NULL) {
+    if (value != nullptr) {
         raft_json_add(recipe, key, value);
     }
 
@@ -138,7 +138,7 @@ static void renew_nodes(struct raft_spec *spec)
 void raft_variant_begin(struct raft_spec *spec)
 {
     renew_nodes(spec);
-    replace_in_recipe(spec, "base_port", NULL);
+    replace_in_recipe(spec, "base_port", nullptr);
     spec->seed = 0; /* Variants with one seed would draw the same timeouts. */
     spec->stores = 0;
     spec->members_index = 0;
@@ -231,7 +231,7 @@ static enum raft_error read_field(struct raft_spec *spec, const struct raft_tree
     file->spec = *spec;
 
     /* A new list replaces the old one. The reader would append to it. */
-    if (raft_tree_find(root, "nodes") != NULL) {
+    if (raft_tree_find(root, "nodes") != nullptr) {
         memset(file->spec.nodes, 0, sizeof file->spec.nodes);
         file->spec.nodes_count = 0;
     }
@@ -264,7 +264,7 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
         return set_quality(spec, quality, value, message, message_bytes);
     }
 
-    if (row != NULL && !has_effect(spec, row)) {
+    if (row != nullptr && !has_effect(spec, row)) {
         return raft_text_fail(
             message, message_bytes, RAFT_INVALID, "%s has no effect on these nodes%s", field,
             raft_spec_has_servers(spec)
@@ -272,7 +272,7 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
                 : "");
     }
 
-    if (row != NULL && (row->given & RAFT_SPEC_GIVEN_TIMING) != 0 &&
+    if (row != nullptr && (row->given & RAFT_SPEC_GIVEN_TIMING) != 0 &&
         raft_recipe_is_timing_overridden(spec)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "a flag or an environment variable of the server overrides the "
@@ -293,10 +293,10 @@ enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, cons
     char *line = raft_malloc(room);
     snprintf(line, room, "%s: %s", field, value);
     const struct raft_tree_text text = {.name = "the value", .text = line, .bytes = room - 1};
-    struct raft_tree *root = NULL;
+    struct raft_tree *root = nullptr;
 
     enum raft_error error = raft_tree_parse(&text, &root, message, message_bytes);
-    if (error == RAFT_OK && (root->count != 1 || raft_tree_find(root, field) == NULL)) {
+    if (error == RAFT_OK && (root->count != 1 || raft_tree_find(root, field) == nullptr)) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID,
                                "expected one field and its value");
     }
@@ -329,7 +329,7 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
         snprintf(spec->app, sizeof spec->app, "kv");
     }
 
-    if (server == NULL) {
+    if (server == nullptr) {
         return;
     }
 
@@ -352,10 +352,11 @@ void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *ser
 
 static bool has_word(const struct raft_spec *spec, const char *word)
 {
-    return strstr(spec->program, word) != NULL || strstr(spec->recipe, word) != NULL;
+    return strstr(spec->program, word) != nullptr || strstr(spec->recipe, word) != nullptr;
 }
 
-/* Returns why the nodes could reach the ports or files of another cluster; NULL = they cannot. */
+/* Returns why the nodes could reach the ports or files of another cluster; nullptr = they cannot.
+ */
 static const char *find_sharing(const struct raft_spec *spec)
 {
     if (raft_spec_is_connected(spec)) {
@@ -369,7 +370,7 @@ static const char *find_sharing(const struct raft_spec *spec)
         return "several clusters could overwrite each other's files in program_folder: use a "
                "command that runs in any directory";
     }
-    return NULL;
+    return nullptr;
 }
 
 enum raft_error raft_variant_make(const struct raft_spec *variant, const char *name,
@@ -382,7 +383,7 @@ enum raft_error raft_variant_make(const struct raft_spec *variant, const char *n
 
     /* The description is checked for sharing before any port is chosen. */
     enum raft_error error = raft_spec_fill(&options, spec, message, message_bytes);
-    if (error == RAFT_OK && find_sharing(spec) != NULL) {
+    if (error == RAFT_OK && find_sharing(spec) != nullptr) {
         error = raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", find_sharing(spec));
     }
 
@@ -409,7 +410,7 @@ static void add_server(struct raft_json *settings, const struct raft_spec *spec)
     raft_json_add_string(settings, "arguments", text);
 
     struct raft_json *recipe = parse_recipe(spec);
-    if (recipe != NULL) {
+    if (recipe != nullptr) {
         char *sorted = raft_json_text_sorted(recipe);
         snprintf(text, sizeof text, "digest %08x", digest_of(sorted));
         raft_json_add_string(settings, "recipe", text);

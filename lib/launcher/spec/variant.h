@@ -20,7 +20,7 @@ void raft_variant_begin(struct raft_spec *spec);
 enum raft_error raft_variant_set(struct raft_spec *spec, const char *field, const char *value,
                                  char *message, size_t message_bytes) RAFT_MUST_USE;
 
-/* Lets the nodes run the server of a recipe, or with NULL raftctl's own Raft. */
+/* Lets the nodes run the server of a recipe, or with nullptr raftctl's own Raft. */
 void raft_variant_set_server(struct raft_spec *spec, const struct raft_spec *server);
 
 /* Gives the variant a name, an identity and ports that are free now, and checks it. */

@@ -164,8 +164,8 @@ static bool copy_environment(const struct raft_child *child)
     char path[32];
     struct stat about;
     snprintf(path, sizeof path, "/proc/%d/environ", (int)child->process.pid);
-    FILE *file = child->process.pidfd >= 0 ? fopen(path, "re") : NULL;
-    if (file == NULL) {
+    FILE *file = child->process.pidfd >= 0 ? fopen(path, "re") : nullptr;
+    if (file == nullptr) {
         return false;
     }
 

@@ -41,7 +41,7 @@ static uint64_t hash_reason(const char *why, raft_id id)
     uint64_t hash = RAFT_HASH_SEED;
     snprintf(folder, sizeof folder, "/n%u/", id);
 
-    for (const char *at; (at = strstr(why, folder)) != NULL; why = at + strlen(folder)) {
+    for (const char *at; (at = strstr(why, folder)) != nullptr; why = at + strlen(folder)) {
         hash = raft_hash_bytes(hash, why, (size_t)(at - why));
     }
     return raft_hash_bytes(hash, why, strlen(why));
@@ -130,7 +130,7 @@ void raft_request_fail_if_ended(struct raft_client_request *request, const struc
                        request->goal == RAFT_GOAL_MEMBER;
 
     /* Nothing is marked if the node has left, is not down, has failed already, or need not run. */
-    if (child == NULL || !raft_child_is_down(child) || raft_request_has_failed(request, child) ||
+    if (child == nullptr || !raft_child_is_down(child) || raft_request_has_failed(request, child) ||
         may_be_down) {
         return;
     }
@@ -152,10 +152,10 @@ static struct raft_json *render_nodes(struct raft_supervisor *supervisor,
     struct raft_json *nodes = raft_json_array();
     for (uint32_t i = 0; i < request->count; i++) {
         const struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child == NULL) {
+        if (child == nullptr) {
             continue; /* It has left the cluster. */
         }
-        struct raft_json *node = raft_json_add_object(nodes, NULL);
+        struct raft_json *node = raft_json_add_object(nodes, nullptr);
         raft_json_add_integer(node, "id", child->id);
         raft_json_add_string(node, "process", raft_shm_process_name(child->state));
         raft_json_add_integer(node, "pid", child->process.pid);
@@ -169,11 +169,11 @@ static bool is_finished(struct raft_supervisor *supervisor, struct raft_client_r
 {
     for (uint32_t i = 0; i < request->count; i++) {
         struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child != NULL && raft_request_is_about_pause(request)) {
+        if (child != nullptr && raft_request_is_about_pause(request)) {
             raft_child_poll(supervisor, child); /* An adopted process sends no SIGCHLD. */
         }
 
-        if (child == NULL || raft_request_has_failed(request, child) ||
+        if (child == nullptr || raft_request_has_failed(request, child) ||
             is_wait_over(supervisor, request, child)) {
             continue;
         }
@@ -193,7 +193,7 @@ static void start_again(struct raft_supervisor *supervisor, struct raft_client_r
     request->goal = RAFT_GOAL_UP;
     for (uint32_t i = 0; i < request->count; i++) {
         struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child != NULL && !raft_request_has_failed(request, child)) {
+        if (child != nullptr && !raft_request_has_failed(request, child)) {
             raft_child_start(supervisor, child);
         }
     }
@@ -246,12 +246,12 @@ static struct raft_json *render_answer(struct raft_supervisor *supervisor,
     return answer;
 }
 
-/* Returns the answer if the request is finished, else NULL. */
+/* Returns the answer if the request is finished, else nullptr. */
 static struct raft_json *finish_request(struct raft_supervisor *supervisor,
                                         struct raft_client_request *request)
 {
     if (!is_finished(supervisor, request) || !raft_request_finish_cut(supervisor, request)) {
-        return NULL;
+        return nullptr;
     }
 
     if (request->restart) {
@@ -264,7 +264,7 @@ static struct raft_json *finish_request(struct raft_supervisor *supervisor,
 
     /* Checks again, because a start may fail at once. */
     if (!is_finished(supervisor, request)) {
-        return NULL;
+        return nullptr;
     }
 
     for (uint32_t i = 0; i < request->count; i++) {
@@ -293,14 +293,14 @@ void raft_requests_answer(struct raft_supervisor *supervisor)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct raft_client_request *request = &supervisor->requests[i];
-        if (request->verb == NULL || request->is_down) { /* `down` is answered at the exit. */
+        if (request->verb == nullptr || request->is_down) { /* `down` is answered at the exit. */
             continue;
         }
 
         struct raft_json *answer = is_about_time(request) ? raft_time_finish(supervisor, request)
                                                           : finish_request(supervisor, request);
-        if (answer != NULL) {
-            *request = (struct raft_client_request){.verb = NULL};
+        if (answer != nullptr) {
+            *request = (struct raft_client_request){.verb = nullptr};
             raft_control_server_answer(supervisor->server, i, answer);
         }
     }

@@ -91,22 +91,23 @@ static bool read_texts(const struct raft_json *json, struct raft_break *breakpoi
     static const struct {
         const char *field;
         read_text *read;
-        const char *fallback; /* NULL: the field may be missing */
+        const char *fallback; /* nullptr: the field may be missing */
     } fields[] = {
         {"point", raft_break_read_point, ""},
         {"then", raft_break_read_action, "freeze"},
-        {"type", raft_break_read_types, NULL},
-        {"if", raft_break_read_terms, NULL},
+        {"type", raft_break_read_types, nullptr},
+        {"if", raft_break_read_terms, nullptr},
     };
 
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
         const char *text = raft_json_string(json, fields[i].field, fields[i].fallback);
-        if (text == NULL && raft_json_get(json, fields[i].field) != NULL) {
+        if (text == nullptr && raft_json_get(json, fields[i].field) != nullptr) {
             snprintf(message, MESSAGE_BYTES, "%s must be a string", fields[i].field);
             return false;
         }
 
-        if (text != NULL && fields[i].read(breakpoint, text, message, MESSAGE_BYTES) != RAFT_OK) {
+        if (text != nullptr &&
+            fields[i].read(breakpoint, text, message, MESSAGE_BYTES) != RAFT_OK) {
             return false;
         }
     }
@@ -135,10 +136,10 @@ static struct raft_json *add_break(struct raft_supervisor *supervisor,
 
     struct raft_json *error =
         raft_request_slots(supervisor, request, json, "nodes", &breakpoint.nodes);
-    if (error == NULL) {
+    if (error == nullptr) {
         error = raft_request_slots(supervisor, request, json, "peers", &breakpoint.peers);
     }
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 

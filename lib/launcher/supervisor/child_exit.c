@@ -21,8 +21,8 @@ void raft_child_exit_text(const struct raft_child *child, char *text, size_t byt
         snprintf(text, bytes, "%s", raft_shm_exit_text(child->exit_code));
     } else {
         const char *meaning = raft_shm_exit_text(child->exit_code);
-        snprintf(text, bytes, "exit %d%s%s", child->exit_code, meaning != NULL ? ": " : "",
-                 meaning != NULL ? meaning : "");
+        snprintf(text, bytes, "exit %d%s%s", child->exit_code, meaning != nullptr ? ": " : "",
+                 meaning != nullptr ? meaning : "");
     }
 }
 

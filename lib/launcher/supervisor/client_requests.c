@@ -28,7 +28,8 @@ static struct raft_json *record_signal(struct raft_supervisor *supervisor,
                                        .signalled.act = (uint64_t)raft_json_integer(json, "act", 0),
                                        .data.change = RAFT_SHM_CHANGE_SIGNALLED};
         const char *name = raft_json_string_at(names, i);
-        raft_text_format(event.data.kind, sizeof event.data.kind, "%s", name != NULL ? name : "");
+        raft_text_format(event.data.kind, sizeof event.data.kind, "%s",
+                         name != nullptr ? name : "");
         (void)raft_supervisor_report(supervisor, &event, "client %s %s", event.data.kind,
                                      raft_shm_client_act_name(event.signalled.act));
     }
@@ -49,7 +50,7 @@ struct raft_json *raft_request_client(struct raft_supervisor *supervisor,
     }
 
     const char *name = raft_json_string(json, "name", "");
-    if (!raft_spec_is_node_name(name) || raft_spec_find_name(&supervisor->spec, name) != NULL) {
+    if (!raft_spec_is_node_name(name) || raft_spec_find_name(&supervisor->spec, name) != nullptr) {
         return raft_control_fail(request->verb, EXIT_USAGE, "malformed request");
     }
 

@@ -39,7 +39,7 @@ static struct raft_json *check_node(struct raft_supervisor *supervisor,
                                     const struct raft_spec_node *node, bool has_changed)
 {
     const char *problem = raft_command_find_problem(wanted, node);
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return raft_control_fail(request->verb, EXIT_USAGE, "%s", problem);
     }
 
@@ -58,7 +58,7 @@ static struct raft_json *check_node(struct raft_supervisor *supervisor,
         return raft_control_error(EXIT_FALSE, "nothing was %s: n%u: %.400s",
                                   request->restart ? "stopped" : "started", node->id, why);
     }
-    return NULL;
+    return nullptr;
 }
 
 struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
@@ -78,13 +78,13 @@ struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
         has_any_change |= has_changed;
 
         struct raft_json *error = check_node(supervisor, request, &wanted, node, has_changed);
-        if (error != NULL) {
+        if (error != nullptr) {
             return error;
         }
     }
 
     if (!has_any_change) {
-        return NULL;
+        return nullptr;
     }
 
     char why[WHY_BYTES];
@@ -95,7 +95,7 @@ struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
     if (raft_supervisor_set_spec(supervisor, &wanted, why, sizeof why) != RAFT_OK) {
         return raft_control_fail(request->verb, EXIT_FALSE, "%.400s", why);
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_commands_report_start(struct raft_supervisor *supervisor, const struct raft_child *child)

@@ -9,8 +9,8 @@
 #include "supervisor/supervisor_state.h"
 
 /* For `start` and `restart`: stores the request's "program" and "arguments" for its nodes. Returns
- * NULL, or an error if that is not allowed or a restarted node would find no program. Nothing has
- * changed after an error. */
+ * nullptr, or an error if that is not allowed or a restarted node would find no program. Nothing
+ * has changed after an error. */
 struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
                                        const struct raft_client_request *request,
                                        const struct raft_json *json);

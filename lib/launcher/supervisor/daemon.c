@@ -39,18 +39,18 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
     char owner[32];
     char owner_start[48];
     char name[RAFT_CLUSTER_NAME_MAX + 1];
-    char *argv[] = {"raftctl", "supervise", "--cluster", name, "--ready-fd", ready, "--sockets",
-                    sockets,   NULL,        NULL,        NULL, NULL,         NULL};
-    size_t words = 8; /* The rest of argv has room for four options and the final NULL. */
+    char *argv[] = {"raftctl", "supervise", "--cluster", name,    "--ready-fd", ready,  "--sockets",
+                    sockets,   nullptr,     nullptr,     nullptr, nullptr,      nullptr};
+    size_t words = 8; /* The rest of argv has room for four options and the final nullptr. */
     char self[PATH_MAX];
-    struct raft_spawn how = {.program = raftctl != NULL ? raftctl : self,
+    struct raft_spawn how = {.program = raftctl != nullptr ? raftctl : self,
                              .argv = argv,
                              .log = log,
                              .sockets = start->sockets,
                              .sockets_count = start->sockets_count};
     struct raft_process process;
 
-    if (raftctl == NULL && !raft_process_program(self, sizeof self)) {
+    if (raftctl == nullptr && !raft_process_program(self, sizeof self)) {
         return raft_text_fail(message, message_bytes, RAFT_IO,
                               "cannot find the path of this program in /proc/self/exe");
     }

@@ -20,7 +20,7 @@ struct raft_json *raft_request_sync(struct raft_supervisor *supervisor,
 {
     uint64_t slots;
     struct raft_json *error = raft_request_slots(supervisor, request, json, "nodes", &slots);
-    for (uint32_t i = 0; error == NULL && i < supervisor->children_count; i++) {
+    for (uint32_t i = 0; error == nullptr && i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         char folder[PATH_MAX];
         raft_paths_node_data(&supervisor->paths, child->id, folder, sizeof folder);
@@ -30,8 +30,8 @@ struct raft_json *raft_request_sync(struct raft_supervisor *supervisor,
         }
     }
 
-    return error != NULL ? error
-                         : raft_control_ok(raft_supervisor_report_command(supervisor, json));
+    return error != nullptr ? error
+                            : raft_control_ok(raft_supervisor_report_command(supervisor, json));
 }
 
 static void fail_cut(struct raft_client_request *request, const struct raft_child *child)
@@ -120,8 +120,8 @@ struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
     struct raft_json *losses = raft_json_array();
     for (uint32_t i = 0; i < request->count; i++) {
         const struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        if (child != NULL && child->loss.text[0] != 0) {
-            struct raft_json *loss = raft_json_add_object(losses, NULL);
+        if (child != nullptr && child->loss.text[0] != 0) {
+            struct raft_json *loss = raft_json_add_object(losses, nullptr);
             raft_json_add_id(loss, "node", 'n', child->id);
             raft_json_add_count(loss, "files", child->loss.files);
             raft_json_add_count(loss, "bytes", child->loss.bytes);

@@ -236,7 +236,7 @@ raft_time raft_fault_next_expiry(const struct raft_supervisor *supervisor)
 static bool read_link(const struct raft_json *json, struct raft_link *shape)
 {
     const struct raft_json *values = raft_json_get(json, "link");
-    for (uint32_t i = 0; values != NULL && i < RAFT_LINK_QUALITY_COUNT; i++) {
+    for (uint32_t i = 0; values != nullptr && i < RAFT_LINK_QUALITY_COUNT; i++) {
         const char *name = raft_link_quality_name((enum raft_link_quality)i);
         int64_t value = raft_json_integer(values, name, 0);
         if (value < 0 || value > UINT32_MAX) {
@@ -248,7 +248,7 @@ static bool read_link(const struct raft_json *json, struct raft_link *shape)
     struct raft_link bounded = {.quality = {0}};
     raft_link_combine(&bounded, shape); /* Copies the values and limits each to its maximum. */
     return memcmp(&bounded, shape, sizeof bounded) == 0 &&
-           (values == NULL || raft_link_is_shaped(shape));
+           (values == nullptr || raft_link_is_shaped(shape));
 }
 
 /* Adapts a fault to nodes that came or left since the command read the table. */
@@ -257,12 +257,12 @@ static void follow_members(const struct raft_supervisor *supervisor, const struc
 {
     const struct raft_json *members = raft_json_get(json, "members");
     raft_id seen[RAFT_NODES_MAX];
-    for (uint32_t slot = 0; members != NULL && slot < RAFT_NODES_MAX; slot++) {
+    for (uint32_t slot = 0; members != nullptr && slot < RAFT_NODES_MAX; slot++) {
         int64_t id = raft_json_integer_at(members, slot, 0);
         seen[slot] = id > 0 && id <= UINT32_MAX ? (raft_id)id : 0;
     }
 
-    if (members != NULL) {
+    if (members != nullptr) {
         raft_fault_follow(fault, seen, supervisor->faults.ids);
     }
 }
@@ -287,7 +287,7 @@ static bool read_fault(const struct raft_json *json, struct raft_fault *fault)
     /* A row is a mask in hexadecimal: "6" means the slots 1 and 2. */
     for (size_t i = 0; i < count; i++) {
         const char *text = raft_json_string_at(rows, i);
-        if (text == NULL) {
+        if (text == nullptr) {
             return false;
         }
 
@@ -342,7 +342,7 @@ static void add_removed(struct raft_json *answer, const struct raft_faults *form
 {
     struct raft_json *ids = raft_json_add_array(answer, "faults");
     for (uint64_t gone = former->used & ~used; gone != 0; gone &= gone - 1) {
-        raft_json_add_id(ids, NULL, 'f', former->list[__builtin_ctzll(gone)].id);
+        raft_json_add_id(ids, nullptr, 'f', former->list[__builtin_ctzll(gone)].id);
     }
 }
 
@@ -354,7 +354,7 @@ struct raft_json *raft_request_heal(struct raft_supervisor *supervisor,
     int64_t id = raft_json_integer(json, "id", 0);
     uint64_t mask;
     struct raft_json *error = raft_request_slots(supervisor, request, json, "nodes", &mask);
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 

@@ -116,7 +116,7 @@ static bool accepts_connections(uint16_t port)
 static char **copy_environment(const struct raft_recipe *recipe)
 {
     size_t count = 0;
-    while (environ[count] != NULL) {
+    while (environ[count] != nullptr) {
         count++;
     }
 
@@ -145,7 +145,7 @@ static bool launch(struct raft_supervisor *supervisor, const struct raft_recipe_
         return false;
     }
 
-    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
+    char *argv[RAFT_WORDS_MAX + 1] = {nullptr};
     char **environment = copy_environment(words->recipe);
     memcpy(argv, command->words, command->count * sizeof *argv);
 
@@ -155,20 +155,20 @@ static bool launch(struct raft_supervisor *supervisor, const struct raft_recipe_
         argv, environment, given[0] != 0 ? given : folder, output,
         raft_recipe_admits_only_owner(words->recipe, words->spec)};
     helper->program = supervisor->options->runner->start(&how, why, sizeof why);
-    if (helper->program == NULL) {
+    if (helper->program == nullptr) {
         raft_text_format(helper->failure, sizeof helper->failure, "the recipe's helper: %s", why);
     }
 
     free(environment);
     close(output);
-    return helper->program != NULL;
+    return helper->program != nullptr;
 }
 
-/* Returns the recipe if it has a helper, or NULL. The caller frees it. */
+/* Returns the recipe if it has a helper, or nullptr. The caller frees it. */
 static struct raft_recipe *read_recipe(const struct raft_spec *spec)
 {
     if (!raft_spec_has_recipe(spec)) {
-        return NULL;
+        return nullptr;
     }
 
     /* The node itself reports a recipe that is malformed. */
@@ -177,7 +177,7 @@ static struct raft_recipe *read_recipe(const struct raft_spec *spec)
     if (raft_recipe_read(spec, "recipe", recipe, unused, sizeof unused) != RAFT_OK ||
         recipe->helper[0] == 0) {
         free(recipe);
-        return NULL;
+        return nullptr;
     }
     return recipe;
 }
@@ -187,7 +187,7 @@ static bool start_program(struct raft_supervisor *supervisor)
     struct raft_helper *helper = &supervisor->helper;
     const struct raft_spec *spec = &supervisor->spec;
     struct raft_recipe *recipe = read_recipe(spec);
-    ASSERT(recipe != NULL); /* A supervisor keeps its recipe. */
+    ASSERT(recipe != nullptr); /* A supervisor keeps its recipe. */
 
     char folder[PATH_MAX];
     raft_paths_node_data(&supervisor->paths, spec->nodes[0].id, folder, sizeof folder);
@@ -213,11 +213,11 @@ bool raft_helper_ensure(struct raft_supervisor *supervisor)
     }
 
     struct raft_recipe *recipe = read_recipe(&supervisor->spec);
-    if (recipe == NULL) {
+    if (recipe == nullptr) {
         return true;
     }
 
-    bool has_port = strstr(recipe->helper, "{helper_port}") != NULL;
+    bool has_port = strstr(recipe->helper, "{helper_port}") != nullptr;
     *helper = (struct raft_helper){.state = RAFT_HELPER_AWAITS_PORT,
                                    .port = has_port ? supervisor->spec.helper_port : 0,
                                    .deadline = raft_clock_ms() + FREE_MS};
@@ -239,7 +239,7 @@ uint64_t raft_helper_next(const struct raft_supervisor *supervisor, uint64_t now
 int raft_helper_fd(const struct raft_supervisor *supervisor)
 {
     const struct raft_program *program = supervisor->helper.program;
-    return program != NULL ? supervisor->options->runner->fd(program) : -1;
+    return program != nullptr ? supervisor->options->runner->fd(program) : -1;
 }
 
 int raft_helper_door_fd(const struct raft_supervisor *supervisor)
@@ -319,7 +319,7 @@ void raft_helper_poll(struct raft_supervisor *supervisor, uint64_t now)
 
 void raft_helper_end(struct raft_supervisor *supervisor)
 {
-    if (supervisor->helper.program != NULL) {
+    if (supervisor->helper.program != nullptr) {
         supervisor->options->runner->end(&supervisor->helper.program);
     }
     supervisor->helper.state = RAFT_HELPER_ABSENT;

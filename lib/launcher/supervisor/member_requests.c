@@ -6,7 +6,7 @@
  *
  * "add" makes and starts a node. "touch" writes the command event before a change. "settle" waits
  * until cluster.json shows the change. "expel" removes a node that is not a member.
- * The functions return the answer, or NULL if the request waits until request->goal is reached.
+ * The functions return the answer, or nullptr if the request waits until request->goal is reached.
  */
 #include <string.h>
 
@@ -34,7 +34,7 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
     bool is_started = !raft_members_awaits_admission(supervisor, request->ids[0]);
     request->goal = is_started ? RAFT_GOAL_UP : RAFT_GOAL_NONE;
     request->is_add = true;
-    return NULL;
+    return nullptr;
 }
 
 /* Removes a node that the leader does not know as a member. If cluster.json still lists it as a
@@ -74,7 +74,7 @@ static struct raft_json *begin_settle(struct raft_supervisor *supervisor,
     request->goal = RAFT_GOAL_MEMBER;
     request->seq = raft_shm_seq(supervisor->shm);
     request->deadline = raft_clock_ms() + (uint64_t)timeout;
-    return NULL;
+    return nullptr;
 }
 
 struct raft_json *raft_request_member(struct raft_supervisor *supervisor,

@@ -102,8 +102,8 @@ static raft_id find_unused_id(const struct raft_supervisor *supervisor)
     }
 }
 
-/* Adds a node to cluster.json and starts it. With connected NULL it is a raftnode, and *id gets its
- * id. Otherwise it is a watcher of that server, and the caller has set *id. */
+/* Adds a node to cluster.json and starts it. With connected nullptr it is a raftnode, and *id gets
+ * its id. Otherwise it is a watcher of that server, and the caller has set *id. */
 static enum raft_error add_node(struct raft_supervisor *supervisor,
                                 const struct raft_spec_server *connected, raft_id *id,
                                 char *message, size_t message_bytes)
@@ -126,11 +126,11 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 
     /* raft_spec_add() gives out next_id. For a connected member it is set to that member's id,
      * which may be lower, so it is raised again afterwards. */
-    spec.next_id = connected != NULL ? *id : find_unused_id(supervisor);
+    spec.next_id = connected != nullptr ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id = MAX(spec.next_id, supervisor->spec.next_id);
 
-    if (error == RAFT_OK && connected != NULL) {
+    if (error == RAFT_OK && connected != nullptr) {
         spec.nodes[spec.nodes_count - 1].server = *connected;
         /* Ids must ascend, and a member on another host may have any. */
         qsort(spec.nodes, spec.nodes_count, sizeof spec.nodes[0], compare_ids);
@@ -173,7 +173,7 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
                                  size_t message_bytes)
 {
-    return add_node(supervisor, NULL, id, message, message_bytes);
+    return add_node(supervisor, nullptr, id, message, message_bytes);
 }
 
 /* Makes sure that the member http->id has a watcher. If it has none, starts one; a failure is
@@ -189,19 +189,19 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     char message[256];
     snprintf(server.host, sizeof server.host, "%s", http->host);
 
-    bool has_failed = node == NULL && add_node(supervisor, &server, &(raft_id){http->id}, message,
-                                               sizeof message) != RAFT_OK;
+    bool has_failed = node == nullptr && add_node(supervisor, &server, &(raft_id){http->id},
+                                                  message, sizeof message) != RAFT_OK;
     if (has_failed && is_config_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);
     }
 
     /* Only a silent host is given up: while it answers, the old address is good. */
-    struct raft_child *child = node != NULL ? raft_child_find(supervisor, http->id) : NULL;
-    if (child != NULL && memcmp(&node->server, &server, sizeof server) != 0 &&
+    struct raft_child *child = node != nullptr ? raft_child_find(supervisor, http->id) : nullptr;
+    if (child != nullptr && memcmp(&node->server, &server, sizeof server) != 0 &&
         raft_child_read(supervisor, child, &record) && (record.unknown & RAFT_SHM_SILENT) != 0) {
         spec.nodes[node - spec.nodes].server = server;
-        if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) == RAFT_OK) {
+        if (raft_supervisor_set_spec(supervisor, &spec, nullptr, 0) == RAFT_OK) {
             raft_children_stop(supervisor, UINT64_C(1) << child->slot, 0);
             raft_child_start(supervisor, child);
         }
@@ -273,7 +273,7 @@ static void free_place(struct raft_supervisor *supervisor, uint32_t at)
     struct raft_child child = supervisor->children[at];
     struct raft_spec spec = supervisor->spec;
     raft_spec_remove(&spec, child.id);
-    if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
+    if (raft_supervisor_set_spec(supervisor, &spec, nullptr, 0) != RAFT_OK) {
         return;
     }
 
@@ -487,7 +487,7 @@ void raft_members_copy(struct raft_supervisor *supervisor)
         is_changed |= spec.nodes[i].member != former[i];
     }
 
-    if (!is_changed || raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
+    if (!is_changed || raft_supervisor_set_spec(supervisor, &spec, nullptr, 0) != RAFT_OK) {
         return;
     }
 

@@ -163,16 +163,16 @@ static void report(struct raft_supervisor *supervisor, const char *list_name, co
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     raft_supervisor_report(supervisor, &event, "%s", text);
 
-    if (supervisor->missed_clients == NULL) {
+    if (supervisor->missed_clients == nullptr) {
         supervisor->missed_clients = raft_json_object();
     }
 
     struct raft_json *list = raft_json_get(supervisor->missed_clients, list_name);
-    if (list == NULL) {
+    if (list == nullptr) {
         list = raft_json_add_array(supervisor->missed_clients, list_name);
     }
     if (raft_json_count(list) < WARNINGS_MAX) {
-        raft_json_add_string(list, NULL, text);
+        raft_json_add_string(list, nullptr, text);
     }
 }
 
@@ -265,7 +265,7 @@ struct raft_json *raft_missed_clients_deliver(struct raft_supervisor *supervisor
 {
     static const char *const lists[] = {WARNINGS, REMARKS};
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
-        if (raft_json_get(supervisor->missed_clients, lists[i]) != NULL) {
+        if (raft_json_get(supervisor->missed_clients, lists[i]) != nullptr) {
             raft_json_add(answer, lists[i], raft_json_take(supervisor->missed_clients, lists[i]));
         }
     }

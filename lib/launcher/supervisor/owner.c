@@ -78,9 +78,9 @@ static void *end_with_owner(void *context)
     await_exit(watched_supervisor);
 
     kill(getpid(), SIGTERM);
-    (void)poll(NULL, 0, GRACE_MS); /* An early return only shortens the grace period. */
+    (void)poll(nullptr, 0, GRACE_MS); /* An early return only shortens the grace period. */
     kill(getpid(), SIGKILL);
-    return NULL;
+    return nullptr;
 }
 
 void raft_owner_watch_as_node(const struct raft_shm *shm)
@@ -100,7 +100,7 @@ void raft_owner_watch_as_node(const struct raft_shm *shm)
 
     /* Without the thread, the supervisor still watches the owner. */
     pthread_t thread;
-    if (raft_start_thread(&thread, end_with_owner, NULL) == 0) {
+    if (raft_start_thread(&thread, end_with_owner, nullptr) == 0) {
         pthread_detach(thread);
     }
 }

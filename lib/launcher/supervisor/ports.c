@@ -20,26 +20,27 @@ static_assert((int)RAFT_SPAWN_SOCKETS_MAX >= (int)RAFT_SPEC_SOCKETS_MAX,
 /* A suggested base port is one of 20000, 20100, .. 29900: below the ephemeral ports of Linux. */
 enum { BASE_PORT_FIRST = 20000, BASE_PORT_TRIES = 100 };
 
-/* Returns the endpoint of a port that is not reserved yet; else NULL. */
+/* Returns the endpoint of a port that is not reserved yet; else nullptr. */
 static const struct raft_endpoint *find_unreserved(const struct raft_supervisor *supervisor,
                                                    const struct raft_child *child,
                                                    enum raft_reserve what)
 {
     const struct raft_spec_node *node = raft_spec_find(&supervisor->spec, child->id);
-    return node != NULL && child->reserved[what] < 0
+    return node != nullptr && child->reserved[what] < 0
                ? raft_reserve_endpoint(what, supervisor->spec.transport, node)
-               : NULL;
+               : nullptr;
 }
 
-/* Reserves a port if it is missing. Returns its endpoint if another program has it, else NULL. */
+/* Reserves a port if it is missing. Returns its endpoint if another program has it, else nullptr.
+ */
 static const struct raft_endpoint *reserve(const struct raft_supervisor *supervisor,
                                            struct raft_child *child, enum raft_reserve what)
 {
     const struct raft_endpoint *endpoint = find_unreserved(supervisor, child, what);
     char message[256];
-    bool is_taken = endpoint != NULL && raft_reserve_port(what, endpoint, &child->reserved[what],
-                                                          message, sizeof message) == RAFT_BUSY;
-    return is_taken ? endpoint : NULL;
+    bool is_taken = endpoint != nullptr && raft_reserve_port(what, endpoint, &child->reserved[what],
+                                                             message, sizeof message) == RAFT_BUSY;
+    return is_taken ? endpoint : nullptr;
 }
 
 static void refuse_datagrams(const struct raft_child *child, bool refuses)
@@ -111,7 +112,7 @@ bool raft_ports_are_taken(struct raft_supervisor *supervisor, struct raft_child 
 {
     for (enum raft_reserve what = 0; !child->lacks_port && (int)what < RAFT_RESERVES; what++) {
         const struct raft_endpoint *taken = reserve(supervisor, child, what);
-        if (taken != NULL) {
+        if (taken != nullptr) {
             char place[96];
             raft_endpoint_text(taken, place, sizeof place);
             snprintf(child->failure, sizeof child->failure, "another program has its %s port %s",
@@ -129,7 +130,7 @@ void raft_ports_advise(struct raft_supervisor *supervisor, struct raft_client_re
     uint32_t count = 0;
     for (uint32_t i = 0; i < request->count; i++) {
         const struct raft_child *child = raft_child_find(supervisor, request->ids[i]);
-        bool is_refused = child != NULL && (request->failed >> child->slot & 1) != 0;
+        bool is_refused = child != nullptr && (request->failed >> child->slot & 1) != 0;
         if (is_refused && child->lacks_port) {
             count++;
         }
@@ -164,7 +165,7 @@ static bool adopt_socket(struct raft_supervisor *supervisor, struct raft_child *
 {
     for (enum raft_reserve what = 0; (int)what < RAFT_RESERVES; what++) {
         const struct raft_endpoint *endpoint = find_unreserved(supervisor, child, what);
-        if (endpoint != NULL && raft_reserve_is(what, fd, endpoint)) {
+        if (endpoint != nullptr && raft_reserve_is(what, fd, endpoint)) {
             child->reserved[what] = fd;
             return true;
         }

@@ -54,8 +54,8 @@ void raft_process_log_start(void)
     snprintf(process_log.former, sizeof process_log.former, "%s" RAFT_PROCESS_LOG_FORMER,
              process_log.path);
 
-    FILE *stream = fopencookie(NULL, "w", (cookie_io_functions_t){.write = write_lines});
-    if (stream != NULL && setvbuf(stream, NULL, _IOLBF, BUFSIZ) == 0) {
+    FILE *stream = fopencookie(nullptr, "w", (cookie_io_functions_t){.write = write_lines});
+    if (stream != nullptr && setvbuf(stream, nullptr, _IOLBF, BUFSIZ) == 0) {
         stderr = stream; /* glibc allows this assignment. */
     }
 }
@@ -137,14 +137,14 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
     (void)cookie;
     for (const char *line = text; line < end;) {
         const char *newline = memchr(line, '\n', (size_t)(end - line));
-        size_t length = (size_t)((newline != NULL ? newline : end) - line);
+        size_t length = (size_t)((newline != nullptr ? newline : end) - line);
         uint32_t omitted = 0;
 
         if (process_log.bytes >= RAFT_PROCESS_LOG_BYTES) {
             rotate();
         }
 
-        if (newline == NULL) { /* An incomplete line is never omitted. */
+        if (newline == nullptr) { /* An incomplete line is never omitted. */
             write_text(line, length, "");
         } else if (!must_omit(line, length, &omitted)) {
             char more[64] = "\n";
@@ -154,7 +154,7 @@ static ssize_t write_lines(void *cookie, const char *text, size_t bytes)
             write_text(line, length, more);
         }
 
-        line += length + (newline != NULL ? 1 : 0);
+        line += length + (newline != nullptr ? 1 : 0);
     }
     return (ssize_t)bytes;
 }

@@ -25,13 +25,13 @@ static void *forward_bell(void *context)
 {
     const struct raft_supervisor_record *record = context;
     for (bool has_rung = true;;) {
-        (void)poll(NULL, 0, BATCH_MS);
+        (void)poll(nullptr, 0, BATCH_MS);
         uint32_t bell = raft_shm_bell(record->shm);
         (void)eventfd_write(record->fd, 1); /* It fails only if it is readable already. */
         has_rung = raft_shm_bell_wait(
             record->shm, bell, has_rung ? UINT64_C(1000000) * RAFT_SHM_HISTORY_MS : UINT64_MAX);
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_supervisor_record_start(struct raft_supervisor_record *record,

@@ -86,8 +86,8 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
     raft_supervisor_follow_rename(supervisor);
 
     struct raft_json *answer = verb->begin(supervisor, request, json);
-    if (answer != NULL) {
-        *request = (struct raft_client_request){.verb = NULL};
+    if (answer != nullptr) {
+        *request = (struct raft_client_request){.verb = nullptr};
     }
     return answer;
 }
@@ -159,7 +159,7 @@ static void signal_node(struct raft_supervisor *supervisor, struct raft_client_r
     }
 }
 
-/* Reads the nodes of a request, in their order; returns NULL or the error. */
+/* Reads the nodes of a request, in their order; returns nullptr or the error. */
 static struct raft_json *read_nodes(struct raft_supervisor *supervisor,
                                     struct raft_client_request *request,
                                     const struct raft_json *json)
@@ -271,13 +271,14 @@ static uint64_t choose_wait_ms(const struct raft_spec *spec,
     return 0;
 }
 
-/* Begins start, stop, restart, kill, pause or resume. Returns an error, or NULL to answer later. */
+/* Begins start, stop, restart, kill, pause or resume. Returns an error, or nullptr to answer later.
+ */
 static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
                                      struct raft_client_request *request,
                                      const struct raft_json *json)
 {
     struct raft_json *error = read_nodes(supervisor, request, json);
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 
@@ -298,7 +299,7 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
     if (request->restart || request->goal == RAFT_GOAL_UP) {
         error = raft_commands_change(supervisor, request, json);
     }
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 
@@ -315,7 +316,7 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
     if (wait_ms != 0) {
         request->deadline = raft_clock_ms() + wait_ms;
     }
-    return NULL;
+    return nullptr;
 }
 
 static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
@@ -345,7 +346,7 @@ static struct raft_json *begin_down(struct raft_supervisor *supervisor,
     supervisor->record.going_down = 1;
     raft_shm_cluster_write(supervisor->shm, &supervisor->record);
     raft_children_stop(supervisor, UINT64_MAX, timeout > 0 ? (uint64_t)timeout : 0);
-    return NULL;
+    return nullptr;
 }
 
 /* Answers for each of these nodes that is down why it did not start. */
@@ -354,7 +355,7 @@ static struct raft_json *answer_why(struct raft_supervisor *supervisor,
                                     const struct raft_json *json)
 {
     struct raft_json *error = read_nodes(supervisor, request, json);
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 

@@ -33,7 +33,7 @@ void raft_request_fail_if_ended(struct raft_client_request *request,
 
 /* -- verbs that have files of their own ---------------------------------------------------------*/
 
-/* Starts a request. Returns its answer, or NULL: then raft_requests_answer() answers. */
+/* Starts a request. Returns its answer, or nullptr: then raft_requests_answer() answers. */
 typedef struct raft_json *raft_request_handler(struct raft_supervisor *supervisor,
                                                struct raft_client_request *request,
                                                const struct raft_json *json);
@@ -59,14 +59,14 @@ struct raft_json *raft_request_render_cut(struct raft_supervisor *supervisor,
 /* With disk faults, a node's tracer ends after the node. `down` must not return before that. */
 void raft_supervisor_await_tracers(const struct raft_supervisor *supervisor);
 
-/* Reads a list of node ids as a mask of slots, 0 if there is no such field. Returns NULL or the
+/* Reads a list of node ids as a mask of slots, 0 if there is no such field. Returns nullptr or the
  * error. */
 struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
                                      const struct raft_client_request *request,
                                      const struct raft_json *json, const char *field,
                                      uint64_t *slots);
 
-/* Returns the answer to freeze or thaw, or NULL if it is not finished. */
+/* Returns the answer to freeze or thaw, or nullptr if it is not finished. */
 struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
                                    const struct raft_client_request *request);
 

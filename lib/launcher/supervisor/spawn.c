@@ -34,7 +34,7 @@ static void reset_signals(void)
         signal(i, SIG_DFL);
     }
     sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
 /* Reports why a child cannot run its program, and ends it. */
@@ -136,7 +136,7 @@ static enum raft_error open_child(struct raft_process *process, char *message, s
                  is_refused ? " (pidfd_open needs Linux 5.4, and a container that allows it)" : "");
         if (process->pid > 0) {
             kill(process->pid, SIGKILL); /* Its pid is not reused before it is reaped. */
-            waitpid(process->pid, NULL, 0);
+            waitpid(process->pid, nullptr, 0);
         }
         close(process->ready);
         return RAFT_LIMIT;
@@ -166,7 +166,7 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
         return open_child(process, message, message_bytes); /* reports the failed fork */
     }
 
-    while (waitpid(process->pid, NULL, 0) < 0 && errno == EINTR) {
+    while (waitpid(process->pid, nullptr, 0) < 0 && errno == EINTR) {
     }
     process->pid = 0; /* That was the process in between. The pid of the daemon is not known. */
     return RAFT_OK;
@@ -195,7 +195,7 @@ void raft_spawn_read_ready(int fd, int timeout_ms, char *line, size_t bytes)
                                    pid_t parent)
 {
     int kept = self->kept;
-    int input = self->input != NULL ? *self->input : open("/dev/null", O_RDONLY);
+    int input = self->input != nullptr ? *self->input : open("/dev/null", O_RDONLY);
     int out = fcntl(output, F_DUPFD, 10); /* out of the way of 0 to 3, which are replaced */
     int err = fcntl(errors, F_DUPFD, 10);
     int copy = fcntl(kept >= 0 ? kept : input, F_DUPFD, 10);
@@ -279,8 +279,8 @@ void raft_spawn_result_fail(const char *verb, const char *text)
 
     /* Only the first error of a command is passed on. */
     if (own.error[0] == '\0') {
-        raft_text_append(own.error, sizeof own.error, "%s%s%s", verb != NULL ? verb : "",
-                         verb != NULL ? ": " : "", text);
+        raft_text_append(own.error, sizeof own.error, "%s%s%s", verb != nullptr ? verb : "",
+                         verb != nullptr ? ": " : "", text);
         write_result(own.error, sizeof own.error, offsetof(struct raft_spawn_result, error));
     }
 }
@@ -351,7 +351,7 @@ void raft_spawn_below_init(void)
         serve_as_init(program, &signals);
     }
 
-    sigprocmask(SIG_SETMASK, &former, NULL); /* In the child, or here if the fork failed. */
+    sigprocmask(SIG_SETMASK, &former, nullptr); /* In the child, or here if the fork failed. */
 }
 
 bool raft_spawn_reap(int pidfd, int *code, int *signal)

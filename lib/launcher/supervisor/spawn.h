@@ -48,7 +48,7 @@ enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_pr
 struct raft_spawn_self {
     char *const *argv;
     int kept;         /* the child gets this descriptor as number 3; -1 = none */
-    const int *input; /* its stdin; NULL = an empty one */
+    const int *input; /* its stdin; nullptr = an empty one */
     bool outlives_us; /* false: it gets SIGINT when the calling thread ends, also by kill -9 */
 };
 
@@ -87,7 +87,7 @@ struct raft_spawn_result {
  * it. Taking the result empties the file. */
 int raft_spawn_result_open(void);
 void raft_spawn_result_write(struct raft_spawn_result result);
-void raft_spawn_result_fail(const char *verb, const char *text); /* verb may be NULL */
+void raft_spawn_result_fail(const char *verb, const char *text); /* verb may be nullptr */
 void raft_spawn_result_confirm(struct raft_spawn_write write);
 struct raft_spawn_result raft_spawn_result_take(int file);
 

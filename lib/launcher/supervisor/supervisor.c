@@ -285,14 +285,14 @@ static void add_descriptor(struct poll_set *waiting, int fd, struct raft_child *
 static void fill_poll_set(struct raft_supervisor *supervisor, struct poll_set *waiting)
 {
     waiting->count = 0;
-    add_descriptor(waiting, supervisor->signals, NULL);
-    add_descriptor(waiting, supervisor->watch, NULL);
-    add_descriptor(waiting, supervisor->owner, NULL);
-    add_descriptor(waiting, supervisor->waking, NULL);
-    add_descriptor(waiting, supervisor->run_record.fd, NULL);
-    add_descriptor(waiting, raft_helper_fd(supervisor), NULL);
-    add_descriptor(waiting, raft_helper_door_fd(supervisor), NULL);
-    add_descriptor(waiting, raft_control_server_fd(supervisor->server), NULL);
+    add_descriptor(waiting, supervisor->signals, nullptr);
+    add_descriptor(waiting, supervisor->watch, nullptr);
+    add_descriptor(waiting, supervisor->owner, nullptr);
+    add_descriptor(waiting, supervisor->waking, nullptr);
+    add_descriptor(waiting, supervisor->run_record.fd, nullptr);
+    add_descriptor(waiting, raft_helper_fd(supervisor), nullptr);
+    add_descriptor(waiting, raft_helper_door_fd(supervisor), nullptr);
+    add_descriptor(waiting, raft_control_server_fd(supervisor->server), nullptr);
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         struct raft_child *child = &supervisor->children[i];
         add_descriptor(waiting, child->process.ready, child);
@@ -313,7 +313,7 @@ static void handle_descriptor(struct raft_supervisor *supervisor, int fd, struct
     } else if (fd == supervisor->run_record.fd || fd == raft_helper_fd(supervisor) ||
                fd == raft_helper_door_fd(supervisor)) {
         return; /* The end of the turn reads it. */
-    } else if (child == NULL) {
+    } else if (child == nullptr) {
         serve_clients(supervisor);
     } else if (fd == child->process.ready) {
         raft_child_ready(supervisor, child);

@@ -44,7 +44,7 @@ enum raft_helper_news { RAFT_HELPER_QUIET, RAFT_HELPER_REFUSED, RAFT_HELPER_DOOR
 /* Runs the helper of a recipe (helper.h) so that it cannot outlive this process. These are the
  * functions of process/process.h and relay/door.h, which lie in a higher layer. */
 struct raft_helper_runner {
-    /* NULL: `why` says why it did not start. */
+    /* nullptr: `why` says why it did not start. */
     struct raft_program *(*start)(const struct raft_helper_launch *how, char *why, size_t bytes);
     int (*fd)(const struct raft_program *program);
     bool (*has_ended)(const struct raft_program *program, int *code, int *signal);
@@ -80,7 +80,8 @@ struct raft_supervisor_start {
 };
 
 /* Starts a supervisor as a daemon in a session of its own, with supervisor.log as its output, and
- * waits until it is ready. raftctl NULL = this program. RAFT_BUSY: there is a supervisor already.
+ * waits until it is ready. raftctl nullptr = this program. RAFT_BUSY: there is a supervisor
+ * already.
  */
 enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char *raftctl,
                                       const struct raft_supervisor_start *start, char *message,

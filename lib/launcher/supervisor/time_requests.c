@@ -29,14 +29,14 @@ struct raft_json *raft_request_slots(struct raft_supervisor *supervisor,
     for (size_t i = 0; i < raft_json_count(nodes); i++) {
         int64_t id = raft_json_integer_at(nodes, i, 0);
         const struct raft_child *child =
-            id > 0 && id <= UINT32_MAX ? raft_child_find(supervisor, (raft_id)id) : NULL;
-        if (child == NULL) {
+            id > 0 && id <= UINT32_MAX ? raft_child_find(supervisor, (raft_id)id) : nullptr;
+        if (child == nullptr) {
             return raft_control_fail(request->verb, EXIT_NO_SUCH, "no node n%lld in cluster %s",
                                      (long long)id, supervisor->spec.name);
         }
         *slots |= UINT64_C(1) << child->slot;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Writes the event of a freeze or a thaw. `slots` are its nodes; 0 = the whole cluster. `former`
@@ -63,7 +63,7 @@ static void report_freeze(struct raft_supervisor *supervisor, bool is_frozen, ui
 }
 
 /* Signals the nodes and blocks for at most BRIEF_NS; the bell is a futex in the status table.
- * Returns the answer, or NULL if the main loop must go on waiting. */
+ * Returns the answer, or nullptr if the main loop must go on waiting. */
 static struct raft_json *begin_wait(struct raft_supervisor *supervisor,
                                     struct raft_client_request *request)
 {
@@ -73,7 +73,7 @@ static struct raft_json *begin_wait(struct raft_supervisor *supervisor,
         uint32_t bell = raft_shm_bell(supervisor->shm);
         struct raft_json *answer = raft_time_finish(supervisor, request);
         uint64_t passed = raft_clock_ns() - request->began;
-        if (answer != NULL || passed >= BRIEF_NS) {
+        if (answer != nullptr || passed >= BRIEF_NS) {
             return answer;
         }
         (void)raft_shm_bell_wait(supervisor->shm, bell, BRIEF_NS - passed); /* It may time out. */
@@ -125,7 +125,7 @@ struct raft_json *raft_request_time(struct raft_supervisor *supervisor,
     bool is_freeze = request->goal == RAFT_GOAL_PARKED;
     uint64_t slots;
     struct raft_json *error = raft_request_slots(supervisor, request, json, "nodes", &slots);
-    if (error != NULL) {
+    if (error != nullptr) {
         return error;
     }
 
@@ -209,7 +209,7 @@ static struct raft_json *render_nodes(const struct raft_supervisor *supervisor,
     for (uint32_t i = 0; i < supervisor->children_count; i++) {
         const struct raft_child *child = &supervisor->children[i];
         if ((request->slots >> child->slot & 1) != 0) {
-            struct raft_json *node = raft_json_add_object(nodes, NULL);
+            struct raft_json *node = raft_json_add_object(nodes, nullptr);
             raft_json_add_integer(node, "id", child->id);
             raft_json_add_string(node, "process", raft_shm_process_name(child->state));
             raft_json_add_bool(node, "parked", is_parked(supervisor, child));
@@ -249,7 +249,7 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
 
     /* Late nodes get time until the deadline. After a thaw they will not park, so the wait ends. */
     if (late[0] != 0 && !is_overtaken && raft_clock_ms() < request->deadline) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_json *answer;
@@ -285,7 +285,7 @@ static void mark_edited(struct raft_supervisor *supervisor, raft_id id)
     const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
     struct raft_spec spec = supervisor->spec;
     spec.edited = true;
-    if (raft_supervisor_set_spec(supervisor, &spec, NULL, 0) != RAFT_OK) {
+    if (raft_supervisor_set_spec(supervisor, &spec, nullptr, 0) != RAFT_OK) {
         return; /* The next poll retries. */
     }
 

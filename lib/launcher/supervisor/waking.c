@@ -14,7 +14,7 @@ int raft_waking_open(struct raft_shm *shm)
     const struct itimerspec never = {.it_value.tv_sec = (time_t)UINT32_MAX};
     int fd = timerfd_create(CLOCK_REALTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     if (fd >= 0 &&
-        timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, NULL) != 0) {
+        timerfd_settime(fd, TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET, &never, nullptr) != 0) {
         raft_file_close(&fd);
     }
 

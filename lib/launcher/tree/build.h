@@ -24,13 +24,14 @@ struct raft_tree_builder {
 struct raft_tree_scalar {
     const char *key;
     enum raft_tree_kind kind;
-    const char *text; /* NULL for a list or map */
+    const char *text; /* nullptr for a list or map */
     size_t bytes;
     uint32_t line;
     bool is_plain;
 };
-/* Adds a value to the open map under its key, to the open list (key NULL), or as the root. Copies
- * the text of a scalar. A list or map stays open until raft_tree_close(). False: an error. */
+/* Adds a value to the open map under its key, to the open list (key nullptr), or as the root.
+ * Copies the text of a scalar. A list or map stays open until raft_tree_close(). False: an error.
+ */
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar);
 void raft_tree_close(struct raft_tree_builder *builder);
 

@@ -73,7 +73,7 @@ static uint64_t unit_of(const struct raft_fields_row *row)
 static void read_custom(struct raft_fields *fields, const struct raft_tree *value,
                         const struct raft_fields_row *row)
 {
-    if (row->take != NULL) {
+    if (row->take != nullptr) {
         row->take(fields, value);
     }
 }
@@ -110,7 +110,7 @@ static void read_hex(struct raft_fields *fields, const struct raft_tree *value,
         return;
     }
 
-    store_number(row, fields->into, strtoull(value->text, NULL, 16));
+    store_number(row, fields->into, strtoull(value->text, nullptr, 16));
 }
 
 static bool is_printable(const struct raft_tree *value)
@@ -120,7 +120,7 @@ static bool is_printable(const struct raft_tree *value)
             return false;
         }
     }
-    return value->bytes > 0 && raft_text_find_lookalike(value->text) == NULL;
+    return value->bytes > 0 && raft_text_find_lookalike(value->text) == nullptr;
 }
 
 /* Returns the text of a value. If the row has is_lower and the text fits, it is in lower case. */
@@ -146,8 +146,8 @@ static void read_text(struct raft_fields *fields, const struct raft_tree *value,
     const char *text = choose_case(value, row, lower);
 
     bool is_number = value->kind == RAFT_TREE_INTEGER || value->kind == RAFT_TREE_NUMBER;
-    bool is_text = value->kind == RAFT_TREE_TEXT || (is_number && row->is_fine != NULL);
-    bool is_fine = row->is_fine != NULL ? row->is_fine(text) : is_printable(value);
+    bool is_text = value->kind == RAFT_TREE_TEXT || (is_number && row->is_fine != nullptr);
+    bool is_fine = row->is_fine != nullptr ? row->is_fine(text) : is_printable(value);
     if (!is_text || !is_fine || value->bytes >= row->bytes) {
         raft_fields_expect(fields, value, "%s%s", row->wanted,
                            is_number && !is_text ? " (put it in quotes if you mean a string)" : "");
@@ -160,7 +160,7 @@ static void read_text(struct raft_fields *fields, const struct raft_tree *value,
 static void read_word(struct raft_fields *fields, const struct raft_tree *value,
                       const struct raft_fields_row *row)
 {
-    for (uint64_t i = 0; value->kind == RAFT_TREE_TEXT && row->words[i] != NULL; i++) {
+    for (uint64_t i = 0; value->kind == RAFT_TREE_TEXT && row->words[i] != nullptr; i++) {
         if (strcasecmp(value->text, row->words[i]) == 0) {
             store_number(row, fields->into, i);
             return;
@@ -180,9 +180,10 @@ static void read_list(struct raft_fields *fields, const struct raft_tree *value,
         return;
     }
 
-    for (const struct raft_tree *at = value->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = value->first; !fields->failed && at != nullptr;
+         at = at->next) {
         fields->into = owner + row->offset + at->position * row->bytes;
-        if (row->rows->rows[0].name == NULL) {
+        if (row->rows->rows[0].name == nullptr) {
             read_number(fields, at, &row->rows->rows[0]);
         } else {
             (void)raft_fields_read(fields, at, *row->rows); /* fields->failed holds the result */
@@ -235,7 +236,8 @@ static void write_list(struct raft_json *json, const struct raft_fields_row *row
     struct raft_json *list = raft_json_add_array(json, row->name);
     const struct raft_fields_row *inner = row->rows->rows;
     for (uint32_t i = 0; i < count; i++) {
-        struct raft_json *to = inner[0].name == NULL ? list : raft_json_add_object(list, NULL);
+        struct raft_json *to =
+            inner[0].name == nullptr ? list : raft_json_add_object(list, nullptr);
         for (size_t k = 0; k < row->rows->count; k++) {
             if (is_of_form(&inner[k], row->forms)) {
                 write_scalar(to, &inner[k], (const char *)from + row->offset + i * row->bytes);
@@ -281,11 +283,11 @@ static bool is_beginning(const char *name, const char *whole)
     return bytes >= 4 && strncmp(name, whole, bytes) == 0 && whole[bytes] == '_';
 }
 
-/* Returns the known name that was most likely meant; NULL if none is near. */
+/* Returns the known name that was most likely meant; nullptr if none is near. */
 static const char *find_nearest(const struct raft_fields *fields, struct raft_fields_rows rows,
                                 const char *name)
 {
-    const char *nearest = NULL;
+    const char *nearest = nullptr;
     size_t limit = strlen(name) > 3 ? 3 : 2; /* The edit distance must be below it. */
 
     for (size_t i = 0; i < rows.count; i++) {
@@ -331,11 +333,11 @@ static void report_unknown(struct raft_fields *fields, const struct raft_tree *v
 
     if (fields->is_lenient) {
         raft_fields_notice(fields, value, "unknown field, ignored%s%s%s",
-                           nearest != NULL ? " (did you mean " : "", nearest != NULL ? nearest : "",
-                           nearest != NULL ? "?)" : "");
-    } else if (lookalike != NULL) {
+                           nearest != nullptr ? " (did you mean " : "",
+                           nearest != nullptr ? nearest : "", nearest != nullptr ? "?)" : "");
+    } else if (lookalike != nullptr) {
         raft_fields_complain(fields, value, "unknown field: %s", lookalike);
-    } else if (nearest != NULL) {
+    } else if (nearest != nullptr) {
         raft_fields_complain(fields, value, "unknown field; did you mean %s?", nearest);
     } else {
         list_names(fields, rows, names, sizeof names);
@@ -368,12 +370,12 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
         char names[NAMES_BYTES];
         list_names(fields, rows, names, sizeof names);
         /* If the text has a look-alike character, the message names that instead of the fields. */
-        bool has_lookalike = raft_text_find_lookalike(map->text) != NULL;
+        bool has_lookalike = raft_text_find_lookalike(map->text) != nullptr;
         raft_fields_expect(fields, map, "a map%s%s", has_lookalike ? "" : " of ",
                            has_lookalike ? "" : names);
     }
 
-    for (const struct raft_tree *at = map->first; !fields->failed && at != NULL; at = at->next) {
+    for (const struct raft_tree *at = map->first; !fields->failed && at != nullptr; at = at->next) {
         if (!read_field(fields, at, rows) && !is_partial) {
             report_unknown(fields, at, rows);
         }
@@ -381,7 +383,7 @@ bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
 
     for (size_t i = 0; !fields->failed && i < rows.count; i++) {
         const struct raft_fields_row *row = &rows.rows[i];
-        if ((row->needed & fields->form) != 0 && raft_tree_find(map, row->name) == NULL) {
+        if ((row->needed & fields->form) != 0 && raft_tree_find(map, row->name) == nullptr) {
             raft_fields_complain(fields, map, "%s is missing: expected %s", row->name, row->wanted);
         }
     }
@@ -399,7 +401,7 @@ static void write_line(const struct raft_fields *fields, const struct raft_tree 
 {
     char path[PATH_BYTES];
     raft_tree_path(value, path, sizeof path);
-    if (fields->file == NULL) {
+    if (fields->file == nullptr) {
         snprintf(line, bytes, "%s", text);
         return;
     }
@@ -438,14 +440,14 @@ void raft_fields_expect(struct raft_fields *fields, const struct raft_tree *valu
 
     raft_tree_show(value, shown, sizeof shown);
     raft_fields_complain(fields, value, "expected %s, got %s%s%s%s", text, shown,
-                         lookalike != NULL ? " (" : "", lookalike != NULL ? lookalike : "",
-                         lookalike != NULL ? ")" : "");
+                         lookalike != nullptr ? " (" : "", lookalike != nullptr ? lookalike : "",
+                         lookalike != nullptr ? ")" : "");
 }
 
 void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *value,
                         const char *format, ...)
 {
-    size_t used = fields->notices != NULL ? strlen(fields->notices) : 0;
+    size_t used = fields->notices != nullptr ? strlen(fields->notices) : 0;
     char text[LINE_BYTES];
     char line[2 * LINE_BYTES];
     va_list list;
@@ -456,7 +458,7 @@ void raft_fields_notice(struct raft_fields *fields, const struct raft_tree *valu
     write_line(fields, value, text, line, sizeof line);
 
     /* A notice that does not fit is left out whole. */
-    if (fields->notices != NULL && used + strlen(line) + 2 <= fields->notices_bytes) {
+    if (fields->notices != nullptr && used + strlen(line) + 2 <= fields->notices_bytes) {
         snprintf(fields->notices + used, fields->notices_bytes - used, "%s\n", line);
     }
 }

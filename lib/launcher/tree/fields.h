@@ -22,13 +22,13 @@
 #include "json/json.h"
 
 struct raft_fields {
-    const char *file; /* its name in messages; NULL = they have no file and line */
+    const char *file; /* its name in messages; nullptr = they have no file and line */
     char *message;    /* receives the first error */
     size_t message_bytes;
     bool failed;
     bool is_lenient; /* ignores unknown fields, with a notice */
     bool is_partial; /* the next map also has fields of another table; resets itself */
-    char *notices;   /* lines of text, each with a newline; NULL = none are wanted */
+    char *notices;   /* lines of text, each with a newline; nullptr = none are wanted */
     size_t notices_bytes;
     uint32_t form;  /* one bit: the form that is read */
     uint32_t given; /* collects row->given of each field that was present */
@@ -62,13 +62,13 @@ struct raft_fields_row {
     uint32_t unit;                     /* the member is the number times this; 0 = 1 */
     uint64_t fallback;                 /* the number that a member of 0 stands for, in messages */
     const char *wanted;                /* "a port 1..65535", for messages */
-    const char *const *words;          /* ends with NULL */
-    bool (*is_fine)(const char *text); /* checks a text; NULL = printable and not empty */
+    const char *const *words;          /* ends with nullptr */
+    bool (*is_fine)(const char *text); /* checks a text; nullptr = printable and not empty */
     bool is_lower;                     /* a text: capital letters mean the same as small ones */
     bool names_max;                    /* a number: `wanted` states `max` */
     const struct raft_fields_rows *rows;
     void (*take)(struct raft_fields *fields, const struct raft_tree *value);
-    const struct raft_fields_shape *shape; /* of a custom field or a text; NULL = any value */
+    const struct raft_fields_shape *shape; /* of a custom field or a text; nullptr = any value */
     const char *about;                     /* the sentence that an editor shows for the field */
     bool is_hint;                          /* not a field: the row only improves an error message */
 };
@@ -95,14 +95,14 @@ enum raft_fields_type {
 struct raft_fields_shape {
     uint32_t types;   /* of the value, as bits of enum raft_fields_type */
     uint32_t items;   /* of the values in a list, or in a map without rows */
-    const char *name; /* a unique name for the map that has rows; NULL = there is none */
-    struct raft_fields_rows rows;  /* of the value if it is a map, or else of its items */
-    uint32_t form;                 /* in which those rows are read */
-    uint64_t min;                  /* of a number, and of the length of a list */
-    uint64_t max;                  /* the same; 0 = there are no limits */
-    const char *pattern;           /* a regular expression for any text but a word; NULL = none */
-    const char *wanted;            /* describes the pattern in the editor's message */
-    const char *(*word)(size_t n); /* word n, which may have any case; NULL after the last one */
+    const char *name; /* a unique name for the map that has rows; nullptr = there is none */
+    struct raft_fields_rows rows; /* of the value if it is a map, or else of its items */
+    uint32_t form;                /* in which those rows are read */
+    uint64_t min;                 /* of a number, and of the length of a list */
+    uint64_t max;                 /* the same; 0 = there are no limits */
+    const char *pattern;          /* a regular expression for any text but a word; nullptr = none */
+    const char *wanted;           /* describes the pattern in the editor's message */
+    const char *(*word)(size_t n); /* word n, which may have any case; nullptr after the last one */
 };
 
 /* Sets offset and bytes of a row. */

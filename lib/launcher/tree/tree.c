@@ -22,14 +22,14 @@ enum { SHOWN_BYTES = 48 };
 void raft_tree_free(struct raft_tree **tree)
 {
     struct raft_tree *at = *tree;
-    while (at != NULL) { /* Without recursion: go down to a leaf, free it, go back up. */
+    while (at != nullptr) { /* Without recursion: go down to a leaf, free it, go back up. */
         struct raft_tree *child = at->first;
-        if (child != NULL) {
+        if (child != nullptr) {
             at->first = child->next;
             child->next = at; /* the way back up */
             at = child;
         } else {
-            struct raft_tree *above = at == *tree ? NULL : at->next;
+            struct raft_tree *above = at == *tree ? nullptr : at->next;
             free((char *)at->key);
             free((char *)at->text);
             free(at);
@@ -37,37 +37,38 @@ void raft_tree_free(struct raft_tree **tree)
         }
     }
 
-    *tree = NULL;
+    *tree = nullptr;
 }
 
 void raft_tree_move(struct raft_tree *to, struct raft_tree *from, const char *key)
 {
     struct raft_tree **source = &from->first;
-    while (*source != NULL && strcmp((*source)->key, key) != 0) {
+    while (*source != nullptr && strcmp((*source)->key, key) != 0) {
         source = &(*source)->next;
     }
 
     struct raft_tree *field = *source;
-    if (field == NULL) {
+    if (field == nullptr) {
         return;
     }
     *source = field->next;
     from->count--;
 
     struct raft_tree **end = &to->first;
-    while (*end != NULL) {
+    while (*end != nullptr) {
         end = &(*end)->next;
     }
     *end = field;
-    field->next = NULL;
+    field->next = nullptr;
     field->parent = to;
     field->position = to->count++;
 }
 
 const struct raft_tree *raft_tree_find(const struct raft_tree *map, const char *key)
 {
-    const struct raft_tree *at = map != NULL && map->kind == RAFT_TREE_MAP ? map->first : NULL;
-    while (at != NULL && strcmp(at->key, key) != 0) {
+    const struct raft_tree *at =
+        map != nullptr && map->kind == RAFT_TREE_MAP ? map->first : nullptr;
+    while (at != nullptr && strcmp(at->key, key) != 0) {
         at = at->next;
     }
     return at;
@@ -80,7 +81,7 @@ void raft_tree_path(const struct raft_tree *value, char *text, size_t bytes)
     text[0] = 0;
 
     /* The path is found from the value up to the root, and written the other way round. */
-    for (const struct raft_tree *at = value; at->parent != NULL; at = at->parent) {
+    for (const struct raft_tree *at = value; at->parent != nullptr; at = at->parent) {
         ASSERT(depth <= RAFT_TREE_DEPTH_MAX);
         chain[depth++] = at;
     }
@@ -88,7 +89,7 @@ void raft_tree_path(const struct raft_tree *value, char *text, size_t bytes)
     while (depth > 0) {
         const struct raft_tree *at = chain[--depth];
         char key[SHOWN_BYTES];
-        if (at->key == NULL) {
+        if (at->key == nullptr) {
             raft_text_append(text, bytes, "[%u]", at->position);
         } else {
             raft_text_escape((struct raft_span){at->key, strlen(at->key)}, key, sizeof key);
@@ -127,7 +128,7 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
 
 static bool may_have_zeros(const struct raft_tree_scalar *scalar)
 {
-    return scalar->key != NULL && strcmp(scalar->key, "send") == 0;
+    return scalar->key != nullptr && strcmp(scalar->key, "send") == 0;
 }
 
 /* Copies the text of a scalar, and writes each run of zero bytes as {hex:0000}. */
@@ -159,18 +160,18 @@ static void copy_text(struct raft_tree *value, const struct raft_tree_scalar *sc
 static void check_value(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
     const struct raft_tree *duplicate =
-        scalar->key != NULL ? raft_tree_find(builder->open, scalar->key) : NULL;
+        scalar->key != nullptr ? raft_tree_find(builder->open, scalar->key) : nullptr;
     bool is_container = scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP;
     char key[64] = "";
 
-    if (duplicate != NULL) {
+    if (duplicate != nullptr) {
         raft_text_escape((struct raft_span){scalar->key, strlen(scalar->key)}, key, sizeof key);
         raft_tree_complain(builder, scalar->line, "%s appears twice, first on line %u", key,
                            duplicate->line);
-    } else if (scalar->text != NULL && memchr(scalar->text, 0, scalar->bytes) != NULL &&
+    } else if (scalar->text != nullptr && memchr(scalar->text, 0, scalar->bytes) != nullptr &&
                !may_have_zeros(scalar)) {
         raft_tree_complain(builder, scalar->line, "a string contains a NUL byte");
-    } else if (scalar->key != NULL && builder->open->count == RAFT_TREE_FIELDS_MAX) {
+    } else if (scalar->key != nullptr && builder->open->count == RAFT_TREE_FIELDS_MAX) {
         raft_tree_complain(builder, scalar->line, "more than %d fields in one map",
                            RAFT_TREE_FIELDS_MAX);
     } else if (is_container && builder->depth == RAFT_TREE_DEPTH_MAX) {
@@ -181,9 +182,9 @@ static void check_value(struct raft_tree_builder *builder, const struct raft_tre
 
 bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_scalar *scalar)
 {
-    /* `last` points to the newest value in the open list or map. It is NULL if this value is the
+    /* `last` points to the newest value in the open list or map. It is nullptr if this value is the
      * root. */
-    struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : NULL;
+    struct raft_tree **last = builder->depth > 0 ? &builder->last[builder->depth - 1] : nullptr;
 
     check_value(builder, scalar);
     if (builder->complaint[0] != 0) {
@@ -195,21 +196,21 @@ bool raft_tree_add(struct raft_tree_builder *builder, const struct raft_tree_sca
     value->is_plain = scalar->is_plain;
     value->line = scalar->line;
     value->parent = builder->open;
-    value->key = scalar->key != NULL ? raft_strdup(scalar->key) : NULL;
+    value->key = scalar->key != nullptr ? raft_strdup(scalar->key) : nullptr;
     copy_text(value, scalar);
 
-    if (last == NULL) {
-        ASSERT(builder->root == NULL);
+    if (last == nullptr) {
+        ASSERT(builder->root == nullptr);
         builder->root = value;
     } else {
-        struct raft_tree **link = *last != NULL ? &(*last)->next : &builder->open->first;
+        struct raft_tree **link = *last != nullptr ? &(*last)->next : &builder->open->first;
         *link = value;
         *last = value;
         value->position = builder->open->count++;
     }
 
     if (scalar->kind == RAFT_TREE_LIST || scalar->kind == RAFT_TREE_MAP) {
-        builder->last[builder->depth++] = NULL;
+        builder->last[builder->depth++] = nullptr;
         builder->open = value;
     }
     return true;
@@ -260,9 +261,9 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
                                size_t message_bytes)
 {
     struct raft_tree_text text = {.name = strcmp(path, "-") == 0 ? "standard input" : path};
-    char *read = NULL;
+    char *read = nullptr;
 
-    *tree = NULL;
+    *tree = nullptr;
     enum raft_error error =
         raft_input_read(path, RAFT_TREE_BYTES_MAX, &read, &text.bytes, message, message_bytes);
     if (error != RAFT_OK) {
@@ -287,16 +288,16 @@ enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *
     return error;
 }
 
-/* Returns a likely cause of a syntax error in `line`, or NULL: a character that was copied from a
- * document or a web page. It looks in this line and the one before. In earlier lines it looks only
- * right after a colon, because a parser reports a character there much later. */
+/* Returns a likely cause of a syntax error in `line`, or nullptr: a character that was copied from
+ * a document or a web page. It looks in this line and the one before. In earlier lines it looks
+ * only right after a colon, because a parser reports a character there much later. */
 static const char *find_cause(const char *text, size_t bytes, uint32_t line)
 {
     uint32_t at_line = 1;
     for (size_t i = 0; i < bytes && at_line <= line; i++) {
         bool is_suspect = at_line + 1 >= line || (i > 0 && text[i - 1] == ':');
-        const char *found = is_suspect ? raft_text_lookalike(text + i) : NULL;
-        if (found != NULL) {
+        const char *found = is_suspect ? raft_text_lookalike(text + i) : nullptr;
+        if (found != nullptr) {
             return found;
         }
 
@@ -308,7 +309,7 @@ static const char *find_cause(const char *text, size_t bytes, uint32_t line)
             at_line++;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* If the line has only blanks and tabs up to its end or a comment, removes them from the first tab
@@ -324,7 +325,7 @@ static bool remove_tabs(char *text, size_t *bytes, uint32_t line)
 
     at += strspn(at, " ");
     size_t count = strspn(at, " \t");
-    if (count == 0 || strchr("#\n", at[count]) == NULL) { /* It also finds the NUL at the end. */
+    if (count == 0 || strchr("#\n", at[count]) == nullptr) { /* It also finds the NUL at the end. */
         return false;
     }
 
@@ -340,7 +341,7 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
     struct raft_span span = {text->text, text->bytes};
     struct raft_input_fault fault;
     char line[16] = "";
-    *tree = NULL;
+    *tree = nullptr;
 
     if (!raft_input_decode(&span, &fault)) {
         snprintf(message, message_bytes, "%s:%u: %s", text->name, fault.line, fault.text);
@@ -365,18 +366,19 @@ enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_t
         is_read = raft_tree_from_yaml(&builder, copy, bytes);
     }
 
-    if (is_read && builder.root == NULL) {
+    if (is_read && builder.root == nullptr) {
         raft_tree_complain(&builder, 0, "the file has no content");
     }
 
     *tree = builder.root;
     if (builder.complaint[0] != 0) {
-        const char *cause = builder.is_syntax ? find_cause(copy, bytes, builder.line) : NULL;
+        const char *cause = builder.is_syntax ? find_cause(copy, bytes, builder.line) : nullptr;
         if (builder.line != 0) {
             snprintf(line, sizeof line, ":%u", builder.line);
         }
         snprintf(message, message_bytes, "%s%s: %s%s%s%s", text->name, line, builder.complaint,
-                 cause != NULL ? " (" : "", cause != NULL ? cause : "", cause != NULL ? ")" : "");
+                 cause != nullptr ? " (" : "", cause != nullptr ? cause : "",
+                 cause != nullptr ? ")" : "");
         raft_tree_free(tree);
     }
 

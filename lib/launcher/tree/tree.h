@@ -45,10 +45,10 @@ struct raft_tree {
     uint32_t line;     /* from 1 */
     uint32_t position; /* among its siblings, from 0 */
     uint32_t count;    /* of children */
-    const char *key;   /* in a map; NULL in a list and at the root */
+    const char *key;   /* in a map; nullptr in a list and at the root */
     const char *text;  /* of a scalar: as written, without quotes; "" for a list or map */
     size_t bytes;      /* of the text, which holds no NUL */
-    const struct raft_tree *parent; /* NULL at the root */
+    const struct raft_tree *parent; /* nullptr at the root */
     struct raft_tree *first;        /* child */
     struct raft_tree *next;         /* sibling */
 };
@@ -70,12 +70,12 @@ struct raft_tree_text {
 enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_tree **tree,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
-void raft_tree_free(struct raft_tree **tree); /* NULL is allowed */
+void raft_tree_free(struct raft_tree **tree); /* nullptr is allowed */
 
 /* Moves a field of the map `from`, if it has it, to the end of the map `to`. */
 void raft_tree_move(struct raft_tree *to, struct raft_tree *from, const char *key);
 
-/* Returns a field of a map; NULL if there is none or the value is no map. */
+/* Returns a field of a map; nullptr if there is none or the value is no map. */
 const struct raft_tree *raft_tree_find(const struct raft_tree *map, const char *key);
 
 /* Prints the path of a value: "nodes[2].port"; the root is "". */

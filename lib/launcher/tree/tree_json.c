@@ -16,7 +16,7 @@
 static size_t measure_token(const char *at)
 {
     if (at[0] != '"') {
-        return strchr(BLANKS ",:[]{}", at[0]) != NULL ? 1 : strcspn(at, BLANKS ",]}");
+        return strchr(BLANKS ",:[]{}", at[0]) != nullptr ? 1 : strcspn(at, BLANKS ",]}");
     }
 
     /* The text is valid JSON, so the string has a closing quote. */
@@ -30,11 +30,11 @@ static size_t measure_token(const char *at)
 /* Decodes a string. The array `strings` owns the result. */
 static const char *decode_string(struct raft_span token, struct raft_json *strings)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_json_mistake mistake;
     enum raft_error error = raft_json_read(token, false, &json, &mistake);
     ASSERT(error == RAFT_OK); /* It was read before, with the whole text. */
-    raft_json_add(strings, NULL, json);
+    raft_json_add(strings, nullptr, json);
     return raft_json_string_at(strings, raft_json_count(strings) - 1);
 }
 
@@ -52,7 +52,7 @@ static enum raft_tree_kind find_plain_kind(const char *at, size_t bytes)
 static void add_values(struct raft_tree_builder *builder, const char *text, const char *end)
 {
     struct raft_json *strings = raft_json_array();
-    const char *key = NULL; /* of the next value */
+    const char *key = nullptr; /* of the next value */
     uint32_t line = 1;
     for (const char *at = text, *next; at < end && builder->complaint[0] == 0; at = next) {
         size_t bytes = measure_token(at);
@@ -65,7 +65,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
         if (*at == ']' || *at == '}') {
             raft_tree_close(builder);
         }
-        if (strchr(BLANKS ",:]}", *at) != NULL) {
+        if (strchr(BLANKS ",:]}", *at) != nullptr) {
             continue;
         }
 
@@ -83,8 +83,8 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
 
         /* A string before a colon is not a value, but the key of the next one. */
         bool is_key = *at == '"' && next[strspn(next, BLANKS)] == ':';
-        key = is_key ? value.text : NULL;
-        if (key == NULL) {
+        key = is_key ? value.text : nullptr;
+        if (key == nullptr) {
             (void)raft_tree_add(builder, &value); /* An error ends the loop. */
         }
     }
@@ -94,7 +94,7 @@ static void add_values(struct raft_tree_builder *builder, const char *text, cons
 
 bool raft_tree_from_json(struct raft_tree_builder *builder, const char *text, size_t bytes)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_json_mistake mistake;
     if (raft_json_read((struct raft_span){text, bytes}, false, &json, &mistake) != RAFT_OK) {
         raft_tree_complain(builder, mistake.line, "%s", mistake.text);

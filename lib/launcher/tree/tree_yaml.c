@@ -20,7 +20,7 @@ struct reading {
 
 static bool is_one_of(const char *text, size_t bytes, const char *const *words)
 {
-    for (size_t i = 0; words[i] != NULL; i++) {
+    for (size_t i = 0; words[i] != nullptr; i++) {
         if (strlen(words[i]) == bytes && memcmp(words[i], text, bytes) == 0) {
             return true;
         }
@@ -53,8 +53,8 @@ static enum raft_tree_kind find_number_kind(const char *at)
  * infinite numbers stay text, so they are refused where a number is expected. */
 static enum raft_tree_kind find_plain_kind(const char *text, size_t bytes)
 {
-    static const char *const nulls[] = {"", "~", "null", "Null", "NULL", NULL};
-    static const char *const bools[] = {"true", "True", "TRUE", "false", "False", "FALSE", NULL};
+    static const char *const nulls[] = {"", "~", "null", "Null", "NULL", nullptr};
+    static const char *const bools[] = {"true", "True", "TRUE", "false", "False", "FALSE", nullptr};
     if (is_one_of(text, bytes, nulls)) {
         return RAFT_TREE_NULL;
     }
@@ -74,7 +74,7 @@ static uint32_t line_of(const yaml_event_t *event)
 static bool remember_key(struct reading *reading, const yaml_event_t *event)
 {
     size_t bytes = event->data.scalar.length;
-    if (bytes >= sizeof reading->key || memchr(event->data.scalar.value, 0, bytes) != NULL) {
+    if (bytes >= sizeof reading->key || memchr(event->data.scalar.value, 0, bytes) != nullptr) {
         raft_tree_complain(reading->builder, line_of(event),
                            "a field name of %zu bytes is not allowed", bytes);
         return false;
@@ -89,7 +89,7 @@ static bool remember_key(struct reading *reading, const yaml_event_t *event)
 static bool add_value(struct reading *reading, const yaml_event_t *event, enum raft_tree_kind kind)
 {
     struct raft_tree_scalar scalar = {
-        .key = reading->has_key ? reading->key : NULL, .kind = kind, .line = line_of(event)};
+        .key = reading->has_key ? reading->key : nullptr, .kind = kind, .line = line_of(event)};
     if (event->type == YAML_SCALAR_EVENT) {
         scalar.text = (const char *)event->data.scalar.value;
         scalar.bytes = event->data.scalar.length;
@@ -110,9 +110,10 @@ static bool add_scalar(struct reading *reading, const yaml_event_t *event)
 
 static bool is_tagged(const yaml_event_t *event)
 {
-    return (event->type == YAML_SCALAR_EVENT && event->data.scalar.tag != NULL) ||
-           (event->type == YAML_SEQUENCE_START_EVENT && event->data.sequence_start.tag != NULL) ||
-           (event->type == YAML_MAPPING_START_EVENT && event->data.mapping_start.tag != NULL);
+    return (event->type == YAML_SCALAR_EVENT && event->data.scalar.tag != nullptr) ||
+           (event->type == YAML_SEQUENCE_START_EVENT &&
+            event->data.sequence_start.tag != nullptr) ||
+           (event->type == YAML_MAPPING_START_EVENT && event->data.mapping_start.tag != nullptr);
 }
 
 /* Adds one event of the parser to the tree. Returns false after an error. */
@@ -122,7 +123,7 @@ static bool handle_event(struct reading *reading, const yaml_event_t *event)
 
     /* libyaml reports the keys and the values of a map in turn, and does not mark them. */
     bool wants_key =
-        builder->open != NULL && builder->open->kind == RAFT_TREE_MAP && !reading->has_key;
+        builder->open != nullptr && builder->open->kind == RAFT_TREE_MAP && !reading->has_key;
 
     if (is_tagged(event)) {
         raft_tree_complain(builder, line_of(event), "YAML tags (!) are not supported");
@@ -201,13 +202,13 @@ static void complain_of_character(struct raft_tree_builder *builder, const yaml_
 static void complain_of_syntax(struct raft_tree_builder *builder, const yaml_parser_t *parser,
                                const char *text, size_t bytes)
 {
-    const char *problem = parser->problem != NULL ? parser->problem : "invalid YAML";
+    const char *problem = parser->problem != nullptr ? parser->problem : "invalid YAML";
     if (parser->error == YAML_READER_ERROR) {
         complain_of_character(builder, parser, text, bytes);
     } else if (is_indented_by_tab(text, bytes, parser->problem_mark.line)) {
         raft_tree_complain(builder, (uint32_t)parser->problem_mark.line + 1,
                            "the line starts with a tab; indent YAML with spaces");
-    } else if (parser->context != NULL) {
+    } else if (parser->context != nullptr) {
         raft_tree_complain(builder, (uint32_t)parser->problem_mark.line + 1, "%s %s (line %zu)",
                            problem, parser->context, parser->context_mark.line + 1);
     } else {

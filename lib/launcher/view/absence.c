@@ -8,7 +8,7 @@
 static enum raft_absence_reason find_process_reason(const struct raft_reading *reading, raft_id id)
 {
     const struct raft_reading_node *node = raft_reading_find(reading, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return RAFT_ABSENCE_REASONS;
     }
 

@@ -44,7 +44,7 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     while (result->state == RAFT_LIVE_BROKEN && raft_note_evidence_next(shm, &cursor, &evidence)) {
         if (raft_live_is_about(result, evidence.index, evidence.term) &&
             raft_json_count(messages) < SHOWN_MAX) {
-            raft_json_add_string(messages, NULL, evidence.line);
+            raft_json_add_string(messages, nullptr, evidence.line);
         }
     }
 }
@@ -53,8 +53,8 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
 static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum raft_live_check check)
 {
     struct raft_note_verdict verdict = raft_note_verdict_read(shm, RAFT_NOTE_BY_ADAPTER, check);
-    return verdict.text != NULL ? verdict
-                                : raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
+    return verdict.text != nullptr ? verdict
+                                   : raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
 }
 
 /* Returns the mask of the checks whose verdict is older than the first edit of a node. */
@@ -63,7 +63,7 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
     uint32_t failed = 0;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
         struct raft_note_verdict verdict = load_verdict(shm, check);
-        if (verdict.text != NULL && !verdict.is_after_edit) {
+        if (verdict.text != nullptr && !verdict.is_after_edit) {
             failed |= 1U << check;
         }
         raft_note_verdict_finish(&verdict);
@@ -71,7 +71,7 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
     return failed;
 }
 
-/* Loads the check's stored verdict. If no verdict is stored, stores `text`, unless it is NULL.
+/* Loads the check's stored verdict. If no verdict is stored, stores `text`, unless it is nullptr.
  * Marks the check as broken if it then has a verdict. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
@@ -79,8 +79,8 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
 {
     struct raft_note_verdict *known = &checks->verdicts[check];
     struct raft_note_verdict verdict = load_verdict(shm, check);
-    if (verdict.text == NULL && text != NULL && known->text == NULL) {
-        const struct raft_view_rule details = rule != NULL ? *rule : (struct raft_view_rule){0};
+    if (verdict.text == nullptr && text != nullptr && known->text == nullptr) {
+        const struct raft_view_rule details = rule != nullptr ? *rule : (struct raft_view_rule){0};
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
 
@@ -93,12 +93,12 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
         raft_note_verdict_write(shm, RAFT_NOTE_BY_COMMAND, check, &verdict);
     }
 
-    if (verdict.text != NULL) {
+    if (verdict.text != nullptr) {
         raft_note_verdict_finish(known);
         *known = verdict;
     }
 
-    if (known->text != NULL) {
+    if (known->text != nullptr) {
         raft_live_found(checks->live, check, known->text);
     }
 }
@@ -179,10 +179,10 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
     struct raft_note_checked note;
     bool runs_own_raft = false;
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        raft_live_set_unchecked(checks->live, check, NULL);
+        raft_live_set_unchecked(checks->live, check, nullptr);
     }
     for (uint32_t slot = RAFT_NODES_MAX; slot-- > 0;) {
-        if (!raft_note_checked_read(shm, slot, &note, NULL)) {
+        if (!raft_note_checked_read(shm, slot, &note, nullptr)) {
             continue;
         }
 
@@ -203,17 +203,17 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
 
-        const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : NULL;
+        const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : nullptr;
         char causes[512] = "";
-        if (failure != NULL) {
+        if (failure != nullptr) {
             add_causes(shm, check, runs_own_raft, causes, sizeof causes);
         }
 
-        const struct raft_view_rule rule = {.causes = causes[0] != 0 ? causes : NULL};
+        const struct raft_view_rule rule = {.causes = causes[0] != 0 ? causes : nullptr};
         raft_view_checks_accuse(checks, shm, check, failure, &rule);
 
         /* A proof settles the doubt. */
-        if (checks->verdicts[check].text != NULL) {
+        if (checks->verdicts[check].text != nullptr) {
             checks->doubts[check][0] = 0;
         }
     }

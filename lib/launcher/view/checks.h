@@ -50,8 +50,8 @@ struct raft_view_rule {
     uint64_t end_us;  /* of its last answer */
 };
 
-/* Fails a check with this text, unless it has failed before. With text NULL, only loads a stored
- * verdict. rule may be NULL. */
+/* Fails a check with this text, unless it has failed before. With text nullptr, only loads a stored
+ * verdict. rule may be nullptr. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule);

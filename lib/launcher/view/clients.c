@@ -86,7 +86,7 @@ void raft_view_add_connections(const struct raft_shm *shm, const struct raft_vie
 
         struct raft_json *list = raft_json_add_array(client, "connected_to");
         for (uint64_t left = nodes; left != 0; left &= left - 1) {
-            raft_json_add_id(list, NULL, 'n', view->faults.ids[__builtin_ctzll(left)]);
+            raft_json_add_id(list, nullptr, 'n', view->faults.ids[__builtin_ctzll(left)]);
         }
     }
 }

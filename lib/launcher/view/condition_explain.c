@@ -132,7 +132,7 @@ static void print_converged(const struct raft_condition_term *term, const struct
         return;
     }
 
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return;
     }
 
@@ -151,7 +151,7 @@ static void print_converged(const struct raft_condition_term *term, const struct
     print_uncommitted(view, leader, file);
 }
 
-/* Returns what a running node shows of the value in the term; NULL = the term has none. */
+/* Returns what a running node shows of the value in the term; nullptr = the term has none. */
 static const char *name_node_value(const struct raft_condition_term *term,
                                    const struct raft_view_node *node)
 {
@@ -173,7 +173,7 @@ static const char *name_node_value(const struct raft_condition_term *term,
         return is_known ? raft_substate_name((enum raft_substate)node->node.substate) : "-";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static void print_node(const struct raft_condition_term *term, const struct raft_view_node *node,
@@ -194,7 +194,7 @@ static void print_node(const struct raft_condition_term *term, const struct raft
     }
 
     const char *value = name_node_value(term, node);
-    if (value != NULL) {
+    if (value != nullptr) {
         fprintf(file, " %s", value);
     }
 }
@@ -205,7 +205,7 @@ static void print_target(const struct raft_condition_term *term, const struct ra
     struct raft_target target;
     char message[160];
     const char *text = term->target[0] != 0 ? term->target : "all";
-    if (raft_target_parse(text, view, NULL, &target, message, sizeof message) != RAFT_OK) {
+    if (raft_target_parse(text, view, nullptr, &target, message, sizeof message) != RAFT_OK) {
         fprintf(file, "%s", message);
         return;
     }
@@ -266,7 +266,7 @@ static void print_stable(const struct raft_condition *condition,
 
     if (tenure->id == 0) {
         fputs(" for 0 ms", file);
-        if (leader != NULL) {
+        if (leader != nullptr) {
             bool is_paused = leader->process == RAFT_SHM_PROCESS_PAUSED;
             fputs(is_paused ? "; it is paused" : "; it cannot reach a majority", file);
         }
@@ -499,7 +499,7 @@ bool raft_condition_lacks_node(const struct raft_condition *condition, const str
         /* A term about a node that does not exist can be true, which is rarely what the user has
          * meant. */
         if (term->holds &&
-            raft_target_parse(text, view, NULL, &target, why, sizeof why) != RAFT_OK &&
+            raft_target_parse(text, view, nullptr, &target, why, sizeof why) != RAFT_OK &&
             target.lacks_node) {
             snprintf(message, message_bytes, "%s%s is true, but there is %s",
                      term->negated ? "not " : "", term->text, why);

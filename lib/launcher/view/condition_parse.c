@@ -44,7 +44,7 @@ struct parser {
     const char *const *argv;
     int argument;
     const char *at;
-    raft_condition_extension *extension; /* NULL = none */
+    raft_condition_extension *extension; /* nullptr = none */
     struct raft_condition *condition;
     char *message;
     size_t message_bytes;
@@ -57,7 +57,7 @@ enum raft_error raft_condition_parse(int argc, const char *const *argv, uint64_t
                                      size_t message_bytes)
 {
     enum raft_error error =
-        raft_condition_parse_with(NULL, argc, argv, condition, message, message_bytes);
+        raft_condition_parse_with(nullptr, argc, argv, condition, message, message_bytes);
     if (error == RAFT_OK) {
         (*condition)->after = after;
     }
@@ -73,7 +73,7 @@ enum raft_error raft_condition_parse_with(raft_condition_extension *extension, i
     (*condition)->deadline = UINT64_MAX;
     struct parser parser = {.argc = argc,
                             .argv = argv,
-                            .at = argc > 0 ? argv[0] : NULL,
+                            .at = argc > 0 ? argv[0] : nullptr,
                             .extension = extension,
                             .condition = *condition,
                             .message = message,
@@ -88,7 +88,7 @@ enum raft_error raft_condition_parse_with(raft_condition_extension *extension, i
 
 void raft_condition_free(struct raft_condition **condition)
 {
-    if (*condition == NULL) {
+    if (*condition == nullptr) {
         return;
     }
 
@@ -99,7 +99,7 @@ void raft_condition_free(struct raft_condition **condition)
     }
 
     free(*condition);
-    *condition = NULL;
+    *condition = nullptr;
 }
 
 static bool refuse(struct parser *parser, const char *what, const char *word)
@@ -123,7 +123,7 @@ static bool next_word(struct parser *parser)
             return true;
         }
         parser->argument++;
-        parser->at = parser->argument < parser->argc ? parser->argv[parser->argument] : NULL;
+        parser->at = parser->argument < parser->argc ? parser->argv[parser->argument] : nullptr;
     }
     return false;
 }
@@ -163,8 +163,8 @@ static void complete_comparison(struct parser *parser, char *word, size_t bytes)
     struct parser ahead = *parser;
     while (next_word(&ahead)) {
         size_t used = strlen(word);
-        bool lacks_value = strchr("=<>+", word[used - 1]) != NULL;
-        bool is_operator = strchr("=<>+", *ahead.at) != NULL || strncmp(ahead.at, "!=", 2) == 0;
+        bool lacks_value = strchr("=<>+", word[used - 1]) != nullptr;
+        bool is_operator = strchr("=<>+", *ahead.at) != nullptr || strncmp(ahead.at, "!=", 2) == 0;
 
         /* In `leader=$unset healthy`, the next argument is not the missing value. */
         bool is_value = lacks_value && ahead.argument == parser->argument;
@@ -260,12 +260,12 @@ static bool check_target(struct parser *parser, const char *target)
     char items[RAFT_CONDITION_TEXT] = "";
     raft_text_append(items, sizeof items, ",%s,", target);
     for (size_t i = 0; i < sizeof random_words / sizeof random_words[0]; i++) {
-        if (strstr(items, random_words[i]) != NULL) {
+        if (strstr(items, random_words[i]) != nullptr) {
             return refuse(parser, "a condition cannot use a random target:", target);
         }
     }
 
-    return raft_target_is_well_formed(target, NULL) || refuse(parser, "not a node:", target);
+    return raft_target_is_well_formed(target, nullptr) || refuse(parser, "not a node:", target);
 }
 
 /* Reads the name of a role or a substate. */
@@ -290,7 +290,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
 {
     char word[WORD_BYTES];
     if (!next_word(parser) || !read_word(parser, word, sizeof word)) {
-        bool is_long = parser->at != NULL && word_bytes(parser->at) > 0;
+        bool is_long = parser->at != nullptr && word_bytes(parser->at) > 0;
         return refuse(parser,
                       is_long ? "too many nodes (write a range like n1-n9):"
                               : "expected a node after",
@@ -303,7 +303,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
     /* The word is "n2=follower" for state and substate, and "n2>=7" for last. */
     if (kinds[term->kind].follows == NODE_VALUE) {
         char *value = strchr(word, '=');
-        if (value == NULL) {
+        if (value == nullptr) {
             return refuse(parser, "needs NODE=NAME:", term->text);
         }
         *value++ = 0;
@@ -330,7 +330,7 @@ static bool parse_node(struct parser *parser, struct raft_condition_term *term)
 /* Returns the number of arguments of a term of the extension that begins here; 0 = none does. */
 static int measure_extension(const struct parser *parser)
 {
-    bool begins = parser->extension != NULL && parser->at == parser->argv[parser->argument];
+    bool begins = parser->extension != nullptr && parser->at == parser->argv[parser->argument];
     return begins
                ? parser->extension(parser->argc - parser->argument, parser->argv + parser->argument)
                : 0;
@@ -356,7 +356,7 @@ static bool is_node_next(const struct parser *parser)
     }
 
     return !find_kind(word, strcspn(word, "=!<>+"), &kind) ||
-           (parser->extension == NULL && strcmp(word, "leader") == 0);
+           (parser->extension == nullptr && strcmp(word, "leader") == 0);
 }
 
 /* break, break=b1 */
@@ -487,8 +487,8 @@ static bool parse_terms(struct parser *parser)
             continue;
         }
 
-        if (condition->terms_count ==
-            (parser->extension != NULL ? RAFT_CONDITION_EXTENDED_MAX : RAFT_CONDITION_TERMS_MAX)) {
+        if (condition->terms_count == (parser->extension != nullptr ? RAFT_CONDITION_EXTENDED_MAX
+                                                                    : RAFT_CONDITION_TERMS_MAX)) {
             return refuse(parser, "too many conditions (32 at most)", "");
         }
 

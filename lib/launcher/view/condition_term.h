@@ -107,7 +107,7 @@ struct raft_condition {
  * may be the node of `frozen`. */
 typedef int raft_condition_extension(int argc, const char *const *argv);
 
-/* As raft_condition_parse(). The terms of the extension have precedence; it may be NULL. */
+/* As raft_condition_parse(). The terms of the extension have precedence; it may be nullptr. */
 enum raft_error raft_condition_parse_with(raft_condition_extension *extension, int argc,
                                           const char *const *argv,
                                           struct raft_condition **condition, char *message,
@@ -122,7 +122,7 @@ static inline bool raft_condition_can_infer(uint64_t substate)
            substate == RAFT_SUBSTATE_SENT_HEARTBEAT;
 }
 
-/* Returns the figure that a term compares; NULL = it is not about the whole run. */
+/* Returns the figure that a term compares; nullptr = it is not about the whole run. */
 const struct raft_run_figure *raft_condition_find_figure(const struct raft_condition *condition,
                                                          const struct raft_condition_term *term);
 

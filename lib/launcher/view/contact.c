@@ -364,11 +364,11 @@ static bool has_better_claim(const struct raft_view *view, const struct raft_vie
 
 const struct raft_view_node *raft_view_claimant(const struct raft_view *view)
 {
-    const struct raft_view_node *best = NULL;
+    const struct raft_view_node *best = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_has_role(node, RAFT_ROLE_LEADER) &&
-            (best == NULL || has_better_claim(view, node, best))) {
+            (best == nullptr || has_better_claim(view, node, best))) {
             best = node;
         }
     }

@@ -33,7 +33,7 @@ bool raft_view_has_other_founding(const struct raft_view_node *node);
  * decides, if the nodes have two foundings, or if a member is no node of this cluster. */
 bool raft_view_is_contested(const struct raft_view *view);
 
-/* Returns the node in the role leader with the highest term; NULL if there is none. If a term is
+/* Returns the node in the role leader with the highest term; nullptr if there is none. If a term is
  * unknown, the later contact with a majority decides. */
 const struct raft_view_node *raft_view_claimant(const struct raft_view *view);
 

@@ -107,11 +107,11 @@ static const struct raft_field *find_field(const char *name, size_t bytes, bool 
 {
     for (size_t i = 0; i < FIELDS_COUNT; i++) {
         const char *own = is_key ? fields[i].key : fields[i].name;
-        if (own != NULL && strlen(own) == bytes && strncmp(own, name, bytes) == 0) {
+        if (own != nullptr && strlen(own) == bytes && strncmp(own, name, bytes) == 0) {
             return &fields[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct raft_field *raft_field_find(const char *name, size_t bytes)
@@ -122,7 +122,7 @@ const struct raft_field *raft_field_find(const char *name, size_t bytes)
 const struct raft_field *raft_field_column(uint32_t column)
 {
     if (column == 0 || column > sizeof columns / sizeof columns[0]) {
-        return NULL;
+        return nullptr;
     }
 
     const char *name = columns[column - 1];
@@ -187,7 +187,7 @@ void raft_field_print(const struct raft_field *field, const struct raft_view *vi
     uint64_t value = read_value(field, node);
     if (!is_known(field, view, node) || (field->kind == RAFT_FIELD_NODE && value == 0)) {
         snprintf(text, bytes, "-");
-    } else if (field->print != NULL) {
+    } else if (field->print != nullptr) {
         field->print(&cell);
     } else if (field->kind == RAFT_FIELD_HEX) {
         snprintf(text, bytes, "%016" PRIx64, value);
@@ -208,7 +208,7 @@ const char *raft_fields_format(const char *format, const struct raft_view *view,
 
         size_t bytes = strcspn(at + 1, "}");
         const struct raft_field *field = find_field(at + 1, bytes, true);
-        ASSERT(field != NULL && at[bytes + 1] == '}');
+        ASSERT(field != nullptr && at[bytes + 1] == '}');
         raft_field_print(field, view, node, text + used, RAFT_FIELD_TEXT_BYTES - used);
         used += strlen(text + used);
         at += bytes + 1;
@@ -230,7 +230,7 @@ const char *raft_field_headline_term(const struct raft_view *view,
                                      char text[RAFT_FIELD_NUMBER_BYTES])
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return raft_field_highest(view, RAFT_KNOWN_TERM, text);
     }
 
@@ -271,8 +271,8 @@ static void print_process(const struct raft_field_cell *cell)
                    service->exit_code == RAFT_SHM_EXIT_PROGRAM ? "program ended" : "did not start");
     } else if (raft_view_is_down(cell->node) && service->exit_code > 0) {
         const char *reason = raft_shm_exit_text(service->exit_code);
-        write_text(cell, "%s: exit %d%s%s", name, service->exit_code, reason != NULL ? ", " : "",
-                   reason != NULL ? reason : "");
+        write_text(cell, "%s: exit %d%s%s", name, service->exit_code, reason != nullptr ? ", " : "",
+                   reason != nullptr ? reason : "");
     } else {
         write_text(cell, "%s", name);
     }
@@ -468,7 +468,7 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
         return;
     }
 
-    if (field->add != NULL) {
+    if (field->add != nullptr) {
         const struct raft_field_cell cell = {
             .view = view, .node = node, .json = json, .key = field->key};
         field->add(&cell);
@@ -484,7 +484,7 @@ static void add_field(const struct raft_field *field, struct raft_json *json,
     } else if (field->kind == RAFT_FIELD_COUNT) {
         raft_json_add_known(json, field->key, !is_missing, (int64_t)value);
     } else {
-        raft_json_add_string(json, field->key, is_missing ? NULL : text);
+        raft_json_add_string(json, field->key, is_missing ? nullptr : text);
     }
 }
 

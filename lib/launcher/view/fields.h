@@ -45,8 +45,8 @@ struct raft_field_cell {
 typedef void raft_field_function(const struct raft_field_cell *cell);
 
 struct raft_field {
-    const char *key;     /* in JSON; NULL = not there */
-    const char *name;    /* of `status -o NAME`, and a column of `status`; NULL = neither */
+    const char *key;     /* in JSON; nullptr = not there */
+    const char *name;    /* of `status -o NAME`, and a column of `status`; nullptr = neither */
     const char *heading; /* of the column */
     enum raft_field_shown shown;
     enum raft_field_kind kind;
@@ -54,16 +54,16 @@ struct raft_field {
     size_t bytes;               /* of the value: 1, 4 or 8 */
     uint32_t needs;             /* mask of the fields that must be known (raft/known.h) */
     bool is_extra;              /* in the JSON of `inspect` only */
-    raft_field_function *print; /* NULL: the text follows from the kind */
-    raft_field_function *add;   /* NULL: the JSON value follows from the kind */
+    raft_field_function *print; /* nullptr: the text follows from the kind */
+    raft_field_function *add;   /* nullptr: the JSON value follows from the kind */
 };
 
 enum { RAFT_FIELD_TEXT_BYTES = 160, RAFT_FIELD_NUMBER_BYTES = 24 };
 
-/* Finds a field by its name for `-o`; NULL if there is none. */
+/* Finds a field by its name for `-o`; nullptr if there is none. */
 const struct raft_field *raft_field_find(const char *name, size_t bytes);
 
-/* Returns the column of `status` at this place, from 1; NULL after the last one. */
+/* Returns the column of `status` at this place, from 1; nullptr after the last one. */
 const struct raft_field *raft_field_column(uint32_t column);
 
 /* Writes the value as a person reads it, "-" if it is unknown. */

@@ -12,7 +12,7 @@
 void raft_field_add_name(const struct raft_field_cell *cell)
 {
     const char *name = cell->node->service.name;
-    raft_json_add_string(cell->json, cell->key, name[0] != 0 ? name : NULL);
+    raft_json_add_string(cell->json, cell->key, name[0] != 0 ? name : nullptr);
 }
 
 void raft_field_add_process(const struct raft_field_cell *cell)
@@ -77,7 +77,7 @@ void raft_field_add_faults(const struct raft_field_cell *cell)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &cell->view->faults.list[i];
         if (raft_field_has_fault(cell->view, fault, cell->node->slot)) {
-            raft_json_add_id(faults, NULL, 'f', fault->id);
+            raft_json_add_id(faults, nullptr, 'f', fault->id);
         }
     }
 }
@@ -130,13 +130,13 @@ void raft_field_add_peers(const struct raft_field_cell *cell)
 
     struct raft_json *peers = raft_json_add_array(cell->json, cell->key);
     for (uint32_t i = 0; i < record->peers_count && i < RAFT_NODES_MAX; i++) {
-        struct raft_json *peer = raft_json_add_object(peers, NULL);
+        struct raft_json *peer = raft_json_add_object(peers, nullptr);
         enum raft_progress_state state = (enum raft_progress_state)record->peers[i].state;
         raft_time heard = record->peers[i].heard;
 
         raft_json_add_id(peer, "id", 'n', record->peers[i].id);
         raft_json_add_string(peer, "state",
-                             has_match && is_native ? raft_progress_state_name(state) : NULL);
+                             has_match && is_native ? raft_progress_state_name(state) : nullptr);
 
         raft_json_add_known(peer, "match", has_match, (int64_t)record->peers[i].match);
         raft_json_add_known(peer, "next", has_match, (int64_t)record->peers[i].next);

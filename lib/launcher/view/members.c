@@ -53,15 +53,15 @@ static bool is_ahead_of(const struct raft_view_node *node, const struct raft_vie
 }
 
 /* Returns the node whose configuration counts: the one that claims to lead, unless a node is ahead
- * of it; else the one with the newest configuration. NULL = no configuration counts. */
+ * of it; else the one with the newest configuration. nullptr = no configuration counts. */
 static const struct raft_view_node *find_config_node(const struct raft_view *view)
 {
     const struct raft_view_node *source = raft_view_claimant(view);
-    if (source != NULL && raft_view_has_other_founding(source)) {
-        return NULL; /* The nodes belong to two clusters, each with its own members. */
+    if (source != nullptr && raft_view_has_other_founding(source)) {
+        return nullptr; /* The nodes belong to two clusters, each with its own members. */
     }
-    if (source != NULL && !raft_config_is_valid(&source->node.config)) {
-        source = NULL;
+    if (source != nullptr && !raft_config_is_valid(&source->node.config)) {
+        source = nullptr;
     }
 
     const struct raft_view_node *leader = source;
@@ -71,8 +71,8 @@ static const struct raft_view_node *find_config_node(const struct raft_view *vie
         /* The leader's configuration is replaced only by that of a node which is ahead of it. Among
          * the nodes that qualify, the newest configuration wins. */
         if (node->has_record && raft_config_is_valid(&node->node.config) &&
-            (leader == NULL || is_ahead_of(node, leader)) &&
-            (source == NULL || is_newer(node, source))) {
+            (leader == nullptr || is_ahead_of(node, leader)) &&
+            (source == nullptr || is_newer(node, source))) {
             source = node;
         }
     }
@@ -82,14 +82,14 @@ static const struct raft_view_node *find_config_node(const struct raft_view *vie
 void raft_view_find_members(struct raft_view *view)
 {
     const struct raft_view_node *source = find_config_node(view);
-    if (source != NULL) {
+    if (source != nullptr) {
         view->config = source->node.config;
         view->config_index = source->node.config_index;
         view->config_committed = source->node.config_committed != 0;
     }
 
     /* No node shows a configuration that counts, so all nodes count as voters. */
-    for (uint32_t i = 0; source == NULL && i < view->nodes_count; i++) {
+    for (uint32_t i = 0; source == nullptr && i < view->nodes_count; i++) {
         (void)raft_config_set(&view->config, view->nodes[i].id, RAFT_MEMBER_VOTER);
     }
 

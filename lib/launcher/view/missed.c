@@ -20,15 +20,15 @@ static const char *find_obstacle(const struct raft_note_missed *note,
                      {RAFT_NOTE_NO_WIRE, false},
                      {RAFT_NOTE_STREAM, false},
                      {RAFT_NOTE_BYPASS, true}};
-    bool needs_messages = raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL;
+    bool needs_messages = raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != nullptr;
 
     for (size_t i = 0; i < sizeof obstacles / sizeof obstacles[0]; i++) {
         const char *report = raft_note_missed_find(note, obstacles[i].obstacle);
-        if (report != NULL && (obstacles[i].stops_all || needs_messages)) {
+        if (report != nullptr && (obstacles[i].stops_all || needs_messages)) {
             return report;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool misses_traffic(const struct raft_shm *shm, uint32_t slot,
@@ -37,10 +37,10 @@ static bool misses_traffic(const struct raft_shm *shm, uint32_t slot,
     struct raft_note_missed note;
     raft_note_missed_read(shm, slot, &note);
     const char *obstacle = find_obstacle(&note, fault);
-    if (obstacle != NULL) {
+    if (obstacle != nullptr) {
         raft_text_format(why, RAFT_SHM_DETAIL, "%s", obstacle);
     }
-    return obstacle != NULL;
+    return obstacle != nullptr;
 }
 
 static bool misses_timer(const struct raft_shm *shm, uint32_t slot, char why[RAFT_SHM_DETAIL])
@@ -115,6 +115,6 @@ bool raft_missed_messages(const struct raft_shm *shm, uint32_t slot)
 {
     struct raft_note_missed note;
     raft_note_missed_read(shm, slot, &note);
-    return raft_note_missed_find(&note, RAFT_NOTE_NO_WIRE) != NULL ||
-           raft_note_missed_find(&note, RAFT_NOTE_NO_RELAY) != NULL;
+    return raft_note_missed_find(&note, RAFT_NOTE_NO_WIRE) != nullptr ||
+           raft_note_missed_find(&note, RAFT_NOTE_NO_RELAY) != nullptr;
 }

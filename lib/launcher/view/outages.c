@@ -305,7 +305,7 @@ static bool make_present_part(const struct raft_outages *outages,
                               struct raft_outage *part)
 {
     const struct raft_reading_node *leader = raft_reading_find(reading, succession->leader.id);
-    if (!succession->is_out || leader == NULL) {
+    if (!succession->is_out || leader == nullptr) {
         return false;
     }
 
@@ -325,7 +325,7 @@ static void take_recovery(struct raft_outages *outages, const struct raft_succes
 {
     if (succession->recovery.cause == RAFT_FAILOVER_UNKNOWN) {
         const struct raft_reading_node *leader = raft_reading_find(reading, outages->leader.id);
-        if (leader != NULL && may_lead_unseen(&leader->before)) {
+        if (leader != nullptr && may_lead_unseen(&leader->before)) {
             return;
         }
 
@@ -710,7 +710,7 @@ struct raft_outage_list raft_outages_list(const struct raft_outages *outages,
 {
     struct raft_outage_list list = {.count = outages->count, .earlier = outages->list};
 
-    if (find_present(outages, succession, reading, now != NULL ? *now : outages->last,
+    if (find_present(outages, succession, reading, now != nullptr ? *now : outages->last,
                      &list.last)) {
         list.count = join_earlier(outages, &list.last) + 1;
     } else if (list.count > 0) {
@@ -722,7 +722,7 @@ struct raft_outage_list raft_outages_list(const struct raft_outages *outages,
         drop_last(&list);
     }
 
-    if (now == NULL && !outages->is_going_down) {
+    if (now == nullptr && !outages->is_going_down) {
         end_with_run(&list, outages->is_stopping ? outages->stop : outages->last);
     }
     return list;

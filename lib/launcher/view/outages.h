@@ -140,7 +140,7 @@ struct raft_outage_list {
     struct raft_outage last;
 };
 
-/* now is NULL if the run has ended. */
+/* now is nullptr if the run has ended. */
 struct raft_outage_list raft_outages_list(const struct raft_outages *outages,
                                           const struct raft_succession *succession,
                                           const struct raft_reading *reading,

@@ -35,7 +35,7 @@ const struct raft_reading_node *raft_reading_find(const struct raft_reading *rea
             return &reading->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_reading_has_changed(const struct raft_reading_node *node)
@@ -118,7 +118,7 @@ bool raft_reading_is_cut_off(const struct raft_reading *reading,
 static struct raft_reading_node *ensure_node(struct raft_reading *reading, raft_id id)
 {
     const struct raft_reading_node *known = raft_reading_find(reading, id);
-    if (known != NULL) {
+    if (known != nullptr) {
         return &reading->nodes[known - reading->nodes];
     }
 
@@ -656,14 +656,14 @@ void raft_reading_resume(struct raft_reading *reading, const struct raft_view *v
     reading->cuts = *cuts;
 
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
-        if (raft_view_find(view, reading->nodes[i].id) == NULL) { /* It was removed. */
+        if (raft_view_find(view, reading->nodes[i].id) == nullptr) { /* It was removed. */
             reading->nodes[i].state = (struct raft_reading_state){.process = RAFT_SHM_PROCESS_DOWN};
         }
     }
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_reading_node *node = raft_reading_find(reading, view->nodes[i].id);
-        if (node == NULL || raft_reading_runs(&node->state)) {
+        if (node == nullptr || raft_reading_runs(&node->state)) {
             fill_node(reading, view, &view->nodes[i]);
         }
     }
@@ -675,7 +675,7 @@ void raft_reading_sample(struct raft_reading *reading, const struct raft_view *v
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
         const struct raft_reading_node *node = raft_reading_find(reading, seen->id);
-        bool runs = raft_view_is_up(seen) && (node == NULL || raft_reading_runs(&node->state));
+        bool runs = raft_view_is_up(seen) && (node == nullptr || raft_reading_runs(&node->state));
         if (runs && raft_view_knows(seen, RAFT_KNOWN_ROLE)) {
             fill_node(reading, view, seen);
         }

@@ -93,7 +93,7 @@ void raft_reading_resume(struct raft_reading *reading, const struct raft_view *v
 /* Takes from this view only the roles that are unknown. */
 void raft_reading_sample(struct raft_reading *reading, const struct raft_view *view);
 
-/* Returns NULL if there is no such node. */
+/* Returns nullptr if there is no such node. */
 const struct raft_reading_node *raft_reading_find(const struct raft_reading *reading, raft_id id);
 
 /* Returns the state that a view shows. */

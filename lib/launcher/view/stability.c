@@ -68,7 +68,7 @@ static void note_break(struct raft_stability *stability, const struct raft_readi
 {
     struct raft_tenure *reported = &stability->reported;
     const struct raft_reading_node *leader = raft_reading_find(reading, reported->id);
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return;
     }
 
@@ -96,7 +96,7 @@ void raft_stability_event(struct raft_stability *stability, const struct raft_re
     }
 
     const struct raft_reading_node *node = raft_reading_find(reading, event->node);
-    if (node != NULL) {
+    if (node != nullptr) {
         raft_id former = stability->reported.id;
         note_leader(&stability->reported, node, event);
         if (stability->reported.id != former) {
@@ -119,19 +119,19 @@ static bool reaches_majority(const struct raft_view *view, raft_id id)
     return raft_reach_has_majority(&reach, id);
 }
 
-/* Returns the leader of the view if it can be stable, else NULL. */
+/* Returns the leader of the view if it can be stable, else nullptr. */
 static const struct raft_view_node *find_working_leader(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
 
     /* The view of a simulator also names a paused leader. */
-    if (leader == NULL || leader->process == RAFT_SHM_PROCESS_PAUSED) {
-        return NULL;
+    if (leader == nullptr || leader->process == RAFT_SHM_PROCESS_PAUSED) {
+        return nullptr;
     }
 
     /* The view keeps a leader for an election timeout after its last contact with a majority. */
     if (!reaches_majority(view, leader->id)) {
-        return NULL;
+        return nullptr;
     }
 
     return leader;
@@ -146,7 +146,7 @@ void raft_stability_view(struct raft_stability *stability, const struct raft_vie
 
     const struct raft_view_node *leader = find_working_leader(view);
     struct raft_tenure seen = {.since = view->now, .may_be_older = is_first_view};
-    if (leader != NULL) {
+    if (leader != nullptr) {
         seen.id = leader->id;
         seen.term = leader->node.term;
     }

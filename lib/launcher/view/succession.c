@@ -193,15 +193,15 @@ static bool may_work(const struct raft_succession *succession, const struct step
     return !knows_voters || raft_reach_has_majority(&reach, step->leader->id);
 }
 
-/* Returns the voter whose loss has cost the leader its majority; NULL = it never had one. */
+/* Returns the voter whose loss has cost the leader its majority; nullptr = it never had one. */
 static const struct raft_succession_voter *
 find_deciding_voter(const struct raft_succession *succession, const struct step *step)
 {
-    const struct raft_succession_voter *last = NULL;
+    const struct raft_succession_voter *last = nullptr;
     for (uint32_t i = 0; i < step->reading->nodes_count; i++) {
         const struct raft_succession_voter *voter = &succession->voters[i];
         raft_time until = voter->until.cluster_us;
-        if (!voter->supports && (last == NULL || until > last->until.cluster_us) &&
+        if (!voter->supports && (last == nullptr || until > last->until.cluster_us) &&
             has_worked_since(succession, step, until)) {
             last = voter;
         }
@@ -314,7 +314,7 @@ static void prove_interruption(struct raft_succession *succession, const struct 
 /* Has a majority heard the leader between a repair and the next interruption? */
 enum hearing { HEARD, UNHEARD, MAYBE_UNHEARD };
 
-/* `voter` is the deciding one, or NULL; `contact` is when it last supported the leader. */
+/* `voter` is the deciding one, or nullptr; `contact` is when it last supported the leader. */
 static enum hearing judge_repair(const struct raft_repair *repair, const struct raft_failover *next,
                                  const struct raft_succession_voter *voter, raft_time contact,
                                  raft_time timeout)
@@ -328,7 +328,7 @@ static enum hearing judge_repair(const struct raft_repair *repair, const struct 
     if (contact < repair->at_us) {
         return UNHEARD;
     }
-    if (has_act || voter == NULL || voter->has_contact) {
+    if (has_act || voter == nullptr || voter->has_contact) {
         return HEARD;
     }
 
@@ -342,7 +342,7 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
                                                     const struct step *step)
 {
     const struct raft_succession_voter *voter = find_deciding_voter(succession, step);
-    struct raft_instant contact = voter != NULL ? voter->until : succession->elected;
+    struct raft_instant contact = voter != nullptr ? voter->until : succession->elected;
     struct raft_failover whole = succession->interruption;
 
     /* A repair does not count if no majority has heard the leader after it. Then the interruption
@@ -425,7 +425,7 @@ struct raft_failover raft_succession_interruption(const struct raft_succession *
     const struct step step = {.reading = reading,
                               .leader = raft_reading_find(reading, current.leader.id)};
     struct raft_failover whole =
-        step.leader != NULL ? find_whole_interruption(&current, &step) : current.interruption;
+        step.leader != nullptr ? find_whole_interruption(&current, &step) : current.interruption;
     whole.end = now;
     return whole;
 }
@@ -488,7 +488,7 @@ static bool may_change_majority(const struct step *step)
 {
     const struct raft_shm_event *event = step->event;
     const struct raft_reading_node *node = raft_reading_find(step->reading, event->node);
-    if (node == NULL || !raft_shm_is_own_act(event)) {
+    if (node == nullptr || !raft_shm_is_own_act(event)) {
         return true;
     }
 
@@ -574,7 +574,7 @@ static struct raft_reading_tally tally_votes(const struct step *step, raft_term 
 static void note_election(struct raft_succession *succession, const struct step *step)
 {
     const struct raft_reading_node *node = raft_reading_find(step->reading, step->event->node);
-    if (node == NULL || succession->leader.term == 0) {
+    if (node == nullptr || succession->leader.term == 0) {
         return;
     }
 
@@ -725,7 +725,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                           const struct raft_reading_node *winner)
 {
     const struct raft_leadership leader = {winner->id, winner->state.term};
-    bool has_predecessor = step->leader != NULL;
+    bool has_predecessor = step->leader != nullptr;
     bool is_its_role = step->event->type == RAFT_SHM_EVENT_ROLE && step->event->node == winner->id;
     uint32_t ago_us = is_its_role ? step->event->data.elected_ago_us : 0;
     struct raft_instant elected =
@@ -789,7 +789,7 @@ static void find_hit(struct raft_succession *succession, const struct step *step
 static bool may_matter(const struct step *step)
 {
     const struct raft_reading_node *node = raft_reading_find(step->reading, step->event->node);
-    return step->event->type != RAFT_SHM_EVENT_SUBSTATE || node == NULL ||
+    return step->event->type != RAFT_SHM_EVENT_SUBSTATE || node == nullptr ||
            raft_reading_has_changed(node);
 }
 
@@ -807,7 +807,7 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
         succession->group_seq = event->seq;
     }
 
-    if (step.leader != NULL && may_matter(&step)) {
+    if (step.leader != nullptr && may_matter(&step)) {
         find_hit(succession, &step);
         watch_leader(succession, &step);
     }
@@ -869,7 +869,7 @@ bool raft_succession_is_done(struct raft_succession *succession, const struct ra
 
     const struct raft_view_node *node = raft_view_find(view, view->leader);
     const struct raft_leadership *hit = &succession->hit;
-    if (node == NULL || hit->id == 0 || raft_view_is_cut_off(view, node->id)) {
+    if (node == nullptr || hit->id == 0 || raft_view_is_cut_off(view, node->id)) {
         return false;
     }
 

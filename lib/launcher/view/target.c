@@ -52,13 +52,13 @@ uint64_t raft_target_find_word(const struct raft_view *view, enum raft_target_wo
 
 static uint64_t find_word(const void *view, enum raft_target_word word)
 {
-    return view != NULL ? raft_target_find_word(view, word) : 0;
+    return view != nullptr ? raft_target_find_word(view, word) : 0;
 }
 
 static raft_id find_name(const void *context, const char *name)
 {
     const struct raft_view *view = context;
-    if (view == NULL) {
+    if (view == nullptr) {
         return raft_spec_is_node_name(name) ? RAFT_TARGET_ABSENT : 0;
     }
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -72,7 +72,7 @@ static raft_id find_name(const void *context, const char *name)
 static uint64_t find_client(const void *context, const char *name)
 {
     const struct raft_view *view = context;
-    return view != NULL ? raft_fault_clients_find(&view->clients, name) : 0;
+    return view != nullptr ? raft_fault_clients_find(&view->clients, name) : 0;
 }
 
 static struct raft_target_set read_set(const char *text, const struct raft_view *view,
@@ -84,16 +84,16 @@ static struct raft_target_set read_set(const char *text, const struct raft_view 
                                  .context = view,
                                  .random = random};
 
-    for (; view != NULL && roster.count < view->nodes_count; roster.count++) {
+    for (; view != nullptr && roster.count < view->nodes_count; roster.count++) {
         roster.ids[roster.count] = view->nodes[roster.count].id;
     }
-    roster.lacks_roles = view != NULL && view->health == RAFT_HEALTH_UNKNOWN;
+    roster.lacks_roles = view != nullptr && view->health == RAFT_HEALTH_UNKNOWN;
     return raft_target_read(text, &roster);
 }
 
 bool raft_target_is_well_formed(const char *text, const struct raft_view *view)
 {
-    enum raft_target_problem problem = read_set(text, view, NULL).problem;
+    enum raft_target_problem problem = read_set(text, view, nullptr).problem;
     return problem != RAFT_TARGET_MALFORMED && problem != RAFT_TARGET_BACKWARDS;
 }
 

@@ -23,13 +23,13 @@ struct raft_target {
 uint64_t raft_target_find_word(const struct raft_view *view, enum raft_target_word word);
 
 /* Is the text written like a target? The nodes need not exist. With a view a word that may be a
- * name must be the name of a node; view may be NULL. */
+ * name must be the name of a node; view may be nullptr. */
 bool raft_target_is_well_formed(const char *text, const struct raft_view *view);
 
 /* Writes the nodes of a cluster for a message: "n1..n5", or "n1, n2 and n5". */
 void raft_target_describe(const struct raft_view *view, char *text, size_t bytes);
 
-/* Finds the nodes. random may be NULL: then words that need a random choice are RAFT_INVALID.
+/* Finds the nodes. random may be nullptr: then words that need a random choice are RAFT_INVALID.
  * RAFT_NOT_FOUND: there is no such node or no leader. RAFT_INVALID: the text is not a target. */
 enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
                                   struct raft_random *random, struct raft_target *target,

@@ -56,7 +56,7 @@ static bool has_shown_leader(const struct raft_shm *shm, const struct raft_view 
     for (uint32_t i = 0; i < view->nodes_count && !has_shown; i++) {
         struct raft_note_checked note;
         has_shown =
-            raft_note_checked_read(shm, view->nodes[i].slot, &note, NULL) && note.has_claims;
+            raft_note_checked_read(shm, view->nodes[i].slot, &note, nullptr) && note.has_claims;
     }
     return has_shown;
 }
@@ -171,7 +171,7 @@ const struct raft_view_node *raft_view_find(const struct raft_view *view, raft_i
             return &view->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_view_is_current(const struct raft_view_node *node)
@@ -308,7 +308,7 @@ static void judge_process(const struct raft_view *view, struct raft_view_node *n
  * because a pause makes some too long. */
 static void find_timing(struct raft_view *view, const struct raft_view_node *leader)
 {
-    bool is_estimated = leader != NULL && !raft_view_knows(leader, RAFT_KNOWN_TIMER);
+    bool is_estimated = leader != nullptr && !raft_view_knows(leader, RAFT_KNOWN_TIMER);
     raft_time measured = 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         /* A node that does not know its timer, but has heard a leader, has an estimate as its
@@ -338,7 +338,7 @@ static void find_leader(struct raft_view *view)
     find_timing(view, claimant);
 
     /* No node is the leader while the nodes may form two clusters. */
-    if (claimant == NULL || raft_view_has_other_founding(claimant) ||
+    if (claimant == nullptr || raft_view_has_other_founding(claimant) ||
         raft_view_has_second_group(view)) {
         return;
     }
@@ -367,7 +367,7 @@ static bool may_be_foreign(const struct raft_view *view, const struct raft_view_
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool is_own_voter = !raft_view_is_connected(view) && raft_view_is_voter(node);
     return node->cause.kind == RAFT_SHM_CAUSE_FOREIGN ||
-           (raft_view_is_polled(node) && !is_own_voter && leader != NULL && node != leader &&
+           (raft_view_is_polled(node) && !is_own_voter && leader != nullptr && node != leader &&
             !raft_view_follows(leader, node));
 }
 
@@ -434,7 +434,7 @@ static void set_cause_if_apart(struct raft_view *view, struct raft_view_node *no
 
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     bool refuses = node->node.substate == RAFT_SUBSTATE_OUT_OF_SYNC;
-    if (leader != NULL && node != leader && raft_view_is_up(node) &&
+    if (leader != nullptr && node != leader && raft_view_is_up(node) &&
         node->cause.kind == RAFT_SHM_CAUSE_NONE && !raft_view_can(view, RAFT_CAN_REPORT) &&
         (refuses || !raft_view_follows(leader, node))) {
         bool is_known =

@@ -109,7 +109,7 @@ void raft_view_judge(struct raft_view *view);
 /* Finds the present quality of a link: the normal one, with the faults. False: it is perfect. */
 bool raft_view_link(const struct raft_view *view, raft_id from, raft_id to, struct raft_link *link);
 
-/* Returns NULL if there is no such node. */
+/* Returns nullptr if there is no such node. */
 const struct raft_view_node *raft_view_find(const struct raft_view *view, raft_id id);
 
 /* "voter", "learner", "joining", "leaving" (votes in the outgoing half only), "none". */

@@ -95,7 +95,7 @@ static struct raft_view_node *find_or_add_node(struct raft_view *view, raft_id i
         }
     }
     if (view->nodes_count == RAFT_NODES_MAX) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_view_node *node = &view->nodes[view->nodes_count];
@@ -115,7 +115,7 @@ static void add_process(struct raft_view *view, const struct raft_cluster_proces
     }
 
     struct raft_view_node *node = find_or_add_node(view, process->id);
-    if (node != NULL) {
+    if (node != nullptr) {
         bool is_stopped = process->state == 'T' || process->state == 't'; /* proc(5) */
         node->process = is_stopped ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
         node->service.pid = process->pid;
@@ -186,7 +186,7 @@ static void ask_node(struct raft_view_node *node)
 {
     struct raft_shm_node *record = &node->node;
     struct raft_json *request = raft_json_object();
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     char path[PATH_MAX];
     char message[256];
 
@@ -210,7 +210,7 @@ static void ask_node(struct raft_view_node *node)
         record->first = read_count(log, "first");
         record->last = read_count(log, "last");
         record->heard = record->leader != 0 ? NOW_US : 0; /* It still follows its leader. */
-        record->digest = strtoull(raft_json_string(answer, "digest", "0"), NULL, 16);
+        record->digest = strtoull(raft_json_string(answer, "digest", "0"), nullptr, 16);
         read_config(answer, record);
     }
 

@@ -73,7 +73,7 @@ static bool is_disturbance(const struct raft_reading *reading, const struct raft
 {
     if (event->type == RAFT_SHM_EVENT_PROCESS) {
         const struct raft_reading_node *node = raft_reading_find(reading, event->node);
-        return node != NULL && changes_process(node);
+        return node != nullptr && changes_process(node);
     }
     if (event->type == RAFT_SHM_EVENT_FREEZE) {
         return event->freeze.slots != 0;

@@ -30,7 +30,7 @@ static void freeze_if_needed(const struct queue *queue, struct raft_queue_topic 
     /* The snapshot needs a topic that existed at its beginning and is not written yet. The first
      * freeze counts, because it has the messages of that moment. */
     if (topic->number >= queue->next_topic && topic->number < queue->topics_end &&
-        topic->messages.frozen == NULL) {
+        topic->messages.frozen == nullptr) {
         raft_fifo_freeze(&topic->messages);
     }
 }
@@ -57,13 +57,13 @@ static size_t run_change(struct queue *queue, const struct raft_queue_command *c
     size_t bytes = 0;
 
     if (command->op == RAFT_QUEUE_CREATE) {
-        if (topic == NULL) {
+        if (topic == nullptr) {
             raft_queue_topics_add(&queue->topics, command->topic, 0);
         }
-        return write_status(result, topic == NULL ? RAFT_QUEUE_OK : RAFT_QUEUE_EXISTS);
+        return write_status(result, topic == nullptr ? RAFT_QUEUE_OK : RAFT_QUEUE_EXISTS);
     }
 
-    if (topic == NULL) {
+    if (topic == nullptr) {
         return write_status(result, RAFT_QUEUE_NO_TOPIC);
     }
 
@@ -107,7 +107,7 @@ static bool removes_message(const void *state, struct raft_span command)
     }
 
     const struct raft_queue_topic *topic = raft_queue_topics_find(&queue->topics, decoded.topic);
-    return topic != NULL && topic->messages.count > 0;
+    return topic != nullptr && topic->messages.count > 0;
 }
 
 static uint64_t count_messages(const void *state)
@@ -192,7 +192,7 @@ static void read_topic(struct queue *queue, struct raft_reader *reader)
 
     /* A topic must not appear twice. */
     raft_reader_require(reader,
-                        !reader->bad && raft_queue_topics_find(&queue->topics, name) == NULL);
+                        !reader->bad && raft_queue_topics_find(&queue->topics, name) == nullptr);
 
     if (!reader->bad) {
         raft_queue_topics_add(&queue->topics, name, taken);

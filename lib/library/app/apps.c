@@ -28,7 +28,7 @@ static size_t find_app(const char *name)
 struct raft_app *raft_app_make(const char *name)
 {
     size_t n = find_app(name);
-    return n < APPS ? apps[n].create() : NULL;
+    return n < APPS ? apps[n].create() : nullptr;
 }
 
 bool raft_app_exists(const char *name)
@@ -38,7 +38,7 @@ bool raft_app_exists(const char *name)
 
 const char *raft_app_name(size_t n)
 {
-    return n < APPS ? apps[n].name : NULL;
+    return n < APPS ? apps[n].name : nullptr;
 }
 
 bool raft_app_describe(struct raft_span command, struct raft_app_words *words)

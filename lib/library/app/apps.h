@@ -12,12 +12,12 @@
 
 #define RAFT_APP_NAMES "kv, bank, queue"
 
-/* Creates an app; NULL if there is no such name. */
+/* Creates an app; nullptr if there is no such name. */
 struct raft_app *raft_app_make(const char *name);
 
 bool raft_app_exists(const char *name);
 
-/* Returns the name of app n, from 0 on; NULL after the last one. */
+/* Returns the name of app n, from 0 on; nullptr after the last one. */
 const char *raft_app_name(size_t n);
 
 /* Describes a command of any app. False: it belongs to none. */

@@ -31,8 +31,8 @@ struct builtin {
     struct raft_app app; /* first */
     const struct raft_builtin_kind *kind;
     struct app_state *state;
-    struct app_state *discarded; /* a list of states that are freed in parts; NULL = none */
-    struct app_state *loading;   /* the state that load() fills; NULL = none */
+    struct app_state *discarded; /* a list of states that are freed in parts; nullptr = none */
+    struct app_state *loading;   /* the state that load() fills; nullptr = none */
     struct raft_span image;      /* the snapshot that load() reads */
     struct raft_reader reader;   /* the rest of that image */
 };
@@ -78,29 +78,29 @@ static uint64_t digest(const struct raft_app *app)
 static uint64_t measure(const struct raft_app *app)
 {
     const struct builtin *self = (const struct builtin *)app;
-    return self->kind->measure != NULL ? self->kind->measure(self->state->content) : 0;
+    return self->kind->measure != nullptr ? self->kind->measure(self->state->content) : 0;
 }
 
 static bool shrinks(const struct raft_app *app, struct raft_span command)
 {
     const struct builtin *self = (const struct builtin *)app;
-    return self->kind->removes != NULL && self->kind->removes(self->state->content, command);
+    return self->kind->removes != nullptr && self->kind->removes(self->state->content, command);
 }
 
 static uint64_t count_items(const struct raft_app *app)
 {
     const struct builtin *self = (const struct builtin *)app;
-    return self->kind->count != NULL ? self->kind->count(self->state->content) : 0;
+    return self->kind->count != nullptr ? self->kind->count(self->state->content) : 0;
 }
 
 /* A snapshot without records is written at once, so it needs no freeze. */
 static bool freeze(struct raft_app *app)
 {
     const struct builtin *self = (const struct builtin *)app;
-    if (self->kind->write != NULL) {
+    if (self->kind->write != nullptr) {
         freeze_state(self);
     }
-    return self->kind->write != NULL;
+    return self->kind->write != nullptr;
 }
 
 /* The cursor only counts the pieces: the frozen state has the position. */
@@ -120,7 +120,7 @@ static bool take_snapshot(const struct raft_app *app, uint64_t *cursor, size_t b
     }
 
     ++*cursor;
-    return self->kind->write != NULL && self->kind->write(state->content, bytes_max, sink);
+    return self->kind->write != nullptr && self->kind->write(state->content, bytes_max, sink);
 }
 
 static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor, size_t bytes_max)
@@ -149,7 +149,7 @@ static bool restore(struct raft_app *app, struct raft_span image)
     uint64_t cursor = 0;
 
     bool is_same_image = self->image.data == image.data && self->image.bytes == image.bytes;
-    bool is_loaded = self->loading != NULL && is_same_image && self->reader.left == 0;
+    bool is_loaded = self->loading != nullptr && is_same_image && self->reader.left == 0;
     if (!is_loaded) {
         (void)load(app, image, &cursor, SIZE_MAX); /* It reads all. */
     }
@@ -171,7 +171,7 @@ static void destroy(struct raft_app *app)
     struct builtin *self = (struct builtin *)app;
     discard(self, &self->loading);
     discard(self, &self->state);
-    while (self->discarded != NULL) {
+    while (self->discarded != nullptr) {
         free_discarded(self, SIZE_MAX);
     }
     free(self);
@@ -182,7 +182,7 @@ static struct app_state *make_state(const struct raft_builtin_kind *kind, uint64
 {
     struct app_state *state = raft_calloc(1, sizeof *state + kind->state_bytes);
     state->number = number;
-    if (kind->begin != NULL) {
+    if (kind->begin != nullptr) {
         kind->begin(state->content, number, bytes);
     }
     return state;
@@ -208,18 +208,18 @@ static void start_loading(struct builtin *self, struct raft_span image)
     uint64_t number = raft_reader_number(reader, 8);
 
     /* A kind without records has only the header. */
-    raft_reader_require(reader, self->kind->read != NULL || reader->left == 0);
+    raft_reader_require(reader, self->kind->read != nullptr || reader->left == 0);
     self->loading = make_state(self->kind, number, reader->left);
     self->loading->progress = (struct progress){applied, last_index};
 }
 
-/* Moves a state, which may be NULL, to the discarded ones. */
+/* Moves a state, which may be nullptr, to the discarded ones. */
 static void discard(struct builtin *self, struct app_state **state)
 {
-    if (*state != NULL) {
+    if (*state != nullptr) {
         (*state)->next = self->discarded;
         self->discarded = *state;
-        *state = NULL;
+        *state = nullptr;
     }
 }
 
@@ -227,8 +227,8 @@ static void discard(struct builtin *self, struct app_state **state)
 static void free_discarded(struct builtin *self, size_t bytes)
 {
     struct app_state *discarded = self->discarded;
-    if (discarded != NULL &&
-        (self->kind->shrink == NULL || !self->kind->shrink(discarded->content, bytes))) {
+    if (discarded != nullptr &&
+        (self->kind->shrink == nullptr || !self->kind->shrink(discarded->content, bytes))) {
         self->discarded = discarded->next;
         free(discarded);
     }
@@ -251,5 +251,5 @@ static const struct raft_app_ops ops = {
 
 bool raft_app_is_builtin(const struct raft_app *app)
 {
-    return app != NULL && app->ops == &ops;
+    return app != nullptr && app->ops == &ops;
 }

@@ -17,7 +17,7 @@
 struct raft_builtin_kind {
     size_t state_bytes;
     /* Prepares a zeroed state for a snapshot with this header number and so many bytes of records.
-     * The number is untrusted. Both are 0 for a new app. May be NULL. */
+     * The number is untrusted. Both are 0 for a new app. May be nullptr. */
     void (*begin)(void *state, uint64_t number, size_t bytes);
     /* These three are as in app.h. */
     size_t (*apply)(void *state, struct raft_span command, uint8_t *result);
@@ -28,7 +28,7 @@ struct raft_builtin_kind {
     /* After the last record: whether the state is valid and agrees with the header number. */
     bool (*is_whole)(const void *state, uint64_t number);
 
-    /* The last six are NULL if the state has no records. */
+    /* The last six are nullptr if the state has no records. */
 
     /* Returns the bytes of all records. */
     uint64_t (*measure)(const void *state);

@@ -39,12 +39,12 @@ static struct raft_span read_message(const struct raft_fifo_block *block, uint32
 size_t raft_fifo_shrink(struct raft_fifo *fifo)
 {
     /* The kept blocks go first, because only the reader still points to them. */
-    if (fifo->frozen != NULL && fifo->frozen->kept > 0) {
+    if (fifo->frozen != nullptr && fifo->frozen->kept > 0) {
         return free_reader_block(fifo->frozen);
     }
 
     struct raft_fifo_block *block = fifo->first;
-    if (block == NULL) {
+    if (block == nullptr) {
         free(fifo->frozen);
         free(fifo->index.all);
         *fifo = (struct raft_fifo){.taken = fifo->taken};
@@ -61,7 +61,7 @@ void raft_fifo_put(struct raft_fifo *fifo, struct raft_span message)
 {
     ASSERT(message.bytes <= UINT32_MAX / 2);
     uint32_t bytes = LENGTH_BYTES + (uint32_t)message.bytes;
-    if (fifo->last == NULL || fifo->last->room - fifo->last->end < bytes) {
+    if (fifo->last == nullptr || fifo->last->room - fifo->last->end < bytes) {
         add_block(fifo, bytes);
     }
 
@@ -75,7 +75,7 @@ void raft_fifo_put(struct raft_fifo *fifo, struct raft_span message)
 
 bool raft_fifo_peek(const struct raft_fifo *fifo, struct raft_span *message)
 {
-    if (fifo->first == NULL) {
+    if (fifo->first == nullptr) {
         return false;
     }
     *message = read_message(fifo->first, fifo->first->begin);
@@ -85,7 +85,7 @@ bool raft_fifo_peek(const struct raft_fifo *fifo, struct raft_span *message)
 void raft_fifo_drop(struct raft_fifo *fifo)
 {
     struct raft_fifo_block *block = fifo->first;
-    ASSERT(block != NULL && block->count > 0);
+    ASSERT(block != nullptr && block->count > 0);
     block->begin += LENGTH_BYTES + (uint32_t)read_message(block, block->begin).bytes;
     block->count--;
     fifo->count--;
@@ -97,15 +97,15 @@ void raft_fifo_drop(struct raft_fifo *fifo)
 
     fifo->first = block->next;
     fifo->index.begin++;
-    if (fifo->first == NULL) {
-        fifo->last = NULL;
+    if (fifo->first == nullptr) {
+        fifo->last = nullptr;
         free(fifo->index.all);
-        fifo->index = (struct raft_fifo_index){.all = NULL};
+        fifo->index = (struct raft_fifo_index){.all = nullptr};
     }
 
     struct raft_fifo_frozen *frozen = fifo->frozen;
     /* The reader needs the blocks from its present one to that of its last message. */
-    bool is_needed_by_reader = frozen != NULL && frozen->left > 0 &&
+    bool is_needed_by_reader = frozen != nullptr && frozen->left > 0 &&
                                block->number >= frozen->block->number &&
                                block->number <= frozen->taken + frozen->count;
     if (is_needed_by_reader) {
@@ -118,13 +118,13 @@ void raft_fifo_drop(struct raft_fifo *fifo)
 void raft_fifo_freeze(struct raft_fifo *fifo)
 {
     struct raft_fifo_frozen *frozen = raft_malloc(sizeof *frozen);
-    ASSERT(fifo->frozen == NULL);
+    ASSERT(fifo->frozen == nullptr);
     *frozen = (struct raft_fifo_frozen){
         .taken = fifo->taken,
         .count = fifo->count,
         .left = fifo->count,
         .block = fifo->first,
-        .at = fifo->first != NULL ? fifo->first->begin : 0,
+        .at = fifo->first != nullptr ? fifo->first->begin : 0,
     };
     fifo->frozen = frozen;
 }
@@ -152,12 +152,12 @@ bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message)
 
 void raft_fifo_thaw(struct raft_fifo *fifo)
 {
-    while (fifo->frozen != NULL && fifo->frozen->kept > 0) {
+    while (fifo->frozen != nullptr && fifo->frozen->kept > 0) {
         (void)free_reader_block(fifo->frozen);
     }
 
     free(fifo->frozen);
-    fifo->frozen = NULL;
+    fifo->frozen = nullptr;
 }
 
 void raft_fifo_seek(const struct raft_fifo *fifo, uint64_t number, struct raft_fifo_walk *walk)
@@ -165,7 +165,7 @@ void raft_fifo_seek(const struct raft_fifo *fifo, uint64_t number, struct raft_f
     const uint64_t oldest = fifo->taken + 1;
     number = MAX(number, oldest);
     if (number - oldest >= fifo->count) {
-        *walk = (struct raft_fifo_walk){.block = NULL};
+        *walk = (struct raft_fifo_walk){.block = nullptr};
         return;
     }
 
@@ -179,7 +179,7 @@ void raft_fifo_seek(const struct raft_fifo *fifo, uint64_t number, struct raft_f
 
 bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message)
 {
-    if (walk->block == NULL) {
+    if (walk->block == nullptr) {
         return false;
     }
 
@@ -188,7 +188,7 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message)
 
     if (walk->at == walk->block->end) {
         walk->block = walk->block->next;
-        walk->at = walk->block != NULL ? walk->block->begin : 0;
+        walk->at = walk->block != nullptr ? walk->block->begin : 0;
     }
     return true;
 }
@@ -196,13 +196,13 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message)
 /* Each block is twice as large as the last one, so that short queues need little memory. */
 static void add_block(struct raft_fifo *fifo, uint32_t bytes)
 {
-    uint32_t room = fifo->last != NULL ? fifo->last->room * 2 : ROOM_MIN;
+    uint32_t room = fifo->last != nullptr ? fifo->last->room * 2 : ROOM_MIN;
     room = MAX(MIN(room, ROOM_MAX), bytes);
 
     struct raft_fifo_block *block = raft_malloc(sizeof *block + room);
     *block = (struct raft_fifo_block){.room = room, .number = fifo->taken + fifo->count + 1};
 
-    if (fifo->last != NULL) {
+    if (fifo->last != nullptr) {
         fifo->last->next = block;
     } else {
         fifo->first = block;

@@ -30,19 +30,19 @@ struct raft_fifo_frozen {
 
 /* The blocks of a queue in their order, for a binary search: all[begin] to all[end - 1]. */
 struct raft_fifo_index {
-    struct raft_fifo_block **all; /* NULL while the queue is empty */
+    struct raft_fifo_block **all; /* nullptr while the queue is empty */
     size_t begin;
     size_t end;
     size_t room;
 };
 
 struct raft_fifo {
-    struct raft_fifo_block *first; /* oldest; NULL when empty */
+    struct raft_fifo_block *first; /* oldest; nullptr when empty */
     struct raft_fifo_block *last;
     struct raft_fifo_index index;
     uint64_t count;
     uint64_t taken;                  /* messages removed so far; the oldest has number taken + 1 */
-    struct raft_fifo_frozen *frozen; /* NULL = not frozen */
+    struct raft_fifo_frozen *frozen; /* nullptr = not frozen */
 };
 
 /* Reads the messages in order. It is valid until the next change. */

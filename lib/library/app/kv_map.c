@@ -64,7 +64,7 @@ bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
         struct raft_kv_pair **bucket = find_bucket(map, map->buckets_count - 1);
         struct raft_kv_pair *pair = *bucket;
         freed += sizeof *bucket; /* An empty bucket counts as work too. */
-        if (pair == NULL) {
+        if (pair == nullptr) {
             map->buckets_count--;
         } else {
             freed += pair->key_bytes + pair->value_bytes;
@@ -75,7 +75,7 @@ bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
 
     for (int i = 0; i < RAFT_KV_PARTS && map->buckets_count == 0; i++) {
         free(map->parts[i]);
-        map->parts[i] = NULL;
+        map->parts[i] = nullptr;
     }
     return map->buckets_count > 0;
 }
@@ -83,7 +83,7 @@ bool raft_kv_map_shrink(struct raft_kv_map *map, size_t bytes)
 bool raft_kv_map_get(const struct raft_kv_map *map, struct raft_span key, struct raft_span *value)
 {
     const struct raft_kv_pair *pair = *find_link(map, hash_key(key), key);
-    if (pair == NULL) {
+    if (pair == nullptr) {
         return false;
     }
     *value = (struct raft_span){pair->data + pair->key_bytes, pair->value_bytes};
@@ -122,7 +122,7 @@ bool raft_kv_map_remove(struct raft_kv_map *map, struct raft_span key)
 
 void raft_kv_map_freeze(struct raft_kv_map *map)
 {
-    struct raft_kv_visitor unused = {.visit = NULL};
+    struct raft_kv_visitor unused = {.visit = nullptr};
     while (map->is_frozen) { /* ends an unfinished snapshot */
         (void)raft_kv_map_visit(map, map->visited, &unused);
     }
@@ -139,8 +139,8 @@ uint64_t raft_kv_map_visit(struct raft_kv_map *map, uint64_t slot, struct raft_k
     size_t number = find_bucket_number(map, hash);
     struct raft_kv_pair **bucket = find_bucket(map, number);
 
-    struct raft_kv_pair *pair = find_next_in_order(*bucket, NULL);
-    for (; pair != NULL && visitor->visit != NULL; pair = find_next_in_order(*bucket, pair)) {
+    struct raft_kv_pair *pair = find_next_in_order(*bucket, nullptr);
+    for (; pair != nullptr && visitor->visit != nullptr; pair = find_next_in_order(*bucket, pair)) {
         visitor->visit(visitor, (struct raft_span){pair->data, pair->key_bytes},
                        (struct raft_span){pair->data + pair->key_bytes, pair->value_bytes});
     }
@@ -176,19 +176,19 @@ static bool precedes(struct raft_kv_position one, struct raft_kv_position other)
     return order != 0 ? order < 0 : one.key.bytes < other.key.bytes;
 }
 
-/* Returns the first current pair of a bucket at or after `from`, other than `taken`, or NULL. */
+/* Returns the first current pair of a bucket at or after `from`, other than `taken`, or nullptr. */
 static const struct raft_kv_pair *find_next_current(const struct raft_kv_pair *pair,
                                                     struct raft_kv_position from,
                                                     const struct raft_kv_pair *taken, size_t *steps)
 {
-    const struct raft_kv_pair *least = NULL;
-    for (; pair != NULL; pair = pair->next) {
+    const struct raft_kv_pair *least = nullptr;
+    for (; pair != nullptr; pair = pair->next) {
         ++*steps;
         if (pair->is_gone || pair == taken || precedes(position_of(pair), from)) {
             continue;
         }
 
-        if (least == NULL || precedes(position_of(pair), position_of(least))) {
+        if (least == nullptr || precedes(position_of(pair), position_of(least))) {
             least = pair;
         }
     }
@@ -199,13 +199,13 @@ struct raft_kv_position raft_kv_map_scan(const struct raft_kv_map *map,
                                          struct raft_kv_position from, size_t steps_max,
                                          struct raft_kv_scanner *scanner)
 {
-    const struct raft_kv_pair *taken = NULL;
+    const struct raft_kv_pair *taken = nullptr;
     for (size_t steps = 0; from.slot < RAFT_KV_SLOTS; steps++) {
         bool is_last_step = steps >= steps_max;
         size_t number = find_bucket_number(map, reverse_bits(from.slot << SLOT_BITS));
         taken = find_next_current(*find_bucket(map, number), from, taken, &steps);
 
-        if (taken != NULL) {
+        if (taken != nullptr) {
             from = position_of(taken);
         } else {
             /* The position may lie anywhere in the bucket's range of slots. */
@@ -217,7 +217,7 @@ struct raft_kv_position raft_kv_map_scan(const struct raft_kv_map *map,
             break;
         }
 
-        if (taken != NULL) {
+        if (taken != nullptr) {
             const struct raft_span value = {taken->data + taken->key_bytes, taken->value_bytes};
             if (!scanner->take(scanner, from.key, value)) {
                 break;
@@ -282,7 +282,7 @@ static void add_bucket(struct raft_kv_map *map)
     struct raft_kv_pair **from = find_bucket(map, number - ((size_t)1 << log));
     struct raft_kv_pair **to = find_bucket(map, number);
     map->buckets_count++;
-    while (*from != NULL) {
+    while (*from != nullptr) {
         struct raft_kv_pair *pair = *from;
         if (find_bucket_number(map, pair->hash) == number) {
             *from = pair->next;
@@ -294,14 +294,14 @@ static void add_bucket(struct raft_kv_map *map)
     }
 }
 
-/* Returns the link that points to the pair, or the NULL at the end of its bucket. */
+/* Returns the link that points to the pair, or the nullptr at the end of its bucket. */
 static struct raft_kv_pair **find_link(const struct raft_kv_map *map, uint64_t hash,
                                        struct raft_span key)
 {
     struct raft_kv_pair **link = find_bucket(map, find_bucket_number(map, hash));
 
     /* A removed pair that only the snapshot still needs does not match. */
-    while (*link != NULL &&
+    while (*link != nullptr &&
            ((*link)->hash != hash || (*link)->is_gone || (*link)->key_bytes != key.bytes ||
             memcmp((*link)->data, key.data, key.bytes) != 0)) {
         link = &(*link)->next;
@@ -319,7 +319,7 @@ static bool is_unvisited(const struct raft_kv_map *map, uint64_t hash)
 static bool remove_pair(struct raft_kv_map *map, struct raft_kv_pair **link)
 {
     struct raft_kv_pair *pair = *link;
-    if (pair == NULL) {
+    if (pair == nullptr) {
         return false;
     }
 
@@ -349,15 +349,15 @@ static struct raft_kv_pair *make_pair(uint64_t hash, struct raft_span key, struc
     return pair;
 }
 
-/* Returns the pair of a bucket that follows `former` (NULL = the start) in the order of
- * compare_pairs(); NULL after the last one. Skips pairs that were added since the freeze. */
+/* Returns the pair of a bucket that follows `former` (nullptr = the start) in the order of
+ * compare_pairs(); nullptr after the last one. Skips pairs that were added since the freeze. */
 static struct raft_kv_pair *find_next_in_order(struct raft_kv_pair *pair,
                                                const struct raft_kv_pair *former)
 {
-    struct raft_kv_pair *least = NULL;
-    for (; pair != NULL; pair = pair->next) {
-        bool follows = !pair->is_new && (former == NULL || compare_pairs(former, pair) < 0);
-        if (follows && (least == NULL || compare_pairs(pair, least) < 0)) {
+    struct raft_kv_pair *least = nullptr;
+    for (; pair != nullptr; pair = pair->next) {
+        bool follows = !pair->is_new && (former == nullptr || compare_pairs(former, pair) < 0);
+        if (follows && (least == nullptr || compare_pairs(pair, least) < 0)) {
             least = pair;
         }
     }
@@ -367,7 +367,7 @@ static struct raft_kv_pair *find_next_in_order(struct raft_kv_pair *pair,
 /* After the visit of a frozen bucket: frees its removed pairs, and clears is_new. */
 static void end_visit(struct raft_kv_pair **link)
 {
-    while (*link != NULL) {
+    while (*link != nullptr) {
         struct raft_kv_pair *pair = *link;
         pair->is_new = false;
         if (pair->is_gone) {

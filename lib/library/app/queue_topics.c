@@ -38,7 +38,7 @@ bool raft_queue_topics_shrink(struct raft_queue_topics *topics, size_t bytes)
 struct raft_queue_topic *raft_queue_topics_find(const struct raft_queue_topics *topics,
                                                 struct raft_span name)
 {
-    struct raft_queue_topic *topic = NULL;
+    struct raft_queue_topic *topic = nullptr;
     struct raft_span address; /* The values of the map are pointers to topics. */
     if (topics->count > 0 && raft_kv_map_get(&topics->names, name, &address)) {
         memcpy(&topic, address.data, sizeof topic);
@@ -56,7 +56,7 @@ void raft_queue_topics_add(struct raft_queue_topics *topics, struct raft_span na
         raft_array_reserve(topics->all, &topics->room, topics->count + 1, sizeof topics->all[0]);
 
     struct raft_queue_topic *topic = raft_malloc(sizeof *topic + name.bytes);
-    ASSERT(name.bytes > 0 && raft_queue_topics_find(topics, name) == NULL);
+    ASSERT(name.bytes > 0 && raft_queue_topics_find(topics, name) == nullptr);
     *topic = (struct raft_queue_topic){
         .number = topics->count,
         .hash = raft_hash_words(RAFT_HASH_SEED, name.data, name.bytes),

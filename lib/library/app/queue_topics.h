@@ -35,7 +35,7 @@ struct raft_queue_topics {
 /* Frees about so many bytes of topics and messages. False: all is freed. */
 bool raft_queue_topics_shrink(struct raft_queue_topics *topics, size_t bytes);
 
-/* Returns NULL if there is no such topic. */
+/* Returns nullptr if there is no such topic. */
 struct raft_queue_topic *raft_queue_topics_find(const struct raft_queue_topics *topics,
                                                 struct raft_span name);
 

@@ -7,12 +7,12 @@
 
 static uint64_t begin_call(const struct raft_watched_app *self)
 {
-    return self->watch != NULL ? self->watch->begin(self->context) : 0;
+    return self->watch != nullptr ? self->watch->begin(self->context) : 0;
 }
 
 static void end_call(const struct raft_watched_app *self, uint64_t begin, const char *name)
 {
-    if (self->watch != NULL) {
+    if (self->watch != nullptr) {
         self->watch->end(self->context, begin, name);
     }
 }
@@ -20,7 +20,7 @@ static void end_call(const struct raft_watched_app *self, uint64_t begin, const 
 /* Reports a result that is too large to the watch. Returns bytes. */
 static size_t check_result(const struct raft_watched_app *self, const char *name, size_t bytes)
 {
-    if (raft_app_result_bytes(bytes) > RAFT_APP_RESULT_BYTES_MAX && self->watch != NULL) {
+    if (raft_app_result_bytes(bytes) > RAFT_APP_RESULT_BYTES_MAX && self->watch != nullptr) {
         self->watch->overflow(self->context, name, bytes);
     }
     return bytes;
@@ -79,7 +79,7 @@ static bool restore_state(struct raft_app *app, struct raft_span image)
 static void report_leadership(struct raft_app *app, raft_id leader, raft_term term)
 {
     const struct raft_watched_app *self = (const struct raft_watched_app *)app;
-    if (self->inner->ops->leadership != NULL) {
+    if (self->inner->ops->leadership != nullptr) {
         uint64_t begin = begin_call(self);
         self->inner->ops->leadership(self->inner, leader, term);
         end_call(self, begin, "app.leadership");
@@ -89,7 +89,7 @@ static void report_leadership(struct raft_app *app, raft_id leader, raft_term te
 static void report_unrecoverable(struct raft_app *app, enum raft_error error, const char *text)
 {
     const struct raft_watched_app *self = (const struct raft_watched_app *)app;
-    if (self->inner->ops->unrecoverable != NULL) {
+    if (self->inner->ops->unrecoverable != nullptr) {
         self->inner->ops->unrecoverable(self->inner, error, text);
     }
 }

@@ -19,7 +19,7 @@ struct raft_app_watch {
 struct raft_watched_app {
     struct raft_app base;
     struct raft_app *inner;             /* borrowed */
-    const struct raft_app_watch *watch; /* NULL = none */
+    const struct raft_app_watch *watch; /* nullptr = none */
     const void *context;                /* of watch */
     raft_index last_index;              /* of the last command that inner has applied */
     struct raft_span last_result;       /* valid until the next command */

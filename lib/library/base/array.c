@@ -19,7 +19,7 @@ void *raft_array_reserve(void *array, size_t *capacity, size_t count, size_t ite
     size_t room = 2 * *capacity > count ? 2 * *capacity : count;
     room = MAX(room, CAPACITY_MIN);
     char *grown = realloc(array, room * item_bytes);
-    ASSERT(grown != NULL);
+    ASSERT(grown != nullptr);
 
     memset(grown + *capacity * item_bytes, 0, (room - *capacity) * item_bytes);
     *capacity = room;

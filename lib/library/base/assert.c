@@ -14,24 +14,26 @@ static raft_assert_hook assert_hook = print_and_abort;
 raft_assert_hook raft_assert_set_hook(raft_assert_hook hook)
 {
     raft_assert_hook former = assert_hook;
-    assert_hook = hook == NULL ? print_and_abort : hook;
+    assert_hook = hook == nullptr ? print_and_abort : hook;
     return former;
 }
 
 /* Guesses from errno and the text of the condition. malloc(), mmap() and the calls that open a
- * descriptor set errno. Their callers assert "data != NULL", "data != MAP_FAILED" or "fd >= 0". */
+ * descriptor set errno. Their callers assert "data != nullptr", "data != MAP_FAILED" or "fd >= 0".
+ */
 const char *raft_assert_lack(const char *text)
 {
-    bool is_pointer = strstr(text, "!= NULL") != NULL || strstr(text, "!= MAP_FAILED") != NULL;
+    bool is_pointer =
+        strstr(text, "!= NULL") != nullptr || strstr(text, "!= MAP_FAILED") != nullptr;
     if (errno == ENOMEM && is_pointer) {
         return "out of memory";
     }
 
-    if ((errno == EMFILE || errno == ENFILE) && (is_pointer || strstr(text, ">= 0") != NULL)) {
+    if ((errno == EMFILE || errno == ENFILE) && (is_pointer || strstr(text, ">= 0") != nullptr)) {
         return "too many open files (see ulimit -n)";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 [[noreturn]] void raft_assert_fail(const char *file, int line, const char *text)
@@ -42,7 +44,7 @@ const char *raft_assert_lack(const char *text)
 
 static void *check_memory(void *memory)
 {
-    ASSERT(memory != NULL);
+    ASSERT(memory != nullptr);
     return memory;
 }
 
@@ -65,7 +67,7 @@ static void print_and_abort(const char *file, int line, const char *text)
 {
     /* An embedded node has no other hook, so its user reads this line. */
     const char *lack = raft_assert_lack(text);
-    if (lack != NULL) {
+    if (lack != nullptr) {
         fprintf(stderr, "%s:%d: %s (assertion failed: %s)\n", file, line, lack, text);
     } else {
         fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, text);

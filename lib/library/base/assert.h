@@ -12,11 +12,11 @@
 /* Called with the place and the text of a failed assertion; must not return. */
 typedef void (*raft_assert_hook)(const char *file, int line, const char *text);
 
-/* Replaces the hook (NULL restores the default) and returns the former one. */
+/* Replaces the hook (nullptr restores the default) and returns the former one. */
 raft_assert_hook raft_assert_set_hook(raft_assert_hook hook);
 
 /* Returns a message if the assertion with this text failed because the system had no more memory or
- * descriptors; NULL for a bug. It reads errno. */
+ * descriptors; nullptr for a bug. It reads errno. */
 const char *raft_assert_lack(const char *text);
 
 [[noreturn]] void raft_assert_fail(const char *file, int line, const char *text)

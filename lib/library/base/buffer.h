@@ -8,7 +8,7 @@
 #include <stddef.h>
 
 struct raft_buffer {
-    char *data; /* NULL until the first raft_buffer_add() */
+    char *data; /* nullptr until the first raft_buffer_add() */
     size_t bytes;
     size_t room;
 };

@@ -54,7 +54,7 @@ void raft_clock_text(uint64_t realtime_ns, bool is_utc, char *text, size_t bytes
     time_t seconds = (time_t)(realtime_ns / NS_PER_S);
     struct tm parts;
     char without_ms[32] = ""; /* stays empty after an error */
-    if ((is_utc ? gmtime_r(&seconds, &parts) : localtime_r(&seconds, &parts)) != NULL) {
+    if ((is_utc ? gmtime_r(&seconds, &parts) : localtime_r(&seconds, &parts)) != nullptr) {
         (void)strftime(without_ms, sizeof without_ms, is_utc ? "%Y-%m-%dT%H:%M:%S" : "%H:%M:%S",
                        &parts);
     }

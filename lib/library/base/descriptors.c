@@ -49,9 +49,9 @@ ssize_t raft_descriptors_receive(int socket, struct raft_descriptors_message *me
 
     message->fds_count = 0;
     ssize_t got = TEMP_FAILURE_RETRY(recvmsg(socket, &received, flags | MSG_CMSG_CLOEXEC));
-    const struct cmsghdr *header = got >= 0 ? CMSG_FIRSTHDR(&received) : NULL;
+    const struct cmsghdr *header = got >= 0 ? CMSG_FIRSTHDR(&received) : nullptr;
 
-    if (header != NULL && header->cmsg_type == SCM_RIGHTS) {
+    if (header != nullptr && header->cmsg_type == SCM_RIGHTS) {
         size_t bytes = header->cmsg_len - CMSG_LEN(0);
         memcpy(message->fds, CMSG_DATA(header), bytes);
         message->fds_count = bytes / sizeof(int);

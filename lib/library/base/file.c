@@ -49,7 +49,7 @@ bool raft_file_make_folder(const char *path, struct raft_file_making *making)
             return false;
         }
 
-        if (cause == 0 && *end != '\0' && making->adjust_parent != NULL) {
+        if (cause == 0 && *end != '\0' && making->adjust_parent != nullptr) {
             making->adjust_parent(part);
         }
     } while (*end != '\0');
@@ -75,12 +75,12 @@ void raft_file_close(int *fd)
 
 const char *raft_file_next(DIR **folder)
 {
-    const struct dirent *entry = *folder != NULL ? readdir(*folder) : NULL;
-    if (entry == NULL && *folder != NULL) {
+    const struct dirent *entry = *folder != nullptr ? readdir(*folder) : nullptr;
+    if (entry == nullptr && *folder != nullptr) {
         (void)closedir(*folder); /* It was only read. */
-        *folder = NULL;
+        *folder = nullptr;
     }
-    return entry != NULL ? entry->d_name : NULL;
+    return entry != nullptr ? entry->d_name : nullptr;
 }
 
 /* Writes all bytes, syncs them if asked, and closes the descriptor, which may be -1. */

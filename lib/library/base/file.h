@@ -22,15 +22,16 @@ bool raft_file_is_same(const char *one, const char *other);
  * errno, so written data must be synced or checked first. */
 void raft_file_close(int *fd);
 
-/* Returns the next name in a folder. After the last one it closes the folder and returns NULL. A
- * folder that is NULL has no names. */
+/* Returns the next name in a folder. After the last one it closes the folder and returns nullptr. A
+ * folder that is nullptr has no names. */
 const char *raft_file_next(DIR **folder);
 
 /* How raft_file_make_folder() treats the folders that it creates, and what it reports. */
 struct raft_file_making {
     mode_t mode;
-    void (*adjust_parent)(const char *folder); /* is called for each new parent; NULL = nothing */
-    char failed[PATH_MAX];                     /* gets the folder that could not be created */
+    void (*adjust_parent)(
+        const char *folder); /* is called for each new parent; nullptr = nothing */
+    char failed[PATH_MAX];   /* gets the folder that could not be created */
 };
 
 /* Creates a folder and its missing parents, like mkdir -p. False: errno has the reason. */

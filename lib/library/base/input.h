@@ -30,9 +30,9 @@ bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault);
 size_t raft_input_unify_lines(char *text, size_t bytes);
 
 /* Reads a file, decodes it and unifies its line ends. "-" is the standard input. The caller frees
- * *text, which ends in a NUL byte and is NULL after an error. message is "FILE: why" or "FILE:LINE:
- * why". RAFT_INVALID: a directory, or a pipe without a writer. RAFT_TOO_LARGE: more than bytes_max.
- * RAFT_MALFORMED: not UTF-8. */
+ * *text, which ends in a NUL byte and is nullptr after an error. message is "FILE: why" or
+ * "FILE:LINE: why". RAFT_INVALID: a directory, or a pipe without a writer. RAFT_TOO_LARGE: more
+ * than bytes_max. RAFT_MALFORMED: not UTF-8. */
 enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text, size_t *bytes,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 

@@ -18,8 +18,8 @@ static inline int raft_start_thread(pthread_t *thread, void *(*run)(void *), voi
     sigset_t all, former;
     int failed = sigfillset(&all);
     failed |= pthread_sigmask(SIG_SETMASK, &all, &former);
-    int error = pthread_create(thread, NULL, run, context);
-    failed |= pthread_sigmask(SIG_SETMASK, &former, NULL);
+    int error = pthread_create(thread, nullptr, run, context);
+    failed |= pthread_sigmask(SIG_SETMASK, &former, nullptr);
     ASSERT(failed == 0);
     return error;
 }

@@ -42,13 +42,13 @@ const char *raft_text_lookalike(const char *at)
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 const char *raft_text_find_lookalike(const char *text)
 {
-    const char *found = NULL;
-    while (*text != '\0' && found == NULL) {
+    const char *found = nullptr;
+    while (*text != '\0' && found == nullptr) {
         found = raft_text_lookalike(text++);
     }
     return found;

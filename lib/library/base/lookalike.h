@@ -6,7 +6,8 @@
 #ifndef RAFT_BASE_LOOKALIKE_H
 #define RAFT_BASE_LOOKALIKE_H
 
-/* Describes such a character at this place: "a no-break space (U+00A0) is no blank"; else NULL. */
+/* Describes such a character at this place: "a no-break space (U+00A0) is no blank"; else nullptr.
+ */
 const char *raft_text_lookalike(const char *at);
 
 /* Describes the first one in a text. */

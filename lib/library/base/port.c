@@ -12,7 +12,7 @@ typedef void (*function)(void);
 enum raft_error raft_port_check(const struct raft_port *port, const void *ops, char *message,
                                 size_t message_bytes)
 {
-    if (ops == NULL) {
+    if (ops == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "%s: the function table is missing", port->name);
     }
@@ -29,7 +29,7 @@ enum raft_error raft_port_check(const struct raft_port *port, const void *ops, c
     for (uint32_t i = 0; i < port->ops_count; i++) {
         function op;
         memcpy(&op, (const char *)ops + port->ops[i].offset, sizeof op);
-        if (op == NULL) {
+        if (op == nullptr) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID,
                                   "%s: its function %s is missing", port->name, port->ops[i].name);
         }

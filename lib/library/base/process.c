@@ -37,10 +37,10 @@ static size_t read_proc(int64_t pid, const char *name, char *text, size_t bytes)
 static const char *find_field(const char *text, int number)
 {
     const char *before = strrchr(text, ')'); /* The name before it may contain anything. */
-    for (int i = FIELD_STATE; i <= number && before != NULL; i++) {
+    for (int i = FIELD_STATE; i <= number && before != nullptr; i++) {
         before = strchr(before + 1, ' ');
     }
-    return before != NULL ? before + 1 : "";
+    return before != nullptr ? before + 1 : "";
 }
 
 bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
@@ -56,7 +56,7 @@ bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks)
     }
 
     *state = *find_field(text, FIELD_STATE);
-    *start_ticks = strtoull(start, NULL, 10);
+    *start_ticks = strtoull(start, nullptr, 10);
     return true;
 }
 
@@ -109,7 +109,7 @@ int raft_process_find(int64_t pid, uint64_t start_ticks)
 
 bool raft_process_signal(int pidfd, int signal)
 {
-    return syscall(CALL_PIDFD_SEND_SIGNAL, pidfd, signal, NULL, 0) == 0;
+    return syscall(CALL_PIDFD_SEND_SIGNAL, pidfd, signal, nullptr, 0) == 0;
 }
 
 void raft_process_read_boot(char *id, size_t bytes)
@@ -122,9 +122,10 @@ void raft_process_read_boot(char *id, size_t bytes)
 pid_t raft_process_parent(pid_t pid)
 {
     char text[STAT_BYTES];
-    const char *field = read_proc(pid, "stat", text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
+    const char *field =
+        read_proc(pid, "stat", text, sizeof text) > 0 ? strrchr(text, ')') : nullptr;
     size_t skip = strlen(") S "); /* The parent follows the name and the state. */
-    return field != NULL && strlen(field) > skip ? (pid_t)strtol(field + skip, NULL, 10) : 0;
+    return field != nullptr && strlen(field) > skip ? (pid_t)strtol(field + skip, nullptr, 10) : 0;
 }
 
 /* Returns 1 for a child of `ancestor`, 2 for a grandchild, and so on; 0 = it is no descendant. */
@@ -160,7 +161,7 @@ struct pid_set {
 /* Adds the pid at the beginning of a text, if there is one. */
 static void add_pid(struct pid_set *set, const char *text)
 {
-    pid_t pid = (pid_t)strtol(text, NULL, 10);
+    pid_t pid = (pid_t)strtol(text, nullptr, 10);
     bool is_new = pid > 1;
     for (size_t i = 0; is_new && i < set->count; i++) {
         is_new = set->pids[i] != pid;
@@ -180,10 +181,10 @@ static void add_children(struct pid_set *set, pid_t parent)
 
     snprintf(path, sizeof path, "/proc/%d/task", parent);
     DIR *threads = opendir(path);
-    for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
+    for (const char *thread; (thread = raft_file_next(&threads)) != nullptr;) {
         snprintf(path, sizeof path, "/proc/%d/task/%s/children", parent, thread);
-        FILE *children = thread[0] != '.' ? fopen(path, "re") : NULL;
-        if (children == NULL) {
+        FILE *children = thread[0] != '.' ? fopen(path, "re") : nullptr;
+        if (children == nullptr) {
             continue;
         }
 
@@ -200,7 +201,7 @@ static void add_candidates(struct pid_set *set, pid_t ancestor)
 {
     if (access("/proc/thread-self/children", F_OK) != 0) {
         DIR *processes = opendir("/proc");
-        for (const char *name; (name = raft_file_next(&processes)) != NULL;) {
+        for (const char *name; (name = raft_file_next(&processes)) != nullptr;) {
             add_pid(set, name);
         }
         return;
@@ -221,13 +222,13 @@ static void add_times(struct raft_process_times *times, pid_t pid)
 
     snprintf(path, sizeof path, "/proc/%d/task", pid);
     DIR *threads = opendir(path);
-    for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
+    for (const char *thread; (thread = raft_file_next(&threads)) != nullptr;) {
         snprintf(path, sizeof path, "/proc/%d/task/%s/schedstat", pid, thread);
         if (thread[0] != '.' && raft_file_read(path, text, sizeof text) > 0) {
-            char *rest = NULL;
+            char *rest = nullptr;
             times->ran_ns += strtoull(text, &rest, 10);
-            times->waited_ms[strtoul(thread, NULL, 10) % RAFT_PROCESS_WAITS] +=
-                (uint32_t)(strtoull(rest, NULL, 10) / 1000000);
+            times->waited_ms[strtoul(thread, nullptr, 10) % RAFT_PROCESS_WAITS] +=
+                (uint32_t)(strtoull(rest, nullptr, 10) / 1000000);
         }
     }
 }
@@ -251,7 +252,8 @@ struct raft_process_times raft_process_read_times(pid_t pid)
 
 static uint64_t read_ticks_as_us(const char *text, int field)
 {
-    return strtoull(find_field(text, field), NULL, 10) * 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
+    return strtoull(find_field(text, field), nullptr, 10) * 1000000 /
+           (uint64_t)sysconf(_SC_CLK_TCK);
 }
 
 static uint64_t to_us(struct timespec time)
@@ -278,7 +280,7 @@ bool raft_process_read_usage(pid_t pid, struct raft_process_usage *usage)
     struct timespec now;
     clock_gettime(CLOCK_BOOTTIME, &now);
     uint64_t start_us = read_ticks_as_us(text, FIELD_START);
-    uint64_t resident = strtoull(pages + strcspn(pages, " "), NULL, 10);
+    uint64_t resident = strtoull(pages + strcspn(pages, " "), nullptr, 10);
 
     usage->uptime_ms = (MAX(to_us(now), start_us) - start_us) / 1000;
     usage->cpu_us = to_us(used) + read_ticks_as_us(text, FIELD_CHILDREN_USER) +
@@ -348,12 +350,12 @@ static int find_highest_descriptor(void)
 {
     int highest = 0;
     DIR *descriptors = opendir("/proc/self/fd");
-    if (descriptors == NULL) {
+    if (descriptors == nullptr) {
         return getdtablesize();
     }
 
-    for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
-        int fd = (int)strtol(name, NULL, 10);
+    for (const char *name; (name = raft_file_next(&descriptors)) != nullptr;) {
+        int fd = (int)strtol(name, nullptr, 10);
         highest = MAX(highest, fd);
     }
     return highest;

@@ -76,7 +76,7 @@ bool raft_process_read_usage(pid_t pid, struct raft_process_usage *usage);
 void raft_process_close(int first, int last);
 
 /* Blocks the signals of a list that ends with 0, and returns a non-blocking signalfd for them; -1:
- * errno says why. former gets the previous mask; it may be NULL. */
+ * errno says why. former gets the previous mask; it may be nullptr. */
 int raft_process_catch(const int *signals, sigset_t *former);
 
 /* Reads the path of this program. False: /proc is not mounted. */

@@ -70,8 +70,8 @@ static enum style choose_style(struct raft_span bytes)
 
         /* A non-ASCII character needs no quotes unless its first byte is 0xc2 (as for the no-break
          * space) or 0xe2 (other spaces, curly quotes). */
-        bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == NULL;
-        bool is_plain = is_letter || strchr(plain, piece[0]) != NULL;
+        bool is_letter = (piece[0] & 0x80) != 0 && strchr("\xc2\xe2", piece[0]) == nullptr;
+        bool is_plain = is_letter || strchr(plain, piece[0]) != nullptr;
         if (!is_plain) {
             style = SINGLE;
         }

@@ -13,7 +13,7 @@ const uint8_t *raft_reader_take(struct raft_reader *reader, uint64_t bytes)
 {
     raft_reader_require(reader, bytes <= reader->left);
     if (reader->bad) {
-        return NULL;
+        return nullptr;
     }
 
     const uint8_t *taken = reader->next;
@@ -27,14 +27,14 @@ const uint8_t *raft_reader_take(struct raft_reader *reader, uint64_t bytes)
 struct raft_span raft_reader_span(struct raft_reader *reader, uint64_t bytes)
 {
     const uint8_t *data = raft_reader_take(reader, bytes);
-    return data == NULL || bytes == 0 ? (struct raft_span){0}
-                                      : (struct raft_span){data, (size_t)bytes};
+    return data == nullptr || bytes == 0 ? (struct raft_span){0}
+                                         : (struct raft_span){data, (size_t)bytes};
 }
 
 uint64_t raft_reader_number(struct raft_reader *reader, unsigned bytes)
 {
     const uint8_t *from = raft_reader_take(reader, bytes);
-    return from == NULL ? 0 : raft_bytes_get(from, bytes);
+    return from == nullptr ? 0 : raft_bytes_get(from, bytes);
 }
 
 void raft_reader_require(struct raft_reader *reader, bool condition)

@@ -49,7 +49,7 @@ static void init_backlog(void)
     reset_backlog();
 
     /* Both fail only without memory, and the lines can still be written then. */
-    (void)pthread_atfork(NULL, NULL, reset_backlog);
+    (void)pthread_atfork(nullptr, nullptr, reset_backlog);
     (void)atexit(raft_stderr_flush);
 }
 
@@ -111,7 +111,7 @@ static void write_first(void)
 static void *run_writer(void *context)
 {
     raft_lock(&backlog.lock);
-    while (backlog.first != NULL) {
+    while (backlog.first != nullptr) {
         write_first();
     }
 
@@ -125,12 +125,12 @@ static void *run_writer(void *context)
 /* If no thread can be started, the next line or flush tries again. */
 static void start_writer(void)
 {
-    if (backlog.first == NULL || backlog.has_writer) {
+    if (backlog.first == nullptr || backlog.has_writer) {
         return;
     }
 
     pthread_t thread;
-    backlog.has_writer = raft_start_thread(&thread, run_writer, NULL) == 0;
+    backlog.has_writer = raft_start_thread(&thread, run_writer, nullptr) == 0;
     if (backlog.has_writer) {
         int failed = pthread_detach(thread);
         ASSERT(failed == 0);
@@ -141,9 +141,9 @@ static void start_writer(void)
 static void queue_line(const char *text, size_t bytes)
 {
     bool fits = backlog.bytes + bytes <= RAFT_STDERR_BUFFER_BYTES;
-    struct queued_line *line = fits ? malloc(sizeof *line + bytes) : NULL;
-    if (line == NULL) {
-        if (backlog.first != NULL) {
+    struct queued_line *line = fits ? malloc(sizeof *line + bytes) : nullptr;
+    if (line == nullptr) {
+        if (backlog.first != nullptr) {
             backlog.last->dropped++;
         }
         return;
@@ -152,7 +152,7 @@ static void queue_line(const char *text, size_t bytes)
     *line = (struct queued_line){.bytes = bytes};
     memcpy(line->text, text, bytes);
 
-    if (backlog.first == NULL) {
+    if (backlog.first == nullptr) {
         backlog.first = line;
     } else {
         backlog.last->next = line;
@@ -177,7 +177,8 @@ void raft_stderr_print(const char *format, ...)
 
     lock_backlog();
     size_t bytes = strlen(text);
-    size_t done = backlog.first == NULL ? write_while_ready((struct raft_span){text, bytes}, 0) : 0;
+    size_t done =
+        backlog.first == nullptr ? write_while_ready((struct raft_span){text, bytes}, 0) : 0;
     if (done < bytes) {
         queue_line(text + done, bytes - done);
     }

@@ -48,7 +48,7 @@ void raft_text_escape(struct raft_span bytes, char *text, size_t room)
 
 bool raft_text_digits(const char **text, uint64_t *number)
 {
-    char *end = NULL;
+    char *end = nullptr;
     if (**text < '0' || **text > '9') { /* strtoull() accepts a sign and blanks in front. */
         return false;
     }
@@ -220,7 +220,7 @@ static size_t measure_printable(const uint8_t *at, size_t left)
 static size_t escape_byte(uint8_t byte, char escape[8])
 {
     static const char *const names[] = {['\n'] = "\\n", ['\t'] = "\\t", ['\\'] = "\\\\"};
-    if (byte < sizeof names / sizeof names[0] && names[byte] != NULL) {
+    if (byte < sizeof names / sizeof names[0] && names[byte] != nullptr) {
         return (size_t)snprintf(escape, 8, "%s", names[byte]);
     }
     return (size_t)snprintf(escape, 8, "\\x%02x", (unsigned)byte);
@@ -324,7 +324,7 @@ enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_er
 {
     va_list list;
     va_start(list, format);
-    raft_text_vformat(message, message != NULL ? message_bytes : 0, format, list);
+    raft_text_vformat(message, message != nullptr ? message_bytes : 0, format, list);
     va_end(list);
     return error;
 }

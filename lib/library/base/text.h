@@ -83,7 +83,7 @@ void raft_text_format(char *text, size_t bytes, const char *format, ...)
 void raft_text_vformat(char *text, size_t bytes, const char *format, va_list list)
     __attribute__((format(printf, 3, 0)));
 
-/* Writes the message of a function that fails, unless message is NULL. Returns error. */
+/* Writes the message of a function that fails, unless message is nullptr. Returns error. */
 enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_error error,
                                const char *format, ...) __attribute__((format(printf, 4, 5)));
 

@@ -54,8 +54,9 @@ bool raft_words_split(const char *line, const struct raft_words_rules *rules,
             return false;
         }
 
-        const char *special = rules->value != NULL ? "'\"\\$" : "'\"\\"; /* $ if it has variables */
-        words->is_quoted[words->count] = strchr(special, *splitting.at) != NULL;
+        const char *special =
+            rules->value != nullptr ? "'\"\\$" : "'\"\\"; /* $ if it has variables */
+        words->is_quoted[words->count] = strchr(special, *splitting.at) != nullptr;
 
         bool is_rest = words->count + 1 == rules->words_max;
         bool is_good = add_word(&splitting, is_rest);
@@ -78,7 +79,7 @@ void raft_words_finish(struct raft_words *words)
 static bool add_word(struct splitting *splitting, bool is_rest)
 {
     bool is_good = true;
-    splitting->word = NULL;
+    splitting->word = nullptr;
     splitting->used = splitting->room = 0;
     add_bytes(splitting, "", 0); /* Allocates an empty string. */
 
@@ -107,7 +108,7 @@ static bool add_piece(struct splitting *splitting)
 static bool add_plain(struct splitting *splitting)
 {
     const char *lookalike = raft_text_lookalike(splitting->at);
-    if (lookalike != NULL) {
+    if (lookalike != nullptr) {
         snprintf(splitting->message, splitting->message_bytes,
                  "%s; put the word in plain quotes if you mean that character", lookalike);
         return false;
@@ -166,7 +167,7 @@ static bool add_variable(struct splitting *splitting)
         end++;
     }
 
-    if (splitting->rules->value == NULL || (end == start && !has_brace)) {
+    if (splitting->rules->value == nullptr || (end == start && !has_brace)) {
         add_bytes(splitting, "$", 1);
         splitting->at++;
         return true;
@@ -180,7 +181,7 @@ static bool add_variable(struct splitting *splitting)
         return false;
     }
 
-    if (value == NULL) {
+    if (value == nullptr) {
         snprintf(
             splitting->message, splitting->message_bytes,
             "$%s is not set: add let %s = COMMAND above this line, or write '$' for a literal $",

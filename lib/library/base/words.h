@@ -22,7 +22,8 @@ struct raft_words {
 };
 
 struct raft_words_rules {
-    /* Returns the value of $NAME; NULL if it is not set. Without this function $ is not special. */
+    /* Returns the value of $NAME; nullptr if it is not set. Without this function $ is not special.
+     */
     const char *(*value)(const void *context, const char *name);
     const void *context;
     bool has_comments; /* a # at the beginning of a word starts a comment */

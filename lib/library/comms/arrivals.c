@@ -9,7 +9,7 @@
 struct raft_arrivals *raft_arrivals_create(const struct raft_serializer *serializer)
 {
     struct raft_arrivals *arrivals = calloc(1, sizeof *arrivals);
-    if (arrivals != NULL) {
+    if (arrivals != nullptr) {
         arrivals->serializer = serializer;
     }
     return arrivals;
@@ -17,11 +17,11 @@ struct raft_arrivals *raft_arrivals_create(const struct raft_serializer *seriali
 
 void raft_arrivals_destroy(struct raft_arrivals **arrivals)
 {
-    if (*arrivals != NULL) {
+    if (*arrivals != nullptr) {
         raft_arrivals_clear(*arrivals);
     }
     free(*arrivals);
-    *arrivals = NULL;
+    *arrivals = nullptr;
 }
 
 void raft_arrivals_clear(struct raft_arrivals *arrivals)

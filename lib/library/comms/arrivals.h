@@ -29,7 +29,7 @@ struct raft_arrivals_path {
     struct raft_link back;
 };
 
-/* Returns NULL if there is no memory. */
+/* Returns nullptr if there is no memory. */
 struct raft_arrivals *raft_arrivals_create(const struct raft_serializer *serializer);
 void raft_arrivals_destroy(struct raft_arrivals **arrivals);
 

@@ -41,7 +41,7 @@ struct raft_bulk_link *raft_bulk_find(const struct raft_bulk *bulk,
             return bulk->links[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_bulk_drop_queues(struct raft_bulk *bulk)
@@ -64,7 +64,7 @@ static void drop_link(struct raft_bulk *bulk, uint32_t at)
  * The body of a complete packet counts as in progress: the caller may still use it. */
 static bool is_replaceable(const struct raft_bulk *bulk, const struct raft_bulk_link *link)
 {
-    bool is_busy = link->queue != NULL || link->in.body != NULL;
+    bool is_busy = link->queue != nullptr || link->in.body != nullptr;
     return link->peer.id == 0 && (!is_busy || bulk->now - link->used >= REPLACEABLE_US);
 }
 
@@ -96,17 +96,17 @@ struct raft_bulk_link *raft_bulk_find_or_add(struct raft_bulk *bulk,
                                              const struct raft_node_address *peer)
 {
     struct raft_bulk_link *link = raft_bulk_find(bulk, peer);
-    if (link != NULL) {
+    if (link != nullptr) {
         link->peer = *peer;
         return link;
     }
 
     if ((peer->id == 0 && !make_room_for_client(bulk)) || bulk->count == RAFT_BULK_LINKS_MAX) {
-        return NULL;
+        return nullptr;
     }
 
     link = calloc(1, sizeof *link);
-    if (link != NULL) {
+    if (link != nullptr) {
         link->peer = *peer;
         raft_rto_init(&link->rto);
         link->used = bulk->now;
@@ -127,11 +127,11 @@ void raft_bulk_forget(struct raft_bulk *bulk, raft_id id)
 
 void raft_bulk_destroy(struct raft_bulk **bulk)
 {
-    while (*bulk != NULL && (*bulk)->count > 0) {
+    while (*bulk != nullptr && (*bulk)->count > 0) {
         drop_link(*bulk, 0);
     }
     free(*bulk);
-    *bulk = NULL;
+    *bulk = nullptr;
 }
 
 void raft_bulk_run(struct raft_bulk *bulk, raft_time now)
@@ -139,7 +139,7 @@ void raft_bulk_run(struct raft_bulk *bulk, raft_time now)
     bulk->now = MAX(bulk->now, now);
     for (uint32_t i = 0; i < bulk->count; i++) {
         struct raft_bulk_link *link = bulk->links[i];
-        if (link->queue != NULL && bulk->now >= link->due) {
+        if (link->queue != nullptr && bulk->now >= link->due) {
             raft_bulk_queue_repeat(bulk, link);
         }
 
@@ -157,7 +157,7 @@ raft_time raft_bulk_due(const struct raft_bulk *bulk)
     raft_time due = UINT64_MAX;
     for (uint32_t i = 0; i < bulk->count; i++) {
         const struct raft_bulk_link *link = bulk->links[i];
-        if (link->queue != NULL && link->due < due) {
+        if (link->queue != nullptr && link->due < due) {
             due = link->due;
         }
 
@@ -198,7 +198,7 @@ enum raft_bulk_taken raft_bulk_take(struct raft_bulk *bulk, const struct raft_no
     }
 
     struct raft_bulk_link *link = raft_bulk_find_or_add(bulk, from);
-    if (link == NULL) {
+    if (link == nullptr) {
         return RAFT_BULK_FULL;
     }
 

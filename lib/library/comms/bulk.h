@@ -82,7 +82,7 @@ struct raft_bulk_options {
 struct raft_bulk;
 
 struct raft_bulk *raft_bulk_create(const struct raft_bulk_options *options);
-void raft_bulk_destroy(struct raft_bulk **bulk); /* *bulk becomes NULL; NULL is allowed */
+void raft_bulk_destroy(struct raft_bulk **bulk); /* *bulk becomes nullptr; nullptr is allowed */
 
 /* Queues a packet, whose body is copied, and sends what may be sent now. A peer without an id is a
  * client, known by its address. Returns false if there is no room. A packet that already waits is

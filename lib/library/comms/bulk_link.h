@@ -59,11 +59,11 @@ struct raft_bulk {
     struct raft_bulk_link *links[RAFT_BULK_LINKS_MAX];
 };
 
-/* Returns the link to a peer; NULL = there is none. */
+/* Returns the link to a peer; nullptr = there is none. */
 struct raft_bulk_link *raft_bulk_find(const struct raft_bulk *bulk,
                                       const struct raft_node_address *peer);
 
-/* Returns the link to a peer, and creates it if necessary. Returns NULL if there is no room. */
+/* Returns the link to a peer, and creates it if necessary. Returns nullptr if there is no room. */
 struct raft_bulk_link *raft_bulk_find_or_add(struct raft_bulk *bulk,
                                              const struct raft_node_address *peer);
 

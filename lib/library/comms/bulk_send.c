@@ -48,7 +48,7 @@ static void drop_first(struct raft_bulk *bulk, struct raft_bulk_link *link)
 
 void raft_bulk_queue_drop(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
-    while (link->queue != NULL) {
+    while (link->queue != nullptr) {
         drop_first(bulk, link);
     }
 }
@@ -86,10 +86,10 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
 {
     struct raft_bulk_queued *packet = malloc(sizeof *packet);
     uint8_t *body = malloc(from->body.bytes);
-    if (packet == NULL || body == NULL) {
+    if (packet == nullptr || body == nullptr) {
         free(packet);
         free(body);
-        return NULL;
+        return nullptr;
     }
 
     memcpy(body, from->body.data, from->body.bytes);
@@ -97,7 +97,7 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
     if (!raft_fragment_out_init(&packet->out, ++bulk->transfer, body, (uint32_t)from->body.bytes,
                                 choose_part_bytes(bulk, link, from))) {
         free(packet);
-        return NULL;
+        return nullptr;
     }
 
     return packet;
@@ -116,7 +116,7 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
                    const struct raft_bulk_packet *packet)
 {
     struct raft_bulk_link *link = raft_bulk_find_or_add(bulk, to);
-    if (link == NULL) {
+    if (link == nullptr) {
         return false;
     }
 
@@ -130,7 +130,7 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
 
     /* The same packet may be offered again while it waits in the queue. */
     struct raft_bulk_queued **end = &link->queue;
-    for (; *end != NULL; end = &(*end)->next) {
+    for (; *end != nullptr; end = &(*end)->next) {
         if (already_covers(*end, packet)) {
             return true;
         }
@@ -142,7 +142,7 @@ bool raft_bulk_put(struct raft_bulk *bulk, const struct raft_node_address *to,
     }
 
     *end = copy_packet(bulk, link, packet);
-    if (*end == NULL) {
+    if (*end == nullptr) {
         return false;
     }
 
@@ -160,12 +160,12 @@ bool raft_bulk_is_sending(const struct raft_bulk *bulk, raft_id to)
 {
     const struct raft_node_address peer = {.id = to};
     const struct raft_bulk_link *link = raft_bulk_find(bulk, &peer);
-    return link != NULL && link->queue != NULL && link->timeouts < TIMEOUTS_SLOW;
+    return link != nullptr && link->queue != nullptr && link->timeouts < TIMEOUTS_SLOW;
 }
 
 static uint32_t find_window(const struct raft_bulk_link *link)
 {
-    return link != NULL && link->window != 0 ? link->window : WINDOW_FIRST;
+    return link != nullptr && link->window != 0 ? link->window : WINDOW_FIRST;
 }
 
 bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t bytes)
@@ -175,7 +175,7 @@ bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t byte
 
     /* A whole datagram gets no report, so it would not show that the path has become thin. */
     uint32_t window = find_window(link);
-    if (link == NULL || link->window == 0 || bulk->now - link->measured >= MEASURED_US) {
+    if (link == nullptr || link->window == 0 || bulk->now - link->measured >= MEASURED_US) {
         window = MIN(window, WINDOW_FIRST / 2);
     }
     return bytes <= window * RAFT_BULK_NETWORK_BYTES;
@@ -185,18 +185,18 @@ bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to)
 {
     const struct raft_node_address peer = {.id = to};
     const struct raft_bulk_link *link = raft_bulk_find(bulk, &peer);
-    return link != NULL && bulk->now < link->narrow_until;
+    return link != nullptr && bulk->now < link->narrow_until;
 }
 
 struct raft_bulk_append raft_bulk_waiting(const struct raft_bulk *bulk, raft_id to)
 {
     const struct raft_node_address peer = {.id = to};
-    const struct raft_bulk_link *link = bulk->packets > 0 ? raft_bulk_find(bulk, &peer) : NULL;
-    const struct raft_bulk_queued *packet = link != NULL ? link->queue : NULL;
-    while (packet != NULL && packet->append.term == 0) {
+    const struct raft_bulk_link *link = bulk->packets > 0 ? raft_bulk_find(bulk, &peer) : nullptr;
+    const struct raft_bulk_queued *packet = link != nullptr ? link->queue : nullptr;
+    while (packet != nullptr && packet->append.term == 0) {
         packet = packet->next;
     }
-    return packet != NULL ? packet->append : (struct raft_bulk_append){.term = 0};
+    return packet != nullptr ? packet->append : (struct raft_bulk_append){.term = 0};
 }
 
 struct raft_bulk_append raft_bulk_entries(const struct raft_packet *packet)
@@ -264,7 +264,7 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
 static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     const struct raft_bulk_options *options = &bulk->options;
-    while (link->queue != NULL && link->queue->out.count == 1) {
+    while (link->queue != nullptr && link->queue->out.count == 1) {
         struct raft_bulk_queued *packet = link->queue;
         packet->header.fragments = 1;
         options->send(options->context, &link->peer, &packet->header, (struct raft_span){0},
@@ -272,7 +272,7 @@ static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
         drop_first(bulk, link);
     }
 
-    if (link->queue != NULL) {
+    if (link->queue != nullptr) {
         send_fragments(bulk, link);
     }
 }
@@ -331,7 +331,7 @@ void raft_bulk_report(struct raft_bulk *bulk, const struct raft_node_address *fr
 {
     struct raft_bulk_link *link = raft_bulk_find(bulk, from);
     raft_time sent_at = 0; /* of an acknowledged fragment; 0 = no round trip was measured */
-    if (link == NULL || link->queue == NULL ||
+    if (link == nullptr || link->queue == nullptr ||
         !raft_fragment_out_report(&link->queue->out, report, &sent_at)) {
         return;
     }
@@ -380,10 +380,10 @@ static bool exceeds_path_mtu(const struct raft_bulk_link *link)
 static bool split_queue_smaller(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     link->narrow_until = bulk->now + RAFT_BULK_NARROW_US;
-    for (struct raft_bulk_queued *packet = link->queue; packet != NULL; packet = packet->next) {
+    for (struct raft_bulk_queued *packet = link->queue; packet != nullptr; packet = packet->next) {
         struct raft_fragment_out *out = &packet->out;
         uint8_t *body = out->body;
-        out->body = NULL;
+        out->body = nullptr;
         raft_fragment_out_finish(out);
         if (!raft_fragment_out_init(out, ++bulk->transfer, body, out->bytes,
                                     RAFT_BULK_NARROW_BYTES)) {

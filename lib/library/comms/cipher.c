@@ -69,7 +69,7 @@ void raft_cipher_sign(const struct raft_cipher *cipher,
 {
     uint8_t empty[1] = {0};
     int status = crypto_aead_xchacha20poly1305_ietf_encrypt_detached(
-        empty, tag, NULL, empty, 0, data.data, data.bytes, NULL, nonce, cipher->key);
+        empty, tag, nullptr, empty, 0, data.data, data.bytes, nullptr, nonce, cipher->key);
     ASSERT(status == 0);
 }
 
@@ -78,6 +78,6 @@ bool raft_cipher_check(const struct raft_cipher *cipher,
                        const uint8_t tag[RAFT_CIPHER_TAG_BYTES])
 {
     const uint8_t empty[1] = {0};
-    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(NULL, NULL, empty, 0, tag, data.data,
-                                                               data.bytes, nonce, cipher->key) == 0;
+    return crypto_aead_xchacha20poly1305_ietf_decrypt_detached(
+               nullptr, nullptr, empty, 0, tag, data.data, data.bytes, nonce, cipher->key) == 0;
 }

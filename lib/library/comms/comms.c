@@ -21,7 +21,7 @@ void raft_comms_send(struct raft_comms *comms, const struct raft_packet *packet,
 
 bool raft_comms_spoil(struct raft_comms *comms, const struct raft_packet *packet, uint64_t dice)
 {
-    if (comms->ops->spoil == NULL) {
+    if (comms->ops->spoil == nullptr) {
         return false;
     }
 
@@ -56,7 +56,7 @@ bool raft_comms_read(struct raft_comms *comms, uint32_t budget)
 
 void raft_comms_run(struct raft_comms *comms, raft_time now)
 {
-    if (comms->ops->run != NULL) {
+    if (comms->ops->run != nullptr) {
         comms->ops->run(comms, now);
     }
 }
@@ -64,12 +64,12 @@ void raft_comms_run(struct raft_comms *comms, raft_time now)
 /* An adapter with run() has due() too. */
 raft_time raft_comms_due(const struct raft_comms *comms)
 {
-    return comms->ops->run != NULL ? comms->ops->due(comms) : UINT64_MAX; /* never */
+    return comms->ops->run != nullptr ? comms->ops->due(comms) : UINT64_MAX; /* never */
 }
 
 enum raft_error raft_comms_change_keys(struct raft_comms *comms, const struct raft_keys *keys)
 {
-    bool is_possible = comms->ops->change_keys != NULL && keys->count > 0;
+    bool is_possible = comms->ops->change_keys != nullptr && keys->count > 0;
     return is_possible ? comms->ops->change_keys(comms, keys) : RAFT_INVALID;
 }
 
@@ -80,9 +80,9 @@ void raft_comms_stop(struct raft_comms *comms)
 
 void raft_comms_destroy(struct raft_comms **comms)
 {
-    if (*comms != NULL) {
+    if (*comms != nullptr) {
         (*comms)->ops->destroy(*comms);
-        *comms = NULL;
+        *comms = nullptr;
     }
 }
 

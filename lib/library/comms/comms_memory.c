@@ -10,7 +10,7 @@ struct memory_comms {
     raft_id own_id;
     raft_comms_memory_sink sink;
     void *sink_context;
-    raft_comms_receiver receiver; /* NULL = not started */
+    raft_comms_receiver receiver; /* nullptr = not started */
     void *receiver_context;
     struct raft_comms_counters counters;
 };
@@ -24,7 +24,7 @@ static enum raft_error start_comms(struct raft_comms *comms, raft_comms_receiver
                                    void *context)
 {
     struct memory_comms *self = cast_comms(comms);
-    if (self->receiver != NULL) {
+    if (self->receiver != nullptr) {
         return RAFT_EXISTS;
     }
 
@@ -37,7 +37,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
                         const struct raft_address *address)
 {
     struct memory_comms *self = cast_comms(comms);
-    if (self->receiver == NULL) {
+    if (self->receiver == nullptr) {
         self->counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
@@ -81,7 +81,7 @@ static bool read_packets(struct raft_comms *comms, uint32_t budget)
 
 static void stop_comms(struct raft_comms *comms)
 {
-    cast_comms(comms)->receiver = NULL;
+    cast_comms(comms)->receiver = nullptr;
 }
 
 static void destroy_comms(struct raft_comms *comms)
@@ -106,8 +106,8 @@ struct raft_comms *raft_comms_memory_create(raft_id self, raft_comms_memory_sink
                                             void *context)
 {
     struct memory_comms *comms = calloc(1, sizeof *comms);
-    if (comms == NULL) {
-        return NULL;
+    if (comms == nullptr) {
+        return nullptr;
     }
 
     comms->base.ops = &memory_ops;
@@ -121,7 +121,7 @@ void raft_comms_memory_deliver(struct raft_comms *comms, const struct raft_packe
                                const struct raft_address *from)
 {
     struct memory_comms *self = cast_comms(comms);
-    if (self->receiver == NULL) {
+    if (self->receiver == nullptr) {
         self->counters.dropped[RAFT_DROP_NOT_STARTED]++;
     } else if (packet->to != self->own_id) {
         self->counters.dropped[RAFT_DROP_RECEIVER]++;

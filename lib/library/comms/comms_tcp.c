@@ -67,7 +67,7 @@ static struct tcp_comms *cast_comms(struct raft_comms *comms)
 /* -- sending ------------------------------------------------------------------------------------*/
 
 /* Sends self->outgoing on the link to the receiver. If no link is connected, also sends it on an
- * inbound connection: `address`, or if that is NULL, the one that the receiver has used last.
+ * inbound connection: `address`, or if that is nullptr, the one that the receiver has used last.
  * bytes = 0 means that the encoding has failed, and counts as a lost packet. */
 static void send_outgoing(struct tcp_comms *self, const struct raft_packet *packet,
                           const struct raft_address *address, size_t bytes)
@@ -75,7 +75,7 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
     const struct raft_node_address *node = raft_peers_find(&self->net.peers, packet->to);
     const struct raft_span datagram = {.data = self->outgoing, .bytes = bytes};
 
-    bool has_link = bytes > 0 && node != NULL && node->id != self->net.peers.self;
+    bool has_link = bytes > 0 && node != nullptr && node->id != self->net.peers.self;
     if (has_link) {
         raft_tcp_links_send(&self->links, node, packet, datagram);
         if (self->net.gives_hints && self->links.has_hints) {
@@ -88,7 +88,7 @@ static void send_outgoing(struct tcp_comms *self, const struct raft_packet *pack
 
     const struct raft_node_address *sender = raft_peers_find_sender(&self->net.peers, packet->to);
     struct raft_address last;
-    if (address == NULL && sender != NULL) {
+    if (address == nullptr && sender != nullptr) {
         last = raft_tcp_listener_find(&self->listener, &sender->address);
         address = &last;
     }
@@ -115,11 +115,11 @@ static size_t encode_outgoing(struct tcp_comms *self, const struct raft_packet *
 {
     struct raft_node_address to = {.id = packet->to};
     size_t bytes = 0;
-    if (packet->to == 0 && address != NULL) { /* Id 0 is a client. */
+    if (packet->to == 0 && address != nullptr) { /* Id 0 is a client. */
         raft_peers_find_pairing(address, &to);
     }
 
-    if (self->net.receiver != NULL) {
+    if (self->net.receiver != nullptr) {
         bytes = raft_peers_encode(&self->net.peers, packet, self->outgoing,
                                   RAFT_PACKET_BYTES_MAX - RAFT_DUE_BYTES);
     }
@@ -146,7 +146,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         struct raft_bulk_append waiting = raft_tcp_links_waiting(&self->links, packet->to);
         const struct raft_bulk_append entries = raft_bulk_entries(packet);
         raft_bulk_make_heartbeat(&waiting, &heartbeat);
-        send_outgoing(self, &heartbeat, NULL, encode_outgoing(self, &heartbeat, NULL));
+        send_outgoing(self, &heartbeat, nullptr, encode_outgoing(self, &heartbeat, nullptr));
 
         /* Sending the heartbeat may have changed the queue. */
         waiting = raft_tcp_links_waiting(&self->links, packet->to);
@@ -158,7 +158,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
         }
     }
 
-    send_outgoing(self, packet, packet->to == 0 ? address : NULL,
+    send_outgoing(self, packet, packet->to == 0 ? address : nullptr,
                   encode_outgoing(self, packet, address));
 }
 
@@ -167,14 +167,14 @@ static void spoil_packet(struct raft_comms *comms, const struct raft_packet *pac
                          uint64_t random_bits)
 {
     struct tcp_comms *self = cast_comms(comms);
-    size_t bytes = encode_outgoing(self, packet, NULL);
+    size_t bytes = encode_outgoing(self, packet, nullptr);
     if (bytes > 0) {
         uint64_t first_bit = (random_bits >> 8) % (8 * bytes);
         uint64_t flips = 1 + (random_bits & UINT8_MAX) % RAFT_DATAGRAM_FLIPS_MAX;
         raft_datagram_damage(self->outgoing, bytes, first_bit, flips);
     }
 
-    send_outgoing(self, packet, NULL, bytes);
+    send_outgoing(self, packet, nullptr, bytes);
 }
 
 /* -- nodes and counters -------------------------------------------------------------------------*/
@@ -214,7 +214,7 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
                             struct raft_span datagram, const struct raft_datagram_header *header)
 {
     enum raft_drop drop = raft_peers_verify(&self->net.peers, datagram, header);
-    if (inbound != NULL && drop == RAFT_DROP_NONE) {
+    if (inbound != nullptr && drop == RAFT_DROP_NONE) {
         /* Remembers the sender's address. An evicted sender needs no cleanup here. */
         (void)raft_peers_follow(&self->net.peers, header, &inbound->source);
     }
@@ -224,8 +224,8 @@ static bool verify_datagram(struct tcp_comms *self, const struct raft_tcp_inboun
     if (bytes > 0) {
         const struct raft_node_address *node = raft_peers_find(&self->net.peers, header->from);
         struct raft_address reply_address = {.bytes = 0};
-        if (inbound != NULL &&
-            (node == NULL || !raft_endpoint_has_host(&node->address, &inbound->source))) {
+        if (inbound != nullptr &&
+            (node == nullptr || !raft_endpoint_has_host(&node->address, &inbound->source))) {
             /* The node is unknown or has moved: its old address may belong to another node. */
             reply_address = make_reply_address(self, inbound);
         } else if (header->from != 0) {
@@ -247,7 +247,7 @@ static void greet_nodes(struct tcp_comms *self)
         for (uint32_t key = 0; key < RAFT_KEYS_MAX; key++) {
             size_t bytes = raft_peers_greet(&self->net.peers, &node, key, self->outgoing);
             if (bytes > 0) {
-                send_urgent(self, node.id, NULL, bytes);
+                send_urgent(self, node.id, nullptr, bytes);
             }
         }
     }
@@ -256,7 +256,7 @@ static void greet_nodes(struct tcp_comms *self)
 static enum raft_error change_keys(struct raft_comms *comms, const struct raft_keys *keys)
 {
     struct tcp_comms *self = cast_comms(comms);
-    if (self->net.peers.seal == NULL) {
+    if (self->net.peers.seal == nullptr) {
         return RAFT_INVALID;
     }
 
@@ -265,7 +265,7 @@ static enum raft_error change_keys(struct raft_comms *comms, const struct raft_k
     return RAFT_OK;
 }
 
-/* Checks a datagram and passes its packet to the receiver. inbound is NULL if it came on a link,
+/* Checks a datagram and passes its packet to the receiver. inbound is nullptr if it came on a link,
  * which no client uses. Returns false only for an intact datagram that is addressed to another node
  * or cluster, for example to a former owner of this address. */
 static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *inbound,
@@ -277,7 +277,7 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
     size_t bytes = datagram.bytes;
 
     enum raft_drop drop = raft_peers_check(&self->net.peers, &datagram, source, &header);
-    if (drop != RAFT_DROP_NONE || (inbound == NULL && header.from == 0) ||
+    if (drop != RAFT_DROP_NONE || (inbound == nullptr && header.from == 0) ||
         !verify_datagram(self, inbound, datagram, &header) ||
         raft_peers_read(&self->net.peers, raft_datagram_body(datagram), &header, &packet) !=
             RAFT_DROP_NONE) {
@@ -285,7 +285,7 @@ static bool receive_datagram(struct tcp_comms *self, struct raft_tcp_inbound *in
         return !(is_misaddressed && raft_datagram_verify(datagram) == RAFT_DROP_NONE);
     }
 
-    bool is_newly_proven = inbound != NULL && raft_tcp_listener_prove(&self->listener, inbound);
+    bool is_newly_proven = inbound != nullptr && raft_tcp_listener_prove(&self->listener, inbound);
     if (packet.from == 0) {
         from = make_reply_address(self, inbound);
     } else if (is_newly_proven) {
@@ -310,7 +310,7 @@ static bool deliver_buffered(struct tcp_comms *self, struct raft_tcp_inbound *in
     struct raft_span datagram;
     enum raft_stream_next next = RAFT_STREAM_DATAGRAM;
     uint32_t budget_after_share = *budget > DATAGRAMS_PER_ROUND ? *budget - DATAGRAMS_PER_ROUND : 0;
-    while (*budget > budget_after_share && self->net.receiver != NULL &&
+    while (*budget > budget_after_share && self->net.receiver != nullptr &&
            next == RAFT_STREAM_DATAGRAM) {
         next = raft_stream_next(&inbound->stream, &datagram);
         if (next == RAFT_STREAM_DATAGRAM) {
@@ -368,8 +368,9 @@ static void read_link(struct tcp_comms *self, uint32_t tag, uint32_t *budget)
     union raft_socket_address source;
     size_t bytes;
     while ((bytes = raft_tcp_links_take(&self->links, tag, self->incoming, &source)) > 0) {
-        if (self->net.receiver != NULL) {
-            (void)receive_datagram(self, NULL, &source, (struct raft_span){self->incoming, bytes});
+        if (self->net.receiver != nullptr) {
+            (void)receive_datagram(self, nullptr, &source,
+                                   (struct raft_span){self->incoming, bytes});
         }
         if (*budget > 0) {
             (*budget)--;
@@ -399,12 +400,13 @@ static bool handle_event(struct tcp_comms *self, const struct epoll_event *event
 
     /* The descriptor is checked each time, because an earlier event or the flush may have closed
      * the connection. */
-    if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & EPOLLOUT) != 0) {
+    if (inbound != nullptr && inbound->stream.fd >= 0 && (event->events & EPOLLOUT) != 0) {
         raft_tcp_listener_flush(&self->listener, inbound);
     }
 
-    bool has_more = tag == TAG_LISTENER && inbound != NULL;
-    if (inbound != NULL && inbound->stream.fd >= 0 && (event->events & ~(uint32_t)EPOLLOUT) != 0) {
+    bool has_more = tag == TAG_LISTENER && inbound != nullptr;
+    if (inbound != nullptr && inbound->stream.fd >= 0 &&
+        (event->events & ~(uint32_t)EPOLLOUT) != 0) {
         has_more |= read_inbound(self, inbound, budget);
     }
     return has_more;
@@ -424,7 +426,7 @@ static void set_timer(struct tcp_comms *self)
     }
 
     if (self->is_timer_set || has_input || is_paused) {
-        (void)timerfd_settime(self->timer, 0, &due, NULL); /* These values are valid. */
+        (void)timerfd_settime(self->timer, 0, &due, nullptr); /* These values are valid. */
     }
     self->is_timer_set = has_input || is_paused;
 }
@@ -455,7 +457,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
     struct tcp_comms *self = cast_comms(comms);
     struct epoll_event events[EVENTS_MAX];
     bool has_more = true;
-    if (self->net.receiver == NULL) {
+    if (self->net.receiver == nullptr) {
         return false;
     }
 
@@ -465,7 +467,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
          round++) {
         int count = epoll_wait(self->epoll, events, EVENTS_MAX, 0);
         has_more = count == EVENTS_MAX;
-        for (int i = 0; i < count && budget > 0 && self->net.receiver != NULL; i++) {
+        for (int i = 0; i < count && budget > 0 && self->net.receiver != nullptr; i++) {
             has_more |= handle_event(self, &events[i], &budget);
         }
         read_buffered(self, &budget);
@@ -473,7 +475,7 @@ static bool read_comms(struct raft_comms *comms, uint32_t budget)
 
     give_hints(self);
     set_timer(self);
-    return budget == 0 && self->net.receiver != NULL;
+    return budget == 0 && self->net.receiver != nullptr;
 }
 
 static int get_fd(const struct raft_comms *comms)
@@ -549,7 +551,7 @@ static enum raft_error open_sockets(struct raft_network *network,
     network->peers.any_port = true;
 
     const struct raft_node_address *node = raft_peers_find(&network->peers, options->self);
-    if (node == NULL) {
+    if (node == nullptr) {
         snprintf(message, message_bytes, "comms: the TCP adapter can be used only by nodes");
         return RAFT_INVALID;
     }
@@ -591,5 +593,6 @@ bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to)
 
     /* send_outgoing() also uses a connection that the other node has opened. */
     const struct raft_node_address *sender = raft_peers_find_sender(&self->net.peers, to);
-    return sender == NULL || raft_tcp_listener_find(&self->listener, &sender->address).bytes == 0;
+    return sender == nullptr ||
+           raft_tcp_listener_find(&self->listener, &sender->address).bytes == 0;
 }

@@ -94,13 +94,13 @@ static bool find_target(const struct udp_comms *self, const struct raft_packet *
     *target = (struct raft_node_address){.id = packet->to};
     if (packet->to != 0) { /* a node; 0 is the client at `address` */
         const struct raft_node_address *peer = raft_peers_route(&self->net.peers, packet->to);
-        if (peer != NULL) {
+        if (peer != nullptr) {
             *target = *peer;
         }
-        return peer != NULL;
+        return peer != nullptr;
     }
 
-    if (address == NULL || address->bytes == 0 || address->bytes > sizeof target->address) {
+    if (address == nullptr || address->bytes == 0 || address->bytes > sizeof target->address) {
         return false;
     }
 
@@ -119,7 +119,7 @@ static void send_outgoing(struct udp_comms *self, size_t bytes,
 
     struct raft_comms_counters *counters = &self->net.peers.counters;
     const union raft_socket_address *source =
-        target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : NULL;
+        target->id != 0 ? raft_peers_source(&self->net.peers, &target->address) : nullptr;
 
     ssize_t sent;
     int tries_left = self->net.gives_hints ? SEND_TRIES : 1;
@@ -187,7 +187,7 @@ static bool may_go_whole(struct udp_comms *self, const struct raft_packet *packe
                          const struct raft_node_address *target, size_t bytes)
 {
     const struct raft_shaper *shaper = self->net.peers.shaper;
-    size_t due_bytes = shaper != NULL && shaper->has_packet ? RAFT_DUE_BYTES : 0;
+    size_t due_bytes = shaper != nullptr && shaper->has_packet ? RAFT_DUE_BYTES : 0;
     if (bytes == 0 || bytes + due_bytes > RAFT_DATAGRAM_BYTES_MAX) {
         return false;
     }
@@ -245,7 +245,7 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
                       const struct raft_node_address *target, bool must_wait)
 {
     uint8_t *buffer = malloc(RAFT_PACKET_BYTES_MAX);
-    if (buffer == NULL) {
+    if (buffer == nullptr) {
         return false;
     }
 
@@ -283,7 +283,7 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
 {
     struct udp_comms *self = cast_comms(comms);
     struct raft_node_address target;
-    if (self->net.receiver == NULL || !find_target(self, packet, address, &target)) {
+    if (self->net.receiver == nullptr || !find_target(self, packet, address, &target)) {
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
         return;
     }
@@ -316,7 +316,7 @@ static void send_damaged_packet(struct raft_comms *comms, const struct raft_pack
 {
     struct udp_comms *self = cast_comms(comms);
     struct raft_node_address target;
-    bool is_known = self->net.receiver != NULL && find_target(self, packet, NULL, &target);
+    bool is_known = self->net.receiver != nullptr && find_target(self, packet, nullptr, &target);
     size_t bytes = is_known ? encode_outgoing(self, packet, &target) : 0;
     if (bytes == 0) {
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
@@ -337,7 +337,7 @@ static void send_damaged_packet(struct raft_comms *comms, const struct raft_pack
 static enum raft_error change_keys(struct raft_comms *comms, const struct raft_keys *keys)
 {
     struct udp_comms *self = cast_comms(comms);
-    if (self->net.peers.seal == NULL) {
+    if (self->net.peers.seal == nullptr) {
         return RAFT_INVALID;
     }
 
@@ -501,7 +501,7 @@ static void receive_datagram(struct udp_comms *self, uint32_t slot)
 
     const struct raft_shaper *shaper = self->net.peers.shaper;
     raft_time due =
-        shaper != NULL ? raft_datagram_take_due(&header, RAFT_DATAGRAM_TIMED_PART, &body) : 0;
+        shaper != nullptr ? raft_datagram_take_due(&header, RAFT_DATAGRAM_TIMED_PART, &body) : 0;
     if (due == 0) {
         receive_body(self, &header, source, body);
         return;
@@ -527,7 +527,7 @@ static uint32_t receive_batch(struct udp_comms *self, uint32_t wanted)
 
     int received;
     do { /* ECONNREFUSED belongs to an earlier send */
-        received = recvmmsg(self->fd, self->headers, wanted, MSG_DONTWAIT, NULL);
+        received = recvmmsg(self->fd, self->headers, wanted, MSG_DONTWAIT, nullptr);
     } while (received < 0 && (errno == EINTR || errno == ECONNREFUSED));
     return received < 0 ? 0 : (uint32_t)received;
 }
@@ -535,10 +535,10 @@ static uint32_t receive_batch(struct udp_comms *self, uint32_t wanted)
 /* Returns whether more may wait. */
 static bool read_datagrams(struct udp_comms *self, uint32_t budget)
 {
-    while (budget > 0 && self->net.receiver != NULL) {
+    while (budget > 0 && self->net.receiver != nullptr) {
         uint32_t wanted = budget < BATCH ? budget : BATCH;
         uint32_t received = receive_batch(self, wanted);
-        for (uint32_t i = 0; i < received && self->net.receiver != NULL; i++) {
+        for (uint32_t i = 0; i < received && self->net.receiver != nullptr; i++) {
             raft_family_unmap(&self->sources[i]);
             receive_datagram(self, i);
         }
@@ -550,7 +550,7 @@ static bool read_datagrams(struct udp_comms *self, uint32_t budget)
         budget -= received;
     }
 
-    return self->net.receiver != NULL;
+    return self->net.receiver != nullptr;
 }
 
 /* Empties the socket's queue of errors, and gives a hint for each refusal by the port of a node. */

@@ -68,7 +68,7 @@ bool raft_delayed_push(struct raft_delayed *delayed, const struct raft_delayed_i
     struct raft_delayed_item copy = *item;
     copy.bytes = (uint32_t)datagram.bytes;
     copy.data = malloc(datagram.bytes);
-    if (copy.data == NULL) {
+    if (copy.data == nullptr) {
         return false;
     }
 

@@ -14,7 +14,7 @@ enum raft_error raft_endpoint_parse(const struct raft_endpoint *endpoint,
                                     union raft_socket_address *address)
 {
     memset(address, 0, sizeof *address);
-    if (memchr(endpoint->host, '\0', sizeof endpoint->host) == NULL) {
+    if (memchr(endpoint->host, '\0', sizeof endpoint->host) == nullptr) {
         return RAFT_INVALID;
     }
 
@@ -38,7 +38,7 @@ void raft_endpoint_write(const union raft_socket_address *address, struct raft_e
     bool is_v6 = address->any.sa_family == AF_INET6;
     const void *host = is_v6 ? (const void *)&address->v6.sin6_addr : &address->v4.sin_addr;
     endpoint->port = ntohs(is_v6 ? address->v6.sin6_port : address->v4.sin_port);
-    if (inet_ntop(address->any.sa_family, host, endpoint->host, sizeof endpoint->host) == NULL) {
+    if (inet_ntop(address->any.sa_family, host, endpoint->host, sizeof endpoint->host) == nullptr) {
         endpoint->host[0] = '\0'; /* another family */
     }
 }
@@ -95,7 +95,7 @@ bool raft_endpoint_is_loopback(const union raft_socket_address *address)
 void raft_endpoint_text(const struct raft_endpoint *endpoint, char *text, size_t bytes)
 {
     bool is_v6 =
-        memchr(endpoint->host, ':', strnlen(endpoint->host, sizeof endpoint->host)) != NULL;
+        memchr(endpoint->host, ':', strnlen(endpoint->host, sizeof endpoint->host)) != nullptr;
     snprintf(text, bytes, is_v6 ? "[%.*s]:%u" : "%.*s:%u", (int)sizeof endpoint->host,
              endpoint->host, endpoint->port);
 }
@@ -118,7 +118,7 @@ bool raft_endpoint_is_name(const char *text)
     size_t label = end; /* becomes the start of the part after the last dot */
 
     for (size_t i = 0; i < bytes; i++) {
-        if (strchr(letters, text[i]) == NULL && strchr(others, text[i]) == NULL) {
+        if (strchr(letters, text[i]) == nullptr && strchr(others, text[i]) == nullptr) {
             return false;
         }
     }
@@ -131,7 +131,7 @@ bool raft_endpoint_is_name(const char *text)
      * such as "10.0.0.256". */
     bool last_label_has_letter = label + strcspn(text + label, letters) < end;
     bool fits = bytes < sizeof((struct raft_endpoint *)0)->host;
-    return end > 0 && fits && text[0] != '-' && text[0] != '.' && strstr(text, "..") == NULL &&
+    return end > 0 && fits && text[0] != '-' && text[0] != '.' && strstr(text, "..") == nullptr &&
            last_label_has_letter;
 }
 
@@ -144,7 +144,7 @@ enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *
     }
 
     bool looks_like_v6 = text[0] == '[' || strchr(text, ':') != colon;
-    if (colon == NULL || looks_like_v6) {
+    if (colon == nullptr || looks_like_v6) {
         return RAFT_INVALID;
     }
 
@@ -171,8 +171,8 @@ enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpo
     bool is_bracketed = text[0] == '[';
     const char *host = is_bracketed ? text + 1 : text;
     const char *end = is_bracketed ? strchr(host, ']') : strrchr(host, ':');
-    const char *colon = is_bracketed && end != NULL ? end + 1 : end;
-    if (end == NULL || *colon != ':' || (size_t)(end - host) >= sizeof parsed.host) {
+    const char *colon = is_bracketed && end != nullptr ? end + 1 : end;
+    if (end == nullptr || *colon != ':' || (size_t)(end - host) >= sizeof parsed.host) {
         return RAFT_INVALID;
     }
 
@@ -183,7 +183,7 @@ enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpo
 
     parsed.port = read_port(colon + 1);
     /* IPv6 addresses need brackets, IPv4 addresses must have none. */
-    bool is_v6 = strchr(parsed.host, ':') != NULL;
+    bool is_v6 = strchr(parsed.host, ':') != nullptr;
     if (parsed.port == 0 || is_v6 != is_bracketed ||
         raft_endpoint_parse(&parsed, &address) != RAFT_OK) {
         return RAFT_INVALID;

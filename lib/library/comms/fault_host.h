@@ -9,7 +9,8 @@
 #include "comms/delayed.h"
 #include "faults/topology.h"
 
-/* Each member may be NULL. The functions get the context of the options, and a slot of the faults.
+/* Each member may be nullptr. The functions get the context of the options, and a slot of the
+ * faults.
  */
 struct raft_comms_fault_host {
     const struct raft_topology *topology; /* borrowed; it is read for each message */

@@ -66,7 +66,7 @@ bool raft_fragment_out_init(struct raft_fragment_out *out, uint32_t transfer, ui
         .parts = calloc(count, sizeof *out->parts),
     };
 
-    if (out->parts == NULL) {
+    if (out->parts == nullptr) {
         raft_fragment_out_finish(out);
         return false;
     }
@@ -78,8 +78,8 @@ void raft_fragment_out_finish(struct raft_fragment_out *out)
 {
     free(out->body);
     free(out->parts);
-    out->body = NULL;
-    out->parts = NULL;
+    out->body = nullptr;
+    out->parts = nullptr;
 }
 
 uint32_t raft_fragment_out_next(struct raft_fragment_out *out, uint32_t window, raft_time now)
@@ -208,10 +208,10 @@ bool raft_fragment_in_begin(struct raft_fragment_in *in, const struct raft_fragm
         .body = malloc(fragment->whole_bytes),
     };
 
-    if (in->body == NULL) {
+    if (in->body == nullptr) {
         in->count = 0;
     }
-    return in->body != NULL;
+    return in->body != nullptr;
 }
 
 bool raft_fragment_in_take(struct raft_fragment_in *in, const struct raft_fragment *fragment)
@@ -234,7 +234,7 @@ bool raft_fragment_in_take(struct raft_fragment_in *in, const struct raft_fragme
 void raft_fragment_in_finish(struct raft_fragment_in *in)
 {
     free(in->body);
-    in->body = NULL;
+    in->body = nullptr;
 }
 
 size_t raft_fragment_in_report(const struct raft_fragment_in *in,

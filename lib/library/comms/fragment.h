@@ -100,7 +100,7 @@ struct raft_fragment_in {
     uint32_t part_bytes;
     uint32_t count;                       /* 0 = nothing was received yet */
     uint32_t missing;                     /* 0 = the packet was delivered */
-    uint8_t *body;                        /* owned; NULL after finish */
+    uint8_t *body;                        /* owned; nullptr after finish */
     uint8_t bits[RAFT_FRAGMENTS_MAX / 8]; /* bit i: part i has arrived */
 };
 

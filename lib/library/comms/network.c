@@ -15,8 +15,8 @@ enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
                                   struct raft_comms **comms, char *message, size_t message_bytes)
 {
     struct raft_network *network = calloc(1, adapter->bytes);
-    *comms = NULL;
-    if (network == NULL) {
+    *comms = nullptr;
+    if (network == nullptr) {
         snprintf(message, message_bytes, "comms: cannot allocate the buffers");
         return RAFT_MEMORY;
     }
@@ -49,7 +49,7 @@ enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver
                                    void *context)
 {
     struct raft_network *network = cast_comms(comms);
-    if (network->receiver != NULL) {
+    if (network->receiver != nullptr) {
         return RAFT_EXISTS;
     }
 
@@ -60,7 +60,7 @@ enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver
 
 void raft_network_stop(struct raft_comms *comms)
 {
-    cast_comms(comms)->receiver = NULL;
+    cast_comms(comms)->receiver = nullptr;
 }
 
 enum raft_error raft_network_introduce(struct raft_comms *comms,
@@ -74,7 +74,7 @@ void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hin
     const struct raft_packet packet = {
         .kind = RAFT_PACKET_HINT, .from = node, .to = network->peers.self, .hint = hint};
     const struct raft_address no_address = {.bytes = 0};
-    if (network->gives_hints && network->receiver != NULL) {
+    if (network->gives_hints && network->receiver != nullptr) {
         network->receiver(network->receiver_context, &packet, &no_address);
     }
 }
@@ -82,5 +82,5 @@ void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hin
 struct raft_peers *raft_network_peers(struct raft_comms *comms)
 {
     bool is_udp_or_tcp = comms->ops->introduce == raft_network_introduce;
-    return is_udp_or_tcp ? &cast_comms(comms)->peers : NULL;
+    return is_udp_or_tcp ? &cast_comms(comms)->peers : nullptr;
 }

@@ -13,7 +13,7 @@
 
 struct raft_network {
     struct raft_comms base;
-    raft_comms_receiver receiver; /* NULL = not started */
+    raft_comms_receiver receiver; /* nullptr = not started */
     void *receiver_context;
     bool gives_hints; /* as in the options */
     struct raft_peers peers;
@@ -29,7 +29,7 @@ struct raft_network_adapter {
                             size_t message_bytes);
 };
 
-/* Makes an adapter. On error *comms is NULL, and message says why. */
+/* Makes an adapter. On error *comms is nullptr, and message says why. */
 enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
                                   const struct raft_comms_udp_options *options,
                                   struct raft_comms **comms, char *message,
@@ -58,7 +58,7 @@ bool raft_comms_tcp_must_connect(struct raft_comms *comms, raft_id to);
 void raft_comms_udp_take_part(struct raft_comms *comms, struct raft_span kept);
 void raft_comms_udp_answer(struct raft_comms *comms);
 
-/* Returns the peers of an adapter for a real network; NULL for any other comms. */
+/* Returns the peers of an adapter for a real network; nullptr for any other comms. */
 struct raft_peers *raft_network_peers(struct raft_comms *comms);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Completes outgoing datagrams and verifies incoming ones. Without a key (seal is NULL), a datagram
- * has only a checksum. With a key it also has a trailer that authenticates it.
+ * Completes outgoing datagrams and verifies incoming ones. Without a key (seal is nullptr), a
+ * datagram has only a checksum. With a key it also has a trailer that authenticates it.
  *
  * With a key, two processes must first "pair": each learns a random number of the other, its
  * "token". They do so with "greetings", which are datagrams without a body (seal.h has the
@@ -26,7 +26,7 @@ struct raft_seal *raft_sealed_create(uint64_t cluster, const struct raft_keys *k
     struct raft_seal *seal = raft_seal_create(&options);
     explicit_bzero(options.key, sizeof options.key);
 
-    if (seal != NULL) {
+    if (seal != nullptr) {
         raft_seal_change_keys(seal, keys);
     }
     return seal;
@@ -50,7 +50,7 @@ static size_t make_greeting(uint8_t *datagram, size_t bytes)
 size_t raft_sealed_finish(struct raft_seal *seal, const struct raft_seal_party *to,
                           uint8_t *datagram, size_t bytes)
 {
-    if (seal == NULL) {
+    if (seal == nullptr) {
         raft_datagram_set_checksum(datagram, bytes);
         return bytes;
     }
@@ -81,7 +81,7 @@ enum raft_drop raft_sealed_open(const struct raft_seal *seal, struct raft_span *
     }
 
     enum raft_drop drop = raft_datagram_open(*datagram, header);
-    bool only_one_has_key = is_sealed != (seal != NULL);
+    bool only_one_has_key = is_sealed != (seal != nullptr);
     return drop == RAFT_DROP_NONE && only_one_has_key ? RAFT_DROP_KEY : drop;
 }
 
@@ -109,7 +109,7 @@ enum raft_drop raft_sealed_verify(struct raft_seal *seal, struct raft_span datag
                                   struct raft_seal_verdict *verdict)
 {
     *verdict = (struct raft_seal_verdict){.result = RAFT_SEAL_VALID};
-    if (seal == NULL) {
+    if (seal == nullptr) {
         return raft_datagram_verify(datagram);
     }
 

@@ -9,9 +9,9 @@
  *            sender, then raft_sealed_verify(). If raft_sealed_answer() returns a datagram, it is
  *            sent to where the checked one came from. A greeting ends here: it has no packet.
  *
- * A process without a key has the seal NULL. Its datagrams have a checksum only. A sealed datagram
- * has a bit set in its version, so that each side notices when the other one has a key and it has
- * none.
+ * A process without a key has the seal nullptr. Its datagrams have a checksum only. A sealed
+ * datagram has a bit set in its version, so that each side notices when the other one has a key and
+ * it has none.
  */
 #ifndef RAFT_COMMS_SEALED_H
 #define RAFT_COMMS_SEALED_H
@@ -19,7 +19,7 @@
 #include "comms/datagram.h"
 #include "comms/seal.h"
 
-/* Makes a seal with all keys. Returns NULL if there is no memory. */
+/* Makes a seal with all keys. Returns nullptr if there is no memory. */
 struct raft_seal *raft_sealed_create(uint64_t cluster, const struct raft_keys *keys);
 
 /* Completes a datagram with its checksum, and with a key encrypts and seals it. The buffer has room

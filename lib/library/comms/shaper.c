@@ -3,13 +3,13 @@
 
 static bool find_link(const struct raft_shaper *shaper, raft_id to, struct raft_shaper_link *link)
 {
-    return shaper != NULL && to != 0 && shaper->find_link(shaper->context, to, link);
+    return shaper != nullptr && to != 0 && shaper->find_link(shaper->context, to, link);
 }
 
 static bool find_link_of_packet(const struct raft_shaper *shaper, raft_id to,
                                 struct raft_shaper_link *link)
 {
-    return shaper != NULL && shaper->has_packet && find_link(shaper, to, link);
+    return shaper != nullptr && shaper->has_packet && find_link(shaper, to, link);
 }
 
 static bool find_link_of_parts(const struct raft_shaper *shaper, raft_id to,
@@ -93,7 +93,7 @@ struct raft_link_queue *raft_shaper_find_queue(struct raft_shaper *shaper, raft_
 {
     struct raft_shaper_link link;
     if (!find_link(shaper, to, &link) || link.quality.quality[RAFT_LINK_BANDWIDTH] == 0) {
-        return NULL;
+        return nullptr;
     }
 
     *quality = link.quality;

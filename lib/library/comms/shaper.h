@@ -6,8 +6,8 @@
  * keeps it (arrivals.h). Only an adapter knows the datagrams of a packet and their sizes, so it
  * asks the shaper for each due time. A "part" is a fragment or a report (bulk.h).
  *
- * The comms of raft_comms_fault_create() own the shaper. Each function accepts NULL, which stands
- * for perfect links. A due time of 0 means that the datagram needs none.
+ * The comms of raft_comms_fault_create() own the shaper. Each function accepts nullptr, which
+ * stands for perfect links. A due time of 0 means that the datagram needs none.
  */
 #ifndef RAFT_COMMS_SHAPER_H
 #define RAFT_COMMS_SHAPER_H
@@ -58,7 +58,7 @@ raft_time raft_shaper_send_part(struct raft_shaper *shaper, raft_id to, size_t b
  * have left. The stream queues them itself, as they leave. */
 raft_time raft_shaper_time_frame(struct raft_shaper *shaper, raft_id to, size_t bytes);
 
-/* Returns the queue of the link to a node; NULL = the link has no bandwidth. */
+/* Returns the queue of the link to a node; nullptr = the link has no bandwidth. */
 struct raft_link_queue *raft_shaper_find_queue(struct raft_shaper *shaper, raft_id to,
                                                struct raft_link *quality);
 

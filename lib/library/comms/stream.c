@@ -79,11 +79,11 @@ bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_add
     }
 
     raft_stream_take(stream, fd, counts);
-    if (source != NULL) { /* bind() reserves no port; connect() chooses one. */
+    if (source != nullptr) { /* bind() reserves no port; connect() chooses one. */
         set_option(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
     }
 
-    if ((source != NULL && !raft_family_bind(fd, source)) ||
+    if ((source != nullptr && !raft_family_bind(fd, source)) ||
         (connect(fd, &address->any, raft_endpoint_bytes(address)) != 0 && errno != EINPROGRESS)) {
         counts->refusal = errno;
         counts->refused++;
@@ -178,7 +178,7 @@ static bool reserve(struct raft_stream_buffer *buffer, size_t bytes, size_t max)
     }
 
     uint8_t *data = capacity > buffer->capacity ? realloc(buffer->data, capacity) : buffer->data;
-    if (data == NULL) {
+    if (data == nullptr) {
         return false;
     }
 

@@ -22,7 +22,7 @@ enum {
 
 /* Bytes from `first` to `end` are in use. */
 struct raft_stream_buffer {
-    uint8_t *data; /* NULL = none */
+    uint8_t *data; /* nullptr = none */
     size_t first;
     size_t end;
     size_t capacity;
@@ -62,7 +62,7 @@ enum raft_error raft_stream_listen(const union raft_socket_address *address, int
                                    size_t message_bytes) RAFT_MUST_USE;
 
 /* Begins to connect. Frames can be sent at once; they wait in the queue. Returns false if the
- * system refuses. source: an address of this host, with port 0; NULL = the kernel chooses. */
+ * system refuses. source: an address of this host, with port 0; nullptr = the kernel chooses. */
 bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_address *source,
                          const union raft_socket_address *address,
                          struct raft_stream_counts *counts);

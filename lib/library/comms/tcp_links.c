@@ -63,13 +63,13 @@ static struct raft_tcp_link *find_link(struct raft_tcp_links *links, raft_id id)
             return &links->list[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_tcp_links_forget(struct raft_tcp_links *links, raft_id id)
 {
     struct raft_tcp_link *link = find_link(links, id);
-    if (link != NULL) {
+    if (link != nullptr) {
         close_link(link);
     }
 }
@@ -79,14 +79,14 @@ static struct raft_tcp_link *prepare_link(struct raft_tcp_links *links,
                                           const struct raft_node_address *node)
 {
     struct raft_tcp_link *link = find_link(links, node->id);
-    if (link != NULL && !raft_endpoint_equals(&link->address, &node->address)) {
+    if (link != nullptr && !raft_endpoint_equals(&link->address, &node->address)) {
         close_link(link);
-        link = NULL;
+        link = nullptr;
     }
 
-    if (link == NULL) {
+    if (link == nullptr) {
         link = find_link(links, 0); /* a free one */
-        ASSERT(link != NULL);       /* There are as many links as nodes. */
+        ASSERT(link != nullptr);    /* There are as many links as nodes. */
         link->id = node->id;
         link->address = node->address;
     }
@@ -115,7 +115,7 @@ void raft_tcp_links_reset_backoff(struct raft_tcp_links *links, raft_id id)
 {
     struct raft_tcp_link *link = find_link(links, id);
     uint32_t rtt_ms;
-    for (int i = 0; link != NULL && i < RAFT_TCP_LANES; i++) {
+    for (int i = 0; link != nullptr && i < RAFT_TCP_LANES; i++) {
         struct raft_tcp_lane_state *lane = &link->lanes[i];
         if (lane->is_connected && raft_stream_is_late(&lane->stream, &rtt_ms)) {
             close_lane(lane);
@@ -218,8 +218,8 @@ static bool flush_lane(struct raft_tcp_links *links, const struct raft_tcp_link 
     struct raft_link quality;
     struct raft_link_queue *queue =
         raft_shaper_find_queue(links->peers->shaper, link->id, &quality);
-    stream->is_paced = queue != NULL;
-    if (queue == NULL) {
+    stream->is_paced = queue != nullptr;
+    if (queue == nullptr) {
         return raft_stream_flush(stream);
     }
 
@@ -318,21 +318,23 @@ static enum raft_tcp_lane choose_lane(const struct raft_tcp_link *link,
 bool raft_tcp_links_is_busy(struct raft_tcp_links *links, raft_id to)
 {
     struct raft_tcp_link *link = find_link(links, to);
-    struct raft_tcp_lane_state *bulk = link != NULL ? &link->lanes[RAFT_TCP_BULK] : NULL;
-    return bulk != NULL && raft_stream_has_queue(&bulk->stream) && open_lane(links, link, bulk) &&
+    struct raft_tcp_lane_state *bulk = link != nullptr ? &link->lanes[RAFT_TCP_BULK] : nullptr;
+    return bulk != nullptr && raft_stream_has_queue(&bulk->stream) &&
+           open_lane(links, link, bulk) &&
            raft_stream_has_queue(&bulk->stream); /* open_lane() may have replaced the connection. */
 }
 
 size_t raft_tcp_links_backlog(struct raft_tcp_links *links, const struct raft_packet *packet)
 {
-    const struct raft_tcp_link *link = links->has_paced ? find_link(links, packet->to) : NULL;
-    return link != NULL ? raft_stream_backlog(&link->lanes[choose_lane(link, packet)].stream) : 0;
+    const struct raft_tcp_link *link = links->has_paced ? find_link(links, packet->to) : nullptr;
+    return link != nullptr ? raft_stream_backlog(&link->lanes[choose_lane(link, packet)].stream)
+                           : 0;
 }
 
 struct raft_bulk_append raft_tcp_links_waiting(struct raft_tcp_links *links, raft_id to)
 {
     const struct raft_tcp_link *link = find_link(links, to);
-    bool has_queue = link != NULL && raft_stream_has_queue(&link->lanes[RAFT_TCP_BULK].stream);
+    bool has_queue = link != nullptr && raft_stream_has_queue(&link->lanes[RAFT_TCP_BULK].stream);
     return has_queue ? link->waiting : (struct raft_bulk_append){.term = 0};
 }
 
@@ -369,7 +371,7 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
     bool was_paced = lane->stream.is_paced;
     struct raft_link quality;
     lane->stream.is_paced =
-        raft_shaper_find_queue(links->peers->shaper, link->id, &quality) != NULL;
+        raft_shaper_find_queue(links->peers->shaper, link->id, &quality) != nullptr;
 
     uint64_t lost_before = links->counts->lost;
     /* A full urgent lane drops the messages that it has queued. A full bulk lane drops the new
@@ -393,7 +395,7 @@ void raft_tcp_links_send(struct raft_tcp_links *links, const struct raft_node_ad
 bool raft_tcp_links_is_connected(struct raft_tcp_links *links, raft_id id)
 {
     const struct raft_tcp_link *link = find_link(links, id);
-    return link != NULL &&
+    return link != nullptr &&
            (link->lanes[RAFT_TCP_BULK].is_connected || link->lanes[RAFT_TCP_URGENT].is_connected);
 }
 

@@ -66,8 +66,8 @@ static bool watch_inbound(const struct raft_tcp_listener *listener,
  * there is any. */
 static struct raft_tcp_inbound *find_slot(struct raft_tcp_listener *listener)
 {
-    struct raft_tcp_inbound *unused = NULL;
-    struct raft_tcp_inbound *oldest[2] = {NULL, NULL}; /* of the unproven and of the proven */
+    struct raft_tcp_inbound *unused = nullptr;
+    struct raft_tcp_inbound *oldest[2] = {nullptr, nullptr}; /* of the unproven and of the proven */
     uint32_t unproven = 0;
 
     for (uint32_t i = 0; i < RAFT_TCP_INBOUND_MAX; i++) {
@@ -81,14 +81,14 @@ static struct raft_tcp_inbound *find_slot(struct raft_tcp_listener *listener)
             unproven++;
         }
 
-        if (oldest[inbound->is_proven] == NULL ||
+        if (oldest[inbound->is_proven] == nullptr ||
             inbound->used < oldest[inbound->is_proven]->used) {
             oldest[inbound->is_proven] = inbound;
         }
     }
 
-    if (unused == NULL || unproven >= RAFT_TCP_UNPROVEN_MAX) {
-        unused = oldest[0] != NULL ? oldest[0] : oldest[1];
+    if (unused == nullptr || unproven >= RAFT_TCP_UNPROVEN_MAX) {
+        unused = oldest[0] != nullptr ? oldest[0] : oldest[1];
         raft_tcp_listener_drop(listener, unused);
     }
 
@@ -107,7 +107,7 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
         if (lacks_resources && watch_listener(listener, EPOLL_CTL_MOD, 0)) {
             listener->resumes_ms = raft_clock_ms() + RAFT_TCP_ACCEPT_PAUSE_MS;
         }
-        return NULL;
+        return nullptr;
     }
 
     struct raft_tcp_inbound *inbound = find_slot(listener);
@@ -119,7 +119,7 @@ struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *list
 
     if (!watch_inbound(listener, inbound)) {
         raft_tcp_listener_drop(listener, inbound);
-        return NULL;
+        return nullptr;
     }
 
     return inbound;
@@ -195,7 +195,7 @@ bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raf
                             struct raft_span datagram)
 {
     struct client_address client;
-    if (address == NULL || address->bytes != sizeof client) {
+    if (address == nullptr || address->bytes != sizeof client) {
         return false;
     }
 

@@ -47,8 +47,8 @@ void raft_tcp_listener_finish(struct raft_tcp_listener *listener);
 /* Adds the listening socket to epoll, with `tag` as data.u32. Returns false on error. */
 bool raft_tcp_listener_watch(struct raft_tcp_listener *listener, int epoll, uint32_t tag);
 
-/* Accepts a connection. Returns NULL if there is none. If the system lacks descriptors or memory,
- * accepting pauses for RAFT_TCP_ACCEPT_PAUSE_MS. */
+/* Accepts a connection. Returns nullptr if there is none. If the system lacks descriptors or
+ * memory, accepting pauses for RAFT_TCP_ACCEPT_PAUSE_MS. */
 struct raft_tcp_inbound *raft_tcp_listener_accept(struct raft_tcp_listener *listener);
 
 /* Ends the pause when its time has come. */

@@ -182,7 +182,7 @@ ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
                                const union raft_socket_address *source)
 {
     const int flags = MSG_DONTWAIT | MSG_NOSIGNAL;
-    if (source == NULL) {
+    if (source == nullptr) {
         return sendto(fd, datagram.data, datagram.bytes, flags, &target->any,
                       raft_endpoint_bytes(target));
     }

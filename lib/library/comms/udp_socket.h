@@ -45,7 +45,7 @@ struct raft_socket_error {
 bool raft_comms_socket_take_error(int fd, struct raft_socket_error *error);
 
 /* Sends as sendto() does, without waiting. source: an address of this host, of the target's family;
- * NULL = the kernel chooses. */
+ * nullptr = the kernel chooses. */
 ssize_t raft_comms_socket_send(int fd, struct raft_span datagram,
                                const union raft_socket_address *target,
                                const union raft_socket_address *source);

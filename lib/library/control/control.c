@@ -38,7 +38,7 @@ static int make_address(const char *path, struct sockaddr_un *address, int *fold
         return 0;
     }
 
-    if (slash == NULL || slash == path || (size_t)(slash - path) >= sizeof parent ||
+    if (slash == nullptr || slash == path || (size_t)(slash - path) >= sizeof parent ||
         strlen(slash) > 64) { /* The file name must fit behind /proc/self/fd/N. */
         errno = ENAMETOOLONG;
         return -1;
@@ -106,7 +106,7 @@ enum raft_error raft_control_accept(int listener, int *fd)
 {
     struct ucred peer;
     socklen_t bytes = sizeof peer;
-    *fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    *fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     if (*fd < 0) {
         bool has_no_client = errno == EAGAIN || errno == EINTR || errno == ECONNABORTED;
         return has_no_client ? RAFT_NOT_FOUND : raft_error_of_errno(errno);
@@ -212,7 +212,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     uint64_t deadline = timeout_ms != 0 ? raft_clock_ms() + timeout_ms : 0;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     enum raft_error error;
-    *answer = NULL;
+    *answer = nullptr;
 
     if (fd < 0 || connect_path(path, fd, timeout_ms) != 0) {
         bool has_no_server = errno == ENOENT || errno == ECONNREFUSED;

@@ -33,7 +33,7 @@ struct client {
     char *in;           /* received bytes that are not handled yet */
     size_t in_bytes;
     size_t in_room;
-    char *out; /* the answer that is being sent, or NULL */
+    char *out; /* the answer that is being sent, or nullptr */
     size_t out_bytes;
     size_t out_sent;
     bool awaits_handler;  /* the handler has not answered yet */
@@ -88,7 +88,7 @@ enum raft_error raft_control_server_open(const char *path, raft_control_handler 
     if (opened->epoll < 0 || opened->timer < 0) {
         snprintf(message, message_bytes, "cannot serve requests: %s", strerror(errno));
         error = RAFT_LIMIT;
-    } else if (path != NULL) {
+    } else if (path != nullptr) {
         error = raft_control_listen(path, &opened->listener, message, message_bytes);
     }
 
@@ -153,17 +153,18 @@ static void close_client(struct raft_control_server *server, struct client *clie
     }
 }
 
-/* Returns a free slot, else that of the longest idle client; NULL if all wait for answers. */
+/* Returns a free slot, else that of the longest idle client; nullptr if all wait for answers. */
 static struct client *find_slot(struct raft_control_server *server)
 {
-    struct client *oldest = NULL;
+    struct client *oldest = nullptr;
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct client *client = &server->clients[i];
         if (client->fd < 0) {
             return client;
         }
 
-        if (!client->awaits_handler && (oldest == NULL || client->active_at < oldest->active_at)) {
+        if (!client->awaits_handler &&
+            (oldest == nullptr || client->active_at < oldest->active_at)) {
             oldest = client;
         }
     }
@@ -173,7 +174,7 @@ static struct client *find_slot(struct raft_control_server *server)
 
 static void accept_client(struct raft_control_server *server)
 {
-    if (find_slot(server) == NULL) {
+    if (find_slot(server) == nullptr) {
         watch_listener(server, 0); /* until an answer is ready */
         return;
     }
@@ -187,14 +188,14 @@ static void accept_client(struct raft_control_server *server)
         const struct itimerspec pause = {.it_value.tv_nsec = PAUSE_NS};
         server->accepts_failed++;
         watch_listener(server, 0);
-        (void)timerfd_settime(server->timer, 0, &pause, NULL); /* fails for bad arguments only */
+        (void)timerfd_settime(server->timer, 0, &pause, nullptr); /* fails for bad arguments only */
     }
 }
 
 void raft_control_server_add(struct raft_control_server *server, int fd)
 {
     struct client *client = find_slot(server);
-    ASSERT(client != NULL);
+    ASSERT(client != nullptr);
     close_client(server, client); /* the idle one, if the slot was not free */
 
     client->fd = fd;
@@ -205,13 +206,13 @@ void raft_control_server_add(struct raft_control_server *server, int fd)
 
 static const char *find_line_end(const struct client *client)
 {
-    return client->in_bytes == 0 ? NULL : memchr(client->in, '\n', client->in_bytes);
+    return client->in_bytes == 0 ? nullptr : memchr(client->in, '\n', client->in_bytes);
 }
 
 /* Closes a client that is finished, else watches for what it needs next. */
 static void watch_client(struct raft_control_server *server, struct client *client)
 {
-    bool has_work = client->out != NULL || find_line_end(client) != NULL;
+    bool has_work = client->out != nullptr || find_line_end(client) != nullptr;
     if (client->has_input_ended && !has_work && !client->awaits_handler) {
         close_client(server, client);
         return;
@@ -293,19 +294,19 @@ static void send_answer(struct client *client)
     }
 
     free(client->out);
-    client->out = NULL;
+    client->out = nullptr;
 }
 
 /* Starts the client's next request if its line is complete. */
 static void start_request(struct raft_control_server *server, struct client *client)
 {
     const char *end = find_line_end(client);
-    if (end == NULL) {
+    if (end == nullptr) {
         return;
     }
 
     size_t bytes = (size_t)(end - client->in);
-    struct raft_json *request = NULL;
+    struct raft_json *request = nullptr;
     struct raft_json *answer;
     char why[256];
     if (raft_json_parse(client->in, bytes, &request, why, sizeof why) == RAFT_OK) {
@@ -319,7 +320,7 @@ static void start_request(struct raft_control_server *server, struct client *cli
     client->in_bytes -= bytes + 1;
     memmove(client->in, client->in + bytes + 1, client->in_bytes);
 
-    if (answer != NULL) { /* NULL: the handler answers later. */
+    if (answer != nullptr) { /* nullptr: the handler answers later. */
         queue_answer(client, answer);
     }
 }
@@ -328,15 +329,15 @@ static void serve_client(struct raft_control_server *server, struct client *clie
 {
     /* A client has one request at a time. More input is read only when no answer is being sent and
      * no complete line waits. */
-    if (client->out == NULL && !client->has_input_ended && find_line_end(client) == NULL) {
+    if (client->out == nullptr && !client->has_input_ended && find_line_end(client) == nullptr) {
         receive(server, client);
     }
 
-    if (client->out == NULL) {
+    if (client->out == nullptr) {
         start_request(server, client);
     }
 
-    if (client->out != NULL) {
+    if (client->out != nullptr) {
         send_answer(client);
     }
 
@@ -346,14 +347,14 @@ static void serve_client(struct raft_control_server *server, struct client *clie
 void raft_control_server_free(struct raft_control_server **server, uint32_t timeout_ms)
 {
     struct raft_control_server *ended = *server;
-    if (ended == NULL) {
+    if (ended == nullptr) {
         return;
     }
 
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct client *client = &ended->clients[i];
         struct pollfd ready = {.fd = client->fd, .events = POLLOUT};
-        while (client->out != NULL && poll(&ready, 1, (int)timeout_ms) > 0) {
+        while (client->out != nullptr && poll(&ready, 1, (int)timeout_ms) > 0) {
             send_answer(client);
         }
         close_client(ended, client);
@@ -363,5 +364,5 @@ void raft_control_server_free(struct raft_control_server **server, uint32_t time
     raft_file_close(&ended->timer);
     raft_file_close(&ended->epoll);
     free(ended);
-    *server = NULL;
+    *server = nullptr;
 }

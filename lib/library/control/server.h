@@ -21,11 +21,11 @@ enum { RAFT_CONTROL_CLIENTS_MAX = 64 };
 
 struct raft_control_server;
 
-/* Starts a request. Returns its answer, or NULL: then raft_control_server_answer() follows. */
+/* Starts a request. Returns its answer, or nullptr: then raft_control_server_answer() follows. */
 typedef struct raft_json *(*raft_control_handler)(void *context, uint32_t client,
                                                   const struct raft_json *request);
 
-/* Serves path; NULL: only the connections of raft_control_server_add(). */
+/* Serves path; nullptr: only the connections of raft_control_server_add(). */
 enum raft_error raft_control_server_open(const char *path, raft_control_handler handler,
                                          void *context, struct raft_control_server **server,
                                          char *message, size_t message_bytes) RAFT_MUST_USE;

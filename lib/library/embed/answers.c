@@ -31,7 +31,7 @@ static_assert(RAFT_MAILBOX_THREAD_SLOTS == 32, "answers.blocked has a bit for ea
 /* From the first call on, answers are queued for dispatch. */
 int raftctl_fd(struct raftctl_node *node)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         return -1;
     }
 
@@ -87,13 +87,13 @@ void raft_embed_answers_give(const struct raft_embed_request *request, enum raft
     }
 }
 
-/* Takes the oldest answer from the queue; NULL = it is empty. */
+/* Takes the oldest answer from the queue; nullptr = it is empty. */
 static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
 {
     raft_lock(&answers->lock);
     struct raft_embed_answer *answer = answers->first;
-    answers->first = answer != NULL ? answer->next : NULL;
-    if (answers->first == NULL) {
+    answers->first = answer != nullptr ? answer->next : nullptr;
+    if (answers->first == nullptr) {
         answers->last = &answers->first;
     }
     raft_unlock(&answers->lock);
@@ -105,7 +105,7 @@ static struct raft_embed_answer *pop_answer(struct raft_embed_answers *answers)
  * node. */
 void raftctl_dispatch(struct raftctl_node *node)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         return;
     }
 
@@ -114,7 +114,7 @@ void raftctl_dispatch(struct raftctl_node *node)
     size_t count = 0;
     uint64_t ignored;
     raft_lock(&answers->lock);
-    for (answer = answers->first; answer != NULL; answer = answer->next) {
+    for (answer = answers->first; answer != nullptr; answer = answer->next) {
         count++;
     }
 
@@ -125,7 +125,7 @@ void raftctl_dispatch(struct raftctl_node *node)
     }
     raft_unlock(&answers->lock);
 
-    for (; count > 0 && (answer = pop_answer(answers)) != NULL; count--) {
+    for (; count > 0 && (answer = pop_answer(answers)) != nullptr; count--) {
         const struct raft_embed_request *request = &answer->request;
         if (answer->blocks_thread) {
             raft_mailbox_unblock_thread(node->server, request->thread_slot);

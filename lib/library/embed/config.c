@@ -70,7 +70,7 @@ struct raftctl_config *raftctl_config_new(void)
 void raftctl_config_free(struct raftctl_config *config)
 {
     struct owned_config *owned = (struct owned_config *)config;
-    for (size_t i = 0; owned != NULL && i < FIELDS; i++) {
+    for (size_t i = 0; owned != nullptr && i < FIELDS; i++) {
         free(owned->texts[i]);
     }
     free(owned);
@@ -79,7 +79,7 @@ void raftctl_config_free(struct raftctl_config *config)
 static bool set_number(uint32_t *number, const char *text)
 {
     uint64_t value = 0;
-    bool is_valid = text != NULL && raft_text_number(text, &value) && value <= UINT32_MAX;
+    bool is_valid = text != nullptr && raft_text_number(text, &value) && value <= UINT32_MAX;
     if (is_valid) {
         *number = (uint32_t)value;
     }
@@ -102,7 +102,7 @@ enum raftctl_error raftctl_config_set(struct raftctl_config *config, const char 
 
         if (fields[i].kind == TEXT) {
             free(owned->texts[i]);
-            owned->texts[i] = value != NULL ? raft_strdup(value) : NULL;
+            owned->texts[i] = value != nullptr ? raft_strdup(value) : nullptr;
             value = owned->texts[i];
         }
 
@@ -129,33 +129,33 @@ static bool has_unknown_fields(const struct raftctl_config *given)
 bool raft_embed_take(const struct raftctl_config *given, struct raftctl_config *config, char *why,
                      size_t why_bytes)
 {
-    const char *problem = NULL;
+    const char *problem = nullptr;
     memset(config, 0, sizeof *config);
 
     /* The fields before `context` are the least that a program must have. */
     const size_t size_min = offsetof(struct raftctl_config, context);
-    if (given == NULL || given->size < size_min) {
+    if (given == nullptr || given->size < size_min) {
         problem = "size: expected sizeof(struct raftctl_config)";
     } else if (has_unknown_fields(given)) {
         problem = "size: the program sets a field that this version of the library does not "
                   "support: install a newer libraftctl-node";
     } else {
         memcpy(config, given, KNOWN_BYTES(given));
-        bool has_snapshot = config->snapshot != NULL || config->snapshot_piece != NULL;
-        if (config->apply == NULL || config->query == NULL || !has_snapshot ||
-            config->restore == NULL) {
+        bool has_snapshot = config->snapshot != nullptr || config->snapshot_piece != nullptr;
+        if (config->apply == nullptr || config->query == nullptr || !has_snapshot ||
+            config->restore == nullptr) {
             problem = "apply: expected functions for apply, query, snapshot and restore";
         }
     }
-    bool has_recall_and_stored = config->recall != NULL && config->stored != NULL;
-    if (problem == NULL && (config->applied != NULL) != has_recall_and_stored) {
+    bool has_recall_and_stored = config->recall != nullptr && config->stored != nullptr;
+    if (problem == nullptr && (config->applied != nullptr) != has_recall_and_stored) {
         problem = "applied: set all of applied, recall and stored, or none of them";
     }
-    if (problem == NULL && config->freeze != NULL && config->snapshot_piece == NULL) {
+    if (problem == nullptr && config->freeze != nullptr && config->snapshot_piece == nullptr) {
         problem = "freeze: snapshot_piece must also be set";
     }
-    if (problem != NULL) {
+    if (problem != nullptr) {
         (void)snprintf(why, why_bytes, "%s", problem);
     }
-    return problem == NULL;
+    return problem == nullptr;
 }

@@ -46,7 +46,7 @@ struct raft_embed_told {
 struct raftctl_node {
     struct raftctl_config config; /* its strings are valid only during raftctl_open() */
     struct raft_server *server;
-    struct raft_wrapper *wrapper; /* NULL unless `raftctl up` runs this node */
+    struct raft_wrapper *wrapper; /* nullptr unless `raftctl up` runs this node */
     raft_time election_timeout;
     struct raft_embed_answers answers;
     struct raft_embed_told told;

@@ -47,7 +47,7 @@ struct machine {
 struct raftctl_output {
     uint8_t *buffer;
     size_t bytes;
-    struct raft_app_sink *sink; /* NULL = into buffer */
+    struct raft_app_sink *sink; /* nullptr = into buffer */
     struct machine *machine;    /* of a buffer */
     bool is_cut;                /* a write has not fit into the buffer */
     bool has_failed;            /* the program has given up the snapshot */
@@ -63,7 +63,7 @@ static void warn_of_large_result(struct machine *machine)
     }
 
     machine->has_warned = true;
-    if (machine->config.log != NULL) {
+    if (machine->config.log != nullptr) {
         machine->config.log(machine->config.context, RAFT_LINE_NOTICE, text);
     } else {
         raft_stderr_print("warning: %s\n", text);
@@ -72,7 +72,7 @@ static void warn_of_large_result(struct machine *machine)
 
 enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, size_t bytes)
 {
-    if (to->sink != NULL) {
+    if (to->sink != nullptr) {
         raft_app_put_span(to->sink, (struct raft_span){data, bytes});
         to->bytes += bytes;
         return RAFTCTL_OK;
@@ -93,12 +93,13 @@ enum raftctl_error raftctl_write(struct raftctl_output *to, const void *data, si
 
 enum raftctl_error raftctl_fail_snapshot(struct raftctl_output *image, const char *why)
 {
-    if (image == NULL || image->sink == NULL) {
+    if (image == nullptr || image->sink == nullptr) {
         return RAFTCTL_INVALID;
     }
 
     image->has_failed = true;
-    raft_snapshot_sink_fail(image->sink, why != NULL && why[0] != '\0' ? why : "no reason given");
+    raft_snapshot_sink_fail(image->sink,
+                            why != nullptr && why[0] != '\0' ? why : "no reason given");
     return RAFTCTL_OK;
 }
 
@@ -112,7 +113,7 @@ static size_t apply(struct raft_app *app, raft_index index, struct raft_span com
     struct machine *machine = (struct machine *)app;
     struct raftctl_output output = {.buffer = result, .machine = machine->self};
     machine->config.apply(machine->config.context, index, command.data, command.bytes, &output);
-    if (machine->config.applied == NULL) { /* The state is in memory. */
+    if (machine->config.applied == nullptr) { /* The state is in memory. */
         machine->digest = raft_hash_bytes(machine->digest, result, output.bytes);
     }
     return measure_result(&output);
@@ -130,13 +131,13 @@ static uint64_t read_digest(const struct raft_app *app)
 {
     const struct machine *machine = (const struct machine *)app;
     const struct raftctl_config *config = &machine->config;
-    return config->digest != NULL ? config->digest(config->context) : machine->digest;
+    return config->digest != nullptr ? config->digest(config->context) : machine->digest;
 }
 
 static uint64_t measure_state(const struct raft_app *app)
 {
     const struct raftctl_config *config = &((const struct machine *)app)->config;
-    if (config->state_bytes == NULL) {
+    if (config->state_bytes == nullptr) {
         return RAFT_APP_BYTES_UNKNOWN;
     }
     return config->state_bytes(config->context);
@@ -148,10 +149,10 @@ static bool freeze(struct raft_app *app)
     struct machine *machine = (struct machine *)app;
     machine->snapshot_digest = machine->digest;
     machine->is_first_piece = true;
-    if (machine->config.freeze != NULL) {
+    if (machine->config.freeze != nullptr) {
         machine->config.freeze(machine->config.context);
     }
-    return machine->config.freeze != NULL;
+    return machine->config.freeze != nullptr;
 }
 
 static uint64_t read_clock(void)
@@ -173,7 +174,7 @@ static bool write_snapshot(const struct raft_app *app, uint64_t *cursor, size_t 
         raft_app_put_number(sink, machine->snapshot_digest, DIGEST_BYTES);
     }
 
-    if (config->snapshot_piece == NULL) {
+    if (config->snapshot_piece == nullptr) {
         config->snapshot(config->context, &output);
         return false;
     }
@@ -203,7 +204,7 @@ static bool load(struct raft_app *app, struct raft_span image, uint64_t *cursor,
 {
     struct machine *machine = (struct machine *)app;
     const struct raftctl_config *config = &machine->config;
-    if (config->load_piece == NULL) {
+    if (config->load_piece == nullptr) {
         return false;
     }
 
@@ -245,7 +246,7 @@ static void report_failure(struct raft_app *app, enum raft_error error, const ch
 {
     const struct machine *machine = (const struct machine *)app;
     (void)error;
-    if (machine->config.failed != NULL) {
+    if (machine->config.failed != nullptr) {
         machine->config.failed(machine->config.context, text);
     }
 }
@@ -288,7 +289,7 @@ struct raft_app *raft_embed_machine(const struct raftctl_config *config)
     static const struct raft_app_ops on_disk = {MACHINE_OPS, .applied = find_applied,
                                                 .recall = recall, .stored = note_stored};
     struct machine *machine = raft_calloc(1, sizeof *machine);
-    machine->app.ops = config->applied != NULL ? &on_disk : &in_memory;
+    machine->app.ops = config->applied != nullptr ? &on_disk : &in_memory;
     machine->self = machine;
     machine->config = *config;
     return &machine->app;
@@ -300,7 +301,7 @@ struct raft_app *raft_embed_app(const struct raftctl_config *config)
     char why[256];
     if (!raft_embed_take(config, &known, why, sizeof why)) {
         raft_stderr_print("raft_embed_app: %s\n", why);
-        return NULL;
+        return nullptr;
     }
     return raft_embed_machine(&known);
 }

@@ -90,7 +90,7 @@ static enum raftctl_error call_with_retries(struct raft_server *server, raft_emb
             return outcome;
         }
 
-        error = raft_server_wait_leader(server, (uint32_t)(end - now), NULL, NULL);
+        error = raft_server_wait_leader(server, (uint32_t)(end - now), nullptr, nullptr);
         now = raft_clock_ms();
         if (error != RAFT_OK || now >= end) {
             return error == RAFT_CLOSED ? RAFTCTL_CLOSED : RAFTCTL_NO_LEADER;
@@ -105,7 +105,7 @@ enum raftctl_error raft_embed_call(struct raft_server *server, raft_embed_caller
                                    size_t *bytes)
 {
     size_t none = 0; /* A caller without `bytes` has no room for a result. */
-    if (bytes == NULL) {
+    if (bytes == nullptr) {
         bytes = &none;
     }
 
@@ -120,7 +120,7 @@ enum raftctl_error raftctl_call(struct raftctl_node *node, const void *command,
                                 size_t command_bytes, uint32_t timeout_ms, void *result,
                                 size_t *bytes)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         return RAFTCTL_INVALID;
     }
     return raft_embed_call(node->server, raft_server_call,
@@ -131,7 +131,7 @@ enum raftctl_error raftctl_ask(struct raftctl_node *node, const void *question,
                                size_t question_bytes, uint32_t timeout_ms, void *answer,
                                size_t *bytes)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         return RAFTCTL_INVALID;
     }
     return raft_embed_call(node->server, raft_server_ask,
@@ -148,16 +148,16 @@ static void pass_reply_to_caller(void *context, const struct raft_server_reply *
 typedef enum raft_error (*send_function)(struct raft_server *server, struct raft_span command,
                                          raft_server_done done, void *context);
 
-/* Sends a command or a query without waiting. `done` gets the answer later; it may be NULL. */
+/* Sends a command or a query without waiting. `done` gets the answer later; it may be nullptr. */
 static enum raftctl_error send_async(struct raftctl_node *node, send_function send_to_server,
                                      struct raft_span command, raftctl_done done, void *context)
 {
-    struct raft_embed_request *request = NULL;
-    if (node == NULL) {
+    struct raft_embed_request *request = nullptr;
+    if (node == nullptr) {
         return RAFTCTL_INVALID;
     }
 
-    if (done != NULL) {
+    if (done != nullptr) {
         request = raft_malloc(sizeof *request);
         *request = (struct raft_embed_request){.node = node,
                                                .done = done,
@@ -166,8 +166,8 @@ static enum raftctl_error send_async(struct raftctl_node *node, send_function se
                                                .thread_slot = raft_mailbox_thread_slot()};
     }
 
-    enum raft_error error = send_to_server(node->server, command,
-                                           request != NULL ? pass_reply_to_caller : NULL, request);
+    enum raft_error error = send_to_server(
+        node->server, command, request != nullptr ? pass_reply_to_caller : nullptr, request);
     if (error != RAFT_OK) {
         free(request);
     }
@@ -189,11 +189,11 @@ enum raftctl_error raftctl_query(struct raftctl_node *node, const void *question
 enum raftctl_error raftctl_read_keys(struct raftctl_node *node, const char *key_file, char *why,
                                      size_t why_bytes)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         (void)snprintf(why, why_bytes, "node: expected an open node, not NULL");
         return RAFTCTL_INVALID;
     }
-    if (node->wrapper != NULL) {
+    if (node->wrapper != nullptr) {
         (void)snprintf(why, why_bytes, "key_file: raftctl runs this cluster, and chooses its key");
         return RAFTCTL_INVALID;
     }

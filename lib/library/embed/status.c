@@ -13,11 +13,11 @@
 #include "embed/internal.h"
 #include "server/mailbox.h"
 
-/* The server is NULL in callbacks that raftctl_close calls: then all fields are 0. */
+/* The server is nullptr in callbacks that raftctl_close calls: then all fields are 0. */
 static struct raft_shm_node read_record(const struct raftctl_node *node)
 {
     struct raft_shm_node record = {0};
-    if (node != NULL && node->server != NULL) {
+    if (node != nullptr && node->server != nullptr) {
         raft_server_read_record(node->server, &record);
     }
     return record;
@@ -27,7 +27,7 @@ void raftctl_get_status(struct raftctl_node *node, struct raftctl_status *status
 {
     const struct raft_shm_node record = read_record(node);
     const struct raftctl_status known = {.size = status->size,
-                                         .id = node != NULL ? node->config.id : 0,
+                                         .id = node != nullptr ? node->config.id : 0,
                                          .leader = record.leader,
                                          .term = record.term,
                                          .committed = record.commit,
@@ -78,7 +78,7 @@ size_t raftctl_members(struct raftctl_node *node, char *text, size_t bytes)
         raft_id id = record.config.members[i].id;
         raft_mailbox_find_endpoint(node->server, id, address);
         int more =
-            snprintf(length < bytes ? text + length : NULL, length < bytes ? bytes - length : 0,
+            snprintf(length < bytes ? text + length : nullptr, length < bytes ? bytes - length : 0,
                      "%s%u=%s", i > 0 ? " " : "", id, address);
         length += (size_t)more;
     }

@@ -54,7 +54,7 @@ struct error_text {
 struct word_set {
     const char *what;         /* the kind of word, for error messages */
     uint32_t end;             /* the highest value plus 1 */
-    const char *const *names; /* by value; NULL = there is no such value */
+    const char *const *names; /* by value; nullptr = there is no such value */
 };
 
 static const struct word_set point_words = {"point", RAFT_POINT_COUNT, points};
@@ -84,7 +84,7 @@ const char *raft_break_action_name(enum raft_break_action action)
 
 const char *raft_break_type_name(uint32_t type)
 {
-    return type < TYPES_END && types[type] != NULL ? types[type] : "unknown";
+    return type < TYPES_END && types[type] != nullptr ? types[type] : "unknown";
 }
 
 enum raft_error raft_break_read_point(struct raft_break *breakpoint, const char *text,
@@ -283,26 +283,26 @@ static enum raft_error refuse_word(const struct word_set *words, const char *wor
                                    const struct error_text *why)
 {
     char all[320] = "";
-    const char *nearest = NULL;
+    const char *nearest = nullptr;
     const char *lookalike = raft_text_find_lookalike(word); /* a character that only looks ASCII */
     size_t distance_limit = strlen(word) > 3 ? 3 : 2;       /* A suggestion must be nearer. */
 
     for (uint32_t value = 0; value < words->end; value++) {
         const char *name = words->names[value];
-        size_t distance = name != NULL ? raft_text_mistakes(word, name) : distance_limit;
+        size_t distance = name != nullptr ? raft_text_mistakes(word, name) : distance_limit;
         if (distance < distance_limit) {
             distance_limit = distance;
             nearest = name;
         }
-        if (name != NULL) {
+        if (name != nullptr) {
             raft_text_join(all, sizeof all, ", ", "%s", name);
         }
     }
 
-    if (lookalike != NULL) {
+    if (lookalike != nullptr) {
         return REFUSE(why, "unknown %s \"%s\": %s", words->what, word, lookalike);
     }
-    if (nearest != NULL) {
+    if (nearest != nullptr) {
         return REFUSE(why, "unknown %s \"%s\"; did you mean %s?", words->what, word, nearest);
     }
     if (word[0] == '\0') {
@@ -316,7 +316,7 @@ static enum raft_error find_word(const struct word_set *words, const char *word,
 {
     for (uint32_t i = 0; i < words->end; i++) {
         const char *name = words->names[i];
-        if (name != NULL && strcmp(name, word) == 0) {
+        if (name != nullptr && strcmp(name, word) == 0) {
             *value = i;
             return RAFT_OK;
         }

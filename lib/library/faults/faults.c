@@ -42,7 +42,7 @@ void raft_faults_init(struct raft_faults *faults)
 }
 
 /* *positions has a bit for each entry of faults->list to search. Returns the first active fault on
- * the link from slots[0] to slots[1], or NULL. Clears the bits of the faults before it. */
+ * the link from slots[0] to slots[1], or nullptr. Clears the bits of the faults before it. */
 static const struct raft_fault *find_on_link(const struct raft_faults *faults, raft_time now,
                                              const uint32_t slots[2], uint64_t *positions)
 {
@@ -52,7 +52,7 @@ static const struct raft_fault *find_on_link(const struct raft_faults *faults, r
             return fault;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Sets slots[0] for `from` and slots[1] for `to`. False: they are not two known nodes. */
@@ -69,7 +69,7 @@ bool raft_faults_is_cut(const struct raft_faults *faults, raft_time now, raft_id
     uint64_t positions = faults->used & ~faults->shaping;
     uint32_t slots[2];
     return positions != 0 && find_slots(faults, from, to, slots) &&
-           find_on_link(faults, now, slots, &positions) != NULL;
+           find_on_link(faults, now, slots, &positions) != nullptr;
 }
 
 uint64_t raft_faults_on_link(const struct raft_faults *faults, raft_time now, uint32_t from,
@@ -77,7 +77,7 @@ uint64_t raft_faults_on_link(const struct raft_faults *faults, raft_time now, ui
 {
     uint64_t found = 0;
     for (uint64_t left = faults->used;
-         find_on_link(faults, now, (uint32_t[]){from, to}, &left) != NULL; left &= left - 1) {
+         find_on_link(faults, now, (uint32_t[]){from, to}, &left) != nullptr; left &= left - 1) {
         found |= UINT64_C(1) << __builtin_ctzll(left);
     }
     return found;

@@ -61,7 +61,7 @@ static const struct raft_fault_row rows[RAFT_FAULT_KINDS] = {
 
 const struct raft_fault_row *raft_fault_row(enum raft_fault_kind kind)
 {
-    ASSERT(kind < RAFT_FAULT_KINDS && rows[kind].command != NULL);
+    ASSERT(kind < RAFT_FAULT_KINDS && rows[kind].command != nullptr);
     return &rows[kind];
 }
 
@@ -69,7 +69,7 @@ enum raft_fault_kind raft_fault_kind_named(const char *name)
 {
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         for (size_t i = 0; i < sizeof rows->names / sizeof rows->names[0]; i++) {
-            if (rows[kind].names[i] != NULL && strcmp(name, rows[kind].names[i]) == 0) {
+            if (rows[kind].names[i] != nullptr && strcmp(name, rows[kind].names[i]) == 0) {
                 return kind;
             }
         }
@@ -80,7 +80,8 @@ enum raft_fault_kind raft_fault_kind_named(const char *name)
 enum raft_fault_kind raft_fault_kind_stored(const char *stored)
 {
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
-        if (rows[kind].stored != NULL && strncmp(stored, rows[kind].stored, RAFT_FAULT_KIND) == 0) {
+        if (rows[kind].stored != nullptr &&
+            strncmp(stored, rows[kind].stored, RAFT_FAULT_KIND) == 0) {
             return kind;
         }
     }
@@ -102,7 +103,7 @@ enum raft_fault_scope raft_fault_scope_stored(const char *stored)
 const char *raft_fault_refusal(enum raft_fault_kind kind, enum raft_fault_place place)
 {
     const struct raft_fault_row *row = raft_fault_row(kind);
-    return (row->refused & place) != 0 ? row->why : NULL;
+    return (row->refused & place) != 0 ? row->why : nullptr;
 }
 
 const char *raft_link_refusal(const struct raft_link *link, enum raft_fault_place place)
@@ -115,5 +116,5 @@ const char *raft_link_refusal(const struct raft_link *link, enum raft_fault_plac
             return row->why;
         }
     }
-    return NULL;
+    return nullptr;
 }

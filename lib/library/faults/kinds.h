@@ -75,9 +75,9 @@ struct raft_fault_row {
     bool needs_disk_faults; /* a real cluster needs up --disk-faults */
     bool needs_naming;      /* --faults all leaves it out */
     uint64_t varies;        /* the bit of the kind that it is a variant of; 0 = none */
-    const char *stored;     /* in raft_fault.kind; NULL = the shape of a partition, or not stored */
-    uint32_t refused;       /* the places where it does not work */
-    const char *why;        /* .. and the reason, with a way out */
+    const char *stored; /* in raft_fault.kind; nullptr = the shape of a partition, or not stored */
+    uint32_t refused;   /* the places where it does not work */
+    const char *why;    /* .. and the reason, with a way out */
 };
 
 const struct raft_fault_row *raft_fault_row(enum raft_fault_kind kind);
@@ -94,7 +94,7 @@ enum raft_fault_kind raft_fault_kind_of(const struct raft_fault *fault);
 /* Returns the scope for raft_fault.kind. */
 enum raft_fault_scope raft_fault_scope_stored(const char *stored);
 
-/* Return why a fault does not work in this place; NULL = it works. */
+/* Return why a fault does not work in this place; nullptr = it works. */
 const char *raft_fault_refusal(enum raft_fault_kind kind, enum raft_fault_place place);
 const char *raft_link_refusal(const struct raft_link *link, enum raft_fault_place place);
 

@@ -18,7 +18,7 @@
 /* A word that names an effect: "loss=20%", "hold". */
 struct effect {
     char name[32];             /* in its usual spelling: "dup" for "twice" */
-    const char *value;         /* after the "="; NULL = there is none */
+    const char *value;         /* after the "="; nullptr = there is none */
     enum raft_fault_kind kind; /* RAFT_FAULT_KINDS = no kind has this name */
 };
 
@@ -40,7 +40,7 @@ static bool is_story(const struct raft_fault_site *site)
 /* Splits a word: "twice=20%" has the name "dup" and the value "20%". "n1:n2" has no value. */
 static struct effect decode_effect(const char *word)
 {
-    struct effect effect = {.value = NULL};
+    struct effect effect = {.value = nullptr};
     size_t name_bytes = strcspn(word, "=");
     (void)snprintf(effect.name, sizeof effect.name, "%.*s", (int)name_bytes, word);
     if (word[name_bytes] == '=') {
@@ -99,7 +99,7 @@ static bool read_link(struct raft_fault_site *site, struct raft_fault_line *line
     uint32_t links_count = 0;
     for (uint32_t i = 0; i < line->count; i++) {
         const struct effect effect = decode_effect(line->words[i]);
-        if (effect.value == NULL) {
+        if (effect.value == nullptr) {
             line->words[links_count++] = line->words[i];
         } else if (!read_quality(site, &effect, line)) {
             return false;
@@ -135,7 +135,7 @@ static bool is_disk_effect(const struct effect *effect)
     }
 
     const struct raft_fault_row *row = raft_fault_row(effect->kind);
-    return row->scope == RAFT_FAULT_OF_DISKS && row->takes_time == (effect->value != NULL);
+    return row->scope == RAFT_FAULT_OF_DISKS && row->takes_time == (effect->value != nullptr);
 }
 
 /* "n1 n2 hold", "n1 delay=30ms": takes the kind from the last word. The nodes stay as words. */
@@ -153,7 +153,7 @@ static bool read_disk(struct raft_fault_site *site, struct raft_fault_line *line
         return raft_fault_site_fail(site, "sync takes effect immediately; omit --for");
     }
 
-    if (effect.value == NULL) {
+    if (effect.value == nullptr) {
         return true;
     }
 
@@ -212,7 +212,7 @@ static bool read_clock(struct raft_fault_site *site, struct raft_fault_line *lin
                                         word);
         }
 
-        if (effect.value == NULL) {
+        if (effect.value == nullptr) {
             line->words[nodes_count++] = word;
         } else if (!read_clock_value(site, &effect, &line->clock)) {
             return false;

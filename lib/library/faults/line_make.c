@@ -160,7 +160,7 @@ bool raft_fault_line_links(struct raft_fault_site *site, const char *word, struc
     }
 
     const char *sign = strpbrk(word, lists.both ? "-" : ":>");
-    if (sign == NULL) {
+    if (sign == nullptr) {
         add_word(fault->rule, from.name.text);
     } else {
         add_link(fault->rule, from.name.text, *sign, to.name.text);
@@ -223,8 +223,8 @@ static bool cut_given_links(struct raft_fault_site *site, const struct raft_faul
     const char *signs = is_cut ? "-:>" : ":>";
 
     /* Two words without a sign are two sides. */
-    if (line->count == 3 && strpbrk(line->words[1], signs) == NULL &&
-        strpbrk(line->words[2], signs) == NULL) {
+    if (line->count == 3 && strpbrk(line->words[1], signs) == nullptr &&
+        strpbrk(line->words[2], signs) == nullptr) {
         raft_text_format(lists.from, sizeof lists.from, "%s", line->words[1]);
         raft_text_format(lists.to, sizeof lists.to, "%s", line->words[2]);
         return cut_between(site, spec, &lists, fault);
@@ -232,7 +232,7 @@ static bool cut_given_links(struct raft_fault_site *site, const struct raft_faul
 
     uint32_t links = 0;
     for (uint32_t i = 1; i < line->count; i++) {
-        if (strpbrk(line->words[i], is_story(site) ? "-:>" : signs) != NULL) {
+        if (strpbrk(line->words[i], is_story(site) ? "-:>" : signs) != nullptr) {
             links++;
         }
     }
@@ -418,7 +418,7 @@ static bool check_clients(struct raft_fault_site *site, const struct raft_fault 
         return raft_fault_site_fail(site, "a client has links to nodes, not to other clients");
     }
 
-    if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != NULL) {
+    if (raft_link_refusal(&fault->link, RAFT_FAULT_IN_STREAMS) != nullptr) {
         return raft_fault_site_fail(
             site, "a client link is a TCP stream, so only delay, jitter and bandwidth work: "
                   "to drop a reply, use partition one-way, then heal --reset");
@@ -433,7 +433,7 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     const char *refusal = line->kind == RAFT_FAULT_LINK
                               ? raft_link_refusal(&line->link, site->place)
                               : raft_fault_refusal(line->kind, site->place);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         return raft_fault_site_fail(site, "%s", refusal);
     }
 
@@ -457,7 +457,7 @@ bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_
     char qualities[RAFT_LINK_TEXT];
     raft_fault_effect_text(&line->link, &line->clock, qualities, sizeof qualities);
     add_word(fault->rule, qualities[0] != '\0' ? qualities : row->names[0]);
-    if (row->stored != NULL) {
+    if (row->stored != nullptr) {
         raft_text_append(fault->kind, sizeof fault->kind, "%s", row->stored);
     }
     return true;

@@ -48,7 +48,7 @@ static void rebuild_ordered(struct raft_fault *fault, enum raft_partition kind,
     spec.slots_count = raft_sides_order(ids, spec.slots);
     memset(fault->row, 0, sizeof fault->row);
 
-    if (raft_partition_make(&spec, fault, NULL, 0) != RAFT_OK) {
+    if (raft_partition_make(&spec, fault, nullptr, 0) != RAFT_OK) {
         memset(fault->row, 0, sizeof fault->row);
     }
 }

@@ -183,7 +183,7 @@ static enum raft_error shape_halves(struct split_plan *plan)
 {
     uint32_t order[RAFT_NODES_MAX];
     uint32_t count = plan->spec->slots_count;
-    ASSERT(plan->spec->kind != RAFT_PARTITION_RANDOM || plan->spec->random != NULL);
+    ASSERT(plan->spec->kind != RAFT_PARTITION_RANDOM || plan->spec->random != nullptr);
 
     for (uint32_t i = 0; i < count; i++) {
         order[i] = i;

@@ -24,20 +24,20 @@ static bool copy_side(char side[RAFT_LINK_LIST_BYTES], const char *text, size_t 
 bool raft_link_lists_read(struct raft_link_lists *sides, const char *text)
 {
     const char *separator = strpbrk(text, ":>");
-    sides->both = separator == NULL;
+    sides->both = separator == nullptr;
 
-    if (separator == NULL) {
+    if (separator == nullptr) {
         separator = strchr(text, '-');
     }
 
-    if (separator == NULL) {
+    if (separator == nullptr) {
         (void)snprintf(sides->to, sizeof sides->to, "*");
         return copy_side(sides->from, text, strlen(text));
     }
 
     bool is_arrow = *separator == '>' && separator > text && separator[-1] == '-'; /* n1->n2 */
     size_t from_length = (size_t)(separator - text) - (is_arrow ? 1 : 0);
-    bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != NULL;
+    bool has_second_separator = strpbrk(separator + 1, sides->both ? "-" : ":>") != nullptr;
     return !has_second_separator && copy_side(sides->from, text, from_length) &&
            copy_side(sides->to, separator + 1, strlen(separator + 1));
 }

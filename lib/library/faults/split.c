@@ -264,7 +264,7 @@ bool raft_fault_arguments(const struct raft_fault *fault, char *text, size_t byt
     }
 
     const char *options = strstr(fault->rule, " --");
-    size_t end = options != NULL ? (size_t)(options - fault->rule) : strlen(fault->rule);
+    size_t end = options != nullptr ? (size_t)(options - fault->rule) : strlen(fault->rule);
 
     /* The rule may have no arguments. That of a partition into groups may lack the shape. */
     if (end <= first || strcmp(fault->kind, raft_partition_name(RAFT_PARTITION_GROUPS)) == 0) {

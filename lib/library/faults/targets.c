@@ -28,7 +28,7 @@ static bool read_id(const struct raft_roster *roster, const char *text, bool may
 {
     const char *digits = text[0] == 'n' ? text + 1 : text;
     if (digits[0] != '\0' && digits[strspn(digits, "0123456789")] == '\0') {
-        unsigned long long value = strtoull(digits, NULL, 10);
+        unsigned long long value = strtoull(digits, nullptr, 10);
         *id = (raft_id)MIN(value, RAFT_TARGET_ABSENT);
         return true;
     }
@@ -47,17 +47,17 @@ static bool read_item(const struct raft_roster *roster, struct raft_target_item 
     /* Without find_word the nodes have no state yet, so "all" is the only valid word. */
     for (item->word = 0; item->word < RAFT_TARGET_IDS; item->word++) {
         if (strcmp(words[item->word], text) == 0) {
-            return item->word == RAFT_TARGET_ALL || roster->find_word != NULL;
+            return item->word == RAFT_TARGET_ALL || roster->find_word != nullptr;
         }
     }
 
     /* Only a story allows names as the ends of a range. */
     char first[sizeof item->text] = "";
     const char *dash = strchr(text, '-');
-    bool may_be_name = dash == NULL || roster->is_story;
+    bool may_be_name = dash == nullptr || roster->is_story;
     memcpy(first, text, strcspn(text, "-"));
     return read_id(roster, first, may_be_name, &item->first) &&
-           read_id(roster, dash != NULL ? dash + 1 : first, may_be_name, &item->last);
+           read_id(roster, dash != nullptr ? dash + 1 : first, may_be_name, &item->last);
 }
 
 static void note_problem(struct raft_target_set *set, enum raft_target_problem problem,
@@ -144,7 +144,7 @@ static uint64_t find_nodes(const struct raft_roster *roster, struct raft_target_
         return nodes;
     }
 
-    if (roster->random == NULL) {
+    if (roster->random == nullptr) {
         note_problem(set, RAFT_TARGET_NO_RANDOM, &item);
         return 0;
     }
@@ -213,7 +213,7 @@ static bool apply_item(const struct raft_roster *roster, const char *text, size_
 
     /* The name of a client is looked up first. It selects no node. */
     uint64_t client =
-        roster->find_client != NULL ? roster->find_client(roster->context, item.text) : 0;
+        roster->find_client != nullptr ? roster->find_client(roster->context, item.text) : 0;
     if (client != 0) {
         set->clients = removes ? set->clients & ~client : set->clients | client;
         return true;
@@ -294,5 +294,5 @@ const char *raft_target_explain_empty(const struct raft_target_set *set)
     if (set->problem == RAFT_TARGET_NO_ROLES) {
         return "the roles are not known";
     }
-    return reasons[set->wrong.word] != NULL ? reasons[set->wrong.word] : "there are no nodes";
+    return reasons[set->wrong.word] != nullptr ? reasons[set->wrong.word] : "there are no nodes";
 }

@@ -44,13 +44,13 @@ struct raft_roster {
     raft_id ids[RAFT_NODES_MAX];
     /* Returns the id for a name; 0 = the text is no name. */
     raft_id (*find_name)(const void *context, const char *name);
-    /* Returns the nodes of a word; for a random choice, those to choose from. NULL = the nodes have
-     * no state yet, so the only word is "all". */
+    /* Returns the nodes of a word; for a random choice, those to choose from. nullptr = the nodes
+     * have no state yet, so the only word is "all". */
     uint64_t (*find_word)(const void *context, enum raft_target_word word);
-    /* Returns the bit of a client's slot (clients.h); 0 = the text names none. May be NULL. */
+    /* Returns the bit of a client's slot (clients.h); 0 = the text names none. May be nullptr. */
     uint64_t (*find_client)(const void *context, const char *name);
     const void *context;
-    struct raft_random *random; /* NULL = random choices are refused */
+    struct raft_random *random; /* nullptr = random choices are refused */
     bool lacks_roles;           /* some roles are not known */
     /* Stories also allow "*", names in a range, a comma at the end, and words without nodes. */
     bool is_story;

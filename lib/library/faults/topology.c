@@ -54,7 +54,7 @@ bool raft_topology_link(const struct raft_topology *topology, const struct raft_
                         raft_time now, raft_id from, raft_id to, struct raft_link *link)
 {
     bool has_fault = raft_faults_link(faults, now, from, to, link);
-    if (topology == NULL || topology->count == 0) {
+    if (topology == nullptr || topology->count == 0) {
         return has_fault;
     }
 

@@ -41,7 +41,7 @@ bool raft_topology_add(struct raft_topology *topology, const struct raft_link_en
 struct raft_link raft_topology_between(const struct raft_topology *topology, uint32_t from,
                                        uint32_t to);
 
-/* As raft_faults_link(), but adds the normal quality of the link. topology may be NULL. */
+/* As raft_faults_link(), but adds the normal quality of the link. topology may be nullptr. */
 bool raft_topology_link(const struct raft_topology *topology, const struct raft_faults *faults,
                         raft_time now, raft_id from, raft_id to, struct raft_link *link);
 

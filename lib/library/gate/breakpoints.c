@@ -47,7 +47,7 @@ static uint32_t read_fields(const struct raft_node *node, struct raft_moment *mo
 {
     uint64_t *fields = moment->fields;
     struct raft_node_status status = {.events = 0};
-    if (node != NULL) {
+    if (node != nullptr) {
         raft_node_status(node, &status);
     }
 
@@ -57,7 +57,8 @@ static uint32_t read_fields(const struct raft_node *node, struct raft_moment *mo
 
     /* A program reports a commit before its status has it. */
     bool is_early = moment->point == RAFT_POINT_COMMIT && moment->value > status.core.commit;
-    fields[RAFT_BREAK_FIELD_COMMIT] = is_early && node != NULL ? moment->value : status.core.commit;
+    fields[RAFT_BREAK_FIELD_COMMIT] =
+        is_early && node != nullptr ? moment->value : status.core.commit;
     fields[RAFT_BREAK_FIELD_APPLIED] = status.applied;
     fields[RAFT_BREAK_FIELD_LAST] = status.core.last;
     fields[RAFT_BREAK_FIELD_LEADER] = status.core.leader;
@@ -88,7 +89,7 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
         if (!raft_break_matches(breaks, breakpoint, moment) ||
             (raft_compare_fields(breakpoint) & unknown) != 0 ||
             (verdict->is_step && action == RAFT_BREAK_FREEZE) ||
-            (packet == NULL && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
+            (packet == nullptr && raft_break_is_on_message(action)) || !count_hit(gate, i)) {
             continue;
         }
 
@@ -97,7 +98,7 @@ void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
         act(gate, breakpoint, verdict);
 
         /* The host may change the packet at a hit, or have it dropped. */
-        if (packet != NULL && gate->options.look != NULL &&
+        if (packet != nullptr && gate->options.look != nullptr &&
             !gate->options.look(context, &hit, packet)) {
             verdict->is_lost = true;
         }

@@ -102,9 +102,9 @@ void raft_gate_message_text(const struct raft_message *message, char *text, size
 const struct raft_message *raft_gate_meaning(const struct raft_packet *packet)
 {
     if (packet->kind == RAFT_PACKET_LINE) {
-        return packet->line.meaning.type != 0 ? &packet->line.meaning : NULL;
+        return packet->line.meaning.type != 0 ? &packet->line.meaning : nullptr;
     }
-    return packet->kind == RAFT_PACKET_MESSAGE ? &packet->message : NULL;
+    return packet->kind == RAFT_PACKET_MESSAGE ? &packet->message : nullptr;
 }
 
 uint32_t raft_gate_type(const struct raft_packet *packet)
@@ -117,7 +117,7 @@ uint32_t raft_gate_type(const struct raft_packet *packet)
                                      [RAFT_PACKET_STATE] = 0}; /* No breakpoint applies to it. */
 
     const struct raft_message *message = raft_gate_meaning(packet);
-    if (message == NULL) {
+    if (message == nullptr) {
         return (size_t)packet->kind < sizeof types / sizeof types[0] ? types[packet->kind] : 0;
     }
 
@@ -156,7 +156,7 @@ uint32_t raft_gate_describe(const struct raft_packet *packet, bool is_outgoing, 
     switch (packet->kind) {
     case RAFT_PACKET_MESSAGE:
     case RAFT_PACKET_LINE:
-        if (message != NULL) {
+        if (message != nullptr) {
             raft_gate_message_text(message, content, sizeof content);
         } else {
             struct raft_span line = packet->line.text; /* etcd's have binary data after a NUL. */
@@ -226,7 +226,7 @@ static void describe_hit_packet(const struct raft_packet *packet, bool is_outgoi
 {
     uint32_t content_at = raft_gate_describe(packet, is_outgoing, text, bytes);
     const struct raft_message *message = raft_gate_meaning(packet);
-    if (message == NULL) {
+    if (message == nullptr) {
         return;
     }
 
@@ -259,7 +259,7 @@ void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_pack
     char what[RAFT_GATE_TEXT - 40] = "";
     bool is_outgoing =
         moment->point == RAFT_POINT_BEFORE_SEND || moment->point == RAFT_POINT_AFTER_SEND;
-    if (packet != NULL) {
+    if (packet != nullptr) {
         describe_hit_packet(packet, is_outgoing, what, sizeof what);
     } else if (moment->type == RAFT_BREAK_REQUEST) {
         (void)snprintf(what, sizeof what, "a request of a client");

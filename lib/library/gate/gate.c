@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT
  *
  * Opens and closes the gate, and delivers the waiting inputs in order. There are three sorts: an
- * item of the gate (ops is NULL: a message, or an entry to apply), a call of the log's writer, and
- * an input of the host. Each kind before RAFT_GATE_TIMER has a queue (queue.c); the timer has none.
- * raft_gate_take() only removes an input from its queue, and pass() gives it to the node.
+ * item of the gate (ops is nullptr: a message, or an entry to apply), a call of the log's writer,
+ * and an input of the host. Each kind before RAFT_GATE_TIMER has a queue (queue.c); the timer has
+ * none. raft_gate_take() only removes an input from its queue, and pass() gives it to the node.
  *
  * The "host" is the program that runs the node. A "hit" is a match of a breakpoint; holds_output
  * then keeps the node's messages back. A "step" is one input that a user passes through the closed
@@ -31,15 +31,15 @@ struct raft_gate *raft_gate_create(const struct raft_gate_options *options)
 
 void raft_gate_destroy(struct raft_gate **gate)
 {
-    for (int kind = 0; *gate != NULL && kind < RAFT_GATE_TIMER; kind++) {
+    for (int kind = 0; *gate != nullptr && kind < RAFT_GATE_TIMER; kind++) {
         struct raft_gate_queue *queue = &(*gate)->queues[kind];
-        while (queue->first != NULL) {
+        while (queue->first != nullptr) {
             drop_any_sort(*gate, queue->first);
         }
     }
 
     free(*gate);
-    *gate = NULL;
+    *gate = nullptr;
 }
 
 void raft_gate_wrap(struct raft_gate *gate, struct raft_node_ports *ports)
@@ -71,7 +71,7 @@ void raft_gate_pass_ready(struct raft_gate *gate)
 {
     struct raft_gate_input *input;
     const uint32_t all_kinds = UINT32_MAX;
-    while (!gate->is_closed && (input = raft_gate_ready(gate, all_kinds)) != NULL) {
+    while (!gate->is_closed && (input = raft_gate_ready(gate, all_kinds)) != nullptr) {
         raft_gate_take(gate, input);
         pass(gate, input);
     }
@@ -81,8 +81,8 @@ raft_time raft_gate_run(struct raft_gate *gate)
 {
     while (!gate->is_closed) {
         struct raft_gate_input *input = raft_gate_due(gate);
-        if (input == NULL || input->due > *gate->options.now) {
-            return input != NULL ? input->due : UINT64_MAX;
+        if (input == nullptr || input->due > *gate->options.now) {
+            return input != nullptr ? input->due : UINT64_MAX;
         }
 
         raft_gate_take(gate, input);
@@ -101,7 +101,7 @@ bool raft_gate_pass(struct raft_gate *gate, uint64_t id, enum raft_gate_action f
 {
     struct raft_gate_input *input = raft_gate_search(gate, id);
     bool is_timer = id == 0;
-    if (!is_timer && (input == NULL || !can_pass(gate, input, fate))) {
+    if (!is_timer && (input == nullptr || !can_pass(gate, input, fate))) {
         return false;
     }
 
@@ -135,7 +135,7 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
                      enum raft_gate_action fate)
 {
     const struct raft_gate_input *first = gate->queues[input->kind].first;
-    if (input->ops == NULL) {
+    if (input->ops == nullptr) {
         bool is_message = ((const struct raft_gate_item *)input)->entry == 0;
         return is_message || fate == RAFT_GATE_DELIVER;
     }
@@ -152,7 +152,7 @@ static bool can_pass(const struct raft_gate *gate, const struct raft_gate_input 
 void raft_gate_drop_requests(struct raft_gate *gate, const struct raft_gate_input_ops *ops)
 {
     struct raft_gate_input *next = gate->queues[RAFT_GATE_REQUEST].first;
-    while (next != NULL) {
+    while (next != nullptr) {
         struct raft_gate_input *input = next;
         next = input->after;
         if (input->ops == ops) {
@@ -170,10 +170,10 @@ void raft_gate_drop(struct raft_gate *gate, struct raft_gate_input *input)
 void raft_gate_drop_stream(struct raft_gate *gate, const void *stream)
 {
     struct raft_gate_input *next = gate->queues[RAFT_GATE_MESSAGE].first;
-    while (next != NULL) {
+    while (next != nullptr) {
         struct raft_gate_input *input = next;
         next = input->after;
-        if (input->stream != NULL && (stream == NULL || input->stream == stream)) {
+        if (input->stream != nullptr && (stream == nullptr || input->stream == stream)) {
             raft_gate_drop(gate, input);
         }
     }
@@ -181,7 +181,7 @@ void raft_gate_drop_stream(struct raft_gate *gate, const void *stream)
 
 static void drop_any_sort(struct raft_gate *gate, struct raft_gate_input *input)
 {
-    if (input->ops != NULL) {
+    if (input->ops != nullptr) {
         raft_gate_drop(gate, input);
     } else {
         raft_gate_take(gate, input);
@@ -195,7 +195,7 @@ static void pass(struct raft_gate *gate, struct raft_gate_input *input)
     struct raft_gate_item *item = (struct raft_gate_item *)input;
     if (raft_gate_is_call(input)) {
         raft_gate_pass_call(gate, (struct raft_operation *)input);
-    } else if (input->ops != NULL) {
+    } else if (input->ops != nullptr) {
         (void)raft_gate_pass_input(gate, input);
     } else if (item->entry != 0) {
         raft_gate_pass_apply(gate, item);

@@ -34,15 +34,15 @@ struct raft_gate_options {
     uint64_t (*count)(void *context, uint32_t position);
     /* Called once for each hit that acts. FREEZE: the gate is closed. KILL: end the process. */
     void (*hit)(void *context, const struct raft_hit *hit);
-    /* May be NULL. Gets the message of a hit before the action and may change it. Returns false if
-     * the message must be lost. */
+    /* May be nullptr. Gets the message of a hit before the action and may change it. Returns false
+     * if the message must be lost. */
     bool (*look)(void *context, const struct raft_hit *hit, struct raft_packet *packet);
-    /* Returns `arrived` of a held message. NULL: it is 0. */
+    /* Returns `arrived` of a held message. nullptr: it is 0. */
     uint64_t (*clock)(void *context);
 };
 
 struct raft_gate *raft_gate_create(const struct raft_gate_options *options);
-void raft_gate_destroy(struct raft_gate **gate); /* after the node; NULL is fine */
+void raft_gate_destroy(struct raft_gate **gate); /* after the node; nullptr is fine */
 
 /* Puts the gate in front of comms and writer. Call it before raft_node_create(). The host still
  * owns the ports that it gave. */
@@ -107,7 +107,7 @@ bool raft_gate_give(struct raft_gate *gate, struct raft_gate_input *input);
 void raft_gate_drop(struct raft_gate *gate, struct raft_gate_input *input);
 /* Drops the requests that wait and have these functions. */
 void raft_gate_drop_requests(struct raft_gate *gate, const struct raft_gate_input_ops *ops);
-/* Drops the messages of a stream that wait; NULL = of all streams. */
+/* Drops the messages of a stream that wait; nullptr = of all streams. */
 void raft_gate_drop_stream(struct raft_gate *gate, const void *stream);
 
 /* Runs the node's timers, unless the gate is closed or a breakpoint stops the node. `due` is the
@@ -149,7 +149,7 @@ void raft_gate_count(const struct raft_gate *gate, struct raft_gate_counts *coun
  * comes from a queue of the gate, and not directly from the node or the network. */
 typedef void raft_gate_listener(void *context, const struct raft_packet *packet, bool has_waited,
                                 const char *verb);
-/* Sets the only listener; NULL = none. */
+/* Sets the only listener; nullptr = none. */
 void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void *context);
 
 /* Finds the input that the node takes next: raft_gate_open() would begin with it. kinds is a mask

@@ -13,7 +13,7 @@
 
 /* An input that the gate allocates itself: a copy of a message, or an entry to apply. */
 struct raft_gate_item {
-    struct raft_gate_input input; /* must be first; its ops are NULL */
+    struct raft_gate_input input; /* must be first; its ops are nullptr */
     raft_index entry;             /* the entry to apply; 0 = the item is a message */
     size_t bytes;                 /* of this item with its payloads */
     struct raft_packet packet;
@@ -31,7 +31,7 @@ struct raft_gate_queue {
 
 struct raft_gate {
     struct raft_gate_options options;
-    struct raft_node *node; /* NULL = not attached yet */
+    struct raft_node *node; /* nullptr = not attached yet */
     struct raft_node_observer observer;
     struct raft_comms comms; /* the wrappers that the node uses */
     struct raft_operation_writer writer;
@@ -40,7 +40,7 @@ struct raft_gate {
     struct raft_writer *inner_writer;
     raft_comms_receiver receiver; /* of the node */
     void *receiver_context;
-    raft_gate_listener *listener; /* NULL = none */
+    raft_gate_listener *listener; /* nullptr = none */
     void *listener_context;
     bool is_closed;
     bool holds_output;   /* from a hit to the next input: what the node sends is held */
@@ -83,18 +83,18 @@ void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message
 /* Inserts an input into its queue, without a copy or a limit; or removes it from there. */
 void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input);
 void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input);
-/* Finds the input with this id; NULL = none. */
+/* Finds the input with this id; nullptr = none. */
 struct raft_gate_input *raft_gate_search(const struct raft_gate *gate, uint64_t id);
-/* Finds the first ready input of these kinds; NULL = none. */
+/* Finds the first ready input of these kinds; nullptr = none. */
 struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t kinds);
 
-/* Finds the delayed message that is due first; NULL = none. */
+/* Finds the delayed message that is due first; nullptr = none. */
 struct raft_gate_input *raft_gate_due(const struct raft_gate *gate);
 
 /* gate.c: passes all ready inputs, until a breakpoint closes the gate. */
 void raft_gate_pass_ready(struct raft_gate *gate);
 
-/* breakpoints.c: adds to the verdict. packet NULL: actions on messages do not apply. */
+/* breakpoints.c: adds to the verdict. packet nullptr: actions on messages do not apply. */
 void raft_gate_check_breaks(struct raft_gate *gate, struct raft_moment *moment,
                             struct raft_packet *packet, struct raft_gate_verdict *verdict);
 
@@ -104,7 +104,7 @@ static inline bool raft_gate_stops(struct raft_gate *gate, struct raft_moment mo
 {
     struct raft_gate_verdict verdict = {.is_step = is_step};
     if (raft_gate_watches(gate, moment.point)) {
-        raft_gate_check_breaks(gate, &moment, NULL, &verdict);
+        raft_gate_check_breaks(gate, &moment, nullptr, &verdict);
     }
     return verdict.is_stopped;
 }
@@ -122,7 +122,7 @@ extern const struct raft_comms_ops raft_gate_comms_ops;
 struct raft_writer *raft_gate_wrap_writer(struct raft_gate *gate, struct raft_writer *inner);
 
 /* describe.c */
-/* Returns the message of Raft that a packet is or stands for; NULL = none. */
+/* Returns the message of Raft that a packet is or stands for; nullptr = none. */
 const struct raft_message *raft_gate_meaning(const struct raft_packet *packet);
 void raft_gate_hit_text(const struct raft_moment *moment, const struct raft_packet *packet,
                         char *text, size_t bytes);

@@ -19,7 +19,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
                                           .is_kept = input->is_kept,
                                           .due = input->due};
 
-    if (input->ops != NULL) { /* Else it is an item: an entry to apply, or a message. */
+    if (input->ops != nullptr) { /* Else it is an item: an entry to apply, or a message. */
         input->ops->describe(input, message);
     } else if (item->entry != 0) {
         (void)snprintf(message->text, sizeof message->text, "apply entry %llu",
@@ -28,7 +28,7 @@ static void describe(const struct raft_gate_input *input, struct raft_gate_messa
         message->peer = is_outgoing ? item->packet.to : item->packet.from;
         message->type = raft_gate_type(&item->packet);
         const struct raft_message *meaning = raft_gate_meaning(&item->packet);
-        if (meaning != NULL) {
+        if (meaning != nullptr) {
             message->raft = *meaning;
         }
         message->content_at =
@@ -48,12 +48,12 @@ uint32_t raft_gate_list(const struct raft_gate *gate, struct raft_gate_message *
     for (; count < max; count++) {
         const struct raft_gate_input **oldest = &next[0];
         for (int kind = 1; kind < QUEUES; kind++) {
-            if (next[kind] != NULL && (*oldest == NULL || next[kind]->id < (*oldest)->id)) {
+            if (next[kind] != nullptr && (*oldest == nullptr || next[kind]->id < (*oldest)->id)) {
                 oldest = &next[kind];
             }
         }
 
-        if (*oldest == NULL) {
+        if (*oldest == nullptr) {
             break;
         }
 
@@ -76,13 +76,13 @@ bool raft_gate_next(const struct raft_gate *gate, uint32_t kinds, struct raft_ga
     /* The order is: a ready input, a delayed message that is due, and the earliest timer. The end
      * of a delay counts as a timer. */
     const struct raft_gate_input *input = raft_gate_ready(gate, kinds);
-    const struct raft_gate_input *delayed = input == NULL ? raft_gate_due(gate) : NULL;
-    bool has_delayed = delayed != NULL && (kinds >> delayed->kind & 1) != 0;
+    const struct raft_gate_input *delayed = input == nullptr ? raft_gate_due(gate) : nullptr;
+    bool has_delayed = delayed != nullptr && (kinds >> delayed->kind & 1) != 0;
     if (has_delayed && delayed->due <= *gate->options.now) {
         input = delayed;
     }
 
-    if (input != NULL) {
+    if (input != nullptr) {
         describe(input, next);
         return true;
     }
@@ -108,8 +108,8 @@ bool raft_gate_is_before(const struct raft_gate_message *one, const struct raft_
 bool raft_gate_find(const struct raft_gate *gate, uint64_t id, struct raft_gate_message *found)
 {
     const struct raft_gate_input *input = raft_gate_search(gate, id);
-    if (input != NULL) {
+    if (input != nullptr) {
         describe(input, found);
     }
-    return input != NULL;
+    return input != nullptr;
 }

@@ -22,7 +22,7 @@ void raft_gate_listen(struct raft_gate *gate, raft_gate_listener *listener, void
 static void report_to_listener(const struct raft_gate *gate, const struct raft_gate_item *item,
                                const char *verb)
 {
-    if (gate->listener != NULL) {
+    if (gate->listener != nullptr) {
         gate->listener(gate->listener_context, &item->packet, item->input.id != 0, verb);
     }
 }
@@ -134,10 +134,11 @@ static bool renew_request(struct raft_gate *gate, const struct raft_packet *pack
 {
     const struct raft_request *request = &packet->request;
     struct raft_gate_input *input = gate->queues[RAFT_GATE_MESSAGE].first;
-    for (; input != NULL && packet->kind == RAFT_PACKET_REQUEST; input = input->after) {
+    for (; input != nullptr && packet->kind == RAFT_PACKET_REQUEST; input = input->after) {
         /* Only inputs without ops are packets. */
-        struct raft_gate_item *item = input->ops == NULL ? (struct raft_gate_item *)input : NULL;
-        if (item == NULL || item->packet.kind != RAFT_PACKET_REQUEST || input->is_checked) {
+        struct raft_gate_item *item =
+            input->ops == nullptr ? (struct raft_gate_item *)input : nullptr;
+        if (item == nullptr || item->packet.kind != RAFT_PACKET_REQUEST || input->is_checked) {
             continue;
         }
 

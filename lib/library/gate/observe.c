@@ -66,7 +66,7 @@ static bool may_apply(void *context, const struct raft_entry *entry)
 {
     struct raft_gate *gate = context;
     /* Sets this callback only when needed: it makes the node ask the app for a digest. */
-    gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? on_applied : NULL;
+    gate->observer.applied = raft_gate_watches(gate, RAFT_POINT_AFTER_APPLY) ? on_applied : nullptr;
 
     bool waits = gate->holds_output || entry->index > gate->apply_last;
     bool is_hit = !waits && raft_gate_watches(gate, RAFT_POINT_BEFORE_APPLY) &&

@@ -13,8 +13,8 @@ enum { READ_ENTRIES_MAX = 4096 };
 
 void raft_operation_push(struct raft_operations *queue, struct raft_operation *operation)
 {
-    operation->next = NULL;
-    if (queue->tail == NULL) {
+    operation->next = nullptr;
+    if (queue->tail == nullptr) {
         queue->head = operation;
     } else {
         queue->tail->next = operation;
@@ -26,7 +26,7 @@ void raft_operation_push(struct raft_operations *queue, struct raft_operation *o
 void raft_operation_push_front(struct raft_operations *queue, struct raft_operation *operation)
 {
     operation->next = queue->head;
-    if (queue->head == NULL) {
+    if (queue->head == nullptr) {
         queue->tail = operation;
     }
 
@@ -36,10 +36,10 @@ void raft_operation_push_front(struct raft_operations *queue, struct raft_operat
 struct raft_operation *raft_operation_pop(struct raft_operations *queue)
 {
     struct raft_operation *operation = queue->head;
-    if (operation != NULL) {
+    if (operation != nullptr) {
         queue->head = operation->next;
-        if (queue->head == NULL) {
-            queue->tail = NULL;
+        if (queue->head == nullptr) {
+            queue->tail = nullptr;
         }
     }
     return operation;
@@ -113,7 +113,7 @@ void raft_operation_free(struct raft_operation *operation)
 
 void raft_operation_free_all(struct raft_operations *queue)
 {
-    for (struct raft_operation *operation = raft_operation_pop(queue); operation != NULL;
+    for (struct raft_operation *operation = raft_operation_pop(queue); operation != nullptr;
          operation = raft_operation_pop(queue)) {
         raft_operation_free(operation);
     }

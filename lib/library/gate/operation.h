@@ -89,7 +89,7 @@ void raft_operation_deliver(struct raft_operation *operation,
 
 void raft_operation_push(struct raft_operations *queue, struct raft_operation *operation);
 void raft_operation_push_front(struct raft_operations *queue, struct raft_operation *operation);
-/* Returns NULL if the queue is empty. */
+/* Returns nullptr if the queue is empty. */
 struct raft_operation *raft_operation_pop(struct raft_operations *queue);
 void raft_operation_free_all(struct raft_operations *queue);
 

@@ -17,7 +17,7 @@ static uint32_t count_entries(const struct raft_packet *packet)
     return is_append ? packet->message.append.count : 0;
 }
 
-/* Returns the bytes that a packet refers to, apart from entries; NULL = none. */
+/* Returns the bytes that a packet refers to, apart from entries; nullptr = none. */
 static struct raft_span *find_payload(struct raft_packet *packet)
 {
     switch (packet->kind) {
@@ -35,10 +35,10 @@ static struct raft_span *find_payload(struct raft_packet *packet)
     case RAFT_PACKET_HINT:
         break;
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Copies a packet. Returns NULL if that needs more than bytes_max, or if there is no memory. */
+/* Copies a packet. Returns nullptr if that needs more than bytes_max, or if there is no memory. */
 static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
                                           const struct raft_address *address, size_t bytes_max)
 {
@@ -46,14 +46,14 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
     const struct raft_span *payload = find_payload(&copy);
     uint32_t count = count_entries(packet);
     size_t bytes = sizeof(struct raft_gate_item) + count * sizeof(struct raft_entry) +
-                   (payload != NULL ? payload->bytes : 0);
+                   (payload != nullptr ? payload->bytes : 0);
     for (uint32_t i = 0; i < count; i++) {
         bytes += packet->message.append.entries[i].bytes;
     }
 
-    struct raft_gate_item *item = bytes <= bytes_max ? malloc(bytes) : NULL;
-    if (item == NULL) {
-        return NULL;
+    struct raft_gate_item *item = bytes <= bytes_max ? malloc(bytes) : nullptr;
+    if (item == nullptr) {
+        return nullptr;
     }
 
     *item = (struct raft_gate_item){.bytes = bytes, .packet = copy, .address = *address};
@@ -71,7 +71,7 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
         item->packet.message.append.entries = item->entries;
     }
 
-    if (payload != NULL && payload->bytes > 0) {
+    if (payload != nullptr && payload->bytes > 0) {
         memcpy(at, payload->data, payload->bytes);
         find_payload(&item->packet)->data = at;
     }
@@ -80,7 +80,7 @@ static struct raft_gate_item *copy_packet(const struct raft_packet *packet,
 
 void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message)
 {
-    struct raft_gate_item *item = NULL;
+    struct raft_gate_item *item = nullptr;
 
     /* The number and the size of held messages are bounded, because the network goes on sending to
      * a frozen node. Raft tolerates the loss. */
@@ -89,7 +89,7 @@ void raft_gate_hold(struct raft_gate *gate, const struct raft_gate_item *message
         item = copy_packet(&message->packet, &message->address, RAFT_GATE_BYTES_MAX - gate->bytes);
     }
 
-    if (item == NULL) {
+    if (item == nullptr) {
         gate->lost++;
         return;
     }
@@ -111,27 +111,27 @@ void raft_gate_put(struct raft_gate *gate, struct raft_gate_input *input)
 
     if (input->id == 0) {
         input->id = ++gate->id;
-        input->arrived = options->clock != NULL ? options->clock(options->context) : 0;
+        input->arrived = options->clock != nullptr ? options->clock(options->context) : 0;
     }
 
     /* An input that waits again keeps its id, and so its place in the order of arrival. */
     struct raft_gate_input *before = queue->last;
-    while (before != NULL && before->id > input->id) {
+    while (before != nullptr && before->id > input->id) {
         before = before->before;
     }
 
-    struct raft_gate_input *after = before != NULL ? before->after : queue->first;
+    struct raft_gate_input *after = before != nullptr ? before->after : queue->first;
     input->before = before;
     input->after = after;
     /* Links both neighbours to the input, or the ends of the queue where there is none. */
-    *(before != NULL ? &before->after : &queue->first) = input;
-    *(after != NULL ? &after->before : &queue->last) = input;
+    *(before != nullptr ? &before->after : &queue->first) = input;
+    *(after != nullptr ? &after->before : &queue->last) = input;
 
     queue->count++;
     if (is_ready(input)) {
         queue->ready++;
     }
-    if (input->ops == NULL) {
+    if (input->ops == nullptr) {
         gate->bytes += ((struct raft_gate_item *)input)->bytes;
     }
     gate->held_calls += raft_gate_is_call(input);
@@ -142,14 +142,14 @@ void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input)
     struct raft_gate_queue *queue = &gate->queues[input->kind];
     struct raft_gate_input *before = input->before;
     struct raft_gate_input *after = input->after;
-    *(before != NULL ? &before->after : &queue->first) = after;
-    *(after != NULL ? &after->before : &queue->last) = before;
+    *(before != nullptr ? &before->after : &queue->first) = after;
+    *(after != nullptr ? &after->before : &queue->last) = before;
 
     queue->count--;
     if (is_ready(input)) {
         queue->ready--;
     }
-    if (input->ops == NULL) {
+    if (input->ops == nullptr) {
         gate->bytes -= ((struct raft_gate_item *)input)->bytes;
     }
     gate->held_calls -= raft_gate_is_call(input);
@@ -157,10 +157,10 @@ void raft_gate_take(struct raft_gate *gate, struct raft_gate_input *input)
 
 struct raft_gate_input *raft_gate_search(const struct raft_gate *gate, uint64_t id)
 {
-    struct raft_gate_input *input = NULL;
-    for (int kind = 0; kind < RAFT_GATE_TIMER && input == NULL; kind++) {
+    struct raft_gate_input *input = nullptr;
+    for (int kind = 0; kind < RAFT_GATE_TIMER && input == nullptr; kind++) {
         input = gate->queues[kind].first;
-        while (input != NULL && input->id != id) {
+        while (input != nullptr && input->id != id) {
             input = input->after;
         }
     }
@@ -169,12 +169,12 @@ struct raft_gate_input *raft_gate_search(const struct raft_gate *gate, uint64_t 
 
 struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t kinds)
 {
-    struct raft_gate_input *input = NULL;
-    for (int kind = 0; kind < RAFT_GATE_TIMER && input == NULL; kind++) {
+    struct raft_gate_input *input = nullptr;
+    for (int kind = 0; kind < RAFT_GATE_TIMER && input == nullptr; kind++) {
         const struct raft_gate_queue *queue = &gate->queues[kind];
         bool is_wanted = (kinds >> kind & 1) != 0;
-        input = is_wanted && queue->ready > 0 ? queue->first : NULL;
-        while (input != NULL && !is_ready(input)) {
+        input = is_wanted && queue->ready > 0 ? queue->first : nullptr;
+        while (input != nullptr && !is_ready(input)) {
             input = input->after;
         }
     }
@@ -184,10 +184,10 @@ struct raft_gate_input *raft_gate_ready(const struct raft_gate *gate, uint32_t k
 /* Searches the kinds up to received messages. If two are due at once, the outgoing one is first. */
 struct raft_gate_input *raft_gate_due(const struct raft_gate *gate)
 {
-    struct raft_gate_input *earliest = NULL;
+    struct raft_gate_input *earliest = nullptr;
     for (int kind = 0; kind <= RAFT_GATE_MESSAGE; kind++) {
-        for (struct raft_gate_input *at = gate->queues[kind].first; at != NULL; at = at->after) {
-            if (at->due != 0 && (earliest == NULL || at->due < earliest->due)) {
+        for (struct raft_gate_input *at = gate->queues[kind].first; at != nullptr; at = at->after) {
+            if (at->due != 0 && (earliest == nullptr || at->due < earliest->due)) {
                 earliest = at;
             }
         }

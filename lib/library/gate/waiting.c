@@ -8,17 +8,17 @@ static bool is_persist(const struct raft_operation *operation)
 
 struct raft_operation *raft_waiting_make_term(const struct raft_operations *queue)
 {
-    const struct raft_operation *newest = NULL;
+    const struct raft_operation *newest = nullptr;
     bool is_edited = false;
-    for (const struct raft_operation *at = queue->head; at != NULL; at = at->next) {
+    for (const struct raft_operation *at = queue->head; at != nullptr; at = at->next) {
         if (is_persist(at)) {
             newest = at;
             is_edited = is_edited || at->write.edited;
         }
     }
 
-    if (newest == NULL || newest->is_term_stored) {
-        return NULL;
+    if (newest == nullptr || newest->is_term_stored) {
+        return nullptr;
     }
 
     struct raft_operation *term = raft_operation_make(RAFT_OPERATION_TERM_STORED, newest->number);
@@ -30,7 +30,7 @@ struct raft_operation *raft_waiting_make_term(const struct raft_operations *queu
 void raft_waiting_note_term(struct raft_operations *queue, const struct raft_operation *term)
 {
     /* The writes that were overtaken must not bring an older term or vote back. */
-    for (struct raft_operation *at = queue->head; at != NULL; at = at->next) {
+    for (struct raft_operation *at = queue->head; at != nullptr; at = at->next) {
         if (is_persist(at) && at->number <= term->number) {
             at->write.term = term->write.term;
             at->write.vote = term->write.vote;
@@ -41,11 +41,11 @@ void raft_waiting_note_term(struct raft_operations *queue, const struct raft_ope
 
 struct raft_operation *raft_waiting_take_store(struct raft_operations *queue)
 {
-    struct raft_operations rest = {.head = NULL};
-    struct raft_operation *store = NULL;
+    struct raft_operations rest = {.head = nullptr};
+    struct raft_operation *store = nullptr;
     struct raft_operation *operation;
-    while ((operation = raft_operation_pop(queue)) != NULL) {
-        if (store == NULL && operation->kind == RAFT_OPERATION_STORE) {
+    while ((operation = raft_operation_pop(queue)) != nullptr) {
+        if (store == nullptr && operation->kind == RAFT_OPERATION_STORE) {
             store = operation;
         } else {
             raft_operation_push(&rest, operation);
@@ -53,7 +53,7 @@ struct raft_operation *raft_waiting_take_store(struct raft_operations *queue)
     }
     *queue = rest;
 
-    if (store != NULL && store->first > 0) {
+    if (store != nullptr && store->first > 0) {
         store->error = RAFT_FULL;
         store->is_prepared = true;
     }
@@ -62,12 +62,12 @@ struct raft_operation *raft_waiting_take_store(struct raft_operations *queue)
 
 static struct raft_operation *find_replacement(const struct raft_operations *queue)
 {
-    for (struct raft_operation *at = queue->head; at != NULL; at = at->next) {
-        if (is_persist(at) && at->write.install != NULL && !at->write.keep_suffix) {
+    for (struct raft_operation *at = queue->head; at != nullptr; at = at->next) {
+        if (is_persist(at) && at->write.install != nullptr && !at->write.keep_suffix) {
             return at;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The log ends up as if all these writes had run in one transaction. A read that is overtaken finds
@@ -75,11 +75,11 @@ static struct raft_operation *find_replacement(const struct raft_operations *que
 uint32_t raft_waiting_drop_replaced(struct raft_operations *queue)
 {
     struct raft_operation *install = find_replacement(queue);
-    if (install == NULL) {
+    if (install == nullptr) {
         return 0;
     }
 
-    struct raft_operations rest = {.head = NULL};
+    struct raft_operations rest = {.head = nullptr};
     struct raft_operation *operation;
     uint32_t count = 0;
     while ((operation = raft_operation_pop(queue)) != install) {
@@ -92,7 +92,7 @@ uint32_t raft_waiting_drop_replaced(struct raft_operations *queue)
         }
     }
 
-    while ((operation = raft_operation_pop(queue)) != NULL) {
+    while ((operation = raft_operation_pop(queue)) != nullptr) {
         raft_operation_push(&rest, operation);
     }
     raft_operation_push_front(&rest, install);

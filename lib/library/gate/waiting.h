@@ -13,12 +13,13 @@
 
 #include "gate/operation.h"
 
-/* Returns an operation whose write has only the newest term and vote, or NULL if these are on disk.
- * If the write succeeds, the caller calls raft_waiting_note_term() and delivers the operation. */
+/* Returns an operation whose write has only the newest term and vote, or nullptr if these are on
+ * disk. If the write succeeds, the caller calls raft_waiting_note_term() and delivers the
+ * operation. */
 struct raft_operation *raft_waiting_make_term(const struct raft_operations *queue);
 void raft_waiting_note_term(struct raft_operations *queue, const struct raft_operation *term);
 
-/* Removes the first snapshot from the queue and returns it, or NULL. The node's own snapshot is
+/* Removes the first snapshot from the queue and returns it, or nullptr. The node's own snapshot is
  * marked as failed with RAFT_FULL, because it may include entries that are not on disk yet. */
 struct raft_operation *raft_waiting_take_store(struct raft_operations *queue);
 

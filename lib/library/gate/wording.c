@@ -145,7 +145,7 @@ void raft_wording_packet(const struct raft_packet *packet, bool is_outgoing, cha
                          size_t bytes)
 {
     const struct raft_message *message = raft_gate_meaning(packet);
-    if (message != NULL) {
+    if (message != nullptr) {
         raft_wording_message(message, is_outgoing, is_outgoing ? packet->to : packet->from, text,
                              bytes);
     } else {

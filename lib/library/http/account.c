@@ -131,7 +131,7 @@ static bool search_table(const char *path, const struct connection *connection, 
     }
 
     FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
 
@@ -143,7 +143,7 @@ static bool search_table(const char *path, const struct connection *connection, 
     format_endpoint(client, &connection->client, connection->client_port, is_v6);
     format_endpoint(server, &connection->server, connection->server_port, is_v6);
 
-    for (int i = 0; !is_found && i < LINES_MAX && fgets(line, sizeof line, file) != NULL; i++) {
+    for (int i = 0; !is_found && i < LINES_MAX && fgets(line, sizeof line, file) != nullptr; i++) {
         char local[48];
         char remote[48];
         char user[16] = "";
@@ -151,7 +151,7 @@ static bool search_table(const char *path, const struct connection *connection, 
         is_found = sscanf(line, "%*s %47s %47s %*s %*s %*s %*s %15s %*s %23s", local, remote, user,
                           inode) == 4 &&
                    strcmp(local, client) == 0 && strcmp(remote, server) == 0;
-        *uid = (uid_t)strtoul(user, NULL, 10);
+        *uid = (uid_t)strtoul(user, nullptr, 10);
         is_open = strcmp(inode, "0") != 0;
     }
 

@@ -40,8 +40,8 @@ static bool read_version(struct raft_http_reader *reader, const char *version)
 {
     /* The form is HTTP/d.d: the major digit is at index 5, the minor digit at 7. */
     bool is_version = strlen(version) == 8 && strncmp(version, "HTTP/", 5) == 0 &&
-                      strchr(DIGITS, version[5]) != NULL && version[6] == '.' &&
-                      strchr(DIGITS, version[7]) != NULL;
+                      strchr(DIGITS, version[5]) != nullptr && version[6] == '.' &&
+                      strchr(DIGITS, version[7]) != nullptr;
     if (!is_version) {
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
         return false;
@@ -65,7 +65,7 @@ static void read_absolute(struct raft_http_reader *reader, const char *authority
     ASSERT(printed > 0);
 
     reader->host = strndup(authority, bytes);
-    ASSERT(reader->host != NULL);
+    ASSERT(reader->host != nullptr);
     if (bytes == 0 || !is_host(reader->host)) {
         raft_http_reader_refuse(reader, 400, "the host in the first line is malformed");
     }
@@ -76,7 +76,7 @@ static void read_absolute(struct raft_http_reader *reader, const char *authority
 static void read_target(struct raft_http_reader *reader, const char *target)
 {
     static const char *const schemes[] = {"http://", "https://"};
-    if (strpbrk(target, " \t") != NULL) {
+    if (strpbrk(target, " \t") != nullptr) {
         raft_http_reader_refuse(reader, 400, "the path holds a blank (write %20)");
         return;
     }
@@ -103,7 +103,7 @@ void raft_http_read_start(struct raft_http_reader *reader, char *line)
     char *target = strchr(line, ' ');
     char *version = strrchr(line, ' ');
     size_t method_bytes = strspn(line, TOKEN);
-    bool has_two_blanks = target != NULL && version != target;
+    bool has_two_blanks = target != nullptr && version != target;
     if (!has_two_blanks || method_bytes == 0 || line + method_bytes != target) {
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
         return;
@@ -128,7 +128,7 @@ static void read_host(struct raft_http_reader *reader, const char *value)
     }
 
     reader->has_host = true;
-    if (reader->host == NULL) {
+    if (reader->host == nullptr) {
         reader->host = raft_strdup(value);
     }
 }
@@ -246,7 +246,7 @@ const char *raft_http_find_header(const struct raft_http_reader *reader, const c
                                   const char *after)
 {
     const struct raft_buffer *headers = &reader->headers;
-    size_t at = after != NULL ? (size_t)(after - headers->data) + strlen(after) + 1 : 0;
+    size_t at = after != nullptr ? (size_t)(after - headers->data) + strlen(after) + 1 : 0;
     while (at < headers->bytes) {
         const char *key = headers->data + at;
         const char *value = key + strlen(key) + 1;
@@ -255,20 +255,20 @@ const char *raft_http_find_header(const struct raft_http_reader *reader, const c
         }
         at = (size_t)(value - headers->data) + strlen(value) + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 int raft_http_evaluate_conditions(const struct raft_http_reader *reader)
 {
-    const char *match = raft_http_find_header(reader, "If-Match", NULL);
+    const char *match = raft_http_find_header(reader, "If-Match", nullptr);
 
     /* No answer has an entity tag, so only "*" can match. */
-    if (match != NULL && strcmp(match, "*") != 0) {
+    if (match != nullptr && strcmp(match, "*") != 0) {
         return 412;
     }
 
-    const char *none_match = raft_http_find_header(reader, "If-None-Match", NULL);
-    return none_match != NULL && strcmp(none_match, "*") == 0 ? 304 : 200;
+    const char *none_match = raft_http_find_header(reader, "If-None-Match", nullptr);
+    return none_match != nullptr && strcmp(none_match, "*") == 0 ? 304 : 200;
 }
 
 /* Returns whether a request with this method may have a body. For other methods, a proxy may assume
@@ -286,7 +286,7 @@ static bool may_have_body(const char *method)
 
 void raft_http_check_headers(struct raft_http_reader *reader)
 {
-    const char *wrong = NULL;
+    const char *wrong = nullptr;
     if (!reader->has_host && !reader->is_http_1_0) {
         wrong = "the Host header is missing";
     } else if (reader->has_other_coding && !reader->is_chunked) {
@@ -299,7 +299,7 @@ void raft_http_check_headers(struct raft_http_reader *reader)
         wrong = "a request with this method cannot have a body";
     }
 
-    if (wrong != NULL) {
+    if (wrong != nullptr) {
         raft_http_reader_refuse(reader, 400, wrong);
     } else if (reader->has_other_coding) { /* RFC 9112, 6.1 */
         raft_http_reader_refuse(reader, 501, "chunked is the only supported transfer coding");

@@ -10,8 +10,8 @@
 bool raft_http_has_token(const struct raft_http_reader *reader, const char *token)
 {
     static const char scheme[] = "Bearer ";
-    const char *sent = raft_http_find_header(reader, "Authorization", NULL);
-    if (sent == NULL || strncasecmp(sent, scheme, sizeof scheme - 1) != 0) {
+    const char *sent = raft_http_find_header(reader, "Authorization", nullptr);
+    if (sent == nullptr || strncasecmp(sent, scheme, sizeof scheme - 1) != 0) {
         return false;
     }
 
@@ -36,24 +36,24 @@ bool raft_http_is_from_page(const struct raft_http_reader *reader)
     static const char scheme[] = "http://";
 
     /* The value "none" means that the user made the request, for example by typing the address. */
-    const char *site = raft_http_find_header(reader, "Sec-Fetch-Site", NULL);
-    if (site != NULL && strcasecmp(site, "none") != 0 && strcasecmp(site, "same-origin") != 0) {
+    const char *site = raft_http_find_header(reader, "Sec-Fetch-Site", nullptr);
+    if (site != nullptr && strcasecmp(site, "none") != 0 && strcasecmp(site, "same-origin") != 0) {
         return true;
     }
 
     /* A browser that does not send Sec-Fetch-Site may still send Origin. */
-    const char *origin = raft_http_find_header(reader, "Origin", NULL);
+    const char *origin = raft_http_find_header(reader, "Origin", nullptr);
     const char *host = reader->host;
-    bool is_own_origin = origin != NULL && host != NULL &&
+    bool is_own_origin = origin != nullptr && host != nullptr &&
                          strncasecmp(origin, scheme, sizeof scheme - 1) == 0 &&
                          strcasecmp(origin + sizeof scheme - 1, host) == 0;
-    return origin != NULL && !is_own_origin;
+    return origin != nullptr && !is_own_origin;
 }
 
 bool raft_http_is_local_name(const char *host)
 {
     static const char *const endings[] = {".localhost", ".localdomain", ".local", ".internal"};
-    if (host == NULL) {
+    if (host == nullptr) {
         return true;
     }
 
@@ -79,7 +79,7 @@ bool raft_http_is_local_name(const char *host)
         bytes--; /* the dot of the root domain */
     }
 
-    bool is_local = memchr(name, '.', bytes) == NULL; /* No web site has a name without a dot. */
+    bool is_local = memchr(name, '.', bytes) == nullptr; /* No web site has a name without a dot. */
     for (size_t i = 0; i < sizeof endings / sizeof endings[0]; i++) {
         size_t ending = strlen(endings[i]);
         is_local |= bytes > ending && strncasecmp(name + bytes - ending, endings[i], ending) == 0;

@@ -15,7 +15,8 @@ bool raft_http_has_token(const struct raft_http_reader *reader, const char *toke
 bool raft_http_is_from_page(const struct raft_http_reader *reader);
 
 /* Returns whether no public web site can have this Host: it is a numeric address, has no dot, or
- * has an ending that is reserved for local networks. NULL counts too: browsers always send one. */
+ * has an ending that is reserved for local networks. nullptr counts too: browsers always send one.
+ */
 bool raft_http_is_local_name(const char *host);
 
 #endif

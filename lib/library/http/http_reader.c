@@ -76,7 +76,7 @@ static void refuse_too_long(struct raft_http_reader *reader)
     if (reader->part != RAFT_HTTP_START) {
         raft_http_reader_refuse(reader, 431, "the headers have more than 16 KiB");
     } else if (memchr(reader->line.data, ' ', RAFT_HTTP_HEADER_BYTES_MAX - reader->head_bytes) !=
-               NULL) {
+               nullptr) {
         raft_http_reader_refuse(reader, 414, "the path has more than 16 KiB");
     } else {
         raft_http_reader_refuse(reader, 400, "the first line is not METHOD PATH HTTP/1.1");
@@ -87,12 +87,12 @@ static void refuse_too_long(struct raft_http_reader *reader)
 static size_t take_line(struct raft_http_reader *reader, const char *data, size_t bytes)
 {
     const char *end = memchr(data, '\n', bytes);
-    size_t taken = end != NULL ? (size_t)(end - data) + 1 : bytes;
+    size_t taken = end != nullptr ? (size_t)(end - data) + 1 : bytes;
     raft_buffer_add(&reader->line, data, taken);
 
     if (reader->head_bytes + reader->line.bytes > RAFT_HTTP_HEADER_BYTES_MAX) {
         refuse_too_long(reader);
-    } else if (end != NULL && trim_and_check_line(reader)) {
+    } else if (end != nullptr && trim_and_check_line(reader)) {
         read_line(reader);
         reader->line.bytes = 0;
     }
@@ -178,8 +178,8 @@ static void read_line(struct raft_http_reader *reader)
 static int hex_value(char character)
 {
     static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-    const char *at = character != '\0' ? strchr(digits, character) : NULL;
-    return at != NULL ? (int)((at - digits) % 16) : -1;
+    const char *at = character != '\0' ? strchr(digits, character) : nullptr;
+    return at != nullptr ? (int)((at - digits) % 16) : -1;
 }
 
 /* Reads hexadecimal digits, and skips the extensions that may follow. */

@@ -50,7 +50,7 @@ struct raft_http_reader {
     struct raft_http_refusal refusal; /* if part is REFUSED */
     char *method;
     char *target; /* /path?query, * or, for CONNECT, what was sent */
-    char *host;   /* from the target, else from the Host header; NULL = none */
+    char *host;   /* from the target, else from the Host header; nullptr = none */
     bool is_http_1_0;
     bool is_closing;            /* Connection has "close": the client sends no more requests */
     bool is_kept;               /* Connection has "keep-alive", which HTTP/1.0 needs */
@@ -84,8 +84,8 @@ void raft_http_reader_next(struct raft_http_reader *reader);
 void raft_http_read_start(struct raft_http_reader *reader, char *line);
 void raft_http_read_header(struct raft_http_reader *reader, char *line);
 /* Finds the first header with this name, in any letter case, or the next one after a value that was
- * found. NULL = none. Host, Content-Length, Transfer-Encoding, Connection and Expect are not found:
- * they have fields. */
+ * found. nullptr = none. Host, Content-Length, Transfer-Encoding, Connection and Expect are not
+ * found: they have fields. */
 const char *raft_http_find_header(const struct raft_http_reader *reader, const char *name,
                                   const char *after);
 /* Returns the code for a GET or HEAD of something that exists and has no entity tag: 200, or 412 or

@@ -19,7 +19,7 @@ enum { TEXT_BYTES_MAX = 2 << 20, DEPTH_MAX = 64, REAL_DIGITS = 15 };
 
 static struct raft_json *wrap_value(json_t *value)
 {
-    ASSERT(value != NULL); /* out of memory */
+    ASSERT(value != nullptr); /* out of memory */
     return (struct raft_json *)value;
 }
 
@@ -28,12 +28,12 @@ static json_t *unwrap_value(const struct raft_json *value)
     return (json_t *)value;
 }
 
-/* Sets a key of an object, or with key NULL appends to an array. `to` owns the value then. */
+/* Sets a key of an object, or with key nullptr appends to an array. `to` owns the value then. */
 static void add_value(struct raft_json *to, const char *key, json_t *value)
 {
-    ASSERT(value != NULL); /* out of memory */
-    int status = key == NULL ? json_array_append_new(unwrap_value(to), value)
-                             : json_object_set_new(unwrap_value(to), key, value);
+    ASSERT(value != nullptr); /* out of memory */
+    int status = key == nullptr ? json_array_append_new(unwrap_value(to), value)
+                                : json_object_set_new(unwrap_value(to), key, value);
     ASSERT(status == 0); /* not a container of that kind, or out of memory */
 }
 
@@ -66,14 +66,14 @@ static json_t *make_string(const void *bytes, size_t count)
 {
     const char *text = count > 0 ? bytes : "";
     json_t *value = json_stringn(text, count);
-    if (value == NULL) { /* jansson refuses bytes that are not UTF-8. */
+    if (value == nullptr) { /* jansson refuses bytes that are not UTF-8. */
         size_t repaired_bytes;
         char *repaired = repair_utf8(text, count, &repaired_bytes);
         value = json_stringn(repaired, repaired_bytes);
         free(repaired);
     }
 
-    ASSERT(value != NULL); /* out of memory */
+    ASSERT(value != nullptr); /* out of memory */
     return value;
 }
 
@@ -94,7 +94,7 @@ void raft_json_add(struct raft_json *to, const char *key, struct raft_json *valu
 
 void raft_json_add_string(struct raft_json *to, const char *key, const char *text)
 {
-    add_value(to, key, text == NULL ? json_null() : make_string(text, strlen(text)));
+    add_value(to, key, text == nullptr ? json_null() : make_string(text, strlen(text)));
 }
 
 void raft_json_add_bytes(struct raft_json *to, const char *key, const void *bytes, size_t count)
@@ -121,7 +121,7 @@ void raft_json_add_id(struct raft_json *to, const char *key, char kind, uint64_t
 {
     char text[24];
     (void)snprintf(text, sizeof text, "%c%" PRIu64, kind, id);
-    raft_json_add_string(to, key, id == 0 ? NULL : text);
+    raft_json_add_string(to, key, id == 0 ? nullptr : text);
 }
 
 void raft_json_add_number(struct raft_json *to, const char *key, double value)
@@ -173,8 +173,8 @@ struct raft_json *raft_json_get(const struct raft_json *object, const char *key)
 struct raft_json *raft_json_take(struct raft_json *object, const char *key)
 {
     json_t *value = json_object_get(unwrap_value(object), key);
-    if (value == NULL) {
-        return NULL;
+    if (value == nullptr) {
+        return nullptr;
     }
 
     json_incref(value);
@@ -185,7 +185,7 @@ struct raft_json *raft_json_take(struct raft_json *object, const char *key)
 const char *raft_json_string(const struct raft_json *object, const char *key, const char *fallback)
 {
     const char *text = json_string_value(json_object_get(unwrap_value(object), key));
-    return text == NULL ? fallback : text;
+    return text == nullptr ? fallback : text;
 }
 
 int64_t raft_json_integer(const struct raft_json *object, const char *key, int64_t fallback)
@@ -210,7 +210,7 @@ const char *raft_json_key(const struct raft_json *object, size_t i)
             return key;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 size_t raft_json_count(const struct raft_json *array)
@@ -251,7 +251,7 @@ enum raft_json_kind raft_json_kind(const struct raft_json *value)
         [JSON_STRING] = RAFT_JSON_STRING, [JSON_INTEGER] = RAFT_JSON_INTEGER,
         [JSON_REAL] = RAFT_JSON_NUMBER,   [JSON_TRUE] = RAFT_JSON_BOOL,
         [JSON_FALSE] = RAFT_JSON_BOOL,    [JSON_NULL] = RAFT_JSON_NULL};
-    return value != NULL ? kinds[json_typeof(unwrap_value(value))] : RAFT_JSON_NONE;
+    return value != nullptr ? kinds[json_typeof(unwrap_value(value))] : RAFT_JSON_NONE;
 }
 
 /* Returns whether the text is nested too deeply for the parser, which recurses once for each level.
@@ -285,7 +285,7 @@ static bool is_too_deep(const char *text, size_t bytes)
 static enum raft_error read_document(struct raft_span text, bool keeps_integers,
                                      struct raft_json **json, struct raft_json_mistake *mistake)
 {
-    *json = NULL;
+    *json = nullptr;
     *mistake = (struct raft_json_mistake){.line = 0};
 
     if (is_too_deep(text.data, text.bytes)) {
@@ -297,7 +297,7 @@ static enum raft_error read_document(struct raft_span text, bool keeps_integers,
     json_error_t error;
     json_t *value = json_loadb(text.data, text.bytes,
                                keeps_integers ? flags : flags | JSON_DECODE_INT_AS_REAL, &error);
-    if (value == NULL) {
+    if (value == nullptr) {
         enum json_error_code code = json_error_code(&error);
         mistake->line = error.line > 0 ? (uint32_t)error.line : 0;
         mistake->column = error.column > 0 ? (uint32_t)error.column : 0;
@@ -314,7 +314,7 @@ enum raft_error raft_json_read(struct raft_span text, bool keeps_integers, struc
                                struct raft_json_mistake *mistake)
 {
     if (text.bytes > TEXT_BYTES_MAX) {
-        *json = NULL;
+        *json = nullptr;
         *mistake = (struct raft_json_mistake){.line = 0};
         snprintf(mistake->text, sizeof mistake->text, "%zu bytes of JSON, at most %d are read",
                  text.bytes, TEXT_BYTES_MAX);
@@ -360,7 +360,7 @@ static char *make_text(const struct raft_json *json, size_t flags)
 {
     char *text =
         json_dumps(unwrap_value(json), flags | JSON_ENCODE_ANY | JSON_REAL_PRECISION(REAL_DIGITS));
-    ASSERT(text != NULL);
+    ASSERT(text != nullptr);
     return text;
 }
 
@@ -391,6 +391,6 @@ void raft_json_print(const struct raft_json *json, FILE *file, bool pretty)
 
 void raft_json_free(struct raft_json **json)
 {
-    json_decref(unwrap_value(*json)); /* It accepts NULL. */
-    *json = NULL;
+    json_decref(unwrap_value(*json)); /* It accepts nullptr. */
+    *json = nullptr;
 }

@@ -21,11 +21,11 @@ struct raft_json;
 struct raft_json *raft_json_object(void);
 struct raft_json *raft_json_array(void);
 
-/* Set a key of an object, replacing its value, or append to an array (key NULL). */
+/* Set a key of an object, replacing its value, or append to an array (key nullptr). */
 void raft_json_add(struct raft_json *to, const char *key, struct raft_json *value);
 void raft_json_add_string(
     struct raft_json *to, const char *key,
-    const char *text); /* NULL = null; bytes that are not UTF-8 become U+FFFD */
+    const char *text); /* nullptr = null; bytes that are not UTF-8 become U+FFFD */
 /* The same for any bytes, including 0. */
 void raft_json_add_bytes(struct raft_json *to, const char *key, const void *bytes, size_t count);
 void raft_json_add_integer(struct raft_json *to, const char *key, int64_t value);
@@ -51,18 +51,18 @@ void raft_json_extend(struct raft_json *to, struct raft_json *from);
 /* Removes a value from the object; the caller owns it. */
 struct raft_json *raft_json_take(struct raft_json *object, const char *key);
 
-/* Return a value of an object; NULL or the fallback if it is missing or of another type. */
+/* Return a value of an object; nullptr or the fallback if it is missing or of another type. */
 struct raft_json *raft_json_get(const struct raft_json *object, const char *key);
 const char *raft_json_string(const struct raft_json *object, const char *key, const char *fallback);
 int64_t raft_json_integer(const struct raft_json *object, const char *key, int64_t fallback);
 bool raft_json_bool(const struct raft_json *object, const char *key, bool fallback);
-const char *raft_json_key(const struct raft_json *object, size_t i); /* NULL past the end */
+const char *raft_json_key(const struct raft_json *object, size_t i); /* nullptr past the end */
 size_t raft_json_count(const struct raft_json *array);
 struct raft_json *raft_json_at(const struct raft_json *array, size_t i);
-const char *raft_json_string_at(const struct raft_json *array, size_t i); /* NULL if no string */
+const char *raft_json_string_at(const struct raft_json *array, size_t i); /* nullptr if no string */
 int64_t raft_json_integer_at(const struct raft_json *array, size_t i, int64_t fallback);
 
-/* The kind of a value; that of NULL is RAFT_JSON_NONE. */
+/* The kind of a value; that of nullptr is RAFT_JSON_NONE. */
 enum raft_json_kind {
     RAFT_JSON_NONE,
     RAFT_JSON_OBJECT,
@@ -105,6 +105,6 @@ char *raft_json_quote(const void *bytes, size_t count);
 /* Prints a value and a newline; pretty = indented by 2. */
 void raft_json_print(const struct raft_json *json, FILE *file, bool pretty);
 
-void raft_json_free(struct raft_json **json); /* NULL is allowed */
+void raft_json_free(struct raft_json **json); /* nullptr is allowed */
 
 #endif

@@ -7,7 +7,7 @@
 
 #include "json/json.h"
 
-const char *raft_json_as_string(const struct raft_json *value); /* NULL if it is not a string */
+const char *raft_json_as_string(const struct raft_json *value); /* nullptr if it is not a string */
 double raft_json_as_number(const struct raft_json *value);      /* 0 if it is not a number */
 
 #endif

@@ -74,17 +74,17 @@ enum raft_error raft_log_backup_result(const struct raft_log_backup *backup)
 
 void raft_log_backup_free(struct raft_log_backup **backup)
 {
-    if (*backup != NULL) {
+    if (*backup != nullptr) {
         release(*backup);
         free(*backup);
-        *backup = NULL;
+        *backup = nullptr;
     }
 }
 
 static enum raft_error begin(struct raft_log_backup *backup)
 {
     const struct raft_log_journal *source = raft_log_journal_find(backup->from);
-    ASSERT(source != NULL);
+    ASSERT(source != nullptr);
 
     struct raft_log_label label = {.folder = 0};
     enum raft_error error = raft_log_label(backup->from, &label);
@@ -101,7 +101,7 @@ static enum raft_error begin(struct raft_log_backup *backup)
     raft_text_format(file, sizeof file, "/proc/self/fd/%d", backup->fd);
     const struct raft_log_lmdb_options options = {
         .directory = file, .identity = source->store->identity, .is_temporary = true};
-    error = raft_log_lmdb_open(&options, &backup->to, NULL, 0);
+    error = raft_log_lmdb_open(&options, &backup->to, nullptr, 0);
     if (error != RAFT_OK) {
         return error;
     }

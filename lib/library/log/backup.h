@@ -25,7 +25,7 @@ bool raft_log_backup_step(struct raft_log_backup *backup);
 /* Returns RAFT_OK if the file is saved, RAFT_BUSY before the end, and otherwise the error. */
 enum raft_error raft_log_backup_result(const struct raft_log_backup *backup);
 
-/* Removes an unfinished file, and sets *backup to NULL. NULL is allowed. */
+/* Removes an unfinished file, and sets *backup to nullptr. nullptr is allowed. */
 void raft_log_backup_free(struct raft_log_backup **backup);
 
 #endif

@@ -35,7 +35,7 @@ void raft_log_copy_finish(struct raft_log_copy *copy)
     free(copy->image);
     free(copy->entries);
     free(copy->payloads);
-    *copy = (struct raft_log_copy){.from = NULL};
+    *copy = (struct raft_log_copy){.from = nullptr};
 }
 
 bool raft_log_copy_is_done(const struct raft_log_copy *copy)

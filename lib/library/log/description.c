@@ -22,7 +22,7 @@ static const char *const mark_names[] = {[RAFT_LOG_UNHEALTHY] = "unhealthy",
 static struct raft_store *find_store(struct raft_log *log)
 {
     struct raft_log_journal *journal = raft_log_journal_find(log);
-    return journal != NULL ? journal->store : (struct raft_store *)log;
+    return journal != nullptr ? journal->store : (struct raft_store *)log;
 }
 
 static enum raft_error put_record(struct raft_log *log, const char *name, struct raft_span bytes)
@@ -53,7 +53,7 @@ enum raft_error raft_log_mark(struct raft_log *log, enum raft_log_mark mark)
 
 bool raft_log_has_mark(struct raft_log *log, enum raft_log_mark mark)
 {
-    struct raft_table_view *view = NULL;
+    struct raft_table_view *view = nullptr;
     struct raft_span bytes = {0};
     bool is_marked = raft_table_view_open(find_store(log)->table, &view) == RAFT_OK &&
                      raft_table_view_named(view, mark_names[mark], &bytes) == RAFT_OK;
@@ -73,7 +73,7 @@ static void make_printable(char *text, size_t bytes)
 
 struct raft_log_description raft_log_read_description(struct raft_log *log)
 {
-    struct raft_table_view *view = NULL;
+    struct raft_table_view *view = nullptr;
     struct raft_span bytes = {0};
     struct record record;
 

@@ -92,7 +92,7 @@ static bool read_format(int fd, off_t offset, uint32_t *format)
     return is_read && words[0] == LMDB_MAGIC;
 }
 
-/* Returns the release of LMDB that writes such a first page, or NULL. */
+/* Returns the release of LMDB that writes such a first page, or nullptr. */
 static const char *name_release(int fd)
 {
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
@@ -101,7 +101,7 @@ static const char *name_release(int fd)
             return formats[i].release;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_table_has_magic(int fd)
@@ -123,14 +123,14 @@ bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char 
     int major;
     int minor;
 
-    (void)mdb_version(&major, &minor, NULL); /* It also returns them as text. */
+    (void)mdb_version(&major, &minor, nullptr); /* It also returns them as text. */
     (void)snprintf(own, sizeof own, "%d.%d", major, minor);
 
     find_data_file(options, path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     const char *release = name_release(fd);
     raft_file_close(&fd);
-    if (release == NULL || strcmp(release, own) == 0) {
+    if (release == nullptr || strcmp(release, own) == 0) {
         return false;
     }
 
@@ -148,7 +148,7 @@ static enum raft_error make_environment(const struct raft_table_options *options
                                         size_t message_bytes)
 {
     struct raft_environment *self = raft_calloc(1, sizeof *self);
-    int failed = pthread_rwlock_init(&self->map_lock, NULL);
+    int failed = pthread_rwlock_init(&self->map_lock, nullptr);
     ASSERT(failed == 0);
     self->is_read_only = options->read_only;
     self->process = getpid();
@@ -194,18 +194,18 @@ enum raft_error raft_environment_open(const struct raft_table_options *options,
     enum raft_error error = RAFT_OK;
 
     raft_lock(&mutex);
-    *environment = options->is_copy ? NULL : find_open(options->directory);
-    if (*environment == NULL) {
+    *environment = options->is_copy ? nullptr : find_open(options->directory);
+    if (*environment == nullptr) {
         error = make_environment(options, environment, message, message_bytes);
     } else if ((*environment)->is_read_only && !options->read_only) {
         snprintf(message, message_bytes,
                  "log: this process has opened %s for reading: close that log first",
                  options->directory);
-        *environment = NULL;
+        *environment = nullptr;
         error = RAFT_BUSY;
     }
 
-    if (*environment != NULL) {
+    if (*environment != nullptr) {
         (*environment)->users++;
     }
 
@@ -216,8 +216,8 @@ enum raft_error raft_environment_open(const struct raft_table_options *options,
 void raft_environment_close(struct raft_environment **environment)
 {
     struct raft_environment *old = *environment;
-    *environment = NULL;
-    if (old == NULL) {
+    *environment = nullptr;
+    if (old == nullptr) {
         return;
     }
 
@@ -318,19 +318,19 @@ static void find_data_file(const struct raft_table_options *options, char path[P
                    raft_directory_is_open_file(options->directory) ? "" : name);
 }
 
-/* Returns the environment whose data file is in this directory, or NULL. */
+/* Returns the environment whose data file is in this directory, or nullptr. */
 static struct raft_environment *find_open(const char *directory)
 {
     char path[PATH_MAX];
     struct stat file;
     int length = snprintf(path, sizeof path, "%s/data.mdb", directory);
     if (length < 0 || (size_t)length >= sizeof path || stat(path, &file) != 0) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_environment *found = environments;
-    while (found != NULL && (found->device != file.st_dev || found->inode != file.st_ino ||
-                             found->process != getpid())) { /* A forked child needs its own. */
+    while (found != nullptr && (found->device != file.st_dev || found->inode != file.st_ino ||
+                                found->process != getpid())) { /* A forked child needs its own. */
         found = found->next;
     }
     return found;
@@ -401,7 +401,7 @@ static int open_env(struct raft_environment *self, const struct raft_table_optio
 
     if (code != 0) {
         mdb_env_close(self->env);
-        self->env = NULL;
+        self->env = nullptr;
     }
 
     if (code != 0 && is_new && !options->read_only) {
@@ -460,7 +460,7 @@ static enum raft_error check_file(struct raft_environment *self)
 static enum raft_error open_databases(struct raft_environment *self)
 {
     MDB_txn *txn;
-    int code = mdb_txn_begin(self->env, NULL, MDB_RDONLY, &txn);
+    int code = mdb_txn_begin(self->env, nullptr, MDB_RDONLY, &txn);
     if (code != 0) {
         return raft_environment_error(code);
     }
@@ -481,7 +481,7 @@ static enum raft_error open_databases(struct raft_environment *self)
 
 static void free_environment(struct raft_environment *self)
 {
-    if (self->env != NULL) {
+    if (self->env != nullptr) {
         mdb_env_close(self->env);
     }
 

@@ -35,12 +35,12 @@ struct raft_environment {
 };
 
 /* Opens the environment of a directory, or returns the one that is open. On an error *environment
- * is NULL, and message says why. */
+ * is nullptr, and message says why. */
 enum raft_error raft_environment_open(const struct raft_table_options *options,
                                       struct raft_environment **environment, char *message,
                                       size_t message_bytes) RAFT_MUST_USE;
 
-/* *environment becomes NULL; NULL is allowed. */
+/* *environment becomes nullptr; nullptr is allowed. */
 void raft_environment_close(struct raft_environment **environment);
 
 /* Between two write transactions: the file may grow up to `bytes`, or by any amount (0). RAFT_IO:

@@ -34,7 +34,7 @@ struct raft_folder {
     struct identity data;
     struct identity journal;
     atomic_bool has_journal;
-    _Atomic(const char *) fault; /* the sentence of the first failed check; NULL = none */
+    _Atomic(const char *) fault; /* the sentence of the first failed check; nullptr = none */
 };
 
 /* The result of a lookup: a path leads to the known file, to another file, or to no file. With
@@ -97,7 +97,7 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
 {
     struct raft_folder *self = raft_calloc(1, sizeof *self);
     *folder = self;
-    int failed = pthread_mutex_init(&self->mutex, NULL);
+    int failed = pthread_mutex_init(&self->mutex, nullptr);
     ASSERT(failed == 0);
 
     (void)snprintf(self->path, sizeof self->path, "%s", path);
@@ -115,7 +115,7 @@ enum raft_error raft_folder_open(const char *path, struct raft_folder **folder)
 
 void raft_folder_close(struct raft_folder **folder)
 {
-    if (*folder != NULL) {
+    if (*folder != nullptr) {
         raft_file_close(&(*folder)->fd);
         raft_file_close(&(*folder)->base_fd); /* AT_FDCWD is negative */
         int failed = pthread_mutex_destroy(&(*folder)->mutex);
@@ -123,7 +123,7 @@ void raft_folder_close(struct raft_folder **folder)
     }
 
     free(*folder);
-    *folder = NULL;
+    *folder = nullptr;
 }
 
 void raft_folder_add_journal(struct raft_folder *folder, int fd)
@@ -133,13 +133,14 @@ void raft_folder_add_journal(struct raft_folder *folder, int fd)
 
 int raft_folder_open_lock(const struct raft_folder *folder)
 {
-    return folder != NULL ? openat(folder->fd, "owner.lock", O_RDWR | O_CLOEXEC | O_NOFOLLOW) : -1;
+    return folder != nullptr ? openat(folder->fd, "owner.lock", O_RDWR | O_CLOEXEC | O_NOFOLLOW)
+                             : -1;
 }
 
 void raft_folder_follow_parent(struct raft_folder *folder)
 {
     char real[PATH_MAX]; /* The path may end in a link. */
-    if (realpath(folder->path, real) != NULL) {
+    if (realpath(folder->path, real) != nullptr) {
         (void)snprintf(folder->path_via_parent, sizeof folder->path_via_parent, "..%.*s",
                        NAME_MAX + 1, strrchr(real, '/'));
     }
@@ -147,14 +148,14 @@ void raft_folder_follow_parent(struct raft_folder *folder)
 
 static const char *keep_first_fault(struct raft_folder *folder, const char *fault)
 {
-    const char *none = NULL;
+    const char *none = nullptr;
     (void)atomic_compare_exchange_strong(&folder->fault, &none, fault);
     return folder->fault;
 }
 
 const char *raft_folder_fault(const struct raft_folder *folder)
 {
-    return folder != NULL ? folder->fault : NULL;
+    return folder != nullptr ? folder->fault : nullptr;
 }
 
 static bool is_gone(int fd, const char *name, const struct identity *file)
@@ -168,7 +169,7 @@ static bool is_unmounted(const struct raft_folder *folder)
     return folder->had_root && compare_top_with_root(folder->fd) == OTHER;
 }
 
-/* Looks for a file as the next start would. Returns why it is not there; NULL = it is. */
+/* Looks for a file as the next start would. Returns why it is not there; nullptr = it is. */
 static const char *check_file(const struct raft_folder *folder, const char *name,
                               const struct identity *file, const char *deleted_text)
 {
@@ -179,7 +180,7 @@ static const char *check_file(const struct raft_folder *folder, const char *name
 
     enum comparison comparison = compare(is_via_parent ? folder->fd : folder->base_fd, path, file);
     if (comparison == SAME) {
-        return NULL;
+        return nullptr;
     }
 
     if (is_gone(folder->fd, name, file)) { /* also from the open folder, wherever that is */
@@ -188,7 +189,7 @@ static const char *check_file(const struct raft_folder *folder, const char *name
 
     /* A lookup that tells nothing is no proof of a fault. */
     if (comparison == UNKNOWN) {
-        return NULL;
+        return nullptr;
     }
 
     return is_unmounted(folder) ? unmounted
@@ -197,8 +198,8 @@ static const char *check_file(const struct raft_folder *folder, const char *name
 
 const char *raft_folder_check_files(struct raft_folder *folder)
 {
-    if (folder == NULL) {
-        return NULL;
+    if (folder == nullptr) {
+        return nullptr;
     }
 
     raft_lock(&folder->mutex);
@@ -206,22 +207,22 @@ const char *raft_folder_check_files(struct raft_folder *folder)
                                    "its data folder or data.mdb in it was deleted or replaced");
     raft_unlock(&folder->mutex);
 
-    if (fault == NULL && folder->has_journal) {
+    if (fault == nullptr && folder->has_journal) {
         fault = check_file(folder, "journal", &folder->journal,
                            "its data folder or the journal in it was deleted or replaced");
     }
 
-    return fault != NULL ? keep_first_fault(folder, fault) : raft_folder_fault(folder);
+    return fault != nullptr ? keep_first_fault(folder, fault) : raft_folder_fault(folder);
 }
 
 bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name)
 {
     struct identity data;
-    if (folder == NULL) {
+    if (folder == nullptr) {
         return renameat(directory_fd, name, directory_fd, "data.mdb") == 0;
     }
 
-    if (raft_folder_check_files(folder) != NULL || identify(directory_fd, name, &data) != 0) {
+    if (raft_folder_check_files(folder) != nullptr || identify(directory_fd, name, &data) != 0) {
         return false;
     }
 
@@ -238,9 +239,9 @@ bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, cons
 
 const char *raft_folder_check(struct raft_folder *folder)
 {
-    if (folder == NULL || raft_folder_check_files(folder) != NULL) {
+    if (folder == nullptr || raft_folder_check_files(folder) != nullptr) {
         return raft_folder_fault(folder);
     }
 
-    return is_unmounted(folder) ? keep_first_fault(folder, unmounted) : NULL;
+    return is_unmounted(folder) ? keep_first_fault(folder, unmounted) : nullptr;
 }

@@ -17,31 +17,31 @@ struct raft_folder;
 
 /* Notes the folder of an open store, and its data.mdb. */
 enum raft_error raft_folder_open(const char *path, struct raft_folder **folder) RAFT_MUST_USE;
-void raft_folder_close(struct raft_folder **folder); /* NULL is allowed */
+void raft_folder_close(struct raft_folder **folder); /* nullptr is allowed */
 
 /* Notes the open journal. Call it once. */
 void raft_folder_add_journal(struct raft_folder *folder, int fd);
 
-/* Opens owner.lock for writing. Returns -1 if that fails, or if folder is NULL. */
+/* Opens owner.lock for writing. Returns -1 if that fails, or if folder is nullptr. */
 int raft_folder_open_lock(const struct raft_folder *folder);
 
 /* Renames a file of the directory to data.mdb, which the checks expect from then on. Returns false
- * if that fails, or if a check fails before. folder may be NULL. */
+ * if that fails, or if a check fails before. folder may be nullptr. */
 bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name);
 
 /* Allows the directories above the folder to be renamed: only its name in its parent is checked.
  * For a host that can find the folder after such a rename. Call it right after the open. */
 void raft_folder_follow_parent(struct raft_folder *folder);
 
-/* Both return NULL, or a sentence that says what has happened. The first checks only the files,
- * with one system call each; the second also detects an unmount. folder may be NULL. */
+/* Both return nullptr, or a sentence that says what has happened. The first checks only the files,
+ * with one system call each; the second also detects an unmount. folder may be nullptr. */
 const char *raft_folder_check_files(struct raft_folder *folder);
 const char *raft_folder_check(struct raft_folder *folder);
 
-/* Returns what a check has found, or NULL. folder may be NULL. */
+/* Returns what a check has found, or nullptr. folder may be nullptr. */
 const char *raft_folder_fault(const struct raft_folder *folder);
 
-/* Returns the folder of a writable log with a journal, also inside a codec log; else NULL. */
+/* Returns the folder of a writable log with a journal, also inside a codec log; else nullptr. */
 struct raft_folder *raft_log_folder(struct raft_log *log);
 /* Returns the log inside a codec log, and any other log itself. */
 struct raft_log *raft_log_codec_inner(struct raft_log *log);

@@ -28,7 +28,7 @@ size_t raft_log_frame_bytes(const struct raft_log_write *writes, uint32_t count)
     size_t bytes = count * sizeof(struct raft_log_frame_write);
     for (uint32_t w = 0; w < count; w++) {
         bytes += writes[w].count * sizeof(struct raft_log_frame_entry);
-        if (writes[w].install != NULL) {
+        if (writes[w].install != nullptr) {
             bytes += snapshot_bytes(writes[w].install, writes[w].image);
         }
         for (uint32_t i = 0; i < writes[w].count; i++) {
@@ -64,7 +64,7 @@ static uint8_t *put_snapshot(uint8_t *at, const struct raft_snapshot *snapshot, 
 static uint32_t flags_of(const struct raft_log_write *write)
 {
     uint32_t flags = write->edited ? RAFT_LOG_FRAME_EDITED : 0;
-    if (write->install != NULL) {
+    if (write->install != nullptr) {
         flags |= RAFT_LOG_FRAME_INSTALLS;
         if (write->keep_suffix) {
             flags |= RAFT_LOG_FRAME_KEEPS_SUFFIX;
@@ -110,7 +110,7 @@ void raft_log_frame_put(void *to, const struct raft_log_write *writes, uint32_t 
         memcpy(at, &head, sizeof head);
         at += sizeof head;
 
-        if (write->install != NULL) {
+        if (write->install != nullptr) {
             at = put_snapshot(at, write->install, 0);
         }
 
@@ -118,7 +118,7 @@ void raft_log_frame_put(void *to, const struct raft_log_write *writes, uint32_t 
             at = put_entry(at, &write->entries[i]);
         }
 
-        if (write->install != NULL) {
+        if (write->install != nullptr) {
             at = put_image(at, write->install, write->image);
         }
     }
@@ -142,7 +142,7 @@ void raft_log_frame_reader_init(struct raft_log_frame_reader *reader, struct raf
 void raft_log_frame_reader_finish(struct raft_log_frame_reader *reader)
 {
     free(reader->entries);
-    reader->entries = NULL;
+    reader->entries = nullptr;
 }
 
 /* After an error the reader is bad, which raft_log_frame_next() reports at its end. */
@@ -150,7 +150,7 @@ static void read_entry(struct raft_reader *reader, struct raft_entry *entry)
 {
     struct raft_log_frame_entry head = {.bytes = 0};
     const uint8_t *from = raft_reader_take(reader, sizeof head);
-    if (from != NULL) {
+    if (from != nullptr) {
         memcpy(&head, from, sizeof head);
     }
 
@@ -177,7 +177,7 @@ static void read_snapshot(struct raft_log_frame_reader *reader,
 {
     struct raft_log_frame_snapshot record = {.first = 0};
     const uint8_t *from = raft_reader_take(&reader->reader, sizeof record);
-    if (from != NULL) {
+    if (from != nullptr) {
         memcpy(&record, from, sizeof record);
     }
 
@@ -219,7 +219,7 @@ enum raft_error raft_log_frame_next(struct raft_log_frame_reader *reader,
     }
 
     const uint8_t *from = raft_reader_take(bytes, sizeof head);
-    if (from == NULL) {
+    if (from == nullptr) {
         return RAFT_CORRUPT;
     }
 
@@ -237,7 +237,7 @@ enum raft_error raft_log_frame_next(struct raft_log_frame_reader *reader,
         read_snapshot(reader, &head);
     }
 
-    /* With one spare entry, the array is never NULL. */
+    /* With one spare entry, the array is never nullptr. */
     reader->entries = raft_array_reserve(reader->entries, &reader->room, head.count + 1UL,
                                          sizeof *reader->entries);
     for (uint32_t i = 0; i < head.count; i++) {
@@ -251,8 +251,8 @@ enum raft_error raft_log_frame_next(struct raft_log_frame_reader *reader,
                                      .truncate = head.truncate,
                                      .entries = reader->entries,
                                      .count = head.count,
-                                     .install = installs ? &reader->snapshot : NULL,
-                                     .image = installs ? read_image(reader, &head) : NULL,
+                                     .install = installs ? &reader->snapshot : nullptr,
+                                     .image = installs ? read_image(reader, &head) : nullptr,
                                      .keep_suffix = (head.flags & RAFT_LOG_FRAME_KEEPS_SUFFIX) != 0,
                                      .edited = (head.flags & RAFT_LOG_FRAME_EDITED) != 0};
     return bytes->bad ? RAFT_CORRUPT : RAFT_OK;

@@ -43,7 +43,7 @@ static bool read_name(const char *name, raft_index *index)
 {
     const size_t bytes = strlen(PREFIX);
     bool is_new = strncmp(name, PREFIX, bytes) == 0;
-    *index = is_new ? strtoull(name + bytes, NULL, 16) : 0;
+    *index = is_new ? strtoull(name + bytes, nullptr, 16) : 0;
     return is_new || strncmp(name, OLD_PREFIX, strlen(OLD_PREFIX)) == 0;
 }
 

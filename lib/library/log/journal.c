@@ -126,7 +126,7 @@ static enum raft_error fill_file(int fd, uint64_t bytes)
     }
 
     void *zeros = calloc(1, ZEROS_BYTES);
-    enum raft_error error = zeros == NULL ? RAFT_MEMORY : RAFT_OK;
+    enum raft_error error = zeros == nullptr ? RAFT_MEMORY : RAFT_OK;
     for (uint64_t done = 0; done < bytes && error == RAFT_OK; done += ZEROS_BYTES) {
         uint64_t rest = bytes - done;
         error = write_all(fd, zeros, rest < ZEROS_BYTES ? rest : ZEROS_BYTES, done);
@@ -183,10 +183,10 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
     char path[PATH_MAX];
     struct stat status;
     bool has_name = make_path(directory, "journal", path);
-    struct raft_journal *self = has_name ? calloc(1, sizeof *self) : NULL;
+    struct raft_journal *self = has_name ? calloc(1, sizeof *self) : nullptr;
     enum raft_error error = RAFT_OK;
     *journal = self;
-    if (self == NULL) {
+    if (self == nullptr) {
         return has_name ? RAFT_MEMORY : RAFT_INVALID;
     }
 
@@ -202,7 +202,8 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
     /* A reader works on a copy, because a running node overwrites the file. */
     if (error == RAFT_OK && read_only) {
         self->copy = malloc(self->bytes);
-        error = self->copy == NULL ? RAFT_MEMORY : read_all(self->fd, self->copy, self->bytes, 0);
+        error =
+            self->copy == nullptr ? RAFT_MEMORY : read_all(self->fd, self->copy, self->bytes, 0);
     }
 
     if (error != RAFT_OK) {
@@ -215,7 +216,7 @@ enum raft_error raft_journal_open(const char *directory, bool read_only,
 void raft_journal_close(struct raft_journal **journal)
 {
     struct raft_journal *old = *journal;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
@@ -223,7 +224,7 @@ void raft_journal_close(struct raft_journal **journal)
     free(old->copy);
     free(old->buffer);
     free(old);
-    *journal = NULL;
+    *journal = nullptr;
 }
 
 enum raft_error raft_journal_copy(const struct raft_journal *journal, uint64_t position,
@@ -234,11 +235,11 @@ enum raft_error raft_journal_copy(const struct raft_journal *journal, uint64_t p
         return RAFT_CORRUPT;
     }
 
-    if (journal->copy == NULL) {
+    if (journal->copy == nullptr) {
         return read_all(journal->fd, to, bytes, offset);
     }
 
-    if (bytes > 0) { /* `to` may be NULL for an empty entry. */
+    if (bytes > 0) { /* `to` may be nullptr for an empty entry. */
         memcpy(to, journal->copy + offset, bytes);
     }
     return RAFT_OK;
@@ -290,7 +291,7 @@ static bool are_files_in_place(struct raft_journal *journal)
     }
 
     journal->checked_ms = (journal->checked_ms > now ? journal->checked_ms : now) + CHECK_MS;
-    if (raft_folder_check_files(journal->folder) == NULL) {
+    if (raft_folder_check_files(journal->folder) == nullptr) {
         return true;
     }
 
@@ -336,7 +337,7 @@ enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, 
 void raft_journal_reader_finish(struct raft_journal_reader *reader)
 {
     free(reader->buffer);
-    *reader = (struct raft_journal_reader){.journal = NULL};
+    *reader = (struct raft_journal_reader){.journal = nullptr};
 }
 
 /* Reads the frame at a position. RAFT_NOT_FOUND: there is no valid one with seq in this range. */

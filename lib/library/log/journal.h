@@ -37,7 +37,7 @@ struct raft_journal {
     uint8_t *buffer;                /* the next frame */
     size_t buffer_bytes;
     uint8_t *copy;              /* read only: the content of the file */
-    struct raft_folder *folder; /* borrowed: checked with the frames (folder.h); NULL = none */
+    struct raft_folder *folder; /* borrowed: checked with the frames (folder.h); nullptr = none */
     uint64_t checked_ms;        /* rate limit of these checks: see are_files_in_place() */
     bool has_failed_for_space;  /* the sync of a frame has found the disk full */
 };
@@ -52,7 +52,7 @@ enum raft_error raft_journal_set_aside(const char *directory) RAFT_MUST_USE;
 enum raft_error raft_journal_open(const char *directory, bool read_only,
                                   struct raft_journal **journal) RAFT_MUST_USE;
 
-/* *journal becomes NULL; NULL is allowed. */
+/* *journal becomes nullptr; nullptr is allowed. */
 void raft_journal_close(struct raft_journal **journal);
 
 /* Begins an empty ring. */

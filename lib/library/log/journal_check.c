@@ -53,7 +53,7 @@ enum raft_error raft_log_journal_check_compaction(struct raft_log_journal *self,
     raft_term stored_term = 0;
     bool has_entry = snapshot->index > summary->base && snapshot->index <= summary->last;
     enum raft_error error =
-        has_entry ? find_term(self, NULL, 0, snapshot->index, &stored_term) : RAFT_OK;
+        has_entry ? find_term(self, nullptr, 0, snapshot->index, &stored_term) : RAFT_OK;
 
     return error == RAFT_OK ? raft_log_summary_compact(summary, snapshot, first, stored_term)
                             : error;

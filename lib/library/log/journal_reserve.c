@@ -15,7 +15,7 @@ enum { BASE_BYTES = 512 * 1024, FLIGHT_BYTES = 16 * 1024 * 1024, MARGIN_BYTES = 
 void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes)
 {
     struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self != NULL) {
+    if (self != nullptr) {
         atomic_store_explicit(&self->app_bytes, app_bytes, memory_order_relaxed);
     }
 }
@@ -23,7 +23,7 @@ void raft_log_set_reserve(struct raft_log *log, uint64_t app_bytes)
 void raft_log_set_snapshot_room(struct raft_log *log, uint64_t bytes, bool is_loaded)
 {
     struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self != NULL) {
+    if (self != nullptr) {
         atomic_store_explicit(&self->snapshot_bytes, bytes, memory_order_relaxed);
         atomic_store_explicit(&self->is_state_loaded, is_loaded, memory_order_release);
     }
@@ -32,19 +32,19 @@ void raft_log_set_snapshot_room(struct raft_log *log, uint64_t bytes, bool is_lo
 bool raft_log_lacks_reserve(struct raft_log *log)
 {
     const struct raft_log_journal *self = raft_log_journal_find(log);
-    return self != NULL && self->lacks_reserve;
+    return self != nullptr && self->lacks_reserve;
 }
 
 bool raft_log_lacks_snapshot_room(struct raft_log *log)
 {
     const struct raft_log_journal *self = raft_log_journal_find(log);
-    return self != NULL && self->lacks_snapshot_room;
+    return self != nullptr && self->lacks_snapshot_room;
 }
 
 uint64_t raft_log_short_map_bytes(struct raft_log *log)
 {
     const struct raft_log_journal *self = raft_log_journal_find(log);
-    return self != NULL ? raft_table_short_map_bytes(self->store->table) : 0;
+    return self != nullptr ? raft_table_short_map_bytes(self->store->table) : 0;
 }
 
 /* Returns the disk space that the next snapshot still needs. One that is being written uses the

@@ -181,7 +181,7 @@ void raft_log_journal_count_uncopied(struct raft_log_journal *self,
                                                                    write->entries[i].bytes);
     }
 
-    if (write->install != NULL && raft_log_frame_has_image(write->install, write->image)) {
+    if (write->install != nullptr && raft_log_frame_has_image(write->install, write->image)) {
         self->uncopied_bytes += raft_table_record_bytes(table, write->install->bytes);
     }
 }
@@ -206,12 +206,12 @@ void raft_log_journal_start_due_task(struct raft_log_journal *self)
     (void)finish_task(self); /* A full disk matters only when the journal is full, too. */
 
     const struct raft_journal *journal = self->journal;
-    if (journal == NULL && self->writes_left > 0 && --self->writes_left == 0) {
+    if (journal == nullptr && self->writes_left > 0 && --self->writes_left == 0) {
         self->is_making = true;
         raft_worker_run(self->worker, make_file, self);
     }
 
-    if (journal != NULL && self->is_active && !self->is_broken && is_copy_due(self)) {
+    if (journal != nullptr && self->is_active && !self->is_broken && is_copy_due(self)) {
         start_copy(self);
     }
 
@@ -240,7 +240,7 @@ void raft_log_journal_reclaim_reserve(struct raft_log_journal *self)
 bool raft_log_renew_reserve(struct raft_log *log)
 {
     struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self == NULL || self->store->lock_fd < 0) {
+    if (self == nullptr || self->store->lock_fd < 0) {
         return true;
     }
 

@@ -44,7 +44,7 @@ static struct raft_log_journal *cast_log(struct raft_log *log)
 /* Returns the result of a write to the store, or RAFT_IO if its files were deleted (folder.h). */
 static enum raft_error check_files(struct raft_log_journal *self, enum raft_error error)
 {
-    if (error == RAFT_OK && raft_folder_check_files(self->folder) != NULL) {
+    if (error == RAFT_OK && raft_folder_check_files(self->folder) != nullptr) {
         self->is_broken = true;
         return RAFT_IO;
     }
@@ -58,7 +58,7 @@ static enum raft_error check_files(struct raft_log_journal *self, enum raft_erro
  * it has the file last_write, which names its newest write. So that file must be durable first. */
 static enum raft_error prepare_journal_start(struct raft_log_journal *self)
 {
-    if (self->journal == NULL || self->is_active) {
+    if (self->journal == nullptr || self->is_active) {
         return RAFT_OK;
     }
 
@@ -103,7 +103,7 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
 {
     if (error == RAFT_OK) {
         bool is_writable = self->store->lock_fd >= 0;
-        self->is_active = self->journal != NULL && is_writable;
+        self->is_active = self->journal != nullptr && is_writable;
         self->summary = self->store->summary;
         raft_recent_clear(&self->recent, self->summary.last);
         raft_log_journal_record_transaction(self);
@@ -117,7 +117,7 @@ static enum raft_error adopt_store_state(struct raft_log_journal *self, enum raf
 static enum raft_error prepare_direct_change(struct raft_log_journal *self)
 {
     enum raft_error error = raft_log_journal_flush(self);
-    if (error == RAFT_OK && self->journal != NULL && !self->is_active) {
+    if (error == RAFT_OK && self->journal != nullptr && !self->is_active) {
         /* A data.mdb restored from before this point would ignore the journal. Renewing the store's
          * origin (origin.h) lets a later start notice such a restore. */
         error = raft_origin_renew_and_sync(&self->store->origin);
@@ -155,7 +155,7 @@ static size_t frame_bytes_for(const struct raft_log_journal *self,
     /* A snapshot needs a direct write if it must be in the store at once, or if its image is large
      * and was not prepared. */
     for (uint32_t i = 0; i < count && fits; i++) {
-        fits = writes[i].install == NULL ||
+        fits = writes[i].install == nullptr ||
                (!self->stores_snapshots && claim_image(self, writes[i].install, writes[i].image));
     }
 
@@ -272,13 +272,13 @@ static enum raft_error append_compaction(struct raft_log_journal *self,
 struct raft_log_journal *raft_log_journal_find(struct raft_log *log)
 {
     log = raft_log_codec_inner(log);
-    return log->ops == &journal_ops ? cast_log(log) : NULL;
+    return log->ops == &journal_ops ? cast_log(log) : nullptr;
 }
 
 void raft_log_store_snapshots(struct raft_log *log, bool at_once)
 {
     struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self != NULL) {
+    if (self != nullptr) {
         self->stores_snapshots = at_once;
     }
 }
@@ -286,22 +286,22 @@ void raft_log_store_snapshots(struct raft_log *log, bool at_once)
 struct raft_folder *raft_log_folder(struct raft_log *log)
 {
     const struct raft_log_journal *self = raft_log_journal_find(log);
-    return self != NULL ? self->folder : NULL;
+    return self != nullptr ? self->folder : nullptr;
 }
 
 const char *raft_log_explain(struct raft_log *log, enum raft_error error)
 {
     const struct raft_log_journal *self = raft_log_journal_find(log);
-    if (self == NULL) {
+    if (self == nullptr) {
         return raft_error_text(error);
     }
 
     const char *fault = raft_folder_fault(self->folder);
-    if (fault != NULL) {
+    if (fault != nullptr) {
         return fault;
     }
 
-    if (self->journal != NULL && self->journal->has_failed_for_space) {
+    if (self->journal != nullptr && self->journal->has_failed_for_space) {
         return RAFT_STORE_NO_SPACE;
     }
     return raft_store_explain(self->store, error);
@@ -480,7 +480,7 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
     raft_recent_clear(&self->recent, self->summary.last);
 
     /* The file is made later, when the program may have changed its directory. */
-    if (options->directory[0] == '/' || realpath(options->directory, self->directory) == NULL) {
+    if (options->directory[0] == '/' || realpath(options->directory, self->directory) == nullptr) {
         (void)snprintf(self->directory, sizeof self->directory, "%s", options->directory);
     }
 

@@ -18,8 +18,8 @@
 struct raft_log_journal {
     struct raft_log base;
     struct raft_store *store;
-    struct raft_journal *journal; /* NULL = no file */
-    struct raft_folder *folder;   /* NULL = read only */
+    struct raft_journal *journal; /* nullptr = no file */
+    struct raft_folder *folder;   /* nullptr = read only */
     struct raft_last_write last_write;
     bool is_active; /* the journal is in use: the store has its mark (store.h) */
     bool is_broken; /* the outcome of a write is unknown: refuse all others */
@@ -49,7 +49,8 @@ struct raft_log_journal {
     bool lacks_reserve;
 };
 
-/* Makes a log from an open store without a mark, and takes over both. The journal may be NULL. */
+/* Makes a log from an open store without a mark, and takes over both. The journal may be nullptr.
+ */
 struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
                                                struct raft_journal *journal,
                                                const struct raft_log_lmdb_options *options);
@@ -110,7 +111,7 @@ uint64_t raft_log_short_map_bytes(struct raft_log *log);
 /* Returns the cause of an error after which the log writes nothing more. */
 const char *raft_log_explain(struct raft_log *log, enum raft_error error);
 
-/* For log_journal.c and journal_*.c. find() returns NULL for a log without a journal.
+/* For log_journal.c and journal_*.c. find() returns nullptr for a log without a journal.
  * keep_reserve() allocates what is missing of the reserve, and sets lacks_reserve. copy_room()
  * returns the part of the reserve that a compact copy of data.mdb must have from its start. */
 struct raft_log_journal *raft_log_journal_find(struct raft_log *log);

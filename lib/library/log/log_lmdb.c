@@ -71,13 +71,13 @@ uint64_t raft_table_transaction(struct raft_table *table)
 
 enum raft_error raft_table_begin(struct raft_table *table)
 {
-    ASSERT(table->txn == NULL);
+    ASSERT(table->txn == nullptr);
     table->new_bytes = 0;
     if (table->is_broken) {
         return RAFT_IO;
     }
 
-    int code = mdb_txn_begin(table->environment->env, NULL, 0, &table->txn);
+    int code = mdb_txn_begin(table->environment->env, nullptr, 0, &table->txn);
     raft_environment_count_use(code == 0 ? 1 : 0);
 
     /* An unexpected number means that the lock file belongs to another data file. LMDB does not
@@ -101,7 +101,7 @@ enum raft_error raft_table_put(struct raft_table *table, const char *name, struc
 enum raft_error raft_table_remove(struct raft_table *table, const char *name)
 {
     MDB_val key = make_name(name);
-    return translate_write_error(mdb_del(table->txn, table->environment->named, &key, NULL));
+    return translate_write_error(mdb_del(table->txn, table->environment->named, &key, nullptr));
 }
 
 enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size_t bytes, void **to)
@@ -225,14 +225,14 @@ enum raft_error raft_table_commit(struct raft_table *table)
             raft_table_note_used(table, used);
         }
 
-        table->txn = NULL;
+        table->txn = nullptr;
         raft_environment_count_use(-1);
         table->environment->has_databases |= error == RAFT_OK; /* for other tables on it */
     }
 
     /* The pages that a killed reader was reading are never reused: the file would grow. */
     if (++table->commits % READERS_COMMITS == 0) {
-        (void)mdb_reader_check(table->environment->env, NULL);
+        (void)mdb_reader_check(table->environment->env, nullptr);
     }
 
     table->is_broken = error != RAFT_OK && error != RAFT_FULL;
@@ -242,17 +242,17 @@ enum raft_error raft_table_commit(struct raft_table *table)
 void raft_table_abort(struct raft_table *table)
 {
     mdb_txn_abort(table->txn);
-    raft_environment_count_use(table->txn != NULL ? -1 : 0);
-    table->txn = NULL;
+    raft_environment_count_use(table->txn != nullptr ? -1 : 0);
+    table->txn = nullptr;
 
     /* The cause may be a lack of pages, and a killed reader may still hold some. */
-    (void)mdb_reader_check(table->environment->env, NULL);
+    (void)mdb_reader_check(table->environment->env, nullptr);
 }
 
 /* RAFT_BUSY: another process has written since the open. */
 enum raft_error raft_table_pin(struct raft_table *table)
 {
-    int code = mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &table->pinned);
+    int code = mdb_txn_begin(table->environment->env, nullptr, MDB_RDONLY, &table->pinned);
     return code == 0 && mdb_txn_id(table->pinned) != table->txn_id_at_open
                ? RAFT_BUSY
                : raft_environment_error(code);
@@ -266,9 +266,9 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
     raft_environment_count_use(1);
 
     made->txn = table->pinned;
-    int code = made->txn != NULL
+    int code = made->txn != nullptr
                    ? 0
-                   : mdb_txn_begin(table->environment->env, NULL, MDB_RDONLY, &made->txn);
+                   : mdb_txn_begin(table->environment->env, nullptr, MDB_RDONLY, &made->txn);
     if (code == 0) {
         code = mdb_cursor_open(made->txn, table->environment->numbered, &made->cursor);
     }
@@ -282,11 +282,11 @@ enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table
 
 void raft_table_view_close(struct raft_table_view **view)
 {
-    if (*view == NULL) {
+    if (*view == nullptr) {
         return;
     }
 
-    if ((*view)->cursor != NULL) {
+    if ((*view)->cursor != nullptr) {
         mdb_cursor_close((*view)->cursor);
     }
     if ((*view)->txn != (*view)->table->pinned) {
@@ -296,7 +296,7 @@ void raft_table_view_close(struct raft_table_view **view)
     raft_environment_count_use(-1);
     raft_environment_leave((*view)->table->environment);
     free(*view);
-    *view = NULL;
+    *view = nullptr;
 }
 
 enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index,
@@ -407,7 +407,7 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
                                 char *message, size_t message_bytes)
 {
     struct raft_table *self = raft_calloc(1, sizeof *self);
-    int failed = pthread_mutex_init(&self->space_mutex, NULL);
+    int failed = pthread_mutex_init(&self->space_mutex, nullptr);
     ASSERT(failed == 0);
 
     enum raft_error error =
@@ -434,14 +434,14 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
 
 void raft_table_close(struct raft_table **table)
 {
-    if (*table == NULL) {
+    if (*table == nullptr) {
         return;
     }
 
-    if ((*table)->txn != NULL) {
+    if ((*table)->txn != nullptr) {
         raft_table_abort(*table);
     }
-    if ((*table)->pinned != NULL) {
+    if ((*table)->pinned != nullptr) {
         mdb_txn_abort((*table)->pinned);
     }
 
@@ -449,5 +449,5 @@ void raft_table_close(struct raft_table **table)
     int failed = pthread_mutex_destroy(&(*table)->space_mutex);
     ASSERT(failed == 0);
     free(*table);
-    *table = NULL;
+    *table = nullptr;
 }

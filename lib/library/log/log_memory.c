@@ -16,7 +16,7 @@ struct memory_log {
     struct raft_log_summary summary;
     struct raft_entry *records; /* index i is records[i - summary.base - 1]; owns its data */
     size_t room;                /* of records */
-    void *image;                /* of the stored snapshot, owned; NULL = none */
+    void *image;                /* of the stored snapshot, owned; nullptr = none */
     uint64_t boots;
     struct raft_log_label label;
     enum raft_error failure; /* returned by each write; RAFT_OK = none */
@@ -88,7 +88,7 @@ static void drop_entries_up_to(struct memory_log *self, raft_index base)
 
 static void *duplicate(const void *data, size_t bytes)
 {
-    return data != NULL && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : NULL;
+    return data != nullptr && bytes > 0 ? memcpy(raft_malloc(bytes), data, bytes) : nullptr;
 }
 
 static void replace_image(struct memory_log *self, const void *image, size_t bytes)
@@ -114,7 +114,7 @@ static void apply_write(struct memory_log *self, const struct raft_log_write *wr
         drop_entries_after(self, write->truncate - 1);
     }
 
-    if (write->install != NULL) {
+    if (write->install != nullptr) {
         replace_image(self, write->image, write->install->bytes);
         drop_entries_after(self, write->keep_suffix ? self->summary.last : self->summary.base);
         drop_entries_up_to(self, write->install->index);

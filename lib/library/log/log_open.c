@@ -92,7 +92,7 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
                                       struct raft_log **log, char *message, size_t message_bytes)
 {
     struct raft_store *store;
-    struct raft_journal *journal = NULL;
+    struct raft_journal *journal = nullptr;
     enum raft_error error = raft_store_open(options, &store, message, message_bytes);
     if (error != RAFT_OK) {
         return error;
@@ -131,8 +131,8 @@ static enum raft_error open_read_only(const struct raft_log_lmdb_options *option
 static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
                                    struct raft_log **log, char *message, size_t message_bytes)
 {
-    struct raft_journal *journal = NULL;
-    struct raft_folder *folder = NULL;
+    struct raft_journal *journal = nullptr;
+    struct raft_folder *folder = nullptr;
 
     enum raft_error error = raft_folder_open(options->directory, &folder);
     if (error != RAFT_OK) {
@@ -146,7 +146,7 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
         journal->bytes > raft_directory_file_limit()) {
         raft_journal_close(&journal);
     }
-    if (journal != NULL) {
+    if (journal != nullptr) {
         raft_folder_add_journal(folder, journal->fd);
         journal->folder = folder;
     }
@@ -158,7 +158,7 @@ static enum raft_error add_journal(const struct raft_log_lmdb_options *options,
 
     /* A store with a mark needs a record in the file last_write. An existing record is not
      * overwritten: it may prove that this folder is a copy. */
-    if (journal != NULL && self->store->last_write.record.transaction == 0) {
+    if (journal != nullptr && self->store->last_write.record.transaction == 0) {
         raft_last_write_note_transaction(&self->last_write, 0,
                                          raft_table_transaction(self->store->table));
     }
@@ -203,7 +203,7 @@ static enum raft_error open_or_explain(const struct raft_log_lmdb_options *optio
                                        size_t message_bytes)
 {
     char sentence[512] = "";
-    *log = NULL;
+    *log = nullptr;
 
     enum raft_error error = open_log(options, has_journal, log, sentence, sizeof sentence);
     if (error != RAFT_OK) {
@@ -244,11 +244,11 @@ enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log
         }
 
         bool has_journal = (*log)->ops != &raft_store_ops;
-        struct raft_log_journal *journal = has_journal ? (struct raft_log_journal *)*log : NULL;
-        struct raft_store *store = journal != NULL ? journal->store : (struct raft_store *)*log;
+        struct raft_log_journal *journal = has_journal ? (struct raft_log_journal *)*log : nullptr;
+        struct raft_store *store = journal != nullptr ? journal->store : (struct raft_store *)*log;
 
         raft_index previous_lost = lost;
-        lost = (journal != NULL ? &journal->summary : &store->summary)->lost.index;
+        lost = (journal != nullptr ? &journal->summary : &store->summary)->lost.index;
         *identity = store->identity;
 
         bool was_checked = *is_checked;

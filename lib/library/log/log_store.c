@@ -288,9 +288,9 @@ static enum raft_error truncate_log(struct raft_store *self, const struct raft_l
 
     /* Without keep_suffix, a leader's snapshot also discards the entries after it. The entries up
      * to the snapshot are removed later, by remove_old_entries(). */
-    if (write->install != NULL && !write->keep_suffix && write->install->index < last) {
+    if (write->install != nullptr && !write->keep_suffix && write->install->index < last) {
         last = write->install->index;
-    } else if (write->install == NULL && raft_log_truncates(last, write)) {
+    } else if (write->install == nullptr && raft_log_truncates(last, write)) {
         last = write->truncate - 1;
     }
 
@@ -316,7 +316,7 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
 {
     struct raft_log_summary former = *summary;
     raft_term needed_term = 0; /* of the one stored entry that the check of this write needs */
-    raft_term obsolete_term = write->install != NULL ? write->install->term : 0;
+    raft_term obsolete_term = write->install != nullptr ? write->install->term : 0;
     enum raft_error error = find_term(self, summary, raft_log_summary_needed_index(summary, write),
                                       obsolete_term, &needed_term);
     if (error == RAFT_OK) {
@@ -327,13 +327,13 @@ enum raft_error raft_store_apply(struct raft_store *self, struct raft_log_summar
         error = truncate_log(self, &former, write);
     }
 
-    if (error == RAFT_OK && write->install != NULL) {
+    if (error == RAFT_OK && write->install != nullptr) {
         error = store_snapshot(self, summary, write);
     }
 
     for (uint32_t i = 0; i < write->count && error == RAFT_OK; i++) {
         const struct raft_entry *entry = &write->entries[i];
-        void *to = NULL;
+        void *to = nullptr;
         if (entry->index <= self->obsolete) {
             continue;
         }
@@ -373,7 +373,7 @@ enum raft_error raft_store_compact(struct raft_store *self, struct raft_log_summ
 /* -- the operations of log.h --------------------------------------------------------------------*/
 
 /* Runs one transaction, and repeats it if the disk is full: raft_store_end() has then freed space.
- * If first is not NULL, it is a compaction: writes[0] has the snapshot. */
+ * If first is not nullptr, it is a compaction: writes[0] has the snapshot. */
 static enum raft_error run_transaction(struct raft_store *self, const struct raft_log_write *writes,
                                        uint32_t count, const raft_index *first)
 {
@@ -387,8 +387,8 @@ static enum raft_error run_transaction(struct raft_store *self, const struct raf
         }
 
         for (uint32_t i = 0; i < count && error == RAFT_OK; i++) {
-            error = first != NULL ? raft_store_compact(self, &summary, &writes[i], *first)
-                                  : raft_store_apply(self, &summary, &writes[i]);
+            error = first != nullptr ? raft_store_compact(self, &summary, &writes[i], *first)
+                                     : raft_store_apply(self, &summary, &writes[i]);
         }
 
         error = raft_store_end(self, &summary, error);
@@ -400,7 +400,7 @@ static enum raft_error run_transaction(struct raft_store *self, const struct raf
 static enum raft_error write_log(struct raft_log *log, const struct raft_log_write *writes,
                                  uint32_t count)
 {
-    return run_transaction(cast_log(log), writes, count, NULL);
+    return run_transaction(cast_log(log), writes, count, nullptr);
 }
 
 static enum raft_error compact_log(struct raft_log *log, const struct raft_snapshot *snapshot,

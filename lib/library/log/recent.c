@@ -26,7 +26,7 @@ void raft_recent_clear(struct raft_recent *recent, raft_index last)
 void raft_recent_finish(struct raft_recent *recent)
 {
     free(recent->ring);
-    recent->ring = NULL;
+    recent->ring = nullptr;
     recent->room = 0;
     raft_journal_reader_finish(&recent->reader);
 }
@@ -53,7 +53,7 @@ static void grow_ring(struct raft_recent *recent)
 static void add_write(struct raft_recent *recent, const struct raft_log_write *write,
                       uint64_t position, uint64_t frame)
 {
-    if (write->install != NULL) {
+    if (write->install != nullptr) {
         position += sizeof(struct raft_log_frame_snapshot);
         if (!write->keep_suffix) {
             raft_recent_clear(recent, write->install->index);
@@ -96,7 +96,7 @@ void raft_recent_add(struct raft_recent *recent, const struct raft_log_write *wr
     for (uint32_t i = 0; i < count; i++) {
         add_write(recent, &writes[i], position + sizeof(struct raft_log_frame_write), frame);
         position += raft_log_frame_bytes(&writes[i], 1);
-        if (writes[i].install != NULL) {
+        if (writes[i].install != nullptr) {
             raft_recent_add_image(recent, writes[i].install, writes[i].image, position);
         }
     }
@@ -136,7 +136,7 @@ static enum raft_error read_frame(struct raft_recent *recent, uint64_t frame)
 
     if (error == RAFT_NOT_FOUND) {
         /* The frame is damaged. A node gets RAFT_IO, as in raft_replay(). */
-        bool is_read_only = recent->journal->copy != NULL;
+        bool is_read_only = recent->journal->copy != nullptr;
         return is_read_only ? RAFT_CORRUPT : RAFT_IO;
     }
 

@@ -60,7 +60,7 @@ enum raft_error raft_record_get_entry(struct raft_span record, raft_index index,
         .term = head.term,
         .type = (enum raft_entry_type)head.type,
         .bytes = head.bytes,
-        .data = head.bytes == 0 ? NULL : payload,
+        .data = head.bytes == 0 ? nullptr : payload,
     };
     return RAFT_OK;
 }

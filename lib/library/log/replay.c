@@ -192,7 +192,7 @@ static enum raft_error drop_journal(struct raft_store *store)
 enum raft_error raft_replay_all(struct raft_store *store, const char *directory, char *message,
                                 size_t message_bytes)
 {
-    struct raft_journal *journal = NULL;
+    struct raft_journal *journal = nullptr;
     uint64_t bytes = 0;
 
     enum raft_error error = raft_journal_open(directory, false, &journal);

@@ -89,7 +89,7 @@ static bool can_follow(const struct raft_log_summary *summary, const struct raft
 {
     return entry->index == summary->last + 1 && entry->term >= summary->last_term &&
            raft_log_is_entry_type((uint32_t)entry->type) &&
-           (entry->bytes == 0 || entry->data != NULL);
+           (entry->bytes == 0 || entry->data != nullptr);
 }
 
 static bool is_well_formed(const struct raft_snapshot *snapshot)
@@ -129,7 +129,7 @@ bool raft_log_truncates(raft_index last, const struct raft_log_write *write)
 raft_index raft_log_summary_needed_index(const struct raft_log_summary *summary,
                                          const struct raft_log_write *write)
 {
-    if (write->install != NULL) {
+    if (write->install != nullptr) {
         raft_index index = write->install->index;
         bool is_in_log = index >= summary->base && index <= summary->last;
         return write->keep_suffix && is_in_log ? index : 0;
@@ -167,7 +167,7 @@ static enum raft_error install_summary(struct raft_log_summary *summary,
 
     /* The snapshot must be complete, and the write must not truncate as well. The snapshot must be
      * newer than all that is committed here, and not from a term that the node has not reached. */
-    if (!is_well_formed(snapshot) || write->image == NULL || write->truncate != 0 ||
+    if (!is_well_formed(snapshot) || write->image == nullptr || write->truncate != 0 ||
         snapshot->index <= summary->commit || snapshot->term > summary->term ||
         (write->keep_suffix && needed_term != snapshot->term)) {
         return RAFT_INVALID;
@@ -195,8 +195,8 @@ enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
     next.term = write->term;
     next.vote = write->vote;
 
-    enum raft_error error = write->install != NULL ? install_summary(&next, write, needed_term)
-                                                   : truncate_summary(&next, write, needed_term);
+    enum raft_error error = write->install != nullptr ? install_summary(&next, write, needed_term)
+                                                      : truncate_summary(&next, write, needed_term);
     if (error != RAFT_OK) {
         return error;
     }
@@ -265,7 +265,7 @@ bool raft_log_copy_payload(struct raft_entry *entry, void *buffer, size_t bytes_
     }
 
     entry->data =
-        entry->bytes > 0 ? memcpy((char *)buffer + *used, entry->data, entry->bytes) : NULL;
+        entry->bytes > 0 ? memcpy((char *)buffer + *used, entry->data, entry->bytes) : nullptr;
     *used += entry->bytes;
     return true;
 }
@@ -293,7 +293,7 @@ bool raft_log_writes_find_term(const struct raft_log_write *writes, uint32_t cou
             return true;
         }
 
-        if (write->install != NULL && write->install->index == index) {
+        if (write->install != nullptr && write->install->index == index) {
             *term = write->install->term;
             return true;
         }

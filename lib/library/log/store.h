@@ -139,7 +139,7 @@ bool raft_store_is_oversized(const struct raft_store *store, const struct raft_s
 enum raft_error raft_store_tidy(struct raft_store *store) RAFT_MUST_USE;
 
 /* Does the same. If most of the file is unused then, replaces it by a compact copy with room for
- * so many more bytes. After RAFT_FULL the old file is in use. folder may be NULL. */
+ * so many more bytes. After RAFT_FULL the old file is in use. folder may be nullptr. */
 enum raft_error raft_store_trim(struct raft_store *store, uint64_t room,
                                 struct raft_folder *folder) RAFT_MUST_USE;
 

@@ -40,7 +40,7 @@ static enum raft_error create_store(struct raft_store *self,
     if (error == RAFT_OK) {
         error = raft_store_put_snapshot(self, &summary);
     }
-    if (error == RAFT_OK && options->seed != NULL) {
+    if (error == RAFT_OK && options->seed != nullptr) {
         error = raft_store_apply(self, &summary, &options->seed->write);
     }
 
@@ -49,7 +49,7 @@ static enum raft_error create_store(struct raft_store *self,
     if (error == RAFT_OK && !raft_directory_is_open_file(options->directory)) {
         error = sync_directories(self, options->directory);
     }
-    if (error == RAFT_OK && options->seed != NULL) {
+    if (error == RAFT_OK && options->seed != nullptr) {
         options->seed->written = true;
     }
 
@@ -372,13 +372,13 @@ enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
                                 struct raft_store **store, char *message, size_t message_bytes)
 {
     struct raft_store *self = raft_calloc(1, sizeof *self);
-    *store = NULL;
+    *store = nullptr;
     self->base.ops = &raft_store_ops;
     self->lock_fd = -1;
     self->lock_owner = getpid();
     self->origin.directory_fd = -1;
 
-    int failed = pthread_mutex_init(&self->mutex, NULL);
+    int failed = pthread_mutex_init(&self->mutex, nullptr);
     ASSERT(failed == 0);
 
     self->identity = options->identity;

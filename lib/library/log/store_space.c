@@ -158,7 +158,7 @@ static enum raft_error adopt_copy(struct raft_store *self, struct raft_table *co
 static enum raft_error replace_file(struct raft_store *self, uint64_t room,
                                     struct raft_folder *folder)
 {
-    struct raft_table *copy = NULL;
+    struct raft_table *copy = nullptr;
     const bool is_renewed = self->origin.next.files != 0; /* by the open */
 
     enum raft_error error = raft_table_copy(self->table, self->origin.directory_fd, room, &copy);
@@ -207,7 +207,7 @@ enum raft_error raft_store_trim(struct raft_store *self, uint64_t room, struct r
 
 enum raft_error raft_store_prepare_file(struct raft_store *self)
 {
-    struct raft_table *none = NULL;
+    struct raft_table *none = nullptr;
     enum raft_error error = RAFT_OK;
     if (self->origin.directory_fd < 0) {
         return RAFT_OK;
@@ -220,7 +220,7 @@ enum raft_error raft_store_prepare_file(struct raft_store *self)
 
     /* Version 0.5 made files with large holes, and a commit would have to allocate them all. */
     if (size.file > size.allocated + size.used + GAIN_BYTES_MIN) {
-        error = replace_file(self, 0, NULL);
+        error = replace_file(self, 0, nullptr);
     }
     raft_unlock(&self->mutex);
 

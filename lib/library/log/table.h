@@ -34,7 +34,7 @@ struct raft_table_options {
 };
 
 /* Opens or makes a table. A new one begins with an open write transaction, so that the table and
- * its first records are created in one step. On error, *table is NULL and message says why. */
+ * its first records are created in one step. On error, *table is nullptr and message says why. */
 enum raft_error raft_table_open(const struct raft_table_options *options, struct raft_table **table,
                                 char *message, size_t message_bytes) RAFT_MUST_USE;
 
@@ -46,7 +46,7 @@ bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char 
 /* Whether the file begins as those of LMDB do. Only its first page has to be there. */
 bool raft_table_has_magic(int fd);
 
-/* *table becomes NULL; NULL is allowed. */
+/* *table becomes nullptr; nullptr is allowed. */
 void raft_table_close(struct raft_table **table);
 
 /* Whether this open made the table. */
@@ -88,7 +88,7 @@ bool raft_table_has_failed_for_space(const struct raft_table *table);
  *   for `room` more bytes.
  * - replace() makes that file data.mdb, durably, and the table uses it from then on. After
  *   RAFT_BUSY nothing has changed; after RAFT_IO the table accepts no further transaction.
- * - drop_copy() closes *copy, which may be NULL, and removes what is left of the files. */
+ * - drop_copy() closes *copy, which may be nullptr, and removes what is left of the files. */
 enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint64_t room,
                                 struct raft_table **copy) RAFT_MUST_USE;
 enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *copy,

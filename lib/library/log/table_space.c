@@ -92,7 +92,7 @@ enum raft_error raft_table_reserve_commit(struct raft_table *table)
 
 void raft_table_toggle_growth(struct raft_table *table)
 {
-    ASSERT(table->txn == NULL);
+    ASSERT(table->txn == nullptr);
     if (table->is_broken) {
         return;
     }
@@ -187,7 +187,7 @@ static uint64_t count_free_runs(struct raft_environment *environment, uint64_t e
 
     raft_environment_enter(environment);
     raft_environment_count_use(1);
-    if (mdb_txn_begin(environment->env, NULL, MDB_RDONLY, &txn) == 0) {
+    if (mdb_txn_begin(environment->env, nullptr, MDB_RDONLY, &txn) == 0) {
         mark_free_pages(txn, bits, pages);
         mdb_txn_abort(txn);
     }
@@ -315,8 +315,8 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint
     char message[256];
     struct stat original;
 
-    ASSERT(table->txn == NULL);
-    *copy = NULL;
+    ASSERT(table->txn == nullptr);
+    *copy = nullptr;
     if (table->is_broken ||
         fstatat(directory_fd, "data.mdb", &original, AT_SYMLINK_NOFOLLOW) != 0 ||
         !S_ISREG(original.st_mode)) { /* A link may lead to another disk. */
@@ -352,7 +352,7 @@ enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint
 enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *copy,
                                    int directory_fd, struct raft_folder *folder)
 {
-    ASSERT(table->txn == NULL && copy->txn == NULL);
+    ASSERT(table->txn == nullptr && copy->txn == nullptr);
 
     raft_lock(&table->space_mutex);
     enum raft_error error =

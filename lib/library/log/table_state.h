@@ -11,7 +11,7 @@
 
 struct raft_table {
     struct raft_environment *environment;
-    MDB_txn *txn;          /* the open write transaction, or NULL */
+    MDB_txn *txn;          /* the open write transaction, or nullptr */
     MDB_txn *pinned;       /* after raft_table_pin(): the read transaction of all views */
     size_t txn_id_at_open; /* of the newest committed transaction */
     uint64_t new_bytes;    /* disk space that the transaction needs at most */

@@ -38,7 +38,7 @@ void raft_unverified_find(const char *directory, raft_index end, struct raft_unv
     raft_unverified_retention(directory, &retention);
 
     DIR *names = opendir(directory);
-    for (const char *name; (name = raft_file_next(&names)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&names)) != nullptr;) {
         raft_index index = parse_name(name);
         if (index == 0 || index >= end) {
             continue;

@@ -13,7 +13,7 @@ struct raft_worker {
     pthread_t thread;
     pthread_mutex_t mutex; /* guards the rest */
     pthread_cond_t changed;
-    void (*task)(void *context); /* NULL = idle */
+    void (*task)(void *context); /* nullptr = idle */
     void *context;
     bool has_thread;
     bool is_stopping;
@@ -25,10 +25,10 @@ static void *run_thread(void *context)
 
     raft_lock(&worker->mutex);
     for (;;) {
-        while (worker->task == NULL && !worker->is_stopping) {
+        while (worker->task == nullptr && !worker->is_stopping) {
             raft_wait(&worker->changed, &worker->mutex);
         }
-        if (worker->task == NULL) {
+        if (worker->task == nullptr) {
             break;
         }
 
@@ -36,19 +36,19 @@ static void *run_thread(void *context)
         worker->task(worker->context); /* Only an idle worker gets another task. */
         raft_lock(&worker->mutex);
 
-        worker->task = NULL;
+        worker->task = nullptr;
         raft_wake(&worker->changed);
     }
 
     raft_unlock(&worker->mutex);
-    return NULL;
+    return nullptr;
 }
 
 struct raft_worker *raft_worker_create(void)
 {
     struct raft_worker *worker = raft_calloc(1, sizeof *worker);
-    int failed = pthread_mutex_init(&worker->mutex, NULL);
-    failed |= pthread_cond_init(&worker->changed, NULL);
+    int failed = pthread_mutex_init(&worker->mutex, nullptr);
+    failed |= pthread_cond_init(&worker->changed, nullptr);
     ASSERT(failed == 0);
     return worker;
 }
@@ -65,7 +65,7 @@ void raft_worker_run(struct raft_worker *worker, void (*task)(void *context), vo
     }
 
     raft_lock(&worker->mutex);
-    ASSERT(worker->task == NULL);
+    ASSERT(worker->task == nullptr);
     worker->task = task;
     worker->context = context;
     raft_wake(&worker->changed);
@@ -75,7 +75,7 @@ void raft_worker_run(struct raft_worker *worker, void (*task)(void *context), vo
 bool raft_worker_is_idle(struct raft_worker *worker)
 {
     raft_lock(&worker->mutex);
-    bool is_idle = worker->task == NULL;
+    bool is_idle = worker->task == nullptr;
     raft_unlock(&worker->mutex);
     return is_idle;
 }
@@ -83,7 +83,7 @@ bool raft_worker_is_idle(struct raft_worker *worker)
 void raft_worker_wait(struct raft_worker *worker)
 {
     raft_lock(&worker->mutex);
-    while (worker->task != NULL) {
+    while (worker->task != nullptr) {
         raft_wait(&worker->changed, &worker->mutex);
     }
     raft_unlock(&worker->mutex);
@@ -92,7 +92,7 @@ void raft_worker_wait(struct raft_worker *worker)
 void raft_worker_free(struct raft_worker **worker)
 {
     struct raft_worker *ended = *worker;
-    if (ended == NULL) {
+    if (ended == nullptr) {
         return;
     }
 
@@ -101,10 +101,10 @@ void raft_worker_free(struct raft_worker **worker)
     raft_wake(&ended->changed);
     raft_unlock(&ended->mutex);
 
-    int failed = ended->has_thread ? pthread_join(ended->thread, NULL) : 0;
+    int failed = ended->has_thread ? pthread_join(ended->thread, nullptr) : 0;
     failed |= pthread_cond_destroy(&ended->changed);
     failed |= pthread_mutex_destroy(&ended->mutex);
     ASSERT(failed == 0);
     free(ended);
-    *worker = NULL;
+    *worker = nullptr;
 }

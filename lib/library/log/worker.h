@@ -10,7 +10,8 @@ struct raft_worker;
 
 struct raft_worker *raft_worker_create(void);
 
-/* Waits for the task, ends the thread and frees the worker. *worker becomes NULL; NULL is allowed.
+/* Waits for the task, ends the thread and frees the worker. *worker becomes nullptr; nullptr is
+ * allowed.
  */
 void raft_worker_free(struct raft_worker **worker);
 

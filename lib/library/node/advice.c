@@ -16,11 +16,11 @@
 /* A remedy begins with the step that loses nothing. */
 static const struct {
     const char *missing;
-    const char *remedy; /* NULL = the wait ends by itself */
+    const char *remedy; /* nullptr = the wait ends by itself */
 } rows[] = {
-    [RAFT_WAIT_NOTHING] = {"", NULL},
+    [RAFT_WAIT_NOTHING] = {"", nullptr},
     [RAFT_WAIT_LISTENS] = {"this node is empty, and listens for a cluster before it founds one",
-                           NULL},
+                           nullptr},
     [RAFT_WAIT_MAJORITY] = {"this node is empty, and founds a cluster when a majority of the "
                             "founders says the same: $n has not",
                             "Start $m"},
@@ -30,7 +30,7 @@ static const struct {
     [RAFT_WAIT_LEADER] = {"this node's data folder has no vote. It waits for a leader",
                           IF_MOST_LOST},
     [RAFT_WAIT_VOTE] = {"this node's data folder has no vote until $n has sent it all entries",
-                        NULL},
+                        nullptr},
     [RAFT_WAIT_VOTERS] = {"at least the data folder of $n has no vote", IF_MOST_LOST},
     [RAFT_WAIT_COPY] =
         {"the data folder of $n may be an older copy, and has no vote",
@@ -46,7 +46,7 @@ static const struct {
                           "from the list of nodes and restart this node. If it is lost, $R"},
     [RAFT_WAIT_AHEAD] = {"data folders may be older copies, and $n has newer entries",
                          "Start all nodes. If they elect no leader, $R"},
-    [RAFT_WAIT_JOINS] = {"this node joins, and waits for entries from $n", NULL},
+    [RAFT_WAIT_JOINS] = {"this node joins, and waits for entries from $n", nullptr},
     [RAFT_WAIT_FOREIGN] = {"$n has the data of another founding of this cluster, and is ignored",
                            "Stop the nodes whose data you do not want, move their folders away and "
                            "start them. This node has $d"},
@@ -54,14 +54,14 @@ static const struct {
     [RAFT_WAIT_ELECTED] =
         {"all members have elected this node, because their data folders may be copies or new. If "
          "a majority of them was old or empty, writes can be lost",
-         NULL},
+         nullptr},
     [RAFT_WAIT_RESTORES] = {"all other voters are empty and wait for this node: it founds the "
                             "cluster anew from its own data",
-                            NULL},
+                            nullptr},
     [RAFT_WAIT_UPGRADE] = {"the upgrade is not complete without $n, so a lost disk can lose writes",
                            "Start $n with this version, or remove it"},
     [RAFT_WAIT_RECOVERED] =
-        {"this node was recovered, and listens for a running cluster before it serves", NULL},
+        {"this node was recovered, and listens for a running cluster before it serves", nullptr},
     [RAFT_WAIT_RIVAL] = {"this node was recovered, but $n has another history",
                          "To join that, stop this node, move $d away and start it. To keep the "
                          "backup, stop all other nodes, move their folders away and start them"},
@@ -134,8 +134,8 @@ static void expand(const char *pattern, const char *keys, const char *const valu
                    size_t bytes)
 {
     while (*pattern != '\0') {
-        const char *key = pattern[0] == '$' ? strchr(keys, pattern[1]) : NULL;
-        if (key != NULL) {
+        const char *key = pattern[0] == '$' ? strchr(keys, pattern[1]) : nullptr;
+        if (key != nullptr) {
             raft_text_append(text, bytes, "%s", values[key - keys]);
             pattern += 2;
         } else {
@@ -163,11 +163,11 @@ static void fill_in(const char *pattern, raft_id peer_id, const struct raft_advi
     raft_text_format(id, sizeof id, "%u", node->id);
 
     const struct raft_quoted folder =
-        raft_quote_word(node->folder != NULL ? node->folder : "FOLDER");
-    const struct raft_quoted spec = raft_quote_word(node->spec != NULL ? node->spec : "FILE");
+        raft_quote_word(node->folder != nullptr ? node->folder : "FOLDER");
+    const struct raft_quoted spec = raft_quote_word(node->spec != nullptr ? node->spec : "FILE");
     const struct raft_quoted endpoint =
-        raft_quote_word(node->endpoint != NULL ? node->endpoint : "HOST:PORT");
-    const char *missing = node->missing != NULL ? node->missing : peer;
+        raft_quote_word(node->endpoint != nullptr ? node->endpoint : "HOST:PORT");
+    const char *missing = node->missing != nullptr ? node->missing : peer;
     const char *const values[] = {peer, missing, id, folder.text, spec.text, endpoint.text};
 
     text[0] = '\0';
@@ -180,7 +180,7 @@ void raft_node_advice(const struct raft_node_wait *wait, const struct raft_advic
     char pattern[RAFT_ADVICE_TEXT];
     raft_text_format(pattern, sizeof pattern, "%s", rows[wait->kind].missing);
 
-    if (rows[wait->kind].remedy != NULL) {
+    if (rows[wait->kind].remedy != nullptr) {
         const char *const steps[] = {hosts[node->host].restore, hosts[node->host].recover,
                                      hosts[node->host].mark,    hosts[node->host].add,
                                      hosts[node->host].accept,  node->lacks_vote ? vouch : ""};

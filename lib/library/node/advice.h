@@ -16,14 +16,14 @@ enum raft_advice_host {
     RAFT_ADVICE_CONFIG      /* raftnode CONFIG INDEX */
 };
 
-/* The node that gives the advice. A text that is not known is NULL, and gets a placeholder. */
+/* The node that gives the advice. A text that is not known is nullptr, and gets a placeholder. */
 struct raft_advice_node {
     enum raft_advice_host host;
     raft_id id;
     const char *folder;   /* its data folder */
     const char *spec;     /* its cluster.json */
     const char *endpoint; /* HOST:PORT */
-    const char *missing;  /* the nodes that a founding waits for; NULL = the peer of the wait */
+    const char *missing;  /* the nodes that a founding waits for; nullptr = the peer of the wait */
     bool lacks_vote;      /* it is a voter, but its folder has no vote */
 };
 

@@ -33,11 +33,12 @@ void raft_node_apply(struct raft_native *node)
     size_t bytes = 0;
     while (node->applied < raft_node_last_to_apply(node) && !is_blocked(node)) {
         const struct raft_entry *entry = raft_tail_at(&node->tail, node->applied + 1);
-        if (entry != NULL && may_apply(node, entry)) {
+        if (entry != nullptr && may_apply(node, entry)) {
             bytes += ENTRY_COST_BYTES + entry->bytes;
             apply_entry(node, entry);
             node->apply_yielded = bytes >= SLICE_BYTES || is_out_of_time(node);
-        } else if (entry == NULL) { /* The token blocks the loop until the read has its result. */
+        } else if (entry ==
+                   nullptr) { /* The token blocks the loop until the read has its result. */
             node->apply_token = ++node->token;
             node->ports.writer->ops->read(
                 node->ports.writer, node->apply_token, node->applied + 1, node->commit,
@@ -70,7 +71,7 @@ void raft_node_apply_next_slice(struct raft_native *node)
 bool raft_node_must_yield(const struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    return options->must_yield != NULL && options->must_yield(options->must_yield_context);
+    return options->must_yield != nullptr && options->must_yield(options->must_yield_context);
 }
 
 /* Applies the result of a read of the log. Returns false if the read was not for
@@ -131,8 +132,9 @@ raft_index raft_node_last_to_apply(const struct raft_native *node)
 /* Asks the observers: a breakpoint may hold the entry back until raft_node_resume(). */
 static bool may_apply(struct raft_native *node, const struct raft_entry *entry)
 {
-    for (struct raft_node_observer *o = node->base.observers; o != NULL; o = o->next) {
-        node->apply_waits = node->apply_waits || (o->apply != NULL && !o->apply(o->context, entry));
+    for (struct raft_node_observer *o = node->base.observers; o != nullptr; o = o->next) {
+        node->apply_waits =
+            node->apply_waits || (o->apply != nullptr && !o->apply(o->context, entry));
     }
 
     return !node->apply_waits;
@@ -222,7 +224,7 @@ uint64_t raft_node_digest(const struct raft_native *node)
 struct raft_span raft_node_command(const struct raft_entry *entry)
 {
     if (entry->type != RAFT_ENTRY_COMMAND || entry->bytes < RAFT_SESSION_NAME_BYTES) {
-        return (struct raft_span){.data = NULL, .bytes = 0};
+        return (struct raft_span){.data = nullptr, .bytes = 0};
     }
     return (struct raft_span){.data = (const uint8_t *)entry->data + RAFT_SESSION_NAME_BYTES,
                               .bytes = entry->bytes - RAFT_SESSION_NAME_BYTES};

@@ -16,14 +16,14 @@
 
 struct raft_change_request {
     const struct raft_config *target;
-    const struct raft_member_places *places; /* endpoints to write to the log; NULL = none */
+    const struct raft_member_places *places; /* endpoints to write to the log; nullptr = none */
     raft_index base;          /* the configuration that target was made from; 0 = any */
     uint32_t heard_within_ms; /* a voter counts only if it has replied within this time; 0 = forced.
                                  A caller that repeats its request passes the age of the request */
 };
 
-/* With places, target may be the present configuration. *index, if not NULL, gets the index of the
- * new entry. */
+/* With places, target may be the present configuration. *index, if not nullptr, gets the index of
+ * the new entry. */
 enum raft_refusal raft_node_request_change(struct raft_node *node,
                                            const struct raft_change_request *request,
                                            raft_index *index);

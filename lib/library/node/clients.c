@@ -51,7 +51,7 @@ struct raft_pending *raft_clients_find(struct raft_clients *clients, const uint8
         }
         slot = pending->chain;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_clients_is_full(const struct raft_clients *clients)
@@ -79,7 +79,7 @@ void raft_clients_add(struct raft_clients *clients, const struct raft_pending *c
 const struct raft_pending *raft_clients_first(const struct raft_clients *clients)
 {
     if (clients->pending_count == 0) {
-        return NULL;
+        return nullptr;
     }
     return &clients->slots[clients->queue[clients->pending_head]];
 }

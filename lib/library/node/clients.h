@@ -22,7 +22,7 @@ struct raft_caller {
     struct raft_session_name name; /* seq 0: a command of this process */
     struct raft_address address;   /* the sender of the newest datagram */
     uint64_t packet_id;            /* of the newest datagram */
-    raft_node_done done;           /* called instead of sending a reply; NULL = none */
+    raft_node_done done;           /* called instead of sending a reply; nullptr = none */
     void *context;
 };
 
@@ -47,7 +47,7 @@ struct raft_clients {
 void raft_clients_init(struct raft_clients *clients, uint32_t pending_max);
 void raft_clients_finish(struct raft_clients *clients);
 
-/* Returns the pending command with this name, or NULL. */
+/* Returns the pending command with this name, or nullptr. */
 struct raft_pending *raft_clients_find(struct raft_clients *clients, const uint8_t client[16],
                                        uint64_t seq);
 
@@ -56,7 +56,7 @@ bool raft_clients_is_full(const struct raft_clients *clients);
 /* Copies a proposed command. Its index is above all others, and there is room. */
 void raft_clients_add(struct raft_clients *clients, const struct raft_pending *command);
 
-/* Returns the oldest command, or NULL. */
+/* Returns the oldest command, or nullptr. */
 const struct raft_pending *raft_clients_first(const struct raft_clients *clients);
 
 /* Removes and returns the oldest command. */

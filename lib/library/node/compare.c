@@ -149,7 +149,7 @@ void raft_node_compare_decide(struct raft_native *node)
     }
 
     if (node->divergence.node != 0) {
-        count_states(node, NULL, node->divergence.differs + 1, &counts);
+        count_states(node, nullptr, node->divergence.differs + 1, &counts);
         if (2 * counts.like_leader > counts.members) { /* A majority has this node's state again. */
             node->divergence.node = 0;
         }
@@ -174,7 +174,7 @@ void raft_node_compare_update_core(struct raft_native *node)
     uint32_t count = node->verdicts.are_ignored ? 0 : raft_status_peers(node->core, peers);
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peers[i].id);
-        event.differs.peers |= (uint64_t)(peer_info != NULL && peer_info->is_sure) << i;
+        event.differs.peers |= (uint64_t)(peer_info != nullptr && peer_info->is_sure) << i;
     }
 
     /* The node has not recovered until the new snapshot is stored: a restart would undo it. */
@@ -252,7 +252,7 @@ void raft_node_compare_note_diverged(struct raft_native *node,
 }
 
 /* Counts the members that had the leader's state at entry `since` or later, and the members that
- * have the state of the peer `other`, which may be NULL. */
+ * have the state of the peer `other`, which may be nullptr. */
 static void count_states(const struct raft_native *node, const struct raft_peer_info *other,
                          raft_index since, struct state_counts *counts)
 {
@@ -267,12 +267,12 @@ static void count_states(const struct raft_native *node, const struct raft_peer_
         }
 
         counts->members++;
-        if (peer_info == NULL) {
+        if (peer_info == nullptr) {
             continue;
         }
 
         bool is_equal = peer_info->differs_at == 0 && peer_info->equal_at >= since;
-        enum match match = other != NULL ? compare_peers(peer_info, other) : UNKNOWN;
+        enum match match = other != nullptr ? compare_peers(peer_info, other) : UNKNOWN;
         if (is_equal) {
             counts->like_leader++;
         }

@@ -67,7 +67,7 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
     struct raft_event event = {.type = RAFT_EVENT_CHANGE,
                                .change = {.target = &target,
                                           .base = request->base,
-                                          .has_notes = request->places != NULL,
+                                          .has_notes = request->places != nullptr,
                                           .heard_within_ms = request->heard_within_ms}};
 
     ASSERT(!node->is_in_step);
@@ -76,9 +76,9 @@ enum raft_refusal raft_native_request_change(struct raft_node *base,
 
     node->new_endpoints = request->places;
     raft_node_step(node, &event);
-    node->new_endpoints = NULL;
+    node->new_endpoints = nullptr;
 
-    if (index != NULL) {
+    if (index != nullptr) {
         *index = node->change.index;
     }
     return node->change.refusal;

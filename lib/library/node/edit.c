@@ -23,7 +23,7 @@ const char *raft_native_edit(struct raft_node *base, const struct raft_edit *edi
     raft_node_step(node, &event);
     free(entries);
 
-    if (node->edit_refusal == NULL) {
+    if (node->edit_refusal == nullptr) {
         drop_stale_state(node, edit);
     }
     return node->edit_refusal;

@@ -33,7 +33,7 @@ void raft_node_send(struct raft_native *node, struct raft_packet *packet,
     packet->from = node->options.core.id;
     packet->incarnation = node->options.incarnation;
     raft_node_folders_stamp(node, packet);
-    raft_comms_send(node->ports.comms, packet, address == NULL ? &peer : address);
+    raft_comms_send(node->ports.comms, packet, address == nullptr ? &peer : address);
 }
 
 void raft_node_send_message(void *context, const struct raft_message *message)
@@ -52,7 +52,7 @@ void raft_node_send_message(void *context, const struct raft_message *message)
     NOTIFY(node, message, true, &packet.message);
     raft_node_rtt_sent(node, message);
 
-    raft_node_send(node, &packet, NULL);
+    raft_node_send(node, &packet, nullptr);
 
     if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
         raft_node_state_offer(node, message->to);
@@ -201,7 +201,7 @@ static struct raft_entry make_entry(struct raft_native *node, const struct raft_
         return entry;
     }
 
-    if (effect->persist.config != NULL) {
+    if (effect->persist.config != nullptr) {
         const struct raft_config *config = effect->persist.config;
         size_t bytes = raft_config_encode(config, node->config);
 
@@ -217,7 +217,7 @@ static struct raft_entry make_entry(struct raft_native *node, const struct raft_
         return entry;
     }
 
-    ASSERT(node->source != NULL);
+    ASSERT(node->source != nullptr);
     /* Proposed entries have no index and term yet. Those from a leader bring their own. */
     raft_index first = node->source_proposed ? effect->persist.append_first : node->source[0].index;
     ASSERT(index >= first && index - first < node->source_count);
@@ -320,7 +320,7 @@ static void execute_role(struct raft_native *node, const struct raft_effect *eff
 static void execute_leader(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_app *app = node->ports.app;
-    if (app->ops->leadership != NULL) {
+    if (app->ops->leadership != nullptr) {
         app->ops->leadership(app, effect->leader.leader, effect->leader.term);
     }
 

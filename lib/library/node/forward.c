@@ -163,12 +163,12 @@ void raft_node_forward_stop(struct raft_native *node, enum raft_reply_status sta
     /* The number of commands at the front that a leader may have got. */
     uint32_t sent = forwards->copies != RAFT_FORWARD_NONE ? forwards->batch : 0;
 
-    forwards->first = NULL;
+    forwards->first = nullptr;
     forwards->count = 0;
     forwards->bytes = 0;
     forwards->batch = 0;
 
-    while (next != NULL) {
+    while (next != nullptr) {
         struct raft_forward *forward = next;
         next = forward->next;
         if (!forward->is_answered) {
@@ -191,7 +191,7 @@ static void begin_batch(struct raft_native *node)
     size_t bytes = 0;
     uint32_t count_max = forwards->has_large ? BATCH_MAX_LARGE : BATCH_MAX;
     for (struct raft_forward *forward = forwards->first;
-         forward != NULL && forwards->batch < count_max &&
+         forward != nullptr && forwards->batch < count_max &&
          (forwards->batch == 0 || bytes + forward->bytes <= BATCH_BYTES);
          forward = forward->next) {
         forwards->batch++;
@@ -220,7 +220,7 @@ static void close_batch_if_done(struct raft_native *node)
 {
     struct raft_forwards *forwards = &node->forwards;
     struct raft_forward **link = &forwards->first;
-    struct raft_forward *kept = NULL; /* the last command that stays */
+    struct raft_forward *kept = nullptr; /* the last command that stays */
 
     if (forwards->missing > forwards->expired) {
         return;
@@ -228,7 +228,7 @@ static void close_batch_if_done(struct raft_native *node)
 
     for (; forwards->batch > 0; forwards->batch--) {
         struct raft_forward *forward = *link;
-        ASSERT(forward != NULL);
+        ASSERT(forward != nullptr);
         if (forward->is_answered) {
             *link = forward->next;
             if (forward == forwards->last) {
@@ -307,7 +307,7 @@ static void send_batch(struct raft_native *node)
     if (packet.to == packet.from) {
         raft_node_take_forwarded(node, &packet);
     } else {
-        raft_node_send(node, &packet, NULL);
+        raft_node_send(node, &packet, nullptr);
     }
     free(parts);
 }

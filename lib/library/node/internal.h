@@ -91,7 +91,7 @@ struct raft_native {
         enum raft_refusal refusal;
         raft_index index;
     } change;                                       /* the core's answer to the present event */
-    const struct raft_member_places *new_endpoints; /* of the present event; NULL = none */
+    const struct raft_member_places *new_endpoints; /* of the present event; nullptr = none */
     struct raft_metadata_list metadata;             /* of the configurations in the log */
     const char *edit_refusal;                       /* the core's answer to the present event */
 
@@ -178,7 +178,7 @@ void raft_native_set_clock_rate(struct raft_node *base, uint32_t permille);
 void raft_node_execute(struct raft_native *node, const struct raft_effect *effect);
 /* Sends a Raft message. Observers first learn of the vote or acknowledgement in it. */
 void raft_node_send_message(void *node, const struct raft_message *message);
-/* Sends any packet; fills in the sender. address NULL: to the node packet->to. */
+/* Sends any packet; fills in the sender. address nullptr: to the node packet->to. */
 void raft_node_send(struct raft_native *node, struct raft_packet *packet,
                     const struct raft_address *address);
 
@@ -284,8 +284,8 @@ void raft_node_read_stop(struct raft_native *node);
 
 /* Calls this callback of each observer that has it. */
 #define NOTIFY(node, callback, ...)                                                                \
-    for (struct raft_node_observer *o = (node)->base.observers; o != NULL; o = o->next) {          \
-        o->callback != NULL ? o->callback(o->context, __VA_ARGS__) : (void)0;                      \
+    for (struct raft_node_observer *o = (node)->base.observers; o != nullptr; o = o->next) {       \
+        o->callback != nullptr ? o->callback(o->context, __VA_ARGS__) : (void)0;                   \
     }
 
 /* rtt.c: times requests and their replies. */

@@ -13,14 +13,14 @@
 /* Calls a function of the kind of `node`, a variable of the caller. If the kind lacks it, evaluates
  * `missing` instead. */
 #define CALL_OR(function, missing, ...)                                                            \
-    (node->kind->function != NULL ? node->kind->function(__VA_ARGS__) : (missing))
+    (node->kind->function != nullptr ? node->kind->function(__VA_ARGS__) : (missing))
 #define CALL(function, ...) CALL_OR(function, (void)0, __VA_ARGS__)
 
 struct raft_node *raft_node_make(const struct raft_node_maker *maker,
                                  const struct raft_node_options *options,
                                  const struct raft_node_ports *ports)
 {
-    const struct raft_node_kind *kind = maker->kind != NULL ? maker->kind : &raft_native_kind;
+    const struct raft_node_kind *kind = maker->kind != nullptr ? maker->kind : &raft_native_kind;
     struct raft_node *node = kind->create(maker->context, options, ports);
     node->kind = kind;
     return node;
@@ -29,14 +29,14 @@ struct raft_node *raft_node_make(const struct raft_node_maker *maker,
 struct raft_node *raft_node_create(const struct raft_node_options *options,
                                    const struct raft_node_ports *ports)
 {
-    return raft_node_make(&(struct raft_node_maker){.kind = NULL}, options, ports);
+    return raft_node_make(&(struct raft_node_maker){.kind = nullptr}, options, ports);
 }
 
 void raft_node_destroy(struct raft_node **node)
 {
     struct raft_node *old = *node;
-    *node = NULL;
-    if (old != NULL) {
+    *node = nullptr;
+    if (old != nullptr) {
         old->kind->destroy(old);
     }
 }
@@ -44,22 +44,22 @@ void raft_node_destroy(struct raft_node **node)
 void raft_node_observe(struct raft_node *node, struct raft_node_observer *observer)
 {
     struct raft_node_observer **link = &node->observers;
-    while (*link != NULL) {
+    while (*link != nullptr) {
         link = &(*link)->next;
     }
 
-    observer->next = NULL;
+    observer->next = nullptr;
     *link = observer;
 }
 
 void raft_node_unobserve(struct raft_node *node, struct raft_node_observer *observer)
 {
     struct raft_node_observer **link = &node->observers;
-    while (*link != NULL && *link != observer) {
+    while (*link != nullptr && *link != observer) {
         link = &(*link)->next;
     }
 
-    if (*link != NULL) {
+    if (*link != nullptr) {
         *link = observer->next;
     }
 }
@@ -98,7 +98,7 @@ void raft_node_receive(void *node, const struct raft_packet *packet,
 void raft_node_submit(struct raft_node *node, struct raft_span command, raft_node_done done,
                       void *context)
 {
-    node->kind->submit(node, NULL, command, done, context);
+    node->kind->submit(node, nullptr, command, done, context);
 }
 
 void raft_node_submit_as(struct raft_node *node, const struct raft_session_name *name,
@@ -117,13 +117,13 @@ void raft_node_status(const struct raft_node *node, struct raft_node_status *sta
 const char *raft_node_refusal(const struct raft_node *node, const char *verb)
 {
     const struct raft_node_kind *kind = node->kind;
-    bool lacks = (strcmp(verb, "log") == 0 && kind->tail == NULL) ||
-                 (strcmp(verb, "campaign") == 0 && kind->campaign == NULL) ||
-                 (strcmp(verb, "transfer") == 0 && kind->transfer == NULL) ||
-                 (strcmp(verb, "snapshot") == 0 && kind->snapshot == NULL) ||
-                 (strcmp(verb, "change") == 0 && kind->request_change == NULL) ||
-                 (strcmp(verb, "poke") == 0 && kind->edit == NULL);
-    return lacks ? raft_refusal_text(RAFT_REFUSAL_UNSUPPORTED) : NULL;
+    bool lacks = (strcmp(verb, "log") == 0 && kind->tail == nullptr) ||
+                 (strcmp(verb, "campaign") == 0 && kind->campaign == nullptr) ||
+                 (strcmp(verb, "transfer") == 0 && kind->transfer == nullptr) ||
+                 (strcmp(verb, "snapshot") == 0 && kind->snapshot == nullptr) ||
+                 (strcmp(verb, "change") == 0 && kind->request_change == nullptr) ||
+                 (strcmp(verb, "poke") == 0 && kind->edit == nullptr);
+    return lacks ? raft_refusal_text(RAFT_REFUSAL_UNSUPPORTED) : nullptr;
 }
 
 void raft_node_campaign(struct raft_node *node)
@@ -169,7 +169,7 @@ void raft_node_query(struct raft_node *node, struct raft_span command, raft_node
 
 void raft_node_probe(struct raft_node *node, raft_node_done done, void *context)
 {
-    CALL_OR(probe, done(context, RAFT_REPLY_OK, 0, (struct raft_span){NULL, 0}), node, done,
+    CALL_OR(probe, done(context, RAFT_REPLY_OK, 0, (struct raft_span){nullptr, 0}), node, done,
             context);
 }
 
@@ -179,7 +179,7 @@ uint32_t raft_node_peers(const struct raft_node *node,
                          struct raft_peer_status peers[RAFT_NODES_MAX])
 {
     struct raft_node_status status;
-    if (node->kind->peers != NULL) {
+    if (node->kind->peers != nullptr) {
         return node->kind->peers(node, peers);
     }
 
@@ -196,7 +196,7 @@ uint32_t raft_node_tail(const struct raft_node *node, raft_index first, raft_ind
 
 raft_term raft_node_term_at(const struct raft_node *node, raft_index index)
 {
-    if (node->kind->term_at != NULL) {
+    if (node->kind->term_at != nullptr) {
         return node->kind->term_at(node, index);
     }
 
@@ -333,7 +333,7 @@ void raft_node_ignore_differences(struct raft_node *node)
 
 bool raft_node_pass(struct raft_node *node)
 {
-    return node->kind->pass != NULL && node->kind->pass(node);
+    return node->kind->pass != nullptr && node->kind->pass(node);
 }
 
 void raft_node_poll(struct raft_node *node)

@@ -6,7 +6,7 @@
  * the table (kind.c). Those headers say what it must do. The kinds are our Raft (native.c) and a
  * user's program (adapter/adapter.h).
  *
- * A kind sets the functions that it lacks to NULL. kind.c then does what the comments below say
+ * A kind sets the functions that it lacks to nullptr. kind.c then does what the comments below say
  * after "Missing". Of the comms port a kind may use only start, send and stop.
  */
 #ifndef RAFT_NODE_KIND_H
@@ -32,7 +32,7 @@ struct raft_node_kind {
     raft_time (*timer)(const struct raft_node *node);
     void (*run)(struct raft_node *node);
     raft_comms_receiver receive;
-    /* name is NULL for a command without a session. */
+    /* name is nullptr for a command without a session. */
     void (*submit)(struct raft_node *node, const struct raft_session_name *name,
                    struct raft_span command, raft_node_done done, void *context);
     void (*status)(const struct raft_node *node, struct raft_node_status *status);
@@ -106,7 +106,7 @@ struct raft_node_kind {
 
 /* Chooses what a host runs. */
 struct raft_node_maker {
-    const struct raft_node_kind *kind; /* NULL = our Raft */
+    const struct raft_node_kind *kind; /* nullptr = our Raft */
     void *context;                     /* for create */
 };
 
@@ -114,7 +114,7 @@ struct raft_node *raft_node_make(const struct raft_node_maker *maker,
                                  const struct raft_node_options *options,
                                  const struct raft_node_ports *ports);
 
-/* Returns why this kind of node cannot do a request of control/control.h; NULL if it can. */
+/* Returns why this kind of node cannot do a request of control/control.h; nullptr if it can. */
 const char *raft_node_refusal(const struct raft_node *node, const char *verb);
 
 /* A node can have input besides its ports, such as the output of a program. Its descriptor is then

@@ -94,7 +94,7 @@ struct raft_span raft_metadata_list_at(const struct raft_metadata_list *metadata
         count--;
     }
 
-    return count == 0 ? (struct raft_span){NULL, 0}
+    return count == 0 ? (struct raft_span){nullptr, 0}
                       : (struct raft_span){metadata->list[count - 1].data,
                                            metadata->list[count - 1].bytes};
 }
@@ -183,7 +183,7 @@ raft_metadata_find_voter(const struct raft_voter_folders *voter_folders, raft_id
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 size_t raft_metadata_write(const struct raft_config *config, struct raft_span former,
@@ -194,7 +194,7 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
     uint32_t count = raft_metadata_read_endpoints(former, places);
     uint8_t *to = metadata;
 
-    for (uint32_t i = 0; given != NULL && i < given->count; i++) {
+    for (uint32_t i = 0; given != nullptr && i < given->count; i++) {
         const struct raft_member_place *from = &given->list[i];
         if (raft_config_flags(config, from->id) == 0) { /* It is no member. */
             continue;
@@ -216,7 +216,7 @@ size_t raft_metadata_write(const struct raft_config *config, struct raft_span fo
 
         to = write_endpoint(to, id, ENDPOINT, &member->endpoint);
         to = write_endpoint(to, id, HTTP, &member->http);
-        if (voter != NULL) {
+        if (voter != nullptr) {
             to = write_number(to, id, FOLDER, voter->folder);
         }
         if (i == 0 && voter_folders->founding != 0) {

@@ -16,7 +16,7 @@
 struct raft_metadata {
     raft_index index; /* of its entry */
     size_t bytes;
-    uint8_t *data; /* owned; NULL = none */
+    uint8_t *data; /* owned; nullptr = none */
 };
 
 /* The data folders that have the votes in one configuration (folders.c). */
@@ -29,7 +29,7 @@ struct raft_voter_folders {
     } voters[RAFT_NODES_MAX];
 };
 
-/* Returns NULL if this node is no voter. */
+/* Returns nullptr if this node is no voter. */
 const struct raft_voter_folder *
 raft_metadata_find_voter(const struct raft_voter_folders *voter_folders, raft_id id);
 

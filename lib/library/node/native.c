@@ -90,7 +90,7 @@ static enum raft_refusal transfer(struct raft_node *base, raft_id to, raft_id *c
     ASSERT(!node->is_in_step);
 
     raft_node_step(node, &event);
-    if (chosen != NULL) {
+    if (chosen != nullptr) {
         *chosen = node->transfer.to;
     }
     return node->transfer.refusal;
@@ -225,7 +225,7 @@ static uint32_t copy_tail(const struct raft_node *base, raft_index first, raft_i
     uint32_t count = 0;
     while (count < entries_max && first + count <= last) {
         const struct raft_entry *entry = raft_tail_at(&raft_native_of(base)->tail, first + count);
-        if (entry == NULL) {
+        if (entry == nullptr) {
             break;
         }
         entries[count++] = *entry;

@@ -70,7 +70,7 @@ struct raft_node *raft_native_create(void *context, const struct raft_node_optio
 
     /* Without pre-vote, the range of timeouts is that of the Raft paper. A host that supplies the
      * entropy has chosen its own range. */
-    if (options->core.pre_vote && options->entropy == NULL) {
+    if (options->core.pre_vote && options->entropy == nullptr) {
         raft_backoff_enable(node->core);
     }
 
@@ -92,7 +92,7 @@ enum raft_error raft_native_start(struct raft_node *base, raft_time now)
     node->now = now;
     struct raft_event start = {.type = RAFT_EVENT_START};
     struct raft_run *runs = raft_calloc(node->options.limits.trail_runs_max, sizeof *runs);
-    struct raft_config_at *configs = NULL;
+    struct raft_config_at *configs = nullptr;
 
     enum raft_error error = load_log(node, &start, runs, &configs);
     if (error == RAFT_OK) {
@@ -412,7 +412,7 @@ static void run_event(struct raft_native *node, struct raft_event *event)
         raft_node_execute(node, &effects.list[i]);
     }
 
-    node->source = NULL;
+    node->source = nullptr;
     node->source_count = 0;
     raft_node_folders_update(node);
 
@@ -424,8 +424,8 @@ static void run_event(struct raft_native *node, struct raft_event *event)
         raft_node_apply(node); /* A durable app gets only entries that are written. */
     }
 
-    const char *broken = node->options.check ? raft_check(node->core) : NULL;
-    if (broken != NULL) {
+    const char *broken = node->options.check ? raft_check(node->core) : nullptr;
+    if (broken != nullptr) {
         raft_assert_fail(__FILE__, __LINE__, broken);
     }
 }
@@ -433,7 +433,7 @@ static void run_event(struct raft_native *node, struct raft_event *event)
 static uint64_t draw_entropy(struct raft_native *node)
 {
     const struct raft_node_options *options = &node->options;
-    if (options->entropy != NULL) {
+    if (options->entropy != nullptr) {
         return scale_duration(node, options->entropy(options->entropy_context));
     }
 
@@ -445,7 +445,7 @@ static uint64_t draw_entropy(struct raft_native *node)
  * time, so that messages that already wait in the socket come first. */
 static void read_clock(struct raft_native *node)
 {
-    if (node->options.clock != NULL) {
+    if (node->options.clock != nullptr) {
         raft_time now = node->options.clock(node->options.clock_context);
         node->now = MAX(node->now, now);
     }

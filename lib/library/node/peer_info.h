@@ -77,7 +77,7 @@ enum { RAFT_NODE_INTERVALS = 3, RAFT_NODE_DIGESTS = 64 };
 
 /* state_packets.c: returns the record of another node; adds one if there is none. */
 struct raft_peer_info *raft_node_peer_info(struct raft_native *node, raft_id peer);
-/* The same, but returns NULL if there is none. */
+/* The same, but returns nullptr if there is none. */
 const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *node, raft_id peer);
 /* At the start: asks the members what they know of this node. Reports a data loss or a divergence
  * that an earlier process has found. */

@@ -65,5 +65,5 @@ static void release_blocks(struct raft_node_persist *persist, struct raft_tail *
     }
 
     free(persist->blocks);
-    persist->blocks = NULL;
+    persist->blocks = nullptr;
 }

@@ -17,7 +17,7 @@ void raft_proposals_add(struct raft_proposals *proposals, const struct raft_pend
                         struct raft_span command)
 {
     ASSERT(raft_proposals_has_room(proposals, command.bytes));
-    if (proposals->pending == NULL) {
+    if (proposals->pending == nullptr) {
         proposals->pending = raft_calloc(RAFT_PROPOSALS_MAX, sizeof *proposals->pending);
         proposals->entries = raft_calloc(RAFT_PROPOSALS_MAX, sizeof *proposals->entries);
         proposals->payloads = raft_malloc(RAFT_PROPOSALS_BYTES_MAX);

@@ -53,7 +53,7 @@ void raft_native_query(struct raft_node *base, struct raft_span command, raft_no
 {
     struct raft_native *node = raft_native_of(base);
     struct raft_waiting_read read = {.caller = {.done = done, .context = context}};
-    ASSERT(!node->is_in_step && done != NULL);
+    ASSERT(!node->is_in_step && done != nullptr);
     add_read(node, &read, command);
 }
 
@@ -62,8 +62,8 @@ void raft_native_probe(struct raft_node *base, raft_node_done done, void *contex
     struct raft_native *node = raft_native_of(base);
     struct raft_waiting_read read = {
         .caller = {.done = done, .context = context}, .is_probe = true, .repeats = PROBE_REPEATS};
-    ASSERT(!node->is_in_step && done != NULL);
-    add_read(node, &read, (struct raft_span){NULL, 0});
+    ASSERT(!node->is_in_step && done != nullptr);
+    add_read(node, &read, (struct raft_span){nullptr, 0});
 }
 
 /* Whether the leader has lost committed entries: the index of a read must cover all that was

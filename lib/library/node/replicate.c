@@ -18,11 +18,11 @@ enum {
 
 /* Where entries come from: the tail, or a completed read. */
 struct source {
-    const struct raft_entry *entries; /* NULL = the tail */
+    const struct raft_entry *entries; /* nullptr = the tail */
     uint32_t count;
 };
 
-static const struct source tail = {.entries = NULL};
+static const struct source tail = {.entries = nullptr};
 
 static bool send_batch(struct raft_native *node, const struct raft_effect *batch,
                        const struct source *source);
@@ -152,7 +152,7 @@ bool raft_node_replicate_entries(struct raft_native *node, uint64_t token,
 static void save_prev_term(struct raft_node_batch *batch, const struct source *read)
 {
     const struct raft_entry *entry = find_in_read(read, batch->effect.replicate.prev_index);
-    if (entry != NULL) {
+    if (entry != nullptr) {
         batch->effect.replicate.prev_term = entry->term;
     }
 }
@@ -179,7 +179,7 @@ static bool send_batch(struct raft_native *node, const struct raft_effect *batch
     raft_index prev = batch->replicate.prev_index;
     if (prev_term == 0 && prev > 0) { /* The core does not know that term. */
         const struct raft_entry *entry = find_entry(node, source, prev);
-        if (entry == NULL) {
+        if (entry == nullptr) {
             return false;
         }
         prev_term = entry->term;
@@ -198,14 +198,15 @@ static bool send_batch(struct raft_native *node, const struct raft_effect *batch
 static const struct raft_entry *find_entry(const struct raft_native *node,
                                            const struct source *source, raft_index index)
 {
-    return source->entries == NULL ? raft_tail_at(&node->tail, index) : find_in_read(source, index);
+    return source->entries == nullptr ? raft_tail_at(&node->tail, index)
+                                      : find_in_read(source, index);
 }
 
 static const struct raft_entry *find_in_read(const struct source *source, raft_index index)
 {
     if (source->count == 0 || index < source->entries[0].index ||
         index - source->entries[0].index >= source->count) {
-        return NULL;
+        return nullptr;
     }
     return &source->entries[index - source->entries[0].index];
 }
@@ -225,7 +226,7 @@ static uint32_t gather_entries(struct raft_native *node, const struct raft_effec
     raft_index index = batch->replicate.prev_index + 1;
     while (count < max && index <= batch->replicate.last_max) {
         const struct raft_entry *entry = find_entry(node, source, index);
-        if (entry == NULL) {
+        if (entry == nullptr) {
             break;
         }
 
@@ -282,17 +283,17 @@ static void report_sent(struct raft_native *node, const struct raft_effect *batc
 /* Returns the slot of this peer. If it has none, it gets the first slot that is idle. */
 static struct raft_node_batch *find_batch(struct raft_native *node, raft_id peer)
 {
-    struct raft_node_batch *unused = NULL;
+    struct raft_node_batch *unused = nullptr;
     for (uint32_t i = 0; i < RAFT_NODE_BATCHES_MAX; i++) {
         if (node->batches[i].peer == peer) {
             return &node->batches[i];
         }
-        if (!node->batches[i].waiting && !node->batches[i].reading && unused == NULL) {
+        if (!node->batches[i].waiting && !node->batches[i].reading && unused == nullptr) {
             unused = &node->batches[i];
         }
     }
 
-    ASSERT(unused != NULL);
+    ASSERT(unused != nullptr);
     *unused = (struct raft_node_batch){.peer = peer};
     return unused;
 }

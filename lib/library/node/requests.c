@@ -10,7 +10,7 @@
  *   (forward.h).
  *
  * A packet with seq 0 has no command. It is a "hello", with which a client asks for the leader and
- * the commit index. An answer goes to the callback caller->done, or in a packet if that is NULL.
+ * the commit index. An answer goes to the callback caller->done, or in a packet if that is nullptr.
  *
  * The core answers a proposal before propose_entries() returns, through raft_node_proposed(). That
  * function leaves a refusal in node->is_batch_refused or node->last_refusal.
@@ -63,7 +63,7 @@ bool raft_node_request(struct raft_native *node, const struct raft_packet *packe
         return true;
     }
 
-    if (waiting != NULL) { /* The answer goes to the sender of the newest duplicate. */
+    if (waiting != nullptr) { /* The answer goes to the sender of the newest duplicate. */
         waiting->caller.node = packet->from;
         waiting->caller.address = *from;
         waiting->caller.packet_id = packet->id;
@@ -80,9 +80,9 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
 {
     struct raft_native *node = raft_native_of(base);
     struct raft_pending pending = {.caller = {.done = done, .context = context}};
-    ASSERT(!node->is_in_step && done != NULL && (name == NULL || name->seq != 0));
+    ASSERT(!node->is_in_step && done != nullptr && (name == nullptr || name->seq != 0));
 
-    if (name == NULL) {
+    if (name == nullptr) {
         /* The client is this process: its node id and incarnation. */
         memcpy(pending.caller.name.client, &node->options.core.id, sizeof node->options.core.id);
         memcpy(pending.caller.name.client + 8, &node->options.incarnation,
@@ -97,7 +97,7 @@ void raft_native_submit(struct raft_node *base, const struct raft_session_name *
     }
 
     /* A pending command has only one caller, and the earlier copy still waits for its answer. */
-    if (raft_clients_find(&node->clients, name->client, name->seq) != NULL) {
+    if (raft_clients_find(&node->clients, name->client, name->seq) != nullptr) {
         reply_status(node, &pending.caller, RAFT_REPLY_BUSY, 0);
     } else {
         propose_command(node, &pending, command);
@@ -132,7 +132,7 @@ static void refuse_entries(struct raft_native *node, struct raft_pending *pendin
 void raft_node_proposed(struct raft_native *node, const struct raft_effect *effect)
 {
     struct raft_pending *pending = node->proposed;
-    ASSERT(pending != NULL);
+    ASSERT(pending != nullptr);
 
     if (effect->proposed.refusal != RAFT_REFUSAL_NONE) {
         refuse_entries(node, pending, node->source, node->source_count, effect->proposed.refusal,
@@ -184,7 +184,7 @@ void raft_node_answer(struct raft_native *node, const struct raft_entry *entry,
                       enum raft_reply_status status, const struct raft_session_answer *answer)
 {
     const struct raft_pending *first = raft_clients_first(&node->clients);
-    if (first == NULL || first->index > entry->index) {
+    if (first == nullptr || first->index > entry->index) {
         return;
     }
 
@@ -208,7 +208,7 @@ void raft_node_answer_unknown(struct raft_native *node, raft_index first)
     /* Takes each command from the front of the queue; one that stays is added at its end. */
     for (uint32_t left = node->clients.pending_count; left > 0; left--) {
         const struct raft_pending pending = raft_clients_take(&node->clients);
-        bool stays_pending = pending.index < first && pending.caller.done != NULL;
+        bool stays_pending = pending.index < first && pending.caller.done != nullptr;
         if (stays_pending) {
             raft_clients_add(&node->clients, &pending);
         } else {
@@ -263,7 +263,7 @@ static bool answer_duplicate(struct raft_native *node, const struct raft_caller 
 static bool is_pending_or_decided(struct raft_native *node, const struct raft_session_name *name)
 {
     struct raft_session_answer ignored;
-    return raft_clients_find(&node->clients, name->client, name->seq) != NULL ||
+    return raft_clients_find(&node->clients, name->client, name->seq) != nullptr ||
            raft_sessions_judge(node->sessions, name, &ignored) != RAFT_SESSION_RUN;
 }
 
@@ -299,7 +299,7 @@ static void propose_entries(struct raft_native *node, struct raft_pending *pendi
 
     node->proposed = pending;
     raft_node_step(node, &event);
-    node->proposed = NULL;
+    node->proposed = nullptr;
 }
 
 /* Refuses, forwards, gathers or proposes a command. A client's command is never forwarded or
@@ -366,7 +366,7 @@ static void answer_pending(struct raft_native *node, const struct raft_pending *
 
     if (status == RAFT_REPLY_OK || status == RAFT_REPLY_CUT) {
         raft_node_reply(node, caller, &reply);
-    } else if (caller->done != NULL) { /* A callback gets the index of the command's entry. */
+    } else if (caller->done != nullptr) { /* A callback gets the index of the command's entry. */
         caller->done(caller->context, status, pending->index, answer->result);
     } else {
         reply_status(node, caller, status, 0);
@@ -383,11 +383,11 @@ static void reply_status(struct raft_native *node, const struct raft_caller *cal
     }
 
     struct raft_reply reply = {.status = status, .leader = leader};
-    reply.index = caller->done == NULL ? node->commit : 0;
+    reply.index = caller->done == nullptr ? node->commit : 0;
 
     /* A client shows the result of a refusal as its explanation. */
     char advice[RAFT_USAGE_TEXT];
-    bool is_client = caller->done == NULL && caller->node == 0;
+    bool is_client = caller->done == nullptr && caller->node == 0;
     if (status == RAFT_REPLY_DISK_FULL && is_client &&
         raft_node_usage_blames_replies(&node->base, advice)) {
         reply.result = (struct raft_span){advice, strlen(advice)};
@@ -405,7 +405,7 @@ void raft_node_reply(struct raft_native *node, const struct raft_caller *caller,
         sent.result.bytes = 0;
     }
 
-    if (caller->done != NULL) {
+    if (caller->done != nullptr) {
         caller->done(caller->context, sent.status, sent.index, sent.result);
         return;
     }

@@ -69,8 +69,8 @@ struct raft_sessions *raft_sessions_create(uint32_t count_max, size_t bytes_max)
 void raft_sessions_destroy(struct raft_sessions **sessions)
 {
     struct raft_sessions *old = *sessions;
-    *sessions = NULL;
-    if (old == NULL) {
+    *sessions = nullptr;
+    if (old == nullptr) {
         return;
     }
 
@@ -308,17 +308,17 @@ static void store_result(struct raft_session *session, struct raft_span result)
     struct raft_session_result *kept = session->result;
     ASSERT(result.bytes <= RAFT_APP_RESULT_BYTES_MAX);
 
-    if (kept == NULL || kept->references > 1 || result.bytes > kept->room ||
+    if (kept == nullptr || kept->references > 1 || result.bytes > kept->room ||
         kept->room > ROOM_KEPT_MAX) {
         raft_sessions_release(kept);
-        kept = result.bytes > 0 ? raft_malloc(sizeof *kept + result.bytes) : NULL;
-        if (kept != NULL) {
+        kept = result.bytes > 0 ? raft_malloc(sizeof *kept + result.bytes) : nullptr;
+        if (kept != nullptr) {
             *kept = (struct raft_session_result){.references = 1, .room = (uint32_t)result.bytes};
         }
         session->result = kept;
     }
 
-    if (kept != NULL) {
+    if (kept != nullptr) {
         raft_bytes_put_span(kept->bytes, result);
     }
     session->bytes = (uint32_t)result.bytes;
@@ -326,14 +326,14 @@ static void store_result(struct raft_session *session, struct raft_span result)
 
 void raft_sessions_release(struct raft_session_result *result)
 {
-    if (result != NULL && --result->references == 0) {
+    if (result != nullptr && --result->references == 0) {
         free(result);
     }
 }
 
 static struct raft_span result_of(const struct raft_session *session)
 {
-    return (struct raft_span){session->result != NULL ? session->result->bytes : NULL,
+    return (struct raft_span){session->result != nullptr ? session->result->bytes : nullptr,
                               session->bytes};
 }
 

@@ -84,8 +84,8 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
         /* The reference keeps the result as it is while later commands run: see store_result() in
          * sessions.c. */
         copy->bytes = session->bytes;
-        copy->result = session->bytes > 0 ? session->result : NULL;
-        if (copy->result != NULL) {
+        copy->result = session->bytes > 0 ? session->result : nullptr;
+        if (copy->result != nullptr) {
             copy->result->references++;
         }
         copy++;
@@ -111,7 +111,7 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
     while (frozen->next < frozen->count && bytes < bytes_max) {
         const struct frozen_session *session = &frozen->list[frozen->next++];
         raft_app_put_span(sink, (struct raft_span){session->head, frozen->head_bytes});
-        if (session->result != NULL) {
+        if (session->result != nullptr) {
             raft_app_put_span(sink, (struct raft_span){session->result->bytes, session->bytes});
         }
         raft_sessions_release(session->result);
@@ -124,12 +124,12 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
 {
     struct raft_sessions_frozen *old = *frozen;
-    while (old != NULL && old->next < old->count) {
+    while (old != nullptr && old->next < old->count) {
         raft_sessions_release(old->list[old->next++].result);
     }
 
     free(old);
-    *frozen = NULL;
+    *frozen = nullptr;
 }
 
 bool raft_sessions_image_is_detailed(struct raft_span image)
@@ -205,10 +205,10 @@ void raft_sessions_load_take(struct raft_sessions_load *load, struct raft_sessio
 
 void raft_sessions_load_end(struct raft_sessions_load **load)
 {
-    if (*load != NULL) {
+    if (*load != nullptr) {
         raft_sessions_destroy(&(*load)->sessions);
         free(*load);
-        *load = NULL;
+        *load = nullptr;
     }
 }
 

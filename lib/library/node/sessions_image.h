@@ -32,7 +32,7 @@ size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen);
 bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
                          struct raft_app_sink *sink);
 
-/* Frees the frozen sessions. *frozen becomes NULL; NULL is fine. */
+/* Frees the frozen sessions. *frozen becomes nullptr; nullptr is fine. */
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen);
 
 /* Returns whether an image has the format RAFT_SESSIONS_DETAILED. */
@@ -55,7 +55,7 @@ bool raft_sessions_load_is_good(const struct raft_sessions_load *load);
 /* Replaces the sessions by those that were read from a good image. */
 void raft_sessions_load_take(struct raft_sessions_load *load, struct raft_sessions *sessions);
 
-/* *load becomes NULL; NULL is fine. */
+/* *load becomes nullptr; nullptr is fine. */
 void raft_sessions_load_end(struct raft_sessions_load **load);
 
 #endif

@@ -29,7 +29,7 @@ struct raft_session {
     uint64_t seq; /* of the last command that ran */
     raft_index index;
     raft_term term;
-    struct raft_session_result *result; /* NULL = none yet */
+    struct raft_session_result *result; /* nullptr = none yet */
     uint32_t bytes;                     /* of the result */
     uint64_t hash;                      /* part of the digest */
     uint32_t chain;                     /* next in the same bucket, or next free slot */
@@ -68,7 +68,7 @@ void raft_sessions_note_command(struct raft_sessions *sessions,
 struct raft_session_details raft_sessions_details(const struct raft_sessions *sessions,
                                                   const uint8_t client[16]);
 
-/* Drops a reference; NULL is fine. */
+/* Drops a reference; nullptr is fine. */
 void raft_sessions_release(struct raft_session_result *result);
 
 #endif

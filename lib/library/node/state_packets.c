@@ -78,7 +78,7 @@ static void delay_next_packet(struct raft_native *node, struct raft_peer_info *p
 uint64_t raft_native_features(const struct raft_node *base, raft_id peer)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(raft_native_of(base), peer);
-    return peer_info != NULL && has_sent_state(peer_info) ? peer_info->features : 0;
+    return peer_info != nullptr && has_sent_state(peer_info) ? peer_info->features : 0;
 }
 
 const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *node, raft_id peer)
@@ -88,7 +88,7 @@ const struct raft_peer_info *raft_node_find_peer_info(const struct raft_native *
             return &node->peer_infos[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* If the log was empty at the start, a stored data loss or divergence belongs to former data, and
@@ -236,8 +236,8 @@ static uint32_t ask_members(struct raft_native *node)
     for (uint32_t i = 0; node->options.compares && i < status.config.count; i++) {
         raft_id peer = status.config.members[i].id;
         const struct raft_peer_info *peer_info =
-            peer != node->options.core.id ? raft_node_peer_info(node, peer) : NULL;
-        if (peer_info != NULL && !peer_info->has_reported) {
+            peer != node->options.core.id ? raft_node_peer_info(node, peer) : nullptr;
+        if (peer_info != nullptr && !peer_info->has_reported) {
             send_state(node, peer_info, false);
             count++;
         }
@@ -442,5 +442,5 @@ static void send_state(struct raft_native *node, const struct raft_peer_info *pe
         }
     }
 
-    raft_node_send(node, &packet, NULL);
+    raft_node_send(node, &packet, nullptr);
 }

@@ -49,7 +49,7 @@ raft_index raft_tail_next(const struct raft_tail *tail)
 const struct raft_entry *raft_tail_at(const struct raft_tail *tail, raft_index index)
 {
     if (index < tail->first || index >= raft_tail_next(tail)) {
-        return NULL;
+        return nullptr;
     }
     return &(*find_slot(tail, (size_t)(index - tail->first)))->entry;
 }
@@ -138,7 +138,7 @@ static struct raft_tail_chunk *make_chunk(size_t bytes)
 
 static void release_chunk(struct raft_tail_chunk *chunk)
 {
-    if (chunk != NULL && --chunk->references == 0) {
+    if (chunk != nullptr && --chunk->references == 0) {
         free(chunk);
     }
 }
@@ -150,7 +150,7 @@ static struct raft_tail_chunk *find_room(struct raft_tail *tail, size_t bytes)
         return make_chunk(sizeof(struct raft_tail_chunk) + bytes);
     }
 
-    if (tail->chunk == NULL || tail->chunk->used + bytes > CHUNK_BYTES) {
+    if (tail->chunk == nullptr || tail->chunk->used + bytes > CHUNK_BYTES) {
         release_chunk(tail->chunk);
         tail->chunk = make_chunk(CHUNK_BYTES);
         tail->chunk->references = 1;

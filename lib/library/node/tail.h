@@ -27,7 +27,7 @@ struct raft_tail {
     size_t count;
     raft_index first; /* index of the first entry, or of the next one if there is none */
     size_t bytes;     /* of all blocks, also those that only a persist refers to */
-    struct raft_tail_chunk *chunk; /* for the next small blocks; NULL = none */
+    struct raft_tail_chunk *chunk; /* for the next small blocks; nullptr = none */
 };
 
 /* Makes an empty tail whose first entry will have index next. */
@@ -37,7 +37,7 @@ void raft_tail_finish(struct raft_tail *tail);
 /* Returns the index of the next entry. */
 raft_index raft_tail_next(const struct raft_tail *tail);
 
-/* Returns the entry at index, valid until the next change, or NULL. */
+/* Returns the entry at index, valid until the next change, or nullptr. */
 const struct raft_entry *raft_tail_at(const struct raft_tail *tail, raft_index index);
 
 /* Copies an entry with its payload. Its index must be the next one. */

@@ -77,7 +77,8 @@ static bool is_pre_vote(enum raft_trace_code code, uint64_t b)
     return is_vote && b != 0;
 }
 
-/* Returns the template for a trace of a user's program that lacks a number; NULL = it has all. */
+/* Returns the template for a trace of a user's program that lacks a number; nullptr = it has all.
+ */
 static const char *choose_shorter_ending(enum raft_trace_code code, uint64_t a, uint64_t b)
 {
     if (code == RAFT_TRACE_WON && a == 0) {
@@ -100,7 +101,7 @@ static const char *choose_shorter_ending(enum raft_trace_code code, uint64_t a, 
         return " $n after entry $a";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the template from endings[], or another one if the numbers do not fit it. raft/effect.h
@@ -121,7 +122,7 @@ static const char *choose_ending(enum raft_trace_code code, uint64_t a, uint64_t
     }
 
     const char *shorter = choose_shorter_ending(code, a, b);
-    if (shorter != NULL) {
+    if (shorter != nullptr) {
         return shorter;
     }
 
@@ -130,7 +131,7 @@ static const char *choose_ending(enum raft_trace_code code, uint64_t a, uint64_t
 
 static const char *choose_beginning(enum raft_trace_code code)
 {
-    if (code < sizeof beginnings / sizeof beginnings[0] && beginnings[code] != NULL) {
+    if (code < sizeof beginnings / sizeof beginnings[0] && beginnings[code] != nullptr) {
         return beginnings[code];
     }
 

@@ -17,7 +17,7 @@ static void step_back(struct raft *r, struct raft_peer *peer, const struct raft_
 void raft_receive_append_reply(struct raft *r, const struct raft_message *message)
 {
     const struct raft_append_reply *reply = &message->append_reply;
-    struct raft_peer *peer = NULL;
+    struct raft_peer *peer = nullptr;
 
     if (r->role != RAFT_ROLE_LEADER) {
         raft_effect_stale(r, message);
@@ -28,7 +28,7 @@ void raft_receive_append_reply(struct raft *r, const struct raft_message *messag
     if (is_of_this_leadership(r, message) && reply->index <= r->log_terms.last) {
         peer = raft_peer_find(r, message->from);
     }
-    if (peer == NULL) {
+    if (peer == nullptr) {
         raft_effect_malformed(r, message);
         return;
     }

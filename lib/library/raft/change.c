@@ -57,7 +57,7 @@ void raft_change_replaced(struct raft *r, raft_id id)
     struct raft_config target = *raft_members(r);
     uint32_t within_ms = (uint32_t)(2 * r->options.heartbeat_interval / 1000 + 1); /* rounded up */
 
-    if (peer == NULL) {
+    if (peer == nullptr) {
         return;
     }
 

@@ -2,7 +2,7 @@
  *
  * The invariants of one instance that hold after each raft_step. Those between nodes or over time
  * are checked by lib/simulator/check. Each check_*() returns the sentence of the first broken one,
- * or NULL.
+ * or nullptr.
  *
  * A "persist" is one write to the log; it is open until the disk has confirmed it. A "run" is
  * consecutive entries of one term. A "flight" is the appends that a peer has not answered yet. A
@@ -32,9 +32,10 @@ static const char *check_reported(const struct raft *r);
 
 const char *raft_check(const struct raft *r)
 {
-    const char *broken = NULL;
-    if (!r->started || (broken = check_log(r)) != NULL || (broken = check_configs(r)) != NULL ||
-        (broken = check_persists(r)) != NULL || (broken = check_role(r)) != NULL) {
+    const char *broken = nullptr;
+    if (!r->started || (broken = check_log(r)) != nullptr ||
+        (broken = check_configs(r)) != nullptr || (broken = check_persists(r)) != nullptr ||
+        (broken = check_role(r)) != nullptr) {
         return broken;
     }
     return check_reported(r);
@@ -74,7 +75,7 @@ static const char *check_log_terms(const struct raft_terms *log_terms)
                 "terms decrease along the log");
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* One committed configuration, then later ones in the order of their entries. */
@@ -95,7 +96,7 @@ static const char *check_configs(const struct raft *r)
     FAIL_IF(r->role != RAFT_ROLE_LEADER &&
                 (r->election_deadline != RAFT_NEVER) != raft_members_may_campaign(r),
             "the election timer must run if the node may campaign, and only then");
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_persists(const struct raft *r)
@@ -117,14 +118,14 @@ static const char *check_persists(const struct raft *r)
 
     FAIL_IF(p->count == 0 && p->durable != r->log_terms.last,
             "no persist is open, but not all entries are durable");
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_role(const struct raft *r)
 {
     switch (r->role) {
     case RAFT_ROLE_FOLLOWER:
-        return r->leader == r->options.id ? "a follower has itself as leader" : NULL;
+        return r->leader == r->options.id ? "a follower has itself as leader" : nullptr;
     case RAFT_ROLE_CANDIDATE:
         return check_candidate(r);
     case RAFT_ROLE_LEADER:
@@ -147,7 +148,7 @@ static const char *check_candidate(const struct raft *r)
     /* vote_seq is 0 once its own vote is on disk. */
     FAIL_IF(candidate->vote_seq == 0 && raft_persist_has_slot(r) && raft_election_has_votes(r),
             "a candidate has a majority and does not continue");
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_leader(const struct raft *r)
@@ -176,12 +177,12 @@ static const char *check_leader(const struct raft *r)
 
     for (uint32_t i = 0; i < leader->peers_count; i++) {
         const char *broken = check_peer(r, &r->peers[i]);
-        if (broken != NULL) {
+        if (broken != nullptr) {
             return broken;
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* A leader's log ends in its own term, which begins at term_start. Only a leader from a start state
@@ -255,7 +256,7 @@ static const char *check_flight(const struct raft *r, const struct raft_peer *pe
         position = position + 1 < r->limits.inflight_max ? position + 1 : 0;
     }
 
-    return bytes == peer->flight_bytes ? NULL : "the number of bytes in flight is wrong";
+    return bytes == peer->flight_bytes ? nullptr : "the number of bytes in flight is wrong";
 }
 
 static const char *check_reported(const struct raft *r)
@@ -264,5 +265,5 @@ static const char *check_reported(const struct raft *r)
             "the host was not told of the present leader");
     FAIL_IF((r->space != RAFT_SPACE_ENOUGH) != (r->reported_substate == RAFT_SUBSTATE_DISK_FULL),
             "the reported substate does not show the state of the disk");
-    return NULL;
+    return nullptr;
 }

@@ -21,7 +21,7 @@ void raft_edit(struct raft *r, const struct raft_edit *edit)
 {
     const char *refusal = find_obstacle(r, edit);
     raft_effect_add(r, RAFT_EFFECT_EDITED)->edited.refusal = refusal;
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         return;
     }
 
@@ -34,7 +34,7 @@ void raft_edit(struct raft *r, const struct raft_edit *edit)
     raft_persist_flush(r);
 }
 
-/* Returns why the edit is impossible, or NULL. */
+/* Returns why the edit is impossible, or nullptr. */
 static const char *find_obstacle(const struct raft *r, const struct raft_edit *edit)
 {
     if (!raft_persist_has_room(r)) {
@@ -46,10 +46,10 @@ static const char *find_obstacle(const struct raft *r, const struct raft_edit *e
     }
 
     const char *refusal = check_vote(r, edit);
-    if (refusal == NULL) {
+    if (refusal == nullptr) {
         refusal = check_log(r, edit);
     }
-    return refusal == NULL ? check_terms(r, edit) : refusal;
+    return refusal == nullptr ? check_terms(r, edit) : refusal;
 }
 
 static const char *check_vote(const struct raft *r, const struct raft_edit *edit)
@@ -59,7 +59,7 @@ static const char *check_vote(const struct raft *r, const struct raft_edit *edit
     }
 
     if (!edit->has_vote || edit->vote == 0) {
-        return NULL;
+        return nullptr;
     }
 
     if (new_term(r, edit) == 0) {
@@ -67,7 +67,7 @@ static const char *check_vote(const struct raft *r, const struct raft_edit *edit
     }
 
     return edit->vote == r->options.id || raft_config_flags(raft_members(r), edit->vote) != 0
-               ? NULL
+               ? nullptr
                : "the vote is for a node that is not a member";
 }
 
@@ -81,7 +81,7 @@ static const char *check_log(const struct raft *r, const struct raft_edit *edit)
         return "there is no entry to remove";
     }
 
-    return edit->append_count <= r->limits.batch_max ? NULL : "too many entries in one edit";
+    return edit->append_count <= r->limits.batch_max ? nullptr : "too many entries in one edit";
 }
 
 /* Terms never decrease along the log, and the node's term is at least that of its last entry. */
@@ -113,7 +113,7 @@ static const char *check_terms(const struct raft *r, const struct raft_edit *edi
         return "the term cannot be lower than the last entry's term";
     }
 
-    return runs <= r->limits.trail_runs_max ? NULL : "the log would have too many terms";
+    return runs <= r->limits.trail_runs_max ? nullptr : "the log would have too many terms";
 }
 
 static raft_term new_term(const struct raft *r, const struct raft_edit *edit)

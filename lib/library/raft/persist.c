@@ -123,7 +123,7 @@ void raft_persist_flush(struct raft *r)
     effect->persist.append_first = p->append_first;
     effect->persist.append_last = p->append_last;
     effect->persist.noop = p->noop;
-    effect->persist.config = p->config ? raft_members(r) : NULL;
+    effect->persist.config = p->config ? raft_members(r) : nullptr;
     effect->persist.install = p->install;
     effect->persist.keep_suffix = p->install != 0 && p->keep_suffix;
     effect->persist.edited = p->edited;

@@ -41,14 +41,14 @@ struct raft_peer *raft_peer_find(struct raft *r, raft_id id)
             return &r->peers[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Takes over a peer's progress from a start state. */
 void raft_peer_load(struct raft *r, const struct raft_known_peer *known)
 {
     struct raft_peer *peer = raft_peer_find(r, known->id);
-    ASSERT(peer != NULL && known->match <= r->log_terms.last);
+    ASSERT(peer != nullptr && known->match <= r->log_terms.last);
     ASSERT(known->next > known->match && known->next <= r->log_terms.last + 1);
     peer->match = known->match;
     peer->next = known->next;
@@ -67,7 +67,7 @@ void raft_peer_update_all(struct raft *r)
 
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
-        if (member->id != r->options.id && raft_peer_find(r, member->id) == NULL) {
+        if (member->id != r->options.id && raft_peer_find(r, member->id) == nullptr) {
             add_peer(r, member);
         }
     }

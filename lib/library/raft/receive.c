@@ -208,7 +208,7 @@ static bool is_possible_entry(const struct raft_entry *entry)
 {
     struct raft_config config;
     return entry->type != RAFT_ENTRY_CONFIG ||
-           (entry->data != NULL && raft_config_decode(entry->data, entry->bytes, &config));
+           (entry->data != nullptr && raft_config_decode(entry->data, entry->bytes, &config));
 }
 
 /* Entries are consecutive; their terms never decrease and never exceed the leader's. */
@@ -220,7 +220,7 @@ static bool is_possible_append(const struct raft *r, const struct raft_message *
     /* The last index must not overflow. Index 0, and no other, has term 0. */
     if (append->prev_index > RAFT_INDEX_MAX - append->count || term > message->term ||
         (append->prev_index == 0) != (term == 0) ||
-        (append->count > 0 && append->entries == NULL)) {
+        (append->count > 0 && append->entries == nullptr)) {
         return false;
     }
 

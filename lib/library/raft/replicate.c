@@ -138,7 +138,7 @@ void raft_replicate_sent(struct raft *r, const struct raft_event *event)
 {
     struct raft_peer *peer = raft_peer_find(r, event->sent.peer);
     uint64_t batch = event->sent.id;
-    if (peer == NULL || batch == 0) {
+    if (peer == nullptr || batch == 0) {
         return;
     }
 
@@ -155,7 +155,7 @@ void raft_replicate_sent(struct raft *r, const struct raft_event *event)
 void raft_replicate_unreachable(struct raft *r, raft_id id)
 {
     struct raft_peer *peer = raft_peer_find(r, id);
-    if (peer == NULL) {
+    if (peer == nullptr) {
         return;
     }
     raft_peer_probe(r, peer, peer->state == RAFT_PROGRESS_REPLICATE ? peer->match + 1 : peer->next);

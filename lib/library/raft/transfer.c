@@ -63,7 +63,7 @@ void raft_transfer_for_state(struct raft *r)
     }
 
     const struct raft_peer *peer = raft_peer_find(r, choose_target(r));
-    if (peer != NULL && r->now - peer->heard < r->options.election_timeout) {
+    if (peer != nullptr && r->now - peer->heard < r->options.election_timeout) {
         begin(r, peer->id);
     }
 }
@@ -129,7 +129,7 @@ static void begin(struct raft *r, raft_id target)
 static raft_time find_takeover_time(struct raft *r, raft_time least)
 {
     const struct raft_peer *target = raft_peer_find(r, r->as_leader.transferee);
-    if (target == NULL || r->as_leader.for_disk) {
+    if (target == nullptr || r->as_leader.for_disk) {
         return least;
     }
 
@@ -150,7 +150,7 @@ void raft_transfer_hold(struct raft *r, raft_time until)
 void raft_transfer_proceed(struct raft *r)
 {
     const struct raft_peer *peer = raft_peer_find(r, r->as_leader.transferee);
-    if (peer == NULL || peer->match < r->log_terms.last) {
+    if (peer == nullptr || peer->match < r->log_terms.last) {
         return;
     }
 
@@ -221,7 +221,7 @@ static void send_timeout_now(struct raft *r, raft_id to)
 /* Whether a peer will be a voter after the change that may be open. */
 static bool is_voter(const struct raft_peer *peer)
 {
-    return peer != NULL && (peer->flags & RAFT_MEMBER_VOTER) != 0;
+    return peer != nullptr && (peer->flags & RAFT_MEMBER_VOTER) != 0;
 }
 
 static raft_id choose_target(const struct raft *r)
@@ -252,13 +252,13 @@ static bool is_better(const struct raft_peer_status *one, const struct raft_peer
 raft_id raft_choose_successor(const struct raft_peer_status *peers, uint32_t count, raft_time now,
                               raft_time silence)
 {
-    const struct raft_peer_status *best = NULL;
+    const struct raft_peer_status *best = nullptr;
     for (uint32_t i = 0; i < count; i++) {
         bool may_lead = (peers[i].flags & RAFT_MEMBER_VOTER) != 0 && !peers[i].differs;
-        if (may_lead && (best == NULL || is_better(&peers[i], best, now, silence))) {
+        if (may_lead && (best == nullptr || is_better(&peers[i], best, now, silence))) {
             best = &peers[i];
         }
     }
 
-    return best == NULL ? 0 : best->id;
+    return best == nullptr ? 0 : best->id;
 }

@@ -33,7 +33,7 @@ bool raft_base64_get(struct raft_span text, void *to, size_t *bytes)
         }
     }
 
-    return sodium_base642bin(to, text.bytes / 4 * 3, text.data, text.bytes, NULL, bytes, NULL,
+    return sodium_base642bin(to, text.bytes / 4 * 3, text.data, text.bytes, nullptr, bytes, nullptr,
                              sodium_base64_VARIANT_ORIGINAL) == 0;
 }
 
@@ -44,5 +44,6 @@ void raft_serializer_put_hex(struct raft_span from, char *to)
 
 bool raft_serializer_get_hex(struct raft_span text, void *to)
 {
-    return sodium_hex2bin(to, text.bytes / 2, text.data, text.bytes, NULL, NULL, NULL) == 0;
+    return sodium_hex2bin(to, text.bytes / 2, text.data, text.bytes, nullptr, nullptr, nullptr) ==
+           0;
 }

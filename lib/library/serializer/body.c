@@ -129,7 +129,7 @@ static struct raft_body_schema find_full_schema(const struct raft_packet *packet
     size_t type = is_message ? (size_t)packet->message.type : (size_t)packet->kind;
     bool is_message_type = type < RAFT_PACKET_REQUEST; /* The other kinds follow these types. */
     bool is_known = type < sizeof schemas / sizeof schemas[0] && is_message == is_message_type;
-    return is_known ? schemas[type] : (struct raft_body_schema){NULL, 0};
+    return is_known ? schemas[type] : (struct raft_body_schema){nullptr, 0};
 }
 
 struct raft_body_schema raft_body_schema(const struct raft_packet *packet)
@@ -202,7 +202,7 @@ static void decode_entries(struct raft_reader *reader, struct raft_message *mess
     struct raft_append *target = &message->append;
     target->count = raft_cursor_array(reader, entries_max);
     target->entries = entries;
-    struct raft_span head = {.data = NULL}; /* the bytes of the last entry before its payload */
+    struct raft_span head = {.data = nullptr}; /* the bytes of the last entry before its payload */
 
     /* Terms begin at 1. */
     raft_term term_min = target->prev_term == 0 ? 1 : target->prev_term;

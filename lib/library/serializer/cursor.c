@@ -7,7 +7,7 @@
 static uint8_t read_lead(struct raft_reader *reader)
 {
     const uint8_t *lead = raft_reader_take(reader, 1);
-    return lead == NULL ? 0 : *lead;
+    return lead == nullptr ? 0 : *lead;
 }
 
 /* Other encoders may write a non-negative number in a signed format. */

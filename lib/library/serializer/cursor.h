@@ -38,7 +38,7 @@ uint32_t raft_cursor_array(struct raft_reader *reader, uint32_t max);
 /* Reads the header of an array of exactly this many elements. */
 void raft_cursor_tuple(struct raft_reader *reader, uint32_t elements);
 
-/* Reads at most max bytes, borrowed; data is NULL if there are none. */
+/* Reads at most max bytes, borrowed; data is nullptr if there are none. */
 struct raft_span raft_cursor_bytes(struct raft_reader *reader, uint32_t max);
 
 /* Skips this number of values of any of these types, including the elements of arrays. */

@@ -38,7 +38,7 @@ static uint8_t *reserve(struct output *output, size_t bytes)
 {
     if (output->full || bytes > output->room - output->used) {
         output->full = true;
-        return NULL;
+        return nullptr;
     }
 
     uint8_t *at = output->data + output->used;
@@ -50,7 +50,7 @@ static void put_text(struct output *output, const char *text)
 {
     struct raft_span bytes = {.data = text, .bytes = strlen(text)};
     uint8_t *at = reserve(output, bytes.bytes);
-    if (at != NULL) {
+    if (at != nullptr) {
         memcpy(at, bytes.data, bytes.bytes);
     }
 }
@@ -59,7 +59,7 @@ static void put_text(struct output *output, const char *text)
 static void put_lead(struct output *output, enum lead lead, uint64_t number, unsigned bytes)
 {
     uint8_t *at = reserve(output, 1 + (size_t)bytes);
-    if (at != NULL) {
+    if (at != nullptr) {
         at[0] = (uint8_t)lead;
         (void)raft_bytes_put(at + 1, number, bytes);
     }
@@ -79,7 +79,7 @@ static void write_bytes(struct output *output, struct raft_span bytes)
 
     /* The extra byte first takes the NUL of the Base64 text, and then the closing quote. */
     uint8_t *at = reserve(output, characters + 1);
-    if (at != NULL) {
+    if (at != nullptr) {
         raft_base64_put(bytes, (char *)at);
         at[characters] = '"';
     }
@@ -169,7 +169,7 @@ static void read_number(struct raft_reader *reader, struct output *output)
 static void read_bytes(struct raft_reader *reader, struct output *output)
 {
     const uint8_t *end = memchr(reader->next, '"', reader->left);
-    size_t characters = end == NULL ? 0 : (size_t)(end - reader->next);
+    size_t characters = end == nullptr ? 0 : (size_t)(end - reader->next);
     struct raft_span text = raft_reader_span(reader, characters);
     size_t bytes = 0;
     raft_reader_require(reader, skip_if_next(reader, '"'));
@@ -177,7 +177,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
     size_t header = output->used;
     put_lead(output, LEAD_BIN32, 0, 4);
     uint8_t *to = reserve(output, characters / 4 * 3);
-    if (to == NULL || reader->bad || !raft_base64_get(text, to, &bytes)) {
+    if (to == nullptr || reader->bad || !raft_base64_get(text, to, &bytes)) {
         raft_reader_require(reader, false);
         return;
     }
@@ -190,7 +190,7 @@ static void read_bytes(struct raft_reader *reader, struct output *output)
 static void read_bool(struct raft_reader *reader, struct output *output, const char *word)
 {
     const uint8_t *bytes = raft_reader_take(reader, strlen(word));
-    raft_reader_require(reader, bytes != NULL && memcmp(bytes, word, strlen(word)) == 0);
+    raft_reader_require(reader, bytes != nullptr && memcmp(bytes, word, strlen(word)) == 0);
     put_lead(output, word[0] == 't' ? LEAD_TRUE : LEAD_FALSE, 0, 0);
 }
 
@@ -350,10 +350,10 @@ struct raft_serializer *raft_serializer_json_create(void)
 {
     struct json_serializer *self = calloc(1, sizeof *self);
     uint8_t *scratch = malloc(SCRATCH_BYTES);
-    if (self == NULL || scratch == NULL) {
+    if (self == nullptr || scratch == nullptr) {
         free(self);
         free(scratch);
-        return NULL;
+        return nullptr;
     }
 
     self->base.ops = &json_ops;
@@ -364,8 +364,8 @@ struct raft_serializer *raft_serializer_json_create(void)
 void raft_serializer_json_destroy(struct raft_serializer **serializer)
 {
     struct json_serializer *self = (struct json_serializer *)*serializer;
-    *serializer = NULL;
-    if (self != NULL) {
+    *serializer = nullptr;
+    if (self != nullptr) {
         free(self->scratch);
         free(self);
     }

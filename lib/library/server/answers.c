@@ -24,7 +24,7 @@ static void add_errors(struct raft_json *self, struct raft_server *server)
 
     struct raft_json *errors = raft_json_add_array(self, "errors");
     for (uint32_t i = 0; i < count; i++) {
-        struct raft_json *error = raft_json_add_object(errors, NULL);
+        struct raft_json *error = raft_json_add_object(errors, nullptr);
         raft_json_add_string(error, "when", list[i].when);
         raft_json_add_string(error, "kind", raft_server_trouble_name(list[i].trouble));
         raft_json_add_string(error, "text", list[i].text);

@@ -91,12 +91,12 @@ static enum raft_error send_and_wait(struct raft_server *server, send_function s
                                      struct raft_span command, const struct raft_server_wait *wait,
                                      struct raft_server_reply *reply)
 {
-    if (wait == NULL || reply == NULL) {
+    if (wait == nullptr || reply == nullptr) {
         return RAFT_INVALID;
     }
 
     *reply = (struct raft_server_reply){.status = RAFT_REPLY_BUSY}; /* = it was not executed */
-    if (server == NULL) {
+    if (server == nullptr) {
         return RAFT_CLOSED;
     }
 
@@ -105,7 +105,7 @@ static enum raft_error send_and_wait(struct raft_server *server, send_function s
     }
 
     struct caller *caller = raft_calloc(1, sizeof *caller);
-    int failed = pthread_mutex_init(&caller->lock, NULL);
+    int failed = pthread_mutex_init(&caller->lock, nullptr);
     ASSERT(failed == 0);
     raft_clock_condition(&caller->answered);
     caller->buffer = wait->buffer;
@@ -136,7 +136,7 @@ enum raft_error raft_server_ask(struct raft_server *server, struct raft_span com
 
 void raft_server_acquire(struct raft_server *server)
 {
-    if (server != NULL) {
+    if (server != nullptr) {
         raft_lock(&server->users.lock);
         server->users.count++;
         raft_unlock(&server->users.lock);
@@ -145,7 +145,7 @@ void raft_server_acquire(struct raft_server *server)
 
 void raft_server_release(struct raft_server *server)
 {
-    if (server != NULL) {
+    if (server != nullptr) {
         raft_lock(&server->users.lock);
         server->users.count--;
         raft_wake(&server->users.changed);

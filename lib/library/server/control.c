@@ -30,7 +30,7 @@ struct pending {
     /* log, terms */
     uint64_t token; /* of the read that it waits for; 0 = none */
     /* terms */
-    struct raft_run_search *search; /* owned; NULL = none */
+    struct raft_run_search *search; /* owned; nullptr = none */
     /* log */
     raft_index next; /* the next entry to add to the answer */
     raft_index last; /* the last one that was requested */
@@ -41,12 +41,12 @@ struct pending {
     raft_id transfer_to; /* 0 = none */
     uint64_t seq;        /* of its command event */
     /* step, pass, poke, campaign */
-    struct raft_json *step_answer; /* waits until the writes are on disk; NULL = none */
+    struct raft_json *step_answer; /* waits until the writes are on disk; nullptr = none */
 };
 
 struct raft_server_control {
     struct raft_server *server;
-    struct raft_control_server *clients; /* NULL: no socket */
+    struct raft_control_server *clients; /* nullptr: no socket */
     char *path;
     uint64_t retry_ms;   /* raft_clock_ms() of the next attempt to make the socket; 0 = none */
     uint64_t last_token; /* a token matches a read of the log with its result */
@@ -104,13 +104,13 @@ enum raft_error raft_server_control_open(struct raft_server_control *control, co
 
 uint64_t raft_server_control_accepts_failed(const struct raft_server_control *control)
 {
-    return control->clients == NULL ? 0 : raft_control_server_accepts_failed(control->clients);
+    return control->clients == nullptr ? 0 : raft_control_server_accepts_failed(control->clients);
 }
 
 void raft_server_control_free(struct raft_server_control **control)
 {
     struct raft_server_control *ended = *control;
-    if (ended->path != NULL) {
+    if (ended->path != nullptr) {
         (void)unlink(ended->path); /* it may be gone with its folder */
     }
 
@@ -123,7 +123,7 @@ void raft_server_control_free(struct raft_server_control **control)
 
     free(ended->path);
     free(ended);
-    *control = NULL;
+    *control = nullptr;
 }
 
 /* -- the verbs ----------------------------------------------------------------------------------*/
@@ -156,7 +156,7 @@ static struct raft_json *answer_change(struct raft_server *server, const struct 
                                      ms >= 0 && ms < UINT32_MAX ? (uint32_t)ms : UINT32_MAX);
 }
 
-/* Returns an error, or NULL if the transfer has begun. "to" is 0 if the leader may choose. */
+/* Returns an error, or nullptr if the transfer has begun. "to" is 0 if the leader may choose. */
 static struct raft_json *start_transfer(struct raft_server *server, const struct raft_json *request,
                                         struct pending *pending)
 {
@@ -175,16 +175,16 @@ static struct raft_json *start_transfer(struct raft_server *server, const struct
 
     pending->transfer_to = chosen != 0 ? chosen : (raft_id)to;
     pending->seq = seq;
-    return NULL;
+    return nullptr;
 }
 
-/* Returns the answer to a transfer that is over, else NULL. */
+/* Returns the answer to a transfer that is over, else nullptr. */
 static struct raft_json *finish_transfer(struct pending *pending,
                                          const struct raft_node_status *status)
 {
     raft_id to = pending->transfer_to;
     if (status->core.transferee != 0) {
-        return NULL;
+        return nullptr;
     }
 
     pending->transfer_to = 0;
@@ -209,13 +209,13 @@ static void add_entries(const struct raft_node *node, struct pending *pending,
         }
 
         struct raft_span command = raft_node_payload(node, &entries[i]);
-        raft_json_add(pending->entries, NULL, raft_server_render_entry(&entries[i], command));
+        raft_json_add(pending->entries, nullptr, raft_server_render_entry(&entries[i], command));
     }
     pending->next += count;
 }
 
 /* Adds the entries that are in memory, and asks the log's thread for the first one that is not.
- * Returns the answer once it is complete, else NULL. */
+ * Returns the answer once it is complete, else nullptr. */
 static struct raft_json *collect_entries(struct raft_server_control *control,
                                          struct pending *pending)
 {
@@ -227,14 +227,14 @@ static struct raft_json *collect_entries(struct raft_server_control *control,
             pending->token = ++control->last_token;
             raft_server_log_read(control->server->log_thread, pending->token, pending->next,
                                  pending->last, LOG_READ_BYTES);
-            return NULL;
+            return nullptr;
         }
 
         add_entries(control->server->node, pending, entries, count);
     }
 
     struct raft_json *answer = pending->answer;
-    pending->answer = NULL;
+    pending->answer = nullptr;
     pending->token = 0;
     return answer;
 }
@@ -271,7 +271,7 @@ static struct raft_json *start_log(struct raft_server *server, const struct raft
     return collect_entries(server->control, pending);
 }
 
-/* Returns the answer once the search is complete, else NULL. */
+/* Returns the answer once the search is complete, else nullptr. */
 static struct raft_json *search_runs(struct raft_server_control *control, struct pending *pending)
 {
     struct raft_server *server = control->server;
@@ -279,13 +279,13 @@ static struct raft_json *search_runs(struct raft_server_control *control, struct
     if (wanted != 0) {
         pending->token = ++control->last_token;
         raft_server_log_read(server->log_thread, pending->token, wanted, wanted, LOG_READ_BYTES);
-        return NULL;
+        return nullptr;
     }
 
     struct raft_json *answer = raft_control_ok(raft_shm_seq(server->options.shm));
     raft_run_search_render(pending->search, answer);
     free(pending->search);
-    pending->search = NULL;
+    pending->search = nullptr;
     pending->token = 0;
     return answer;
 }
@@ -299,7 +299,7 @@ static struct raft_json *start_terms(struct raft_server *server, const struct ra
     return search_runs(server->control, pending);
 }
 
-/* A verb has either answer() or start(). start() returns NULL if the answer comes later. */
+/* A verb has either answer() or start(). start() returns nullptr if the answer comes later. */
 static const struct node_verb {
     const char *name;
     raft_server_verb *answer;
@@ -322,8 +322,8 @@ static const struct node_verb {
     {"poke", .answer = raft_server_answer_poke, .is_step = true},
 };
 
-/* Returns NULL if the answer comes later. A node is frozen if its gate is closed. Only then does a
- * step wait for the disk: in a running node, other clients may keep the disk busy for ever. */
+/* Returns nullptr if the answer comes later. A node is frozen if its gate is closed. Only then does
+ * a step wait for the disk: in a running node, other clients may keep the disk busy for ever. */
 static struct raft_json *run_verb(const struct node_verb *verb, struct raft_server *server,
                                   const struct raft_json *request, struct pending *pending)
 {
@@ -333,14 +333,14 @@ static struct raft_json *run_verb(const struct node_verb *verb, struct raft_serv
                                  server->options.node.core.id);
     }
 
-    if (verb->start != NULL) {
+    if (verb->start != nullptr) {
         return verb->start(server, request, pending);
     }
 
     struct raft_json *answer = verb->answer(server, request);
     if (verb->is_step && raft_json_bool(answer, "ok", false) && raft_gate_is_closed(server->gate)) {
         pending->step_answer = answer;
-        return NULL;
+        return nullptr;
     }
     return answer;
 }
@@ -356,7 +356,7 @@ static struct raft_json *start_request(void *context, uint32_t client,
         }
 
         const char *refusal = raft_node_refusal(control->server->node, name);
-        if (refusal != NULL) {
+        if (refusal != nullptr) {
             return raft_control_fail(name, EXIT_REFUSED, "%s", refusal);
         }
 
@@ -380,7 +380,7 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
     enum raft_server_work work = raft_server_log_work(server->log_thread);
     struct raft_json *answer = control->pending[client].step_answer;
 
-    const char *note = NULL;
+    const char *note = nullptr;
     if (work == RAFT_SERVER_WORKS &&
         raft_faults_hold_disk(&server->faults, server->now, server->options.slot)) {
         note = "the disk is held: its writes wait, and so do the messages that depend on them";
@@ -393,12 +393,13 @@ static void answer_when_written(struct raft_server_control *control, uint32_t cl
         note = "the disk is full: its writes wait, and so do the messages that depend on them";
     }
 
-    if (note != NULL) {
-        raft_json_add_string(raft_json_get(answer, "notes"), NULL, note);
-        raft_json_add_string(raft_json_get(raft_json_get(answer, "words"), "remarks"), NULL, note);
+    if (note != nullptr) {
+        raft_json_add_string(raft_json_get(answer, "notes"), nullptr, note);
+        raft_json_add_string(raft_json_get(raft_json_get(answer, "words"), "remarks"), nullptr,
+                             note);
     }
 
-    control->pending[client].step_answer = NULL;
+    control->pending[client].step_answer = nullptr;
     raft_control_server_answer(control->clients, client, answer);
 }
 
@@ -411,7 +412,7 @@ void raft_server_control_turn(struct raft_server_control *control)
 
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
         struct pending *pending = &control->pending[i];
-        if (pending->step_answer != NULL) {
+        if (pending->step_answer != nullptr) {
             answer_when_written(control, i);
         }
 
@@ -422,7 +423,7 @@ void raft_server_control_turn(struct raft_server_control *control)
         struct raft_node_status status;
         raft_node_status(control->server->node, &status);
         struct raft_json *answer = finish_transfer(pending, &status);
-        if (answer != NULL) {
+        if (answer != nullptr) {
             raft_control_server_answer(control->clients, i, answer);
         }
     }
@@ -432,7 +433,7 @@ static struct raft_json *finish_read(struct raft_server_control *control, struct
                                      enum raft_error error, const struct raft_entry *entries,
                                      uint32_t count)
 {
-    if (pending->search != NULL) {
+    if (pending->search != nullptr) {
         raft_run_search_take(pending->search, count > 0 ? entries[0].term : 0);
         return search_runs(control, pending);
     }
@@ -463,7 +464,7 @@ void raft_server_control_entries(struct raft_server_control *control, uint64_t t
         }
 
         struct raft_json *answer = finish_read(control, pending, error, entries, count);
-        if (answer != NULL) {
+        if (answer != nullptr) {
             raft_control_server_answer(control->clients, i, answer);
         }
         return;

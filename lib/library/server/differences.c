@@ -192,7 +192,7 @@ bool raft_server_check_recovered_app(struct raft_server *server, char *message,
 
     /* An operator may have recovered the log that this state belongs to, and may know that. But
      * raftctl restore gives the node a new directory, so the state is an oversight there. */
-    if (!is_later && server->wrapper == NULL) {
+    if (!is_later && server->wrapper == nullptr) {
         raft_errors_say(server->errors, RAFT_LINE_NOTICE,
                         "warning: the log was recovered, but the app has kept its state on disk. "
                         "Unless that state comes from the same log, stop the node, move the state "

@@ -33,9 +33,9 @@ enum { ALONE_TIMEOUTS = 4 * SILENT_TIMEOUTS };
 static struct known_node *find_or_add(struct raft_discovery *discovery, raft_id id)
 {
     struct known_node *node = find_node(discovery, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         node = find_node(discovery, 0); /* a free slot */
-        if (node != NULL) {
+        if (node != nullptr) {
             node->id = id;
             bool was_never_used = node == &discovery->nodes[discovery->nodes_end];
             if (was_never_used) {
@@ -53,11 +53,11 @@ static void inspect_own_socket(struct raft_server *server, const struct raft_end
     union raft_socket_address address;
     if (raft_endpoint_parse(bound, &address) == RAFT_OK) {
         struct raft_peers *peers = raft_network_peers(server->options.udp);
-        bool is_keyless = peers != NULL && peers->seal == NULL;
+        bool is_keyless = peers != nullptr && peers->seal == nullptr;
         discovery->peers = peers;
         discovery->family = raft_family_is_both(&address) ? AF_UNSPEC : address.any.sa_family;
         /* Without a key, a node that is bound to all addresses must look up its own name. */
-        discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : NULL;
+        discovery->keyless_peers = is_keyless && raft_family_is_any(&address) ? peers : nullptr;
     }
 }
 
@@ -69,7 +69,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
 
     for (uint32_t i = 0; i < known->count; i++) {
         struct known_node *node = find_or_add(discovery, known->list[i].id);
-        ASSERT(node != NULL); /* There are at most RAFT_NODES_MAX nodes. */
+        ASSERT(node != nullptr); /* There are at most RAFT_NODES_MAX nodes. */
         raft_search_choose_retry(discovery, node);
         node->given = known->list[i];
         if (raft_endpoint_parse(&node->given, &address) == RAFT_OK) {
@@ -90,7 +90,7 @@ void raft_discovery_begin(struct raft_server *server, const struct raft_known_en
 void raft_discovery_offer(struct raft_discovery *discovery, const struct raft_endpoint *endpoint)
 {
     struct known_node *node = find_or_add(discovery, endpoint->id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return;
     }
 
@@ -184,7 +184,7 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
 static uint16_t find_http_port(const struct raft_server *server, const struct known_node *node)
 {
     const struct raft_http *http = server->http;
-    for (uint32_t i = 0; http != NULL && i < http->options.peers_count; i++) {
+    for (uint32_t i = 0; http != nullptr && i < http->options.peers_count; i++) {
         if (http->peers[i].id == node->id && http->peers[i].port != 0 && !has_two_endpoints(node)) {
             return http->peers[i].port;
         }
@@ -194,8 +194,8 @@ static uint16_t find_http_port(const struct raft_server *server, const struct kn
 
 struct raft_member_place raft_discovery_endpoints(struct raft_discovery *discovery, raft_id id)
 {
-    const struct known_node *node = id != 0 ? find_node(discovery, id) : NULL;
-    if (node == NULL) {
+    const struct known_node *node = id != 0 ? find_node(discovery, id) : nullptr;
+    if (node == nullptr) {
         return (struct raft_member_place){.id = id};
     }
 
@@ -222,5 +222,5 @@ void raft_discovery_free(struct raft_discovery **discovery)
 {
     raft_resolver_free(&(*discovery)->resolver);
     free(*discovery);
-    *discovery = NULL;
+    *discovery = nullptr;
 }

@@ -49,7 +49,7 @@ void raft_discovery_update(struct raft_discovery *discovery, bool has_supervisor
 /* At the end of each turn: searches. Returns the nanoseconds to sleep. */
 uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep);
 
-/* Returns a sentence about a member whose name has no address, valid until the next call; NULL =
+/* Returns a sentence about a member whose name has no address, valid until the next call; nullptr =
  * there is none. */
 const char *raft_discovery_cause(struct raft_discovery *discovery);
 

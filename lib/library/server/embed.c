@@ -56,7 +56,7 @@ static const struct raft_server_place *node_at(const struct raft_server_config *
     return i == 0 ? &config->self : &config->others[i - 1];
 }
 
-/* Returns what is wrong with a node's description, or NULL. */
+/* Returns what is wrong with a node's description, or nullptr. */
 static const char *check_node(const struct raft_server_place *place)
 {
     struct raft_endpoint endpoint = {.id = place->id};
@@ -64,23 +64,24 @@ static const char *check_node(const struct raft_server_place *place)
         return "id: expected a positive number";
     }
 
-    if (place->name != NULL && (place->name[0] == '\0' || strlen(place->name) > NAME_MAX_BYTES)) {
+    if (place->name != nullptr &&
+        (place->name[0] == '\0' || strlen(place->name) > NAME_MAX_BYTES)) {
         return "name: expected 1 to 63 bytes";
     }
 
-    enum raft_error error = place->endpoint == NULL
+    enum raft_error error = place->endpoint == nullptr
                                 ? RAFT_INVALID
                                 : raft_endpoint_read_name(place->endpoint, &endpoint);
     if (error == RAFT_TOO_LARGE) {
         return "endpoint: expected a host name of at most 63 bytes";
     }
 
-    return error == RAFT_OK ? NULL
+    return error == RAFT_OK ? nullptr
                             : "endpoint: expected HOST:PORT, such as 127.0.0.1:9101, [::1]:9101 or "
                               "db1.example.org:9101";
 }
 
-/* Returns what two nodes wrongly have in common, or NULL. */
+/* Returns what two nodes wrongly have in common, or nullptr. */
 static const char *check_pair(const struct raft_server_place *first,
                               const struct raft_server_place *second)
 {
@@ -92,7 +93,7 @@ static const char *check_pair(const struct raft_server_place *first,
 
     for (int i = 0; i < 2; i++) {
         (void)snprintf(names[i], sizeof names[i], "n%u", pair[i]->id);
-        if (pair[i]->name != NULL) {
+        if (pair[i]->name != nullptr) {
             (void)snprintf(names[i], sizeof names[i], "%s", pair[i]->name);
         }
         enum raft_error error = raft_endpoint_read_name(pair[i]->endpoint, &endpoints[i]);
@@ -112,27 +113,28 @@ static const char *check_pair(const struct raft_server_place *first,
         return "endpoint: IPv4 and IPv6 addresses cannot be mixed";
     }
 
-    return raft_endpoint_is_same(&endpoints[0], &endpoints[1]) ? "endpoint: must be unique" : NULL;
+    return raft_endpoint_is_same(&endpoints[0], &endpoints[1]) ? "endpoint: must be unique"
+                                                               : nullptr;
 }
 
-/* `members` is the name of the nodes' field in messages; NULL = they are `self` and `others`. */
+/* `members` is the name of the nodes' field in messages; nullptr = they are `self` and `others`. */
 static enum raft_error check_nodes(const struct raft_server_config *config, const char *members,
                                    char *message, size_t message_bytes)
 {
     for (uint32_t i = 0; i <= config->others_count; i++) {
         const struct raft_server_place *place = node_at(config, i);
         const char *problem = check_node(place);
-        for (uint32_t j = 0; problem == NULL && j < i; j++) {
+        for (uint32_t j = 0; problem == nullptr && j < i; j++) {
             problem = check_pair(node_at(config, j), place);
         }
 
-        if (problem != NULL && members != NULL) {
+        if (problem != nullptr && members != nullptr) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s: %s", members, problem);
         }
-        if (problem != NULL && i == 0) {
+        if (problem != nullptr && i == 0) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "self.%s", problem);
         }
-        if (problem != NULL) {
+        if (problem != nullptr) {
             return raft_text_fail(message, message_bytes, RAFT_INVALID, "others[%u].%s", i - 1,
                                   problem);
         }
@@ -141,28 +143,28 @@ static enum raft_error check_nodes(const struct raft_server_config *config, cons
     return RAFT_OK;
 }
 
-/* Returns what is wrong with the other fields, or NULL. Where the field's name comes from `names`,
- * it is stored in *field, and the result begins with the colon after it. */
+/* Returns what is wrong with the other fields, or nullptr. Where the field's name comes from
+ * `names`, it is stored in *field, and the result begins with the colon after it. */
 static const char *check_fields(const struct raft_server_config *config,
                                 const struct raft_server_names *names, const char **field)
 {
-    if (config->cluster == NULL || config->cluster[0] == '\0' ||
+    if (config->cluster == nullptr || config->cluster[0] == '\0' ||
         strlen(config->cluster) > NAME_MAX_BYTES) {
         return "cluster: expected a name of 1 to 63 bytes";
     }
 
-    if (config->working_dir == NULL || config->working_dir[0] == '\0') {
+    if (config->working_dir == nullptr || config->working_dir[0] == '\0') {
         *field = names->directory;
         return ": expected the path of a directory that only this node uses";
     }
 
     if (config->others_count >= RAFT_NODES_MAX ||
-        (config->others_count > 0 && config->others == NULL)) {
-        *field = names->members != NULL ? names->members : "others_count";
+        (config->others_count > 0 && config->others == nullptr)) {
+        *field = names->members != nullptr ? names->members : "others_count";
         return ": expected 0 to 62, matching the number of other nodes";
     }
 
-    if (config->app == NULL) {
+    if (config->app == nullptr) {
         return "app: must not be NULL (app/kv.h provides a ready-made app)";
     }
 
@@ -195,15 +197,15 @@ static const char *check_fields(const struct raft_server_config *config,
         return "copies: expected RAFT_COPIES_DETECT, RAFT_COPIES_ASSUME or RAFT_COPIES_TRUST";
     }
 
-    if (config->key != NULL && config->key_file != NULL) {
+    if (config->key != nullptr && config->key_file != nullptr) {
         return "key_file: must be NULL when key is set";
     }
 
-    if ((config->key != NULL || config->key_file != NULL) && config->comms != NULL) {
+    if ((config->key != nullptr || config->key_file != nullptr) && config->comms != nullptr) {
         return "key: cannot be used with a custom comms, which must authenticate its own datagrams";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* The program's own adapters may be made for another version, or lack a function. */
@@ -213,15 +215,15 @@ static enum raft_error check_adapters(const struct raft_server_config *config, c
     const struct raft_serializer *const serializers[] = {config->serializer,
                                                          config->log_serializer};
     enum raft_error error = raft_app_check(config->app, message, message_bytes);
-    if (error == RAFT_OK && config->log != NULL) {
+    if (error == RAFT_OK && config->log != nullptr) {
         error = raft_log_check(config->log, message, message_bytes);
     }
-    if (error == RAFT_OK && config->comms != NULL) {
+    if (error == RAFT_OK && config->comms != nullptr) {
         error = raft_comms_check(config->comms, message, message_bytes);
     }
 
     for (size_t i = 0; error == RAFT_OK && i < 2; i++) {
-        if (serializers[i] != NULL) {
+        if (serializers[i] != nullptr) {
             error = raft_serializer_check(serializers[i], message, message_bytes);
         }
     }
@@ -233,7 +235,7 @@ static enum raft_error check_adapters(const struct raft_server_config *config, c
 static enum raft_error check_key(const struct raft_server_config *config, char *message,
                                  size_t message_bytes)
 {
-    if (config->key != NULL || config->key_file != NULL || config->comms != NULL) {
+    if (config->key != nullptr || config->key_file != nullptr || config->comms != nullptr) {
         return RAFT_OK;
     }
 
@@ -248,9 +250,9 @@ static enum raft_error check_config(const struct raft_server_config *config,
                                     size_t message_bytes)
 {
     const char *field = "";
-    const char *problem = config != NULL ? check_fields(config, names, &field)
-                                         : "config: must not be NULL (see raft_server_defaults)";
-    if (problem != NULL) {
+    const char *problem = config != nullptr ? check_fields(config, names, &field)
+                                            : "config: must not be NULL (see raft_server_defaults)";
+    if (problem != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s%s", field, problem);
     }
 
@@ -292,7 +294,7 @@ static enum raft_error open_log(const struct raft_server_config *config, const c
 {
     enum raft_error error =
         make_directory(config->working_dir, parts->names->directory, message, message_bytes);
-    if (error != RAFT_OK || parts->options.log != NULL) {
+    if (error != RAFT_OK || parts->options.log != nullptr) {
         return error;
     }
 
@@ -306,11 +308,11 @@ static enum raft_error open_log(const struct raft_server_config *config, const c
         .directory = path,
         .identity = {.cluster = parts->cluster,
                      .node = config->self.id,
-                     .records = records != NULL ? raft_log_codec_mark(records) : 0},
+                     .records = records != nullptr ? raft_log_codec_mark(records) : 0},
         .repairable = config->others_count > 0};
     error = raft_log_journal_open(&store, &parts->options.log, message, message_bytes);
 
-    if (error == RAFT_OK && records != NULL) {
+    if (error == RAFT_OK && records != nullptr) {
         parts->options.log = raft_log_codec_create(parts->options.log, records);
     }
     return error;
@@ -320,7 +322,7 @@ static enum raft_error open_log(const struct raft_server_config *config, const c
 static void fill_parts(const struct raft_server_config *config, struct raft_server_parts *parts)
 {
     struct raft_server_options *options = &parts->options;
-    bool is_durable = config->log == NULL || !raft_log_is_memory(config->log);
+    bool is_durable = config->log == nullptr || !raft_log_is_memory(config->log);
     options->node = (struct raft_node_options){
         .core = {.id = config->self.id,
                  .election_timeout = config->election_timeout,
@@ -356,7 +358,7 @@ static void fill_parts(const struct raft_server_config *config, struct raft_serv
     parts->key_file = config->key_file;
 
     options->serializer =
-        config->serializer != NULL ? config->serializer : raft_serializer_msgpack();
+        config->serializer != nullptr ? config->serializer : raft_serializer_msgpack();
     options->http = config->http;
     options->embedded = true;
     options->silent = !config->trace;
@@ -420,7 +422,7 @@ static enum raft_error open_server(const struct raft_server_config *config,
     parts->options.error_file = error_file;
     parts->options.shm = raft_shm_private(parts->cluster);
     error = raft_server_open_with(parts, server, message, message_bytes);
-    parts->options.error_file = NULL; /* The server has copied it. */
+    parts->options.error_file = nullptr; /* The server has copied it. */
 
     if (error == RAFT_OK) {
         (*server)->table = parts->options.shm; /* The server owns it. */
@@ -440,14 +442,16 @@ static enum raft_error open_server(const struct raft_server_config *config,
 static void close_adapters(struct raft_server_options *options)
 {
     char ignored[256];
-    if (options->udp != NULL &&
+    if (options->udp != nullptr &&
         raft_comms_check(options->udp, ignored, sizeof ignored) == RAFT_OK) {
         raft_comms_destroy(&options->udp);
     }
-    if (options->app != NULL && raft_app_check(options->app, ignored, sizeof ignored) == RAFT_OK) {
+    if (options->app != nullptr &&
+        raft_app_check(options->app, ignored, sizeof ignored) == RAFT_OK) {
         raft_app_destroy(&options->app);
     }
-    if (options->log != NULL && raft_log_check(options->log, ignored, sizeof ignored) == RAFT_OK) {
+    if (options->log != nullptr &&
+        raft_log_check(options->log, ignored, sizeof ignored) == RAFT_OK) {
         raft_log_close(&options->log);
     }
 }
@@ -463,8 +467,8 @@ enum raft_error raft_server_open_named(const struct raft_server_config *config,
                                        struct raft_server **server, char *message,
                                        size_t message_bytes)
 {
-    *server = NULL;
-    if (config == NULL) {
+    *server = nullptr;
+    if (config == nullptr) {
         return raft_server_check(config, message, message_bytes); /* writes the error */
     }
 
@@ -490,7 +494,7 @@ static void introduce(void *context, struct raft_node *node)
     struct introduction *introduction = context;
     const struct raft_endpoint *endpoint = &introduction->endpoint;
     const struct raft_server *server = introduction->server;
-    if (node != NULL) { /* else the server is being freed */
+    if (node != nullptr) { /* else the server is being freed */
         raft_mailbox_introduce(server->mailbox, endpoint);
         raft_discovery_offer(server->discovery, endpoint);
     }
@@ -500,15 +504,15 @@ static void introduce(void *context, struct raft_node *node)
 enum raft_error raft_server_introduce(struct raft_server *server,
                                       const struct raft_server_place *place)
 {
-    if (server == NULL) {
+    if (server == nullptr) {
         return RAFT_CLOSED;
     }
 
-    bool is_forgotten = place != NULL && place->id != 0 && place->endpoint == NULL;
+    bool is_forgotten = place != nullptr && place->id != 0 && place->endpoint == nullptr;
 
     /* A node cannot introduce itself. To forget a node, its id is enough. */
-    if (place == NULL || place->id == server->options.node.core.id ||
-        (!is_forgotten && check_node(place) != NULL)) {
+    if (place == nullptr || place->id == server->options.node.core.id ||
+        (!is_forgotten && check_node(place) != nullptr)) {
         return RAFT_INVALID;
     }
 

@@ -21,7 +21,7 @@
 #include "server/internal.h"
 
 struct raft_server_errors {
-    char *path; /* of the error file; NULL = none */
+    char *path; /* of the error file; nullptr = none */
     raft_id self;
     struct raft_server_lines lines; /* the program's logger; without one, stderr is used */
     pthread_mutex_t lock;           /* guards the fields below */
@@ -32,7 +32,7 @@ struct raft_server_errors {
 void raft_errors_make_absolute(const char *path, char whole[PATH_MAX])
 {
     char here[PATH_MAX];
-    bool is_joined = path[0] != '/' && getcwd(here, sizeof here) != NULL &&
+    bool is_joined = path[0] != '/' && getcwd(here, sizeof here) != nullptr &&
                      snprintf(whole, PATH_MAX, "%s/%s", here, path) < PATH_MAX;
     if (!is_joined) {
         raft_text_format(whole, PATH_MAX, "%s", path);
@@ -46,13 +46,13 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
     errors->self = self;
     errors->lines = *lines;
 
-    if (path != NULL) { /* The program may change its directory later. */
+    if (path != nullptr) { /* The program may change its directory later. */
         char whole[PATH_MAX];
         raft_errors_make_absolute(path, whole);
         errors->path = raft_strdup(whole);
     }
 
-    int failed = pthread_mutex_init(&errors->lock, NULL);
+    int failed = pthread_mutex_init(&errors->lock, nullptr);
     ASSERT(failed == 0);
     return errors;
 }
@@ -60,7 +60,7 @@ struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
 void raft_errors_free(struct raft_server_errors **errors)
 {
     struct raft_server_errors *old = *errors;
-    *errors = NULL;
+    *errors = nullptr;
     int failed = pthread_mutex_destroy(&old->lock);
     ASSERT(failed == 0);
     free(old->path);
@@ -81,7 +81,7 @@ void raft_errors_say(const struct raft_server_errors *errors, enum raft_line_lev
     (void)vsnprintf(text, sizeof text, format, list);
     va_end(list);
 
-    if (errors->lines.write != NULL) {
+    if (errors->lines.write != nullptr) {
         errors->lines.write(errors->lines.context, level, errors->self, text);
     } else {
         raft_stderr_print("n%u: %s\n", errors->self, text);
@@ -106,7 +106,7 @@ void raft_errors_handled(struct raft_server_errors *errors, enum raft_server_tro
 
     bool is_severe = trouble == RAFT_TROUBLE_STATE_DIFFERS || trouble == RAFT_TROUBLE_DATA_LOST ||
                      trouble == RAFT_TROUBLE_REMOVED;
-    if (errors->lines.write != NULL || is_severe) { /* stderr gets only severe errors */
+    if (errors->lines.write != nullptr || is_severe) { /* stderr gets only severe errors */
         raft_errors_say(errors, is_severe ? RAFT_LINE_ERROR : RAFT_LINE_NOTICE, "%s", text);
     }
 }
@@ -115,7 +115,7 @@ void raft_errors_handled(struct raft_server_errors *errors, enum raft_server_tro
 void raft_errors_unhandled(struct raft_server_errors *errors, enum raft_server_trouble trouble,
                            const char *text)
 {
-    if (errors->path == NULL) {
+    if (errors->path == nullptr) {
         return;
     }
 
@@ -136,7 +136,7 @@ void raft_errors_unhandled(struct raft_server_errors *errors, enum raft_server_t
 uint32_t raft_server_errors(struct raft_server *server, bool clear,
                             struct raft_server_error list[RAFT_ERRORS_KEPT])
 {
-    if (server == NULL) {
+    if (server == nullptr) {
         return 0;
     }
 
@@ -144,7 +144,7 @@ uint32_t raft_server_errors(struct raft_server *server, bool clear,
     raft_lock(&errors->lock);
     uint32_t count =
         errors->count < RAFT_ERRORS_KEPT ? (uint32_t)errors->count : (uint32_t)RAFT_ERRORS_KEPT;
-    for (uint32_t i = 0; list != NULL && i < count; i++) {
+    for (uint32_t i = 0; list != nullptr && i < count; i++) {
         list[i] = errors->kept[(errors->count - count + i) % RAFT_ERRORS_KEPT];
     }
 

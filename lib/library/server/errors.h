@@ -18,11 +18,11 @@ struct raft_server_errors;
     "was removed from the cluster: stop it, and give a later node on its host a new id. If "       \
     "raftnode --recover has removed it, add it again as it is"
 
-/* path is that of the error file, copied; NULL = none. */
+/* path is that of the error file, copied; nullptr = none. */
 struct raft_server_errors *raft_errors_create(const char *path, raft_id self,
                                               const struct raft_server_lines *lines);
 
-/* Returns NULL if there is no error file. */
+/* Returns nullptr if there is no error file. */
 const char *raft_errors_path(const struct raft_server_errors *errors);
 
 /* Makes a path fit for a message. It stays relative if the working directory is not known. */

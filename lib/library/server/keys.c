@@ -20,7 +20,7 @@ struct key_change {
 
 static bool cannot_change_keys(const struct raft_server *server)
 {
-    return server->lacks_key || server->options.udp->ops->change_keys == NULL;
+    return server->lacks_key || server->options.udp->ops->change_keys == nullptr;
 }
 
 static void free_change(struct key_change *change)
@@ -34,7 +34,7 @@ static void change_keys(void *context, struct raft_node *node)
 {
     struct key_change *change = context;
     struct raft_server *server = change->server;
-    if (node != NULL) { /* else the server is being freed */
+    if (node != nullptr) { /* else the server is being freed */
         enum raft_error error = raft_comms_change_keys(server->options.udp, &change->keys);
         const char *notice =
             change->keys.count > 1 ? "accepts the new key and the former one" : "accepts one key";
@@ -51,7 +51,7 @@ static void change_keys(void *context, struct raft_node *node)
 
 enum raft_error raft_server_change_keys(struct raft_server *server, const struct raft_keys *keys)
 {
-    if (server == NULL) {
+    if (server == nullptr) {
         return RAFT_CLOSED;
     }
 
@@ -74,7 +74,7 @@ enum raft_error raft_server_read_keys(struct raft_server *server, const char *ke
                                       char *message, size_t message_bytes)
 {
     struct raft_keys keys;
-    if (server != NULL && cannot_change_keys(server)) {
+    if (server != nullptr && cannot_change_keys(server)) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "the node was started without a key, or its transport cannot change "
                               "keys: restart it with the key");

@@ -131,7 +131,7 @@ static void complete_connection(evutil_socket_t fd, short what, void *context)
 
     link->has_connected = true;
     link->connected_ms = raft_clock_ms();
-    await(link, EV_READ, end_connection, NULL);
+    await(link, EV_READ, end_connection, nullptr);
 }
 
 static void begin_connection(evutil_socket_t fd, short what, void *context)
@@ -142,7 +142,7 @@ static void begin_connection(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
 
-    if (peer == NULL) {
+    if (peer == nullptr) {
         connect_after_pause(link);
         return;
     }
@@ -151,7 +151,7 @@ static void begin_connection(evutil_socket_t fd, short what, void *context)
     link->fd = socket(address->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (link->fd >= 0 && (connect(link->fd, &address->any, raft_endpoint_bytes(address)) == 0 ||
                           errno == EINPROGRESS)) {
-        await(link, EV_WRITE, complete_connection, NULL);
+        await(link, EV_WRITE, complete_connection, nullptr);
     } else {
         fail_connection(link, errno);
     }
@@ -188,7 +188,7 @@ struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
 
     /* Only the UDP transport needs the link, and only with fast_failover. */
     if (comms->ops->fd != raft_comms_udp_fd || !((const struct raft_network *)comms)->gives_hints) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_leader_link *link = raft_malloc(sizeof *link);
@@ -198,7 +198,7 @@ struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
         .event = event_new(raft_server_loop_base(server->loop), -1, 0, begin_connection, link),
         .listener = -1,
         .fd = -1};
-    ASSERT(link->event != NULL);
+    ASSERT(link->event != nullptr);
 
     raft_node_observe(server->node, &link->observer);
     return link;
@@ -206,12 +206,12 @@ struct raft_leader_link *raft_leader_link_create(struct raft_server *server)
 
 void raft_leader_link_free(struct raft_leader_link **link)
 {
-    if (*link != NULL) {
+    if (*link != nullptr) {
         disconnect(*link);
         raft_file_close(&(*link)->listener);
         event_free((*link)->event);
     }
 
     free(*link);
-    *link = NULL;
+    *link = nullptr;
 }

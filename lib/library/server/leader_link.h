@@ -15,10 +15,10 @@
 struct raft_server;
 struct raft_leader_link;
 
-/* Returns NULL if the server needs none. */
+/* Returns nullptr if the server needs none. */
 struct raft_leader_link *raft_leader_link_create(struct raft_server *server);
 
-/* Call it after the node is destroyed. *link becomes NULL; NULL is allowed. */
+/* Call it after the node is destroyed. *link becomes nullptr; nullptr is allowed. */
 void raft_leader_link_free(struct raft_leader_link **link);
 
 #endif

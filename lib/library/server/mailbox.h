@@ -44,7 +44,7 @@ void raft_mailbox_find_endpoint(struct raft_server *server, raft_id id, char tex
 /* A hash of the calling thread, below RAFT_MAILBOX_THREAD_SLOTS. Two threads may share a slot. */
 uint32_t raft_mailbox_thread_slot(void);
 /* Refuses all commands of a thread slot as busy until each block has had its unblock. Call block on
- * the loop's thread. server may be NULL. */
+ * the loop's thread. server may be nullptr. */
 void raft_mailbox_block_thread(struct raft_server *server, uint32_t slot);
 void raft_mailbox_unblock_thread(struct raft_server *server, uint32_t slot);
 
@@ -61,7 +61,7 @@ void raft_mailbox_free(struct raft_server_mailbox **mailbox);
 
 /* acquire and release count the threads that use a server. Call them around a use that continues
  * after an answer: raft_server_free answers the open commands, then waits for these threads. Both
- * accept NULL. */
+ * accept nullptr. */
 void raft_server_acquire(struct raft_server *server);
 void raft_server_release(struct raft_server *server);
 void raft_server_wait_for_users(struct raft_server *server);

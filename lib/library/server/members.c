@@ -28,7 +28,7 @@ static const struct {
 /* A program lists the addresses of the members, which only the supervisor knows. */
 static void tell_program(struct raft_server *server, const struct raft_endpoint *endpoint)
 {
-    if (server->wrapper != NULL) {
+    if (server->wrapper != nullptr) {
         raft_mailbox_introduce(server->mailbox, endpoint);
     }
 }
@@ -129,16 +129,16 @@ static raft_id find_repeated_id(const struct raft_json *changes)
     return 0;
 }
 
-/* Reads an endpoint, which may be missing; returns NULL, or what is wrong with it. */
+/* Reads an endpoint, which may be missing; returns nullptr, or what is wrong with it. */
 static const char *read_endpoint(const struct raft_json *change, const char *key,
                                  struct raft_endpoint *endpoint)
 {
     enum raft_error error =
-        raft_json_get(change, key) == NULL
+        raft_json_get(change, key) == nullptr
             ? RAFT_OK
             : raft_endpoint_read_name(raft_json_string(change, key, ""), endpoint);
     if (error == RAFT_OK) {
-        return NULL;
+        return nullptr;
     }
 
     return error == RAFT_TOO_LARGE
@@ -153,8 +153,8 @@ static bool is_changed(const struct raft_endpoint *given, const struct raft_endp
     return given->port != 0 && !raft_endpoint_is_same(given, logged);
 }
 
-/* Adds the change's endpoints to wanted->places, unless the log has them already. Returns NULL, or
- * what is wrong. */
+/* Adds the change's endpoints to wanted->places, unless the log has them already. Returns nullptr,
+ * or what is wrong. */
 static const char *add_new_endpoints(const struct raft_server *server,
                                      const struct raft_json *change, struct wanted_members *wanted)
 {
@@ -165,7 +165,7 @@ static const char *add_new_endpoints(const struct raft_server *server,
     *endpoints = (struct raft_member_place){.id = id, .endpoint.id = id, .http.id = id};
 
     const char *problem = read_endpoint(change, "endpoint", &endpoints->endpoint);
-    if (problem == NULL) {
+    if (problem == nullptr) {
         problem = read_endpoint(change, "http", &endpoints->http);
     }
 
@@ -190,7 +190,7 @@ static const char *add_new_endpoints(const struct raft_server *server,
     return problem;
 }
 
-/* Changes one member of target as requested; returns NULL, or what is wrong with the request. */
+/* Changes one member of target as requested; returns nullptr, or what is wrong with the request. */
 static const char *apply_change(const struct raft_json *change, bool is_leader, bool is_joint,
                                 struct raft_config *target)
 {
@@ -202,11 +202,11 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
 
     uint32_t flags = raft_config_flags(target, id);
     bool has_endpoint =
-        raft_json_get(change, "endpoint") != NULL || raft_json_get(change, "http") != NULL;
-    if (raft_json_get(change, "as") == NULL && has_endpoint) {
+        raft_json_get(change, "endpoint") != nullptr || raft_json_get(change, "http") != nullptr;
+    if (raft_json_get(change, "as") == nullptr && has_endpoint) {
         /* Only its address changes. Only the leader is sure to know all members. */
         bool may_be_member = flags != 0 || !is_leader;
-        return may_be_member ? NULL
+        return may_be_member ? nullptr
                              : "id: this node is no member: check the id, or add the node first";
     }
 
@@ -214,17 +214,17 @@ static const char *apply_change(const struct raft_json *change, bool is_leader, 
      * for a voter that is removed or becomes a learner. Such an entry changes nothing. */
     bool may_be_leaving = flags == 0 || is_joint || !is_leader;
     if (strcmp(as, "leaving") == 0 && (flags & RAFT_MEMBER_VOTER) == 0 && may_be_leaving) {
-        return NULL;
+        return nullptr;
     }
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         if (strcmp(kinds[i].name, as) == 0) {
             bool is_joining = (kinds[i].flags & RAFT_MEMBER_JOINING) != 0;
             if (is_joining && (flags & RAFT_MEMBER_VOTER) != 0) {
-                return NULL; /* It has already joined. */
+                return nullptr; /* It has already joined. */
             }
             return raft_config_set(target, id, kinds[i].flags)
-                       ? NULL
+                       ? nullptr
                        : "there is no room for one more member";
         }
     }
@@ -262,8 +262,8 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
                                             uint32_t heard_within_ms)
 {
     const struct raft_json *changes = raft_json_get(request, "members");
-    size_t count = changes != NULL ? raft_json_count(changes) : 0;
-    const char *problem = count == 0 || count > RAFT_NODES_MAX ? "members: expected some" : NULL;
+    size_t count = changes != nullptr ? raft_json_count(changes) : 0;
+    const char *problem = count == 0 || count > RAFT_NODES_MAX ? "members: expected some" : nullptr;
 
     raft_server_update_peers(server);
     struct raft_node_status status;
@@ -278,22 +278,22 @@ struct raft_json *raft_server_answer_change(struct raft_server *server,
         wanted.target.members[i].flags &= ~(uint32_t)RAFT_MEMBER_OLD_VOTER;
     }
 
-    for (size_t i = 0; problem == NULL && i < count; i++) {
+    for (size_t i = 0; problem == nullptr && i < count; i++) {
         const struct raft_json *one = raft_json_at(changes, i);
         problem = apply_change(one, status.core.role == RAFT_ROLE_LEADER, is_joint, &wanted.target);
-        if (problem == NULL) {
+        if (problem == nullptr) {
             problem = add_new_endpoints(server, one, &wanted);
         }
     }
 
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return raft_control_error(EXIT_USAGE, "change: %s", problem);
     }
 
     raft_index index = 0;
     const struct raft_member_places places = {wanted.places, wanted.places_count};
     const struct raft_change_request change = {.target = &wanted.target,
-                                               .places = places.count > 0 ? &places : NULL,
+                                               .places = places.count > 0 ? &places : nullptr,
                                                .heard_within_ms = heard_within_ms};
     enum raft_refusal refusal = raft_node_request_change(server->node, &change, &index);
 
@@ -345,7 +345,7 @@ struct raft_json *raft_server_render_config(const struct raft_server *server,
 
     struct raft_json *members = raft_json_add_array(json, "members");
     for (uint32_t i = 0; i < status->config.count; i++) {
-        struct raft_json *member = raft_json_add_object(members, NULL);
+        struct raft_json *member = raft_json_add_object(members, nullptr);
         raft_json_add_id(member, "id", 'n', status->config.members[i].id);
         raft_json_add_string(member, "as",
                              raft_server_member_kind(status->config.members[i].flags));

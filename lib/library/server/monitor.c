@@ -23,13 +23,13 @@ static bool call_monitor(const struct raft_server_monitor *monitor, enum callbac
     void *context = monitor->context;
     switch (callback) {
     case NEW_STATE:
-        return monitor->new_state == NULL ||
+        return monitor->new_state == nullptr ||
                monitor->new_state(context, change->from, change->to, change->term);
     case NEW_SUBSTATE:
-        return monitor->new_substate == NULL ||
+        return monitor->new_substate == nullptr ||
                monitor->new_substate(context, change->to, change->substate);
     case FINISH_STATE_CHANGE:
-        return monitor->finish_state_change == NULL ||
+        return monitor->finish_state_change == nullptr ||
                monitor->finish_state_change(context, change->to);
     }
     return true;
@@ -44,11 +44,11 @@ static void call_all(struct raft_server_monitors *monitors, enum callback callba
                                                  "finish_state_change"};
 
     monitors->next = monitors->first;
-    while (monitors->next != NULL) {
+    while (monitors->next != nullptr) {
         const struct raft_server_monitor *monitor = monitors->next;
         char name[RAFT_ERROR_TEXT];
         (void)snprintf(name, sizeof name, "monitor %.60s %s",
-                       monitor->name != NULL ? monitor->name : "without a name",
+                       monitor->name != nullptr ? monitor->name : "without a name",
                        callback_names[callback]);
 
         monitors->next = monitor->next;
@@ -101,7 +101,7 @@ void raft_monitor_init(struct raft_server_monitors *monitors, struct raft_node *
     raft_node_observe(node, &monitors->observer);
 }
 
-/* Returns the pointer to the monitor in the list, or the list's final NULL pointer. Warns if
+/* Returns the pointer to the monitor in the list, or the list's final nullptr pointer. Warns if
  * another thread calls it, because the loop reads the list without a lock. */
 static struct raft_server_monitor **find_link(struct raft_server *server,
                                               const struct raft_server_monitor *monitor)
@@ -113,7 +113,7 @@ static struct raft_server_monitor **find_link(struct raft_server *server,
     }
 
     struct raft_server_monitor **link = &server->monitors.first;
-    while (*link != NULL && *link != monitor) {
+    while (*link != nullptr && *link != monitor) {
         link = &(*link)->next;
     }
     return link;
@@ -122,8 +122,8 @@ static struct raft_server_monitor **find_link(struct raft_server *server,
 void raft_server_add_monitor(struct raft_server *server, struct raft_server_monitor *monitor)
 {
     struct raft_server_monitor **link = find_link(server, monitor);
-    if (*link == NULL) {
-        monitor->next = NULL;
+    if (*link == nullptr) {
+        monitor->next = nullptr;
         *link = monitor;
     }
 }
@@ -131,7 +131,7 @@ void raft_server_add_monitor(struct raft_server *server, struct raft_server_moni
 void raft_server_remove_monitor(struct raft_server *server, struct raft_server_monitor *monitor)
 {
     struct raft_server_monitor **link = find_link(server, monitor);
-    if (*link == NULL) {
+    if (*link == nullptr) {
         return;
     }
 

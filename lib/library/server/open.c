@@ -33,7 +33,7 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
                                   size_t message_bytes)
 {
     struct raft_keys keys;
-    if (parts->key_file != NULL) {
+    if (parts->key_file != nullptr) {
         enum raft_error error = raft_key_read(parts->key_file, &keys, message, message_bytes);
         if (error != RAFT_OK) {
             return error;
@@ -41,17 +41,17 @@ static enum raft_error open_comms(struct raft_server_parts *parts, char *message
     }
 
     /* Despite "udp" in their names, these options and options.udp serve TCP too. */
-    const struct raft_comms_udp_options comms = {.cluster = parts->cluster,
-                                                 .self = parts->options.node.core.id,
-                                                 .incarnation = parts->options.node.incarnation,
-                                                 .endpoints = parts->nodes.numeric,
-                                                 .endpoints_count = parts->nodes.numeric_count,
-                                                 .serializer = parts->options.serializer,
-                                                 .socket = parts->socket,
-                                                 .gives_hints =
-                                                     parts->options.node.core.fast_failover,
-                                                 .key = parts->key,
-                                                 .keys = parts->key_file != NULL ? &keys : NULL};
+    const struct raft_comms_udp_options comms = {
+        .cluster = parts->cluster,
+        .self = parts->options.node.core.id,
+        .incarnation = parts->options.node.incarnation,
+        .endpoints = parts->nodes.numeric,
+        .endpoints_count = parts->nodes.numeric_count,
+        .serializer = parts->options.serializer,
+        .socket = parts->socket,
+        .gives_hints = parts->options.node.core.fast_failover,
+        .key = parts->key,
+        .keys = parts->key_file != nullptr ? &keys : nullptr};
 
     struct raft_comms **udp = &parts->options.udp;
     enum raft_error error = parts->transport == RAFT_TRANSPORT_TCP
@@ -79,19 +79,19 @@ enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct ra
 {
     list_numeric_endpoints(&parts->nodes, parts->options.node.core.id);
 
-    if (parts->key_file != NULL && strcmp(parts->key_file, RAFT_KEY_NONE) == 0) {
-        parts->key_file = NULL;
-        parts->options.key_file = NULL;
+    if (parts->key_file != nullptr && strcmp(parts->key_file, RAFT_KEY_NONE) == 0) {
+        parts->key_file = nullptr;
+        parts->options.key_file = nullptr;
     }
 
-    bool opens_comms = parts->options.udp == NULL; /* else the caller supplies the transport */
-    bool lacks_key = opens_comms && parts->key == NULL && parts->key_file == NULL;
+    bool opens_comms = parts->options.udp == nullptr; /* else the caller supplies the transport */
+    bool lacks_key = opens_comms && parts->key == nullptr && parts->key_file == nullptr;
     enum raft_error error = opens_comms ? open_comms(parts, message, message_bytes) : RAFT_OK;
     if (error != RAFT_OK) {
         return error;
     }
 
-    if (parts->options.error_file != NULL && raft_waits_take_trust(parts->options.error_file)) {
+    if (parts->options.error_file != nullptr && raft_waits_take_trust(parts->options.error_file)) {
         parts->options.node.copies = RAFT_COPIES_TRUST;
     }
 
@@ -121,5 +121,5 @@ void raft_server_excuse_founders(struct raft_server *server, const struct raft_c
 
 struct raft_server *raft_server_new(const struct raft_server_options *options)
 {
-    return raft_server_make(options, &(struct raft_node_maker){.kind = NULL});
+    return raft_server_make(options, &(struct raft_node_maker){.kind = nullptr});
 }

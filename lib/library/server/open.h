@@ -11,18 +11,18 @@
 #include "server/embed.h"
 
 struct raft_server_parts {
-    struct raft_server_options options; /* if udp is NULL, the fields below open it */
+    struct raft_server_options options; /* if udp is nullptr, the fields below open it */
     struct raft_node_maker maker;
     struct raft_known_endpoints nodes; /* list and count must be set */
     uint64_t cluster;                  /* id in the datagrams */
     enum raft_transport transport;
     int socket;                            /* of the transport, bound already; 0 = none */
-    const uint8_t *key;                    /* NULL = none */
-    const char *key_file;                  /* NULL = none */
+    const uint8_t *key;                    /* nullptr = none */
+    const char *key_file;                  /* nullptr = none */
     const struct raft_server_names *names; /* only for embed.c */
     bool awaits_recovery;                  /* see raft_node_await_recovery() */
     enum raft_advice_host host;            /* for the advice of a waiting node */
-    const char *spec_file;                 /* the same; NULL = none */
+    const char *spec_file;                 /* the same; nullptr = none */
 };
 
 /* server.c: as raft_server_new(), with any kind of node. */
@@ -40,7 +40,7 @@ struct raft_server_names {
     const char *directory;
     const char *election;
     const char *heartbeat;
-    const char *members; /* NULL: self, others and others_count */
+    const char *members; /* nullptr: self, others and others_count */
 };
 
 /* embed.c: as raft_server_open(). */

@@ -60,7 +60,7 @@ void raft_server_report_slow(struct raft_server *server)
         .callback = {.took_us = slow.ms * US_PER_MS, .began_ago_us = ago_ns / NS_PER_US},
         .data.change = RAFT_SHM_CHANGE_SLOW_CALLBACK};
     raft_text_format(event.data.kind, sizeof event.data.kind, "%s",
-                     dot != NULL ? dot + 1 : slow.name);
+                     dot != nullptr ? dot + 1 : slow.name);
     raft_text_format(event.text, sizeof event.text,
                      "the %s callback blocked the node for %" PRIu64 " ms", event.data.kind,
                      slow.ms);

@@ -53,12 +53,12 @@ static void log_event(const struct raft_server_publisher *publisher,
         return;
     }
 
-    if (publisher->lines.write != NULL && publisher->is_logged) {
+    if (publisher->lines.write != nullptr && publisher->is_logged) {
         return;
     }
 
     raft_shm_event_text(event, text, sizeof text);
-    if (publisher->lines.write != NULL) {
+    if (publisher->lines.write != nullptr) {
         publisher->lines.write(publisher->lines.context, RAFT_LINE_EVENT, event->node, text);
     } else if (!publisher->silent) {
         raft_clock_text(raft_shm_realtime(), true, now, sizeof now);
@@ -341,7 +341,7 @@ static bool has_corrupting_link(const struct raft_server_publisher *publisher, r
                                 raft_time now)
 {
     struct raft_link link;
-    return publisher->faults != NULL &&
+    return publisher->faults != nullptr &&
            raft_faults_link(publisher->faults, now, sender, publisher->record.id, &link) &&
            link.quality[RAFT_LINK_CORRUPT] != 0;
 }
@@ -461,7 +461,7 @@ static void report_cause(struct raft_server_publisher *publisher, raft_time now)
         return;
     }
 
-    bool has_cause = end_texts[cause.kind] != NULL;
+    bool has_cause = end_texts[cause.kind] != nullptr;
     if (has_cause && cause.kind == publisher->cause) {
         publisher->cause_seen = now;
         return;
@@ -537,7 +537,7 @@ static void fill_record(struct raft_server_publisher *publisher, raft_time now)
     record->substate = raft_server_substate(publisher, &status.core);
     record->written = now;
     record->timer = raft_node_deadline(publisher->node);
-    if (publisher->node->kind->timeout != NULL) {
+    if (publisher->node->kind->timeout != nullptr) {
         record->election_timeout = publisher->node->kind->timeout(publisher->node);
     }
 

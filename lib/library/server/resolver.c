@@ -61,13 +61,13 @@ static bool try_address(union raft_socket_address address, bool to_send)
 static int add_addresses(int family, struct raft_resolved *answer, union raft_socket_address *first)
 {
     const struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM};
-    struct addrinfo *list = NULL;
-    int code = getaddrinfo(answer->name, NULL, &hints, &list);
+    struct addrinfo *list = nullptr;
+    int code = getaddrinfo(answer->name, nullptr, &hints, &list);
     if (code != 0) {
         return code;
     }
 
-    for (const struct addrinfo *at = list; at != NULL; at = at->ai_next) {
+    for (const struct addrinfo *at = list; at != nullptr; at = at->ai_next) {
         union raft_socket_address address = {.any.sa_family = AF_UNSPEC};
         ASSERT(at->ai_addrlen <= sizeof address);
         memcpy(&address, at->ai_addr, at->ai_addrlen);
@@ -112,13 +112,13 @@ static struct lookup *find_lookup(struct raft_resolver *resolver, enum state sta
             return &resolver->lookups[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Unlocks the resolver, and frees it if it is closed and no lookup is running. */
 static void unlock_and_release(struct raft_resolver *resolver)
 {
-    bool is_last = resolver->is_closed && find_lookup(resolver, RUNNING) == NULL;
+    bool is_last = resolver->is_closed && find_lookup(resolver, RUNNING) == nullptr;
     raft_unlock(&resolver->lock);
 
     if (is_last) {
@@ -141,7 +141,7 @@ static void *run_thread(void *context)
     ssize_t written = write(resolver->answered, &one, sizeof one);
     ASSERT(written == (ssize_t)sizeof one);
     unlock_and_release(resolver);
-    return NULL;
+    return nullptr;
 }
 
 /* Returns false if the system gives no thread; a later raft_resolver_ask() tries again. */
@@ -159,7 +159,7 @@ struct raft_resolver *raft_resolver_create(int family)
     struct raft_resolver *resolver = raft_calloc(1, sizeof *resolver);
     resolver->family = family;
     resolver->answered = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    int failed = pthread_mutex_init(&resolver->lock, NULL);
+    int failed = pthread_mutex_init(&resolver->lock, nullptr);
     ASSERT(failed == 0 && resolver->answered >= 0);
     return resolver;
 }
@@ -173,14 +173,14 @@ void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wa
 {
     raft_lock(&resolver->lock);
     struct lookup *lookup = find_lookup(resolver, FREE);
-    for (uint32_t i = 0; lookup != NULL && i < LOOKUPS_MAX; i++) {
+    for (uint32_t i = 0; lookup != nullptr && i < LOOKUPS_MAX; i++) {
         const struct lookup *other = &resolver->lookups[i];
         if (other->state != FREE && strcmp(other->answer.name, name) == 0) {
-            lookup = NULL; /* This name has a lookup already. */
+            lookup = nullptr; /* This name has a lookup already. */
         }
     }
 
-    if (lookup != NULL) {
+    if (lookup != nullptr) {
         *lookup = (struct lookup){.resolver = resolver, .wants_all = wants_all};
         (void)snprintf(lookup->answer.name, sizeof lookup->answer.name, "%s", name);
         lookup->state = start_thread(lookup) ? RUNNING : FREE;
@@ -193,21 +193,21 @@ bool raft_resolver_take(struct raft_resolver *resolver, struct raft_resolved *an
     uint64_t count;
     raft_lock(&resolver->lock);
     struct lookup *lookup = find_lookup(resolver, ANSWERED);
-    if (lookup == NULL) {
+    if (lookup == nullptr) {
         (void)!read(resolver->answered, &count, sizeof count); /* Resets the eventfd. */
     } else {
         *answer = lookup->answer;
         lookup->state = FREE;
     }
     raft_unlock(&resolver->lock);
-    return lookup != NULL;
+    return lookup != nullptr;
 }
 
 void raft_resolver_free(struct raft_resolver **resolver)
 {
     struct raft_resolver *old = *resolver;
-    *resolver = NULL;
-    if (old != NULL) {
+    *resolver = nullptr;
+    if (old != nullptr) {
         raft_lock(&old->lock);
         old->is_closed = true;
         unlock_and_release(old);
@@ -221,20 +221,20 @@ bool raft_resolver_is_local(const union raft_socket_address *address)
 
 const union raft_socket_address *raft_resolver_own(const struct raft_resolved *answer, int family)
 {
-    const union raft_socket_address *own = NULL;
+    const union raft_socket_address *own = nullptr;
     uint32_t count = 0;
     for (uint32_t i = 0; i < answer->count; i++) {
         const union raft_socket_address *address = &answer->addresses[i];
 
         /* An address that repeats the previous local one is not counted again. */
         if (address->any.sa_family == family && raft_resolver_is_local(address) &&
-            (own == NULL || !raft_endpoint_has_host(own, address))) {
+            (own == nullptr || !raft_endpoint_has_host(own, address))) {
             own = address;
             count++;
         }
     }
 
-    return count == 1 ? own : NULL;
+    return count == 1 ? own : nullptr;
 }
 
 void raft_resolver_prepare_bind(struct raft_endpoint *endpoint)

@@ -34,14 +34,14 @@ void raft_resolver_ask(struct raft_resolver *resolver, const char *name, bool wa
 /* Takes an answer; false if there is none. */
 bool raft_resolver_take(struct raft_resolver *resolver, struct raft_resolved *answer);
 
-/* Returns at once, even if threads still wait for a name server. *resolver becomes NULL. */
+/* Returns at once, even if threads still wait for a name server. *resolver becomes nullptr. */
 void raft_resolver_free(struct raft_resolver **resolver);
 
 /* Whether an address belongs to this host. */
 bool raft_resolver_is_local(const union raft_socket_address *address);
 
 /* Returns the address of the answer that this host has, if it has exactly one of this family. Else
- * NULL: then the kernel chooses the right source for each peer. */
+ * nullptr: then the kernel chooses the right source for each peer. */
 const union raft_socket_address *raft_resolver_own(const struct raft_resolved *answer, int family);
 
 /* Replaces a host name with the wildcard address ("localhost": with 127.0.0.1), for bind(). The

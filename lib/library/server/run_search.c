@@ -84,7 +84,7 @@ void raft_run_search_render(const struct raft_run_search *search, struct raft_js
 
     struct raft_json *runs = raft_json_add_array(answer, "runs");
     for (uint32_t i = search->count; i > 0; i--) {
-        struct raft_json *run = raft_json_add_object(runs, NULL);
+        struct raft_json *run = raft_json_add_object(runs, nullptr);
         raft_json_add_count(run, "first", search->found[i - 1].first);
         raft_json_add_count(run, "term", search->found[i - 1].term);
     }

@@ -28,7 +28,7 @@
 
 static bool needs_own_name(const struct raft_discovery *discovery)
 {
-    return discovery->keyless_peers != NULL;
+    return discovery->keyless_peers != nullptr;
 }
 
 static const struct raft_endpoint *choose_endpoint(const struct known_node *node)
@@ -107,7 +107,7 @@ void raft_search_use_endpoint(struct raft_discovery *discovery, struct known_nod
         return;
     }
 
-    if (discovery->resolver == NULL) {
+    if (discovery->resolver == nullptr) {
         discovery->resolver = raft_resolver_create(discovery->family);
         raft_server_loop_watch(discovery->server->loop, raft_resolver_fd(discovery->resolver),
                                RAFT_SERVER_LATER, wake_loop, discovery->server->loop);
@@ -160,7 +160,7 @@ static void use_answer(struct raft_discovery *discovery, struct known_node *node
 static void use_all_answers(struct raft_discovery *discovery)
 {
     struct raft_resolved answer;
-    while (discovery->resolver != NULL && raft_resolver_take(discovery->resolver, &answer)) {
+    while (discovery->resolver != nullptr && raft_resolver_take(discovery->resolver, &answer)) {
         for (uint32_t i = 0; i < discovery->nodes_end; i++) {
             struct known_node *node = &discovery->nodes[i];
             bool needs_address = !is_self(discovery, node) || needs_own_name(discovery);
@@ -225,7 +225,7 @@ static uint64_t search(struct raft_discovery *discovery, struct known_node *node
         node->silent_since > discovery->search_start ? node->silent_since : discovery->search_start;
 
     if (now - silent_since >= retry_time_of(node)) {
-        if (discovery->peers != NULL) {
+        if (discovery->peers != nullptr) {
             raft_peers_seek(discovery->peers, node->id); /* accepts it from any address */
         }
         raft_resolver_add_tried(&node->tried, &node->current);
@@ -260,7 +260,7 @@ uint64_t raft_discovery_turn(struct raft_discovery *discovery, uint64_t sleep)
         raft_search_delay_bootstrap(discovery, &discovery->nodes[0], false);
     }
 
-    if (discovery->peers != NULL) {
+    if (discovery->peers != nullptr) {
         discovery->peers->is_searching = record->leader == 0;
     }
 
@@ -300,7 +300,7 @@ const char *raft_discovery_cause(struct raft_discovery *discovery)
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Ends the silence of a peer that has sent a message. A vote request does not count: a peer that
@@ -309,8 +309,8 @@ static void on_message(void *context, bool outgoing, const struct raft_message *
 {
     struct raft_discovery *discovery = context;
     bool is_heard = !outgoing && message->type != RAFT_MESSAGE_VOTE;
-    struct known_node *node = is_heard ? find_node(discovery, message->from) : NULL;
-    if (node != NULL) {
+    struct known_node *node = is_heard ? find_node(discovery, message->from) : nullptr;
+    if (node != nullptr) {
         node->silent_since = raft_clock_ns();
         node->was_heard = true;
         node->is_move_checked = false;

@@ -34,12 +34,12 @@ struct known_node {
 struct raft_discovery {
     struct raft_server *server;
     struct raft_node_observer observer;
-    struct raft_resolver *resolver; /* NULL: there was no name yet */
+    struct raft_resolver *resolver; /* nullptr: there was no name yet */
     struct raft_random random;
     int family;                       /* of all addresses; AF_UNSPEC (0) = any */
     uint64_t search_start;            /* raft_clock_ns(); 0 = this node does not search */
     uint64_t alone_until;             /* end of the wait of a node without peers; 0 = none */
-    struct raft_peers *peers;         /* of comms; NULL = the program supplies comms */
+    struct raft_peers *peers;         /* of comms; nullptr = the program supplies comms */
     struct raft_peers *keyless_peers; /* `peers` if this node must look up its own name */
     uint32_t nodes_end;               /* nodes[nodes_end] and later were never used */
     struct known_node nodes[RAFT_NODES_MAX];
@@ -53,7 +53,7 @@ static inline struct known_node *find_node(struct raft_discovery *discovery, raf
             return &discovery->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static inline bool is_self(const struct raft_discovery *discovery, const struct known_node *node)

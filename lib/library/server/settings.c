@@ -66,15 +66,15 @@ static struct raft_node_options make_node_options(struct raft_server_plan *plan)
 
 static const char *keep_unless_empty(const char *path)
 {
-    return path[0] != '\0' ? path : NULL;
+    return path[0] != '\0' ? path : nullptr;
 }
 
-/* Returns NULL for a node in memory: it reports errors on stderr only. */
+/* Returns nullptr for a node in memory: it reports errors on stderr only. */
 static const char *name_error_file(struct raft_server_plan *plan)
 {
     const char *data = plan->settings.data;
     int bytes = snprintf(plan->error_file, sizeof plan->error_file, "%s/errors.txt", data);
-    return data[0] != '\0' && (size_t)bytes < sizeof plan->error_file ? plan->error_file : NULL;
+    return data[0] != '\0' && (size_t)bytes < sizeof plan->error_file ? plan->error_file : nullptr;
 }
 
 void raft_server_plan_parts(struct raft_server_plan *plan, struct raft_server_parts *parts)

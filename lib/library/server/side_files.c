@@ -16,8 +16,8 @@ bool raft_side_file_path(const struct raft_server_errors *errors, const char *na
                          char path[PATH_MAX])
 {
     const char *file = raft_errors_path(errors);
-    const char *end = file != NULL ? strrchr(file, '/') : NULL;
-    return end != NULL &&
+    const char *end = file != nullptr ? strrchr(file, '/') : nullptr;
+    return end != nullptr &&
            snprintf(path, PATH_MAX, "%.*s/%s", (int)(end - file), file, name) < PATH_MAX;
 }
 
@@ -27,7 +27,7 @@ uint64_t raft_side_file_read(const struct raft_server_errors *errors, const char
     char text[32];
     bool is_read =
         raft_side_file_path(errors, name, path) && raft_file_read(path, text, sizeof text) > 0;
-    return is_read ? strtoull(text, NULL, 10) : 0;
+    return is_read ? strtoull(text, nullptr, 10) : 0;
 }
 
 void raft_side_file_write(const struct raft_server_errors *errors, const char *name,

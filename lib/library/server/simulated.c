@@ -21,7 +21,7 @@ static bool read_settings(uint64_t settings[RAFT_SIMULATED_SETTINGS])
 {
     /* The caller of a set-uid program must not choose where its node stores data. */
     char *rest = secure_getenv(RAFT_SIMULATED_VARIABLE);
-    if (rest == NULL) {
+    if (rest == nullptr) {
         return false;
     }
 

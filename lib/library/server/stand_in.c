@@ -32,14 +32,14 @@ struct raft_stand_in {
     bool is_ending;
 };
 
-/* NULL in all threads but a stand-in. */
+/* nullptr in all threads but a stand-in. */
 static thread_local const struct raft_stand_in *current;
 
 static void set_timer(struct raft_stand_in *stand_in, uint64_t at)
 {
     const struct itimerspec time = {
         .it_value = {.tv_sec = (time_t)(at / NS_PER_S), .tv_nsec = (long)(at % NS_PER_S)}};
-    int failed = timerfd_settime(stand_in->timer_fd, TFD_TIMER_ABSTIME, &time, NULL);
+    int failed = timerfd_settime(stand_in->timer_fd, TFD_TIMER_ABSTIME, &time, nullptr);
     ASSERT(failed == 0);
     stand_in->timer_at = at;
 }
@@ -93,7 +93,7 @@ static void *run_thread(void *context)
         }
     }
     raft_unlock(&stand_in->mutex);
-    return NULL;
+    return nullptr;
 }
 
 /* -- on the owner's thread ----------------------------------------------------------------------*/
@@ -126,7 +126,7 @@ struct raft_stand_in *raft_stand_in_create(struct raft_server_loop *loop, uint64
     bool has_descriptors = stand_in->timer_fd >= 0 && stand_in->recall_fd >= 0;
     if (!has_descriptors || raft_start_thread(&stand_in->thread, run_thread, stand_in) != 0) {
         destroy(stand_in);
-        return NULL;
+        return nullptr;
     }
 
     raft_server_loop_watch(loop, stand_in->recall_fd, RAFT_SERVER_FIRST, obey_recall, loop);
@@ -136,7 +136,7 @@ struct raft_stand_in *raft_stand_in_create(struct raft_server_loop *loop, uint64
 void raft_stand_in_free(struct raft_stand_in **stand_in)
 {
     struct raft_stand_in *ended = *stand_in;
-    if (ended == NULL) {
+    if (ended == nullptr) {
         return;
     }
 
@@ -146,10 +146,10 @@ void raft_stand_in_free(struct raft_stand_in **stand_in)
     set_timer(ended, raft_clock_ns());
     raft_unlock(&ended->mutex);
 
-    int failed = pthread_join(ended->thread, NULL);
+    int failed = pthread_join(ended->thread, nullptr);
     ASSERT(failed == 0);
     destroy(ended);
-    *stand_in = NULL;
+    *stand_in = nullptr;
 }
 
 /* Under the mutex. */
@@ -211,15 +211,15 @@ void raft_stand_in_return(struct raft_stand_in *stand_in)
 
 bool raft_stand_in_is_forced(void)
 {
-    return secure_getenv("RAFTCTL_FORCE_TAKEOVERS") != NULL;
+    return secure_getenv("RAFTCTL_FORCE_TAKEOVERS") != nullptr;
 }
 
 bool raft_stand_in_is_caller(void)
 {
-    return current != NULL;
+    return current != nullptr;
 }
 
 pthread_t raft_stand_in_self(void)
 {
-    return current != NULL ? current->owner : pthread_self();
+    return current != nullptr ? current->owner : pthread_self();
 }

@@ -33,10 +33,10 @@ struct raft_server_loop;
 struct raft_stand_in;
 
 /* The stand-in takes over after an absence of between half of patience_ns and all of it. Returns
- * NULL if the system has no thread or descriptor left. */
+ * nullptr if the system has no thread or descriptor left. */
 struct raft_stand_in *raft_stand_in_create(struct raft_server_loop *loop, uint64_t patience_ns);
 
-/* Call it in PRESENT, after raft_server_loop_unwatch(). *stand_in may be NULL. */
+/* Call it in PRESENT, after raft_server_loop_unwatch(). *stand_in may be nullptr. */
 void raft_stand_in_free(struct raft_stand_in **stand_in);
 
 /* The owner calls these around a write. Return waits until the stand-in has left the loop. */

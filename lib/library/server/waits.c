@@ -84,10 +84,10 @@ void raft_waits_init(struct raft_server *server, const struct raft_server_parts 
     struct raft_server_waits *waits = &server->waits;
     waits->host = parts->host;
 
-    if (raft_errors_path(server->errors) != NULL) {
+    if (raft_errors_path(server->errors) != nullptr) {
         find_folder(raft_errors_path(server->errors), waits->folder);
     }
-    if (parts->spec_file != NULL) {
+    if (parts->spec_file != nullptr) {
         raft_errors_make_absolute(parts->spec_file, waits->spec);
     }
 
@@ -119,7 +119,7 @@ struct raft_node_wait raft_waits_find(const struct raft_server *server)
 
 static const char *if_known(const char *text)
 {
-    return text[0] != '\0' ? text : NULL;
+    return text[0] != '\0' ? text : nullptr;
 }
 
 /* Returns how many nodes a founding waits for; 0 for any other wait. */

@@ -164,7 +164,7 @@ void raft_waiver_recall(struct raft_server *server)
  * often would therefore never compact that log. */
 void raft_waiver_await_backup(struct raft_server *server)
 {
-    if (server->waiver.backup == NULL) {
+    if (server->waiver.backup == nullptr) {
         return;
     }
 
@@ -177,7 +177,7 @@ void raft_waiver_await_backup(struct raft_server *server)
 void raft_waiver_finish(struct raft_server *server)
 {
     /* The log's thread may have completed the backup, although the node has not heard of that. */
-    if (server->waiver.backup != NULL) {
+    if (server->waiver.backup != nullptr) {
         conclude_backup(server);
     }
 }
@@ -344,7 +344,7 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
     struct raft_server *server = context;
     struct raft_server_waiver *waiver = &server->waiver;
     if (!server->has_callbacks || !raft_node_digest_needs_backup(server->node)) {
-        return NULL;
+        return nullptr;
     }
 
     /* A leader repeats its offer with each heartbeat. The failed backup refuses these at once. */
@@ -355,7 +355,7 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
     struct raft_node_status status;
     raft_node_status(server->node, &status);
     if (status.core.snapshot.index == 0) {
-        return NULL;
+        return nullptr;
     }
 
     /* Acknowledged entries may lie beyond the commit index, which lags after a restart. */
@@ -370,7 +370,7 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
     waiver->lost_bytes = count_lost_bytes(&shrinkage);
     if (find_backup(server, state.snapshot.index, path) &&
         !is_backup_outdated(server, state.snapshot.index, waiver->lost_bytes)) {
-        return NULL;
+        return nullptr;
     }
 
     list_future_backup(server, state.snapshot.index, waiver->lost_bytes);
@@ -385,7 +385,7 @@ struct raft_log_backup *raft_waiver_begin_backup(void *context)
 void raft_waiver_end_backup(struct raft_server *server)
 {
     struct raft_server_waiver *waiver = &server->waiver;
-    if (waiver->backup == NULL || waiver->retry_ms != 0) {
+    if (waiver->backup == nullptr || waiver->retry_ms != 0) {
         return;
     }
 

@@ -29,7 +29,7 @@ struct raft_server_waiver {
     bool accepts_empty;             /* that file exists */
     raft_index accepted;            /* the stored snapshot at the start, if that file exists */
     bool is_started;                /* `accepted` is set */
-    struct raft_log_backup *backup; /* under way, or failed; NULL = none */
+    struct raft_log_backup *backup; /* under way, or failed; nullptr = none */
     raft_index backup_index;        /* of its snapshot */
     uint64_t lost_bytes;            /* of that snapshot's state */
     uint64_t retry_ms; /* of a failed backup, by raft_clock_ms(); 0 = it has not failed */
@@ -51,7 +51,7 @@ void raft_waiver_store(struct raft_server *server);
  */
 bool raft_waiver_is_unverified(const struct raft_server *server);
 
-/* Returns the backup that must succeed before a snapshot is stored; NULL = none is needed. */
+/* Returns the backup that must succeed before a snapshot is stored; nullptr = none is needed. */
 struct raft_log_backup *raft_waiver_begin_backup(void *server);
 
 /* Reports the outcome of that backup. Call it when the attempt to store a snapshot has ended. */

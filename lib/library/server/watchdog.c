@@ -36,13 +36,13 @@ void raft_watchdog_init(struct raft_server_watchdog *watchdog,
         patience->callback_ms_max != 0 ? patience->callback_ms_max : DEFAULT_BOUND_MS;
 
     watchdog->clock = patience->clock;
-    if (watchdog->clock.now_ns == NULL) {
+    if (watchdog->clock.now_ns == nullptr) {
         watchdog->clock.now_ns =
             watchdog->bound_ms >= COARSE_BOUND_MS ? read_coarse_clock : read_clock;
     }
 
     watchdog->errors = errors;
-    watchdog->slowest = NULL;
+    watchdog->slowest = nullptr;
 }
 
 uint64_t raft_watchdog_begin(const void *context)
@@ -61,7 +61,7 @@ void raft_watchdog_end(const void *context, uint64_t begin, const char *name)
     }
 
     struct raft_slow_callback *slowest = watchdog->slowest;
-    if (slowest != NULL && ms > slowest->ms) {
+    if (slowest != nullptr && ms > slowest->ms) {
         *slowest = (struct raft_slow_callback){.began_ns = begin, .ms = ms};
         (void)snprintf(slowest->name, sizeof slowest->name, "%s", name);
     }

@@ -20,7 +20,7 @@ struct raft_server_watchdog {
     struct raft_server_clock clock;
     uint64_t bound_ms;
     struct raft_server_errors *errors;  /* borrowed */
-    struct raft_slow_callback *slowest; /* is replaced by each slower one; NULL = not wanted */
+    struct raft_slow_callback *slowest; /* is replaced by each slower one; nullptr = not wanted */
 };
 
 /* Fields of patience that are 0 stand for the default: 50 ms of the monotonic clock. */

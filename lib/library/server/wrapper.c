@@ -77,8 +77,8 @@ struct raft_wrapper *raft_wrapper_connect(void)
 {
     /* The caller of a set-uid program must not choose where its node stores data. */
     const char *name = secure_getenv(RAFT_WRAPPER_VARIABLE);
-    if (name == NULL) {
-        return NULL;
+    if (name == nullptr) {
+        return nullptr;
     }
 
     struct sockaddr_un address;
@@ -89,7 +89,7 @@ struct raft_wrapper *raft_wrapper_connect(void)
     if (connect(wrapper->fd, (struct sockaddr *)&address, bytes) != 0 ||
         !raft_wrapper_is_own_user(wrapper->fd) || !receive_settings(wrapper)) {
         raft_wrapper_free(&wrapper);
-        return NULL;
+        return nullptr;
     }
 
     raft_forks_add(wrapper->fd);
@@ -190,7 +190,7 @@ void raft_wrapper_print_line(raft_id id, const char *text)
 void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_event event,
                          uint32_t code, const char *text)
 {
-    if (wrapper == NULL) {
+    if (wrapper == nullptr) {
         return;
     }
 
@@ -202,8 +202,8 @@ void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_e
 void raft_wrapper_free(struct raft_wrapper **wrapper)
 {
     struct raft_wrapper *old = *wrapper;
-    *wrapper = NULL;
-    if (old == NULL) {
+    *wrapper = nullptr;
+    if (old == nullptr) {
         return;
     }
 

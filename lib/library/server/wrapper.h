@@ -67,7 +67,7 @@ struct raft_wrapper {
     struct raft_server_plan plan;
 };
 
-/* Returns NULL unless a wrapper waits for a node of this process. */
+/* Returns nullptr unless a wrapper waits for a node of this process. */
 struct raft_wrapper *raft_wrapper_connect(void);
 
 /* Opens the server that the settings describe. It takes the app, also after an error, and borrows
@@ -84,7 +84,7 @@ bool raft_wrapper_send_line(const struct raft_wrapper *wrapper, const char *text
 /* Writes a line of the node's log to stderr. */
 void raft_wrapper_print_line(raft_id id, const char *text);
 
-/* These two accept NULL for the wrapper. */
+/* These two accept nullptr for the wrapper. */
 void raft_wrapper_report(const struct raft_wrapper *wrapper, enum raft_wrapper_event event,
                          uint32_t code, const char *text);
 void raft_wrapper_free(struct raft_wrapper **wrapper);

@@ -28,7 +28,7 @@ void raft_writes_start(struct raft_server *server)
 bool raft_writes_may_keep(struct raft_server *server)
 {
     const struct raft_server_writes *writes = &server->writes;
-    if (writes->stand_in == NULL || raft_stand_in_is_caller() || server->stopping) {
+    if (writes->stand_in == nullptr || raft_stand_in_is_caller() || server->stopping) {
         return false;
     }
 

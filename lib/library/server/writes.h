@@ -18,7 +18,7 @@
 struct raft_server;
 
 struct raft_server_writes {
-    struct raft_stand_in *stand_in; /* NULL = only the log's thread writes */
+    struct raft_stand_in *stand_in; /* nullptr = only the log's thread writes */
     bool allows_any_thread;         /* callbacks may run on a stand-in */
     bool precede_apply;             /* while a follower reads its messages */
     uint32_t requests;              /* over HTTP or the socket, since writes last began */

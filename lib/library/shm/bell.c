@@ -22,7 +22,7 @@ void raft_shm_ring_now(struct raft_shm *shm)
     atomic_fetch_add_explicit(&header->bell, 1, memory_order_release);
 
     /* There may be no waiter. It cannot fail for a valid mapping. */
-    (void)syscall(SYS_futex, &header->bell, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
+    (void)syscall(SYS_futex, &header->bell, FUTEX_WAKE, INT_MAX, nullptr, nullptr, 0);
 }
 
 bool raft_shm_ring(struct raft_shm *shm)
@@ -66,7 +66,7 @@ bool raft_shm_bell_wait(const struct raft_shm *shm, uint32_t seen, uint64_t time
     }
 
     long woken = syscall(SYS_futex, bell, FUTEX_WAIT, seen,
-                         timeout_ns == UINT64_MAX ? NULL : &timeout, NULL, 0);
+                         timeout_ns == UINT64_MAX ? nullptr : &timeout, nullptr, 0);
 
     /* Only a timeout with an unchanged bell returns false. A ring just before the wait, or a
      * signal, ends the wait with another errno. */

@@ -243,7 +243,7 @@ void raft_shm_faults_await_subscribers(const struct raft_shm *shm)
 
     /* A wait for a lock has no time limit, so this polls. */
     while (!is_confirmed(shm, now_ns) && raft_clock_ms() < end_ms) {
-        (void)poll(NULL, 0, 1);
+        (void)poll(nullptr, 0, 1);
     }
 }
 

@@ -14,7 +14,7 @@
 #include "shm/cuts.h"
 
 static const struct {
-    const char *name;  /* NULL = no subtype has this number */
+    const char *name;  /* nullptr = no subtype has this number */
     const char *words; /* for a sentence */
 } changes[] = {
 #define X(name, number, text, words) [number] = {text, words},
@@ -24,7 +24,7 @@ static const struct {
 
 static bool is_change(uint32_t change)
 {
-    return change < sizeof changes / sizeof changes[0] && changes[change].name != NULL;
+    return change < sizeof changes / sizeof changes[0] && changes[change].name != nullptr;
 }
 
 const char *raft_shm_change_name(uint32_t change)
@@ -170,7 +170,7 @@ static void describe_member(const struct raft_shm_event *event, char *text, size
 
 void raft_shm_simplify_links(char *text)
 {
-    while ((text = strstr(text, "-*")) != NULL) {
+    while ((text = strstr(text, "-*")) != nullptr) {
         memmove(text, text + 2, strlen(text + 2) + 1);
     }
 }

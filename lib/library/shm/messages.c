@@ -55,7 +55,7 @@ void raft_shm_message_write(struct raft_shm *shm, uint32_t slot, bool is_outgoin
                                       .node = is_outgoing ? message->from : message->to,
                                       .message = *message};
     if (message->type == RAFT_MESSAGE_APPEND) {
-        record.message.append.entries = NULL; /* It points into the node's memory. */
+        record.message.append.entries = nullptr; /* It points into the node's memory. */
     }
 
     write_record(shm, slot, &record);

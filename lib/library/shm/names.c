@@ -11,7 +11,7 @@ const char *raft_shm_exit_text(int code)
         RAFT_SHM_EXITS(X)
 #undef X
     default: /* any int may come from the kernel */
-        return NULL;
+        return nullptr;
     }
 }
 

@@ -98,13 +98,13 @@ static struct raft_shm *wrap_table(struct raft_shm_table *table, int fd, bool wr
     return shm;
 }
 
-/* Maps an open file whose size was checked; NULL: errno has the reason. */
+/* Maps an open file whose size was checked; nullptr: errno has the reason. */
 static struct raft_shm_table *map_table(int fd, bool writable)
 {
     int protection = writable ? PROT_READ | PROT_WRITE : PROT_READ;
-    void *memory = mmap(NULL, sizeof(struct raft_shm_table), protection, MAP_SHARED, fd, 0);
+    void *memory = mmap(nullptr, sizeof(struct raft_shm_table), protection, MAP_SHARED, fd, 0);
     if (memory == MAP_FAILED) {
-        return NULL;
+        return nullptr;
     }
 
     /* Most rings stay empty. Read-ahead would fill all their pages with zeros. */
@@ -115,7 +115,7 @@ static struct raft_shm_table *map_table(int fd, bool writable)
 enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm **shm, char *message,
                               size_t message_bytes)
 {
-    *shm = NULL;
+    *shm = nullptr;
 
     /* /proc/PID/fd/N, the path of a removed table, is always a link. */
     int no_follow = strncmp(path, "/proc/", strlen("/proc/")) == 0 ? 0 : O_NOFOLLOW;
@@ -126,8 +126,8 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
     }
 
     enum raft_error error = check_file(fd, path, message, message_bytes);
-    struct raft_shm_table *table = error == RAFT_OK ? map_table(fd, writable) : NULL;
-    if (table != NULL) {
+    struct raft_shm_table *table = error == RAFT_OK ? map_table(fd, writable) : nullptr;
+    if (table != nullptr) {
         *shm = wrap_table(table, fd, writable);
         return RAFT_OK;
     }
@@ -144,7 +144,7 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
 /* Fills a new table before other processes can map it. */
 static void fill_table(struct raft_shm_table *table, uint64_t cluster)
 {
-    ASSERT(table != NULL);
+    ASSERT(table != nullptr);
     table->header = make_header(cluster);
 
     struct raft_shm shm = {.table = table, .writable = true};
@@ -156,15 +156,15 @@ static void fill_table(struct raft_shm_table *table, uint64_t cluster)
     raft_shm_wall_begin(&shm);
 }
 
-/* Creates a file with a complete table; NULL: errno has the reason, and there is no file. */
+/* Creates a file with a complete table; nullptr: errno has the reason, and there is no file. */
 static struct raft_shm *make_file(const char *path, uint64_t cluster)
 {
-    struct raft_shm_table *table = NULL;
+    struct raft_shm_table *table = nullptr;
 
     (void)unlink(path); /* a crashed process with the same pid may have left it */
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        return NULL;
+        return nullptr;
     }
 
     /* Allocate the space now: writing to a hole of a full file system raises SIGBUS. */
@@ -175,11 +175,11 @@ static struct raft_shm *make_file(const char *path, uint64_t cluster)
         saved_errno = errno;
     }
 
-    if (table == NULL) {
+    if (table == nullptr) {
         (void)unlink(path); /* best effort */
         (void)close(fd);    /* the file is gone */
         errno = saved_errno;
-        return NULL;
+        return nullptr;
     }
 
     fill_table(table, cluster);
@@ -192,8 +192,8 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
                                 char *message, size_t message_bytes)
 {
     char temporary[PATH_MAX];
-    enum raft_error error = raft_shm_open(path, true, shm, NULL, 0);
-    if (error == RAFT_OK && *shm != NULL && (*shm)->table->header.cluster == cluster) {
+    enum raft_error error = raft_shm_open(path, true, shm, nullptr, 0);
+    if (error == RAFT_OK && *shm != nullptr && (*shm)->table->header.cluster == cluster) {
         raft_shm_wall_begin(*shm);
         raft_shm_wall_adjust(*shm);
         return RAFT_OK;
@@ -208,7 +208,7 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
     }
 
     *shm = make_file(temporary, cluster);
-    if (*shm == NULL || rename(temporary, path) != 0) {
+    if (*shm == nullptr || rename(temporary, path) != 0) {
         int saved_errno = errno;
         error =
             raft_text_fail(message, message_bytes, raft_error_of_errno(saved_errno),
@@ -223,7 +223,7 @@ enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_
 
 struct raft_shm *raft_shm_private(uint64_t cluster)
 {
-    void *memory = mmap(NULL, sizeof(struct raft_shm_table), PROT_READ | PROT_WRITE,
+    void *memory = mmap(nullptr, sizeof(struct raft_shm_table), PROT_READ | PROT_WRITE,
                         MAP_SHARED | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     ASSERT(memory != MAP_FAILED);
     struct raft_shm_table *table = memory;
@@ -243,7 +243,7 @@ uint64_t raft_shm_wall_shift(const struct raft_shm *shm)
 
 void raft_shm_close(struct raft_shm **shm)
 {
-    if (*shm == NULL) {
+    if (*shm == nullptr) {
         return;
     }
 
@@ -252,5 +252,5 @@ void raft_shm_close(struct raft_shm **shm)
     raft_file_close(&(*shm)->fd); /* the table need not be durable */
     free((*shm)->latest);
     free(*shm);
-    *shm = NULL;
+    *shm = nullptr;
 }

@@ -38,7 +38,7 @@ struct raft_acked_write *raft_acked_next(struct raft_acked *acked)
             return write;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_acked_note(const struct raft_acked *acked, struct raft_acked_write *write,

@@ -46,8 +46,8 @@ void raft_acked_add(struct raft_acked *acked, const struct raft_acked_write *wri
  * the cluster if reads may be stale, and is 0 if they are linearizable. */
 void raft_acked_begin(struct raft_acked *acked, uint64_t stale_nodes);
 
-/* Returns the unread keys in turn, again and again; NULL if there is none. The result is borrowed
- * until the next add. */
+/* Returns the unread keys in turn, again and again; nullptr if there is none. The result is
+ * borrowed until the next add. */
 struct raft_acked_write *raft_acked_next(struct raft_acked *acked);
 
 /* Notes the answer to a read: a value, or 0 for "no such key". node_bit is that of the node which

@@ -29,11 +29,11 @@ struct raft_history *raft_history_create(const struct raft_history_model *model)
 
 void raft_history_destroy(struct raft_history **history)
 {
-    if (*history != NULL) {
+    if (*history != nullptr) {
         free((*history)->operations);
     }
     free(*history);
-    *history = NULL;
+    *history = nullptr;
 }
 
 uint32_t raft_history_add(struct raft_history *history,
@@ -127,7 +127,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
         raft_text_append(text, bytes, " %" PRIx64, operation->argument);
     }
 
-    const char *word = NULL;
+    const char *word = nullptr;
     if (!is_known) {
         word = "unknown";
     } else if (operation->status == RAFT_HISTORY_ABSENT) {
@@ -140,7 +140,7 @@ void raft_history_text(const struct raft_history_operation *operation, char *tex
         word = "ok";
     }
 
-    if (word != NULL) {
+    if (word != nullptr) {
         raft_text_append(text, bytes, " -> %s", word);
     } else {
         raft_text_append(text, bytes, " -> %s%" PRIx64,
@@ -223,7 +223,7 @@ static void search_part(const struct raft_history_part *part, uint64_t states_ma
 
 bool raft_history_read_value(const char *text, uint64_t *value)
 {
-    char *end = NULL;
+    char *end = nullptr;
     double number = strtod(text, &end);
     bool is_number = end != text && *end == 0;
 

@@ -26,7 +26,7 @@ static int find_place(const struct raft_plan *plan, raft_id id)
     return NONE;
 }
 
-/* Returns the newest candidacy of a node for a term; NULL = none was seen. */
+/* Returns the newest candidacy of a node for a term; nullptr = none was seen. */
 static const struct raft_candidacy *find_candidacy(const struct raft_elections *elections,
                                                    raft_id id, raft_term term)
 {
@@ -35,7 +35,7 @@ static const struct raft_candidacy *find_candidacy(const struct raft_elections *
             return &elections->list[i - 1];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static int find_campaign(const struct raft_plan *plan, const struct raft_candidacy *candidacy)
@@ -79,7 +79,7 @@ static int add_campaign(struct raft_plan *plan, const struct raft_election_recor
 
 /* -- selecting the messages -------------------------------------------------------------------- */
 
-/* Returns the request that an answer belongs to; NULL = it was not recorded. */
+/* Returns the request that an answer belongs to; nullptr = it was not recorded. */
 static const struct raft_message_flow *find_request(const struct raft_election_record *record,
                                                     const struct raft_message_flow *answer)
 {
@@ -92,11 +92,11 @@ static const struct raft_message_flow *find_request(const struct raft_election_r
             return flow;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns the candidacy to which a request or an answer belongs. Returns NULL if a later attempt of
- * the same pre-vote replaces the message. */
+/* Returns the candidacy to which a request or an answer belongs. Returns nullptr if a later attempt
+ * of the same pre-vote replaces the message. */
 static const struct raft_candidacy *find_owner(const struct raft_election_record *record,
                                                const struct raft_message_flow *flow, bool is_pre)
 {
@@ -107,7 +107,7 @@ static const struct raft_candidacy *find_owner(const struct raft_election_record
     /* A node does not record a pre-vote that it repeats to a silent peer. A refusal of that request
      * has the term of the voter, which is the one before. */
     raft_term term = message->term;
-    if (request != NULL) {
+    if (request != nullptr) {
         term = request->message.term;
     } else if (is_pre && !message->vote_reply.granted) {
         term++;
@@ -116,12 +116,12 @@ static const struct raft_candidacy *find_owner(const struct raft_election_record
     const struct raft_candidacy *candidacy =
         find_candidacy(record->elections, is_request ? message->from : message->to, term);
     uint64_t won = record->election.won;
-    if (candidacy == NULL || !is_pre || (won != 0 && candidacy->attempt_real > won)) {
+    if (candidacy == nullptr || !is_pre || (won != 0 && candidacy->attempt_real > won)) {
         return candidacy;
     }
 
-    uint64_t asked = request != NULL ? request->sent : flow->sent;
-    return asked + RAFT_ELECTION_SAME_STEP_NS >= candidacy->attempt_real ? candidacy : NULL;
+    uint64_t asked = request != nullptr ? request->sent : flow->sent;
+    return asked + RAFT_ELECTION_SAME_STEP_NS >= candidacy->attempt_real ? candidacy : nullptr;
 }
 
 /* Of equal messages, keeps the first one that arrived, or else the first one. */
@@ -170,7 +170,7 @@ static void take_flow(struct raft_plan *plan, const struct raft_election_record 
                                         .term = raft->term,
                                         .sent_order = flow->sent_order,
                                         .received_order = flow->received_order};
-    const struct raft_candidacy *owner = NULL;
+    const struct raft_candidacy *owner = nullptr;
     if (raft->type == RAFT_MESSAGE_VOTE) {
         message.kind = RAFT_PLAN_REQUEST;
         message.is_pre = raft->vote.pre;
@@ -185,8 +185,8 @@ static void take_flow(struct raft_plan *plan, const struct raft_election_record 
     }
 
     /* Only a request begins a campaign. */
-    int campaign = owner != NULL ? find_campaign(plan, owner) : NONE;
-    if (owner != NULL && campaign == NONE && message.kind == RAFT_PLAN_REQUEST) {
+    int campaign = owner != nullptr ? find_campaign(plan, owner) : NONE;
+    if (owner != nullptr && campaign == NONE && message.kind == RAFT_PLAN_REQUEST) {
         campaign = add_campaign(plan, record, owner);
     }
 
@@ -494,11 +494,11 @@ static void measure(struct raft_script *script, const struct raft_election_recor
 {
     const struct raft_failovers *failovers = &record->timeline->failovers;
     const struct raft_failover *last =
-        failovers->count > 0 ? &failovers->list[failovers->count - 1] : NULL;
+        failovers->count > 0 ? &failovers->list[failovers->count - 1] : nullptr;
 
     script->is_open = record->election.won == 0;
     script->duration_us = record->election.took_ns / NS_PER_US;
-    if (last != NULL && !script->is_open && last->new_leader.term == record->election.term &&
+    if (last != nullptr && !script->is_open && last->new_leader.term == record->election.term &&
         last->timing != RAFT_FAILOVER_UNTIMED) {
         script->is_failover = true;
         script->is_handover = last->cause == RAFT_FAILOVER_TRANSFER;
@@ -516,7 +516,7 @@ static bool find_winner(struct raft_plan *plan, const struct raft_election_recor
 
     const struct raft_candidacy *winner =
         find_candidacy(record->elections, record->election.leader, record->election.term);
-    int campaign = winner != NULL ? find_campaign(plan, winner) : NONE;
+    int campaign = winner != nullptr ? find_campaign(plan, winner) : NONE;
     plan->winner = (uint32_t)campaign;
     return campaign != NONE && shows_win(plan);
 }

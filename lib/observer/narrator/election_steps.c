@@ -22,8 +22,8 @@ enum role { FOLLOWER, LEARNER, TIMED_OUT, PRE_CANDIDATE, CANDIDATE, LEADER, CUT_
 struct actor {
     enum role role;
     raft_term term;                            /* 0 = not known */
-    const struct raft_plan_campaign *campaign; /* its own last one; NULL = none */
-    const struct raft_plan_campaign *chosen;   /* that it has voted for; NULL = none */
+    const struct raft_plan_campaign *campaign; /* its own last one; nullptr = none */
+    const struct raft_plan_campaign *chosen;   /* that it has voted for; nullptr = none */
     uint32_t votes;                            /* in its present round */
     uint32_t awaited;                          /* votes that it will still count in that round */
 };
@@ -87,13 +87,13 @@ static struct raft_script_node describe_actor(const struct story *story, uint32_
     struct raft_script_node node = raft_script_status(tone, "%s", roles[actor->role].name);
 
     /* A vote has the colour of its candidate. */
-    if (actor->role == FOLLOWER && actor->chosen != NULL) {
+    if (actor->role == FOLLOWER && actor->chosen != nullptr) {
         bool has_won = story->actors[actor->chosen->place].role == LEADER;
         node.status_tone = has_won ? RAFT_TONE_GOOD : actor->chosen->tone;
         snprintf(node.status, sizeof node.status, "voted n%u", actor->chosen->candidacy.id);
     }
 
-    if (actor->campaign == NULL) {
+    if (actor->campaign == nullptr) {
         return node;
     }
 
@@ -221,7 +221,7 @@ static void tell_trigger(struct story *story, const struct raft_candidacy *candi
 static void tell_timers(struct story *story)
 {
     const struct raft_plan *plan = story->plan;
-    const struct raft_candidacy *last = NULL;
+    const struct raft_candidacy *last = nullptr;
     uint32_t expired = 0;
     bool are_timeouts = true;
 
@@ -236,15 +236,15 @@ static void tell_timers(struct story *story)
             story->actors[campaign->place].campaign = campaign;
         }
     }
-    if (last == NULL) {
+    if (last == nullptr) {
         return;
     }
 
     /* A vote of an earlier term would look like one of this term. */
     story->step->term = MAX(story->step->term, last->term);
     for (struct actor *actor = story->actors; actor < story->actors + plan->nodes_count; actor++) {
-        if (actor->chosen != NULL && actor->chosen->candidacy.term < last->term) {
-            actor->chosen = NULL;
+        if (actor->chosen != nullptr && actor->chosen->candidacy.term < last->term) {
+            actor->chosen = nullptr;
         }
     }
 
@@ -269,7 +269,7 @@ static bool is_counted(const struct story *story, const struct raft_plan_message
 {
     const struct raft_answered *answer = find_answer(story, message);
     return message->kind == RAFT_PLAN_YES && message->fate == RAFT_SCRIPT_ARRIVES &&
-           answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
+           answer != nullptr && answer->answer == RAFT_ANSWER_COUNTED;
 }
 
 static bool is_in_round(const struct story *story, const struct raft_plan_message *message)
@@ -410,7 +410,7 @@ static uint32_t find_refusers(const struct story *story, uint32_t candidate, int
         }
 
         const struct raft_answered *answer = find_answer(story, message);
-        bool has_reason = answer != NULL && answer->has_reason;
+        bool has_reason = answer != nullptr && answer->has_reason;
         if ((has_reason ? (int)answer->reason : NO_REASON) == reason) {
             refusers |= 1U << message->from;
         }
@@ -519,7 +519,7 @@ static bool is_late(const struct story *story, const struct raft_plan_message *m
 
     /* A candidate reports only the refusals that reach it in time, but not all of those. */
     const struct raft_answered *answer = find_answer(story, message);
-    bool is_reported = answer != NULL && answer->has_arrived;
+    bool is_reported = answer != nullptr && answer->has_arrived;
     return message->kind == RAFT_PLAN_NO && !is_reported && !is_in_round(story, message);
 }
 

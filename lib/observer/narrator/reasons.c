@@ -88,7 +88,7 @@ static bool names_silent_leader(const struct raft_view *view)
     bool is_found = false;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *named = raft_view_find(view, view->nodes[i].node.leader);
-        is_found |= raft_view_has_role(&view->nodes[i], RAFT_ROLE_FOLLOWER) && named != NULL &&
+        is_found |= raft_view_has_role(&view->nodes[i], RAFT_ROLE_FOLLOWER) && named != nullptr &&
                     named->cause.kind == RAFT_SHM_CAUSE_SILENT;
     }
     return is_found;
@@ -200,7 +200,7 @@ static bool explain_unknown(const struct present *present, struct raft_reason *r
 static bool explain_winner(const struct present *present, struct raft_reason *reason)
 {
     const struct raft_view_node *claimant = raft_view_claimant(present->view);
-    if (claimant == NULL || !raft_view_has_just_won(present->view, claimant)) {
+    if (claimant == nullptr || !raft_view_has_just_won(present->view, claimant)) {
         return false;
     }
 
@@ -297,7 +297,7 @@ static uint32_t count_in_flight(const struct raft_view *view,
 
         /* The voter's record shows only a given vote, so a refusal is known from the events
          * alone. */
-        bool is_refusal = answer != NULL && answer->answer == RAFT_ANSWER_REFUSED;
+        bool is_refusal = answer != nullptr && answer->answer == RAFT_ANSWER_REFUSED;
         bool is_missing =
             is_refusal ? !answer->has_arrived
                        : raft_elections_vote(candidacy, &view->nodes[i]) == RAFT_ANSWER_GRANTED;
@@ -313,7 +313,7 @@ static uint32_t count_in_flight(const struct raft_view *view,
 static bool explain_old_log(const struct present *present, const struct raft_candidacy *candidacy,
                             struct raft_reason *reason)
 {
-    const struct raft_answered *first = NULL;
+    const struct raft_answered *first = nullptr;
     uint32_t count = 0;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         const struct raft_answered *answer = &candidacy->answers[i];
@@ -334,7 +334,7 @@ static bool explain_old_log(const struct present *present, const struct raft_can
         }
     }
 
-    if (first == NULL) {
+    if (first == nullptr) {
         return false;
     }
 
@@ -384,23 +384,23 @@ static void write_candidate(const struct present *present, const struct raft_can
 /* Describes the running candidate with the most votes, if its election has not ended. */
 static bool explain_candidate(const struct present *present, struct raft_reason *reason)
 {
-    const struct raft_candidacy *best = NULL;
+    const struct raft_candidacy *best = nullptr;
     uint32_t most = 0;
     for (uint32_t i = 0; i < present->count; i++) {
         const struct raft_candidacy *candidacy = present->list[i];
         const struct raft_view_node *node = raft_view_find(present->view, candidacy->id);
         uint32_t given = count_granted(present->view, candidacy);
-        if (node != NULL && raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
+        if (node != nullptr && raft_view_is_up(node) && raft_view_knows(node, RAFT_KNOWN_VOTE) &&
             candidacy->end == 0 && given > most) {
             best = candidacy;
             most = given;
         }
     }
 
-    if (best != NULL) {
+    if (best != nullptr) {
         write_candidate(present, best, reason);
     }
-    return best != NULL;
+    return best != nullptr;
 }
 
 const char *raft_reasons_step_down(uint64_t reason)
@@ -458,17 +458,17 @@ static bool awaits_timeout(const struct raft_view *view, const struct raft_view_
     return node->node.election_deadline != 0 && node->node.election_deadline < NEVER;
 }
 
-/* Returns the voter whose election timer ends first; NULL = none has a timer. */
+/* Returns the voter whose election timer ends first; nullptr = none has a timer. */
 static const struct raft_view_node *find_first_timer(const struct raft_view *view)
 {
-    const struct raft_view_node *first = NULL;
+    const struct raft_view_node *first = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (!awaits_timeout(view, node)) {
             continue;
         }
 
-        if (first == NULL || node->node.election_deadline < first->node.election_deadline) {
+        if (first == nullptr || node->node.election_deadline < first->node.election_deadline) {
             first = node;
         }
     }
@@ -504,7 +504,7 @@ static bool explain_timeout(const struct present *present, struct raft_reason *r
     enum { REAL_RATE_PPM = 1000000 };
     const struct raft_view *view = present->view;
     const struct raft_view_node *first = find_first_timer(view);
-    if (first == NULL) {
+    if (first == nullptr) {
         explain_missing_timers(view, reason);
         return true;
     }

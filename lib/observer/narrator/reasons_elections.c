@@ -52,8 +52,8 @@ static raft_id find_chosen(const struct raft_elections *elections, raft_term ter
     for (size_t i = elections->count; i > 0; i--) {
         const struct raft_candidacy *candidacy = &elections->list[i - 1];
         const struct raft_answered *answer =
-            candidacy->term == term ? raft_elections_answer(candidacy, voter, false) : NULL;
-        if (answer != NULL &&
+            candidacy->term == term ? raft_elections_answer(candidacy, voter, false) : nullptr;
+        if (answer != nullptr &&
             (answer->answer == RAFT_ANSWER_GRANTED || answer->answer == RAFT_ANSWER_COUNTED)) {
             return candidacy->id;
         }
@@ -128,7 +128,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
                         char *text, size_t bytes)
 {
     const struct raft_candidacy *candidates[RAFT_NODES_MAX];
-    const struct raft_candidacy *best = NULL;
+    const struct raft_candidacy *best = nullptr;
     uint32_t votes[RAFT_NODES_MAX];
     uint32_t most_votes = 0;
     uint32_t count = 0;
@@ -142,7 +142,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         if (candidacy->has_requested_votes || round->result == RAFT_RESULT_NOT_STARTED) {
             candidates[count] = candidacy;
             votes[count] = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
-            if (best == NULL || votes[count] > most_votes) {
+            if (best == nullptr || votes[count] > most_votes) {
                 best = candidacy;
             }
             most_votes = MAX(most_votes, votes[count]);
@@ -154,7 +154,7 @@ void raft_reasons_round(const struct raft_elections *elections, const struct raf
         char split[RAFT_REASONS_TEXT];
         raft_reasons_split(candidates, votes, count, quorum, split);
         (void)snprintf(text, bytes, "%s", split);
-    } else if (best != NULL) {
+    } else if (best != nullptr) {
         /* Some votes of a program could not be read, so its count is only a lower bound. */
         bool may_have_more = elections->has_unread && most_votes != round->voters;
         (void)snprintf(text, bytes, "n%u asked for %s term %" PRIu64 ": it got %s%u", best->id,

@@ -179,19 +179,19 @@ static bool is_unable(const struct raft_view *view, const struct raft_view_node 
 static bool describe_worst_cause(const struct raft_view *view, enum raft_reason_kind kind,
                                  struct raft_reason *reason)
 {
-    const struct raft_view_node *worst = NULL;
+    const struct raft_view_node *worst = nullptr;
     char names[64] = "";
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_is_up(node) && node->cause.kind != RAFT_SHM_CAUSE_NONE &&
-            (worst == NULL || node->cause.kind < worst->cause.kind)) {
+            (worst == nullptr || node->cause.kind < worst->cause.kind)) {
             worst = node;
         }
     }
 
-    if (worst == NULL) {
+    if (worst == nullptr) {
         return false;
     }
 
@@ -276,13 +276,13 @@ static bool describe_missing_majority(const struct raft_view *view, const char *
     const char *noun = view->nodes_count != view->voters ? "voters" : "nodes";
     uint32_t old = raft_config_count(&view->config, RAFT_MEMBER_OLD_VOTER);
 
-    if (leader == NULL && old != 0) {
+    if (leader == nullptr && old != 0) {
         return set_reason(reason, RAFT_REASON_CUT,
                           "No node reaches %u of %u new and %u of %u old voters%s.", view->quorum,
                           view->voters, old / 2 + 1, old, ways);
     }
 
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return set_reason(reason, RAFT_REASON_CUT,
                           "No node reaches %u of %u %s%s, as a leader must%s.", view->quorum,
                           view->voters, noun, ways, raft_view_premise(view));

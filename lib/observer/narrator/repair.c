@@ -62,7 +62,7 @@ static bool is_reply(const struct repair *repair, const struct raft_shm_message 
            message->append_reply.hint_term != RAFT_UNREAD;
 }
 
-/* Returns the follower's rejection of a request; NULL = there is none. */
+/* Returns the follower's rejection of a request; nullptr = there is none. */
 static const struct raft_shm_message *find_rejection(const struct repair *repair,
                                                      const struct raft_shm_message *request)
 {
@@ -70,10 +70,10 @@ static const struct raft_shm_message *find_rejection(const struct repair *repair
     for (const struct raft_shm_message *record = request; record < reader->list + reader->count;
          record++) {
         if (is_reply(repair, record) && record->message.id == request->message.id) {
-            return record->message.append_reply.ok ? NULL : record;
+            return record->message.append_reply.ok ? nullptr : record;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Counts a request in the last exchange, or begins a new one. */
@@ -106,7 +106,7 @@ static void take_request(struct repair *repair, const struct raft_shm_message *r
 
     const struct raft_append *append = &request->append;
     const struct raft_shm_message *rejection = find_rejection(repair, record);
-    if (rejection != NULL) {
+    if (rejection != nullptr) {
         add_request(repair, REJECTED, request)->answer = rejection;
         if (repair->count == 1) {
             repair->target = MAX(repair->target, append->prev_index);
@@ -123,7 +123,7 @@ static void take_confirmation(struct repair *repair, const struct raft_shm_messa
     raft_index index = record->message.append_reply.index;
     for (size_t i = 0; i < repair->count; i++) {
         struct repair_exchange *exchange = &repair->exchanges[i];
-        bool is_confirmed = exchange->answer != NULL &&
+        bool is_confirmed = exchange->answer != nullptr &&
                             exchange->answer->message.append_reply.index >= exchange->end;
         if (exchange->kind != REJECTED && !is_confirmed && index >= exchange->end) {
             exchange->answer = record;
@@ -131,10 +131,11 @@ static void take_confirmation(struct repair *repair, const struct raft_shm_messa
     }
 
     const struct repair_exchange *last =
-        repair->count > 0 ? &repair->exchanges[repair->count - 1] : NULL;
-    repair->is_done = index >= repair->target && (last == NULL || index >= last->end);
+        repair->count > 0 ? &repair->exchanges[repair->count - 1] : nullptr;
+    repair->is_done = index >= repair->target && (last == nullptr || index >= last->end);
     repair->is_known_done =
-        repair->is_done && (last == NULL || raft_watch_arrival(repair->watch, record) != NULL);
+        repair->is_done &&
+        (last == nullptr || raft_watch_arrival(repair->watch, record) != nullptr);
 }
 
 /* Follows the log up to the first request of this leader. */
@@ -372,7 +373,7 @@ static void add_count(struct raft_script_look *look, uint32_t count)
 static void send_answer(const struct repair *repair, const struct raft_script_step *step,
                         const struct repair_exchange *exchange, struct raft_script_look look)
 {
-    bool arrives = raft_watch_arrival(repair->watch, exchange->answer) != NULL;
+    bool arrives = raft_watch_arrival(repair->watch, exchange->answer) != nullptr;
     raft_script_send(repair->script, step->follower, step->leader,
                      arrives ? RAFT_SCRIPT_ARRIVES : RAFT_SCRIPT_NOT_SEEN, look);
 }
@@ -498,7 +499,7 @@ static void tell_entries(struct repair *repair, const struct repair_exchange *ex
         raft_say(TEXT, "in %u appends", exchange->count);
     }
     raft_text_append(step->text, sizeof step->text, ".");
-    if (first > 1 && (exchange->answer != NULL || exchange->deletes)) {
+    if (first > 1 && (exchange->answer != nullptr || exchange->deletes)) {
         raft_say(RESULT, "Both logs have %s, so n%u accepts.", name_previous(&exchange->first).text,
                  repair->follower->id);
     }
@@ -506,7 +507,7 @@ static void tell_entries(struct repair *repair, const struct repair_exchange *ex
     if (exchange->deletes) {
         tell_deletion(repair);
     }
-    if (exchange->answer == NULL) {
+    if (exchange->answer == nullptr) {
         return;
     }
 
@@ -545,7 +546,7 @@ static void tell_snapshot(struct repair *repair, const struct repair_exchange *e
     if (exchange->deletes) {
         tell_deletion(repair);
     }
-    if (exchange->answer == NULL) {
+    if (exchange->answer == nullptr) {
         return;
     }
 

@@ -31,7 +31,7 @@ enum raft_error raft_watch_open(struct raft_watch *watch, const struct raft_path
     raft_paths_table(paths, path, sizeof path);
     enum raft_error error = raft_shm_open(path, true, &watch->shm, message, message_bytes);
     if (error != RAFT_OK) {
-        watch->shm = NULL;
+        watch->shm = nullptr;
         return error;
     }
 
@@ -51,7 +51,7 @@ void raft_watch_close(struct raft_watch *watch)
 {
     raft_shm_close(&watch->shm);
     free(watch->reader.list);
-    *watch = (struct raft_watch){.shm = NULL};
+    *watch = (struct raft_watch){.shm = nullptr};
 }
 
 void raft_watch_renew(struct raft_watch *watch)
@@ -84,7 +84,7 @@ const struct raft_shm_message *raft_watch_arrival(const struct raft_watch *watch
             return record;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 enum raft_watch_absence raft_watch_absence(const struct raft_view *view,

@@ -36,7 +36,7 @@ void raft_watch_read(struct raft_watch *watch);
 /* Were records overwritten or left out? */
 bool raft_watch_has_gap(const struct raft_watch *watch);
 
-/* Returns the record of a message's arrival; NULL = there is none. */
+/* Returns the record of a message's arrival; nullptr = there is none. */
 const struct raft_shm_message *raft_watch_arrival(const struct raft_watch *watch,
                                                   const struct raft_shm_message *sent);
 

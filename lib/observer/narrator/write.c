@@ -16,7 +16,7 @@
 
 enum { LEADING = RAFT_TONE_GOOD | RAFT_TONE_STRONG };
 
-/* The first record of each kind about one follower; NULL = there is none. */
+/* The first record of each kind about one follower; nullptr = there is none. */
 struct entry_copy {
     const struct raft_shm_message *sent; /* an append with the entry */
     const struct raft_shm_message *received;
@@ -143,7 +143,7 @@ static bool is_ack(const struct write *write, const struct raft_message *message
 
 static void keep_first(const struct raft_shm_message **first, const struct raft_shm_message *record)
 {
-    if (*first == NULL) {
+    if (*first == nullptr) {
         *first = record;
     }
 }
@@ -153,7 +153,7 @@ static void take_message(struct write *write, const struct raft_shm_message *rec
     const struct raft_message *message = &record->message;
     const struct raft_view_node *peer =
         raft_view_find(write->view, message->from == write->leader ? message->to : message->from);
-    if (peer == NULL) {
+    if (peer == nullptr) {
         return;
     }
 
@@ -188,7 +188,7 @@ static bool is_voter(const struct write *write, uint32_t place)
 static bool is_in_time(const struct write *write, uint32_t place)
 {
     const struct raft_shm_message *ack = write->copies[place].ack_received;
-    return ack != NULL && (write->commit == NULL || ack->number < write->commit->number);
+    return ack != nullptr && (write->commit == nullptr || ack->number < write->commit->number);
 }
 
 static bool has_stored(const struct write *write, const struct raft_view_node *leader)
@@ -202,7 +202,7 @@ static bool is_leader_counted(const struct write *write)
 {
     const struct raft_view_node *leader = &write->view->nodes[write->place];
     const struct raft_shm_message *commit = write->commit;
-    if (commit == NULL || commit->kind != RAFT_SHM_COMMITTED) {
+    if (commit == nullptr || commit->kind != RAFT_SHM_COMMITTED) {
         return has_stored(write, leader);
     }
     return commit->commit.has_own_copy;
@@ -226,7 +226,7 @@ static void find_records(struct write *write)
 static enum raft_script_fate find_fate(const struct write *write,
                                        const struct raft_shm_message *sent)
 {
-    if (raft_watch_arrival(write->watch, sent) != NULL) {
+    if (raft_watch_arrival(write->watch, sent) != nullptr) {
         return RAFT_SCRIPT_ARRIVES;
     }
 
@@ -289,7 +289,7 @@ static struct raft_script_node describe_idle(const struct write *write, uint32_t
 {
     const struct raft_view_node *node = &write->view->nodes[place];
     enum raft_watch_absence absence = raft_watch_absence(write->view, node, write->leader);
-    if (absence != RAFT_PRESENT && write->copies[place].received == NULL) {
+    if (absence != RAFT_PRESENT && write->copies[place].received == nullptr) {
         return raft_script_status(absence == RAFT_ABSENT_PAUSED ? RAFT_TONE_PAUSED : RAFT_TONE_BAD,
                                   "%s", absences[absence]);
     }
@@ -319,7 +319,7 @@ static struct raft_script_step *add_first_step(struct write *write)
 static uint32_t find_contact(const struct write *write)
 {
     const struct raft_view_node *node = raft_view_find(write->view, write->reply.node);
-    return node != NULL ? (uint32_t)(node - write->view->nodes) : write->place;
+    return node != nullptr ? (uint32_t)(node - write->view->nodes) : write->place;
 }
 
 static void tell_request(struct write *write)
@@ -359,13 +359,13 @@ static void tell_append(struct write *write)
     uint64_t lost = 0;
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
         const struct entry_copy *copy = &write->copies[place];
-        if (copy->sent == NULL && copy->received == NULL) {
-            write->script->is_incomplete |= copy->ack_received != NULL;
+        if (copy->sent == nullptr && copy->received == nullptr) {
+            write->script->is_incomplete |= copy->ack_received != nullptr;
             continue;
         }
 
         enum raft_script_fate fate =
-            copy->sent != NULL ? find_fate(write, copy->sent) : RAFT_SCRIPT_ARRIVES;
+            copy->sent != nullptr ? find_fate(write, copy->sent) : RAFT_SCRIPT_ARRIVES;
         send_entry(write, place, fate);
         receivers |= bit(place);
         lost |= fate == RAFT_SCRIPT_LOST ? bit(place) : 0;
@@ -397,8 +397,8 @@ static void tell_repetition(struct write *write, uint64_t followers)
     uint64_t repeated = 0;
     for (uint32_t place = 0; place < write->script->nodes_count; place++) {
         const struct entry_copy *copy = &write->copies[place];
-        if ((followers & bit(place)) != 0 && copy->sent != NULL && copy->received != NULL &&
-            raft_watch_arrival(write->watch, copy->sent) == NULL) {
+        if ((followers & bit(place)) != 0 && copy->sent != nullptr && copy->received != nullptr &&
+            raft_watch_arrival(write->watch, copy->sent) == nullptr) {
             repeated |= bit(place);
         }
     }
@@ -433,7 +433,7 @@ static struct raft_script_step *add_acks(struct write *write, uint64_t followers
         step->before[place] = raft_script_status(RAFT_TONE_DATA, "has a copy");
         step->after[place] = step->before[place];
 
-        bool arrives = copy->ack_received != NULL;
+        bool arrives = copy->ack_received != nullptr;
         raft_script_send(write->script, place, write->place,
                          arrives ? RAFT_SCRIPT_ARRIVES : find_fate(write, copy->ack_sent),
                          ack_look);
@@ -467,7 +467,7 @@ static uint64_t tell_acks(struct write *write)
         const struct entry_copy *copy = &write->copies[place];
         if (is_in_time(write, place)) {
             early |= bit(place);
-        } else if (copy->ack_sent != NULL || copy->ack_received != NULL) {
+        } else if (copy->ack_sent != nullptr || copy->ack_received != nullptr) {
             others |= bit(place);
         }
     }
@@ -538,7 +538,7 @@ static void tell_late_acks(struct write *write, uint64_t followers)
         raft_say(TEXT, "No answer from %s has reached n%u.", name_nodes(write, write->unheard).text,
                  write->leader);
     }
-    if (write->commit == NULL) {
+    if (write->commit == nullptr) {
         return;
     }
 
@@ -557,7 +557,7 @@ static void tell_late_acks(struct write *write, uint64_t followers)
 
 static bool has_learned(const struct entry_copy *copy)
 {
-    return copy->learned != NULL && (copy->ack_sent != NULL || copy->ack_received != NULL);
+    return copy->learned != nullptr && (copy->ack_sent != nullptr || copy->ack_received != nullptr);
 }
 
 static void tell_learning(struct write *write)
@@ -653,7 +653,7 @@ static void tell_summary(struct write *write, uint64_t counted)
 {
     struct raft_script_step *step = raft_script_add_step(write->script);
     raft_say(TEXT, "Summary: The write is committed as %s.", name_entry(write).text);
-    if (write->commit != NULL) {
+    if (write->commit != nullptr) {
         show_reason(write, step, counted);
     } else {
         raft_say(RESULT, "The commit itself was not recorded.");
@@ -693,11 +693,11 @@ static bool is_settled(const struct write *write)
         const struct entry_copy *copy = &write->copies[place];
         bool can_answer = place != write->place && node->member != 0 &&
                           raft_watch_absence(write->view, node, write->leader) == RAFT_PRESENT;
-        if (can_answer && (copy->learned == NULL || copy->ack_received == NULL)) {
+        if (can_answer && (copy->learned == nullptr || copy->ack_received == nullptr)) {
             return false;
         }
     }
-    return write->commit != NULL;
+    return write->commit != nullptr;
 }
 
 static void tell_entry(struct write *write)
@@ -707,7 +707,7 @@ static void tell_entry(struct write *write)
     uint64_t late = tell_acks(write);
     uint64_t counted = write->stored;
 
-    if (write->commit != NULL) {
+    if (write->commit != nullptr) {
         tell_commit(write);
     }
     if (write->reply.node != 0) {
@@ -718,7 +718,7 @@ static void tell_entry(struct write *write)
     }
     tell_learning(write);
 
-    if (write->commit != NULL || write->reply.node != 0) {
+    if (write->commit != nullptr || write->reply.node != 0) {
         tell_summary(write, counted);
     } else {
         tell_wait(write);
@@ -733,7 +733,7 @@ bool raft_write_narrate(struct raft_script *script, const struct raft_watch *wat
 
     bool has_entry = find_entry(&write);
     const struct raft_view_node *leader = raft_view_find(view, write.leader);
-    if (!has_entry || leader == NULL) {
+    if (!has_entry || leader == nullptr) {
         bool lacks_leader =
             view->health == RAFT_HEALTH_NO_LEADER || view->health == RAFT_HEALTH_NO_QUORUM;
         if (lacks_leader && reply.node == 0 && write.index <= watch->last) {

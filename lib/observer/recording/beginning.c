@@ -43,22 +43,22 @@ static const struct raft_shm_event *find_pending(const struct raft_recording_tab
             return &table->events[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The events MEMBER go as far as these members. The view may have newer ones. */
 static struct raft_config find_committed_members(const struct raft_view *view)
 {
-    const struct raft_shm_node *best = NULL;
+    const struct raft_shm_node *best = nullptr;
     for (uint32_t i = 0; i < view->nodes_count && !view->config_committed; i++) {
         const struct raft_shm_node *record = &view->nodes[i].node;
         if (view->nodes[i].has_record && record->config_committed != 0 &&
             raft_config_is_valid(&record->config) &&
-            (best == NULL || record->config_index > best->config_index)) {
+            (best == nullptr || record->config_index > best->config_index)) {
             best = record;
         }
     }
-    return best != NULL ? best->config : view->config;
+    return best != nullptr ? best->config : view->config;
 }
 
 static struct raft_config undo_changes(const struct raft_recording_table *table,
@@ -81,9 +81,9 @@ void raft_recording_first_members(struct raft_recording_table *table, const stru
     bool has_changed = raft_recording_has_pending_config(table);
     recording->config_index = has_changed ? 0 : view->config_index;
 
-    if (has_changed && begun != NULL && raft_view_can(view, RAFT_CAN_MANAGE)) {
+    if (has_changed && begun != nullptr && raft_view_can(view, RAFT_CAN_MANAGE)) {
         recording->members = raft_shm_members_of(begun);
-    } else if (view->config_index == 0 && find_pending(table, RAFT_SHM_CHANGE_VOTERS) != NULL) {
+    } else if (view->config_index == 0 && find_pending(table, RAFT_SHM_CHANGE_VOTERS) != nullptr) {
         recording->members.count = 0; /* All nodes vote until a server shows other voters. */
     } else {
         recording->members = undo_changes(table, find_committed_members(view));

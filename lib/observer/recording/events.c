@@ -105,7 +105,7 @@ void raft_recording_event(struct raft_recording *recording, const struct raft_sh
         return;
     }
 
-    if (event->node == 0 || raft_recording_info(recording, event->node) == NULL) {
+    if (event->node == 0 || raft_recording_info(recording, event->node) == nullptr) {
         return;
     }
 
@@ -567,7 +567,7 @@ void raft_recording_vanished(struct raft_recording *recording, const struct raft
             .node = view->nodes[i].id,
             .process = {.state = RAFT_SHM_PROCESS_DOWN, .exit_code = -1}};
         const struct raft_scene_node *node = raft_scene_find(&recording->present, found_dead.node);
-        if (node != NULL && node->role != RAFT_SCENE_DOWN &&
+        if (node != nullptr && node->role != RAFT_SCENE_DOWN &&
             raft_timeline_has_vanished(view, &view->nodes[i])) {
             raft_recording_event(recording, &found_dead, now);
         }

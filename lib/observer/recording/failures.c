@@ -35,7 +35,7 @@ static struct verdict decode_verdict(const struct raft_recording_table *table,
     return (struct verdict){
         .check = check,
         .text = note->text,
-        .rule = note->rule != NULL ? note->rule : raft_live_meaning(check),
+        .rule = note->rule != nullptr ? note->rule : raft_live_meaning(check),
         .found_ms = found_ms,
         .wrong_answer_ns = note->end_us * 1000,
         .names_node = note->node != 0,
@@ -43,10 +43,10 @@ static struct verdict decode_verdict(const struct raft_recording_table *table,
     };
 }
 
-/* Does this event, which may be NULL, announce the verdict against a node? */
+/* Does this event, which may be nullptr, announce the verdict against a node? */
 static bool announces(const struct raft_shm_event *event, const struct verdict *verdict)
 {
-    if (event == NULL || !verdict->names_node) {
+    if (event == nullptr || !verdict->names_node) {
         return false;
     }
 
@@ -99,12 +99,12 @@ static void record_verdict(struct raft_recording *recording, const struct verdic
 
 void raft_recording_failures(struct raft_recording_table *table, struct raft_recording_moment at)
 {
-    if (table->checks == NULL) {
+    if (table->checks == nullptr) {
         return;
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (table->checks->verdicts[check].text == NULL || table->has_step[check]) {
+        if (table->checks->verdicts[check].text == nullptr || table->has_step[check]) {
             continue;
         }
 

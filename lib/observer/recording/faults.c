@@ -65,7 +65,7 @@ static void update_bad_links(struct raft_recording *recording)
 
 void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool is_present)
 {
-    uint64_t *unused = NULL;
+    uint64_t *unused = nullptr;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (recording->sideless[i] == id) {
             recording->sideless[i] = 0;
@@ -75,7 +75,7 @@ void raft_recording_sideless(struct raft_recording *recording, uint64_t id, bool
         }
     }
 
-    if (is_present && unused != NULL) {
+    if (is_present && unused != nullptr) {
         *unused = id;
     }
     update_bad_links(recording);
@@ -165,7 +165,7 @@ static void record_fault(struct raft_recording *recording, const struct raft_shm
                                  .has_hidden_cuts = change.has_hidden_cuts && change.has_begun,
                                  .has_ended = !change.has_begun};
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
-        raft_steps_record(recording, &fact, NULL);
+        raft_steps_record(recording, &fact, nullptr);
     }
 
     if (change.is_sideless && !change.has_begun) {
@@ -202,7 +202,7 @@ static void record_device_fault(struct raft_recording *recording,
                              .has_ended = !event->fault.is_made};
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         raft_shm_event_fault_text(event, fact.text, sizeof fact.text);
-        raft_steps_record(recording, &fact, NULL);
+        raft_steps_record(recording, &fact, nullptr);
     }
 }
 
@@ -214,7 +214,7 @@ static void record_disk_loss(struct raft_recording *recording, const struct raft
     char text[RAFT_SHM_SENTENCE];
     raft_shm_event_text(event, text, sizeof text);
     raft_text_format(fact.text, sizeof fact.text, "%s", text);
-    raft_steps_record(recording, &fact, NULL);
+    raft_steps_record(recording, &fact, nullptr);
 }
 
 static bool is_disk_loss(const struct raft_shm_event *event)

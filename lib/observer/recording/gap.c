@@ -9,18 +9,18 @@
 #include "raft/config.h"
 #include "recording/internal.h"
 
-/* `seen` is NULL for a node that was removed. */
+/* `seen` is nullptr for a node that was removed. */
 static void load_node(struct raft_recording *recording, struct raft_recording_info *info,
                       const struct raft_view_node *seen)
 {
     static const struct raft_view_node removed = {.process = RAFT_SHM_PROCESS_DOWN};
-    if (seen == NULL) {
+    if (seen == nullptr) {
         seen = &removed;
     }
 
     const struct raft_reading_node *read = raft_reading_find(&recording->reading, info->id);
     enum raft_scene_role role =
-        raft_recording_role_of(read != NULL ? read->state.role : RAFT_READING_UNKNOWN);
+        raft_recording_role_of(read != nullptr ? read->state.role : RAFT_READING_UNKNOWN);
     bool has_role = raft_view_is_current(seen) && raft_view_knows(seen, RAFT_KNOWN_ROLE);
 
     *info = (struct raft_recording_info){

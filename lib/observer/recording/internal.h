@@ -169,10 +169,10 @@ enum { RAFT_RECORDING_PRINTS = 2000 };
 
 struct raft_recording {
     bool is_simulated;
-    /* For tests. Gets each step when it is finished: `facts` and `past` are those of the step. NULL
-     * = none. */
+    /* For tests. Gets each step when it is finished: `facts` and `past` are those of the step.
+     * nullptr = none. */
     void (*watch)(const struct raft_recording *recording, const struct raft_describe *out);
-    char *about;                     /* owned; NULL = nothing */
+    char *about;                     /* owned; nullptr = nothing */
     bool is_whole;                   /* it has the first event of the cluster */
     struct raft_config members;      /* at the beginning; count 0 = all nodes vote */
     char gap[RAFT_ARCHIVE_GAP_TEXT]; /* the sentence about the last one */
@@ -236,7 +236,7 @@ void raft_recording_insert(struct raft_recording *recording, size_t place,
 void raft_recording_add_log_diff(struct raft_recording *recording,
                                  const struct raft_scene_node *from,
                                  const struct raft_scene_node *to, bool is_applied);
-/* Adds the node to the scenes if it is missing. Returns NULL if they have no room. */
+/* Adds the node to the scenes if it is missing. Returns nullptr if they have no room. */
 struct raft_recording_info *raft_recording_info(struct raft_recording *recording, raft_id id);
 /* Returns what is known about a peer of the node. If there is no room, forgets another peer. */
 struct raft_recording_peer *raft_recording_peer(struct raft_recording_info *info, raft_id id);
@@ -308,7 +308,7 @@ void raft_recording_use_config_of(struct raft_recording *recording, raft_id id);
  * raft_steps_mark_end(). A fact that does not fit the open step ends that step. */
 void raft_steps_add(struct raft_recording *recording, const struct raft_fact *fact);
 void raft_steps_mark_end(struct raft_recording *recording);
-/* Does all three for a fact with one change, or with none (NULL). */
+/* Does all three for a fact with one change, or with none (nullptr). */
 void raft_steps_record(struct raft_recording *recording, const struct raft_fact *fact,
                        const struct raft_recording_change *change);
 /* Call it before a node's role, term or log changes without a fact. Ends the open step if that step

@@ -63,10 +63,10 @@ static size_t find_first_change(const struct raft_recording *recording, size_t b
         bytes +=
             CHANGE_BYTES +
             2 * (entries < RAFT_RECORDING_ENTRIES_SHOWN ? entries : RAFT_RECORDING_ENTRIES_SHOWN);
-        if (change->text != NULL) {
+        if (change->text != nullptr) {
             bytes += CHANGE_BYTES + strlen(change->text);
         }
-        if (change->why != NULL) {
+        if (change->why != nullptr) {
             bytes += strlen(change->why);
         }
 
@@ -163,7 +163,7 @@ static void write_events(struct raft_recording_writer *writer, size_t begin)
     }
 }
 
-/* Makes the object without its events. begins: a note on a missing beginning, or NULL. */
+/* Makes the object without its events. begins: a note on a missing beginning, or nullptr. */
 static struct raft_json *write_head(const struct raft_recording *recording, const char *title,
                                     const char *from, const char *begins)
 {
@@ -173,7 +173,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     bool is_whole = recording->is_whole || recording->is_simulated;
 
     for (uint32_t i = 0; i < recording->present.count; i++) {
-        raft_json_add_id(nodes, NULL, 'n', recording->present.nodes[i].id);
+        raft_json_add_id(nodes, nullptr, 'n', recording->present.nodes[i].id);
     }
 
     raft_json_add_string(json, "schema", "raftctl.recording/1");
@@ -181,7 +181,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
     raft_json_add_string(json, "about", recording->about);
     raft_json_add_string(json, "from", from);
 
-    if (begins == NULL && !is_whole) {
+    if (begins == nullptr && !is_whole) {
         begins = lost;
     }
 
@@ -190,7 +190,7 @@ static struct raft_json *write_head(const struct raft_recording *recording, cons
         (void)snprintf(
             note, sizeof note,
             "%s%sOnly the first %d nodes of this run are shown: counts of nodes may be too low.",
-            begins != NULL ? begins : "", begins != NULL ? " " : "", RAFT_NODES_MAX);
+            begins != nullptr ? begins : "", begins != nullptr ? " " : "", RAFT_NODES_MAX);
         begins = note;
     }
 
@@ -216,16 +216,16 @@ static void write_prints(const struct raft_recording *recording, uint64_t begin,
                          struct raft_json *json)
 {
     size_t count = recording->prints_count;
-    struct raft_json *list = count > 0 ? raft_json_add_array(json, "prints") : NULL;
+    struct raft_json *list = count > 0 ? raft_json_add_array(json, "prints") : nullptr;
     for (size_t i = count > RAFT_RECORDING_PRINTS ? count - RAFT_RECORDING_PRINTS : 0; i < count;
          i++) {
         const struct raft_recording_change *print = &recording->prints[i % RAFT_RECORDING_PRINTS];
         if (print->time >= begin) {
-            struct raft_json *row = raft_json_add_array(list, NULL);
+            struct raft_json *row = raft_json_add_array(list, nullptr);
             uint64_t us = (print->time - begin) / 1000;
-            raft_json_add_number(row, NULL, (double)us / 1000);
-            raft_json_add_id(row, NULL, 'n', print->node);
-            raft_json_add_string(row, NULL, print->text);
+            raft_json_add_number(row, nullptr, (double)us / 1000);
+            raft_json_add_id(row, nullptr, 'n', print->node);
+            raft_json_add_string(row, nullptr, print->text);
         }
     }
 }
@@ -245,8 +245,8 @@ struct raft_json *raft_recording_json(const struct raft_recording *recording, co
         "The run is long, so its first %.3f s are omitted. Times are measured from that point.",
         (double)left_out_ms / 1000);
 
-    struct raft_json *json =
-        write_head(recording, title, from, begin > 0 || recording->lacks_beginning ? begins : NULL);
+    struct raft_json *json = write_head(recording, title, from,
+                                        begin > 0 || recording->lacks_beginning ? begins : nullptr);
     raft_json_add_count(json, "zero_us", writer.begin / 1000);
     write_events(&writer, begin);
     raft_json_add(json, "events", writer.events);
@@ -290,8 +290,9 @@ static void begin_again(struct raft_recording_stream *stream)
     stream->nodes = recording->present.count;
     stream->lacks_nodes = recording->lacks_nodes;
     const char *begins =
-        recording->lacks_beginning ? "The run is long, so its first steps are omitted." : NULL;
-    raft_json_add(stream->writer.events, NULL, write_head(recording, stream->title, NULL, begins));
+        recording->lacks_beginning ? "The run is long, so its first steps are omitted." : nullptr;
+    raft_json_add(stream->writer.events, nullptr,
+                  write_head(recording, stream->title, nullptr, begins));
     write_start(&stream->writer, recording->dropped > 0);
 }
 
@@ -316,10 +317,10 @@ struct raft_json *raft_recording_stream_read(struct raft_recording_stream *strea
 
 void raft_recording_stream_free(struct raft_recording_stream **stream)
 {
-    if (*stream != NULL) {
+    if (*stream != nullptr) {
         free((*stream)->writer.scene);
         free((*stream)->title);
         free(*stream);
-        *stream = NULL;
+        *stream = nullptr;
     }
 }

@@ -58,7 +58,7 @@ void raft_recording_append(struct raft_recording *recording, raft_id id,
                            const struct raft_entry *first, uint64_t count, uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_info(recording, id) == NULL) {
+    if (raft_recording_info(recording, id) == nullptr) {
         return;
     }
 
@@ -130,7 +130,7 @@ void raft_recording_truncate(struct raft_recording *recording, raft_id id, raft_
 
     /* A program's inferred log is also cut at a gap in its messages, which deletes nothing. So its
      * cut counts only where it was seen to delete an entry: info->deleted. */
-    if (info == NULL || first > node->log.last ||
+    if (info == nullptr || first > node->log.last ||
         (info->deleted != first && !raft_scene_reports_log(node))) {
         return;
     }
@@ -201,7 +201,7 @@ void raft_recording_install(struct raft_recording *recording, raft_id id,
         .node = id,
         .snapshot = {snapshot->index, snapshot->term, keep_suffix}};
     raft_recording_advance(recording, time);
-    if (raft_recording_info(recording, id) != NULL) {
+    if (raft_recording_info(recording, id) != nullptr) {
         raft_steps_record(recording, &fact, &change);
     }
 }
@@ -210,7 +210,7 @@ void raft_recording_commit(struct raft_recording *recording, raft_id id, raft_in
                            uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_info(recording, id) == NULL ||
+    if (raft_recording_info(recording, id) == nullptr ||
         raft_scene_find(&recording->present, id)->commit >= commit) {
         return;
     }

@@ -21,7 +21,7 @@ static uint32_t find_earlier_mask(const struct raft_recording_table *table, raft
 /* Has the recording got a record from the ring of this node, or will it get one? */
 static bool has_records(struct raft_recording_table *table, raft_id id)
 {
-    bool is_found = raft_scene_find(&table->recording->present, id) != NULL &&
+    bool is_found = raft_scene_find(&table->recording->present, id) != nullptr &&
                     raft_recording_info(table->recording, id)->record > 0;
     for (size_t i = 0; i < table->messages.count && !is_found; i++) {
         is_found = table->messages.list[i].node == id;
@@ -65,7 +65,7 @@ static uint32_t find_present_mask(struct raft_recording_table *table, const stru
 /* If records of the rings are missing, a log is unknown until a later record shows it. */
 static void set_mask(struct raft_recording_table *table, raft_id id, uint32_t mask)
 {
-    bool has_rings = table->shm != NULL;
+    bool has_rings = table->shm != nullptr;
     bool is_after_gap = table->resumed != 0;
     if (!has_rings || is_after_gap || table->messages.cursor.lost > 0) {
         mask |= RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
@@ -80,7 +80,7 @@ static void set_masks_of_removed(struct raft_recording_table *table, const struc
 {
     for (size_t i = 0; i < table->events_count; i++) {
         const struct raft_shm_event *event = &table->events[i];
-        if (event->type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, event->node) == NULL) {
+        if (event->type == RAFT_SHM_EVENT_PROCESS && raft_view_find(view, event->node) == nullptr) {
             set_mask(table, event->node, find_earlier_mask(table, event->node, usual_mask));
         }
     }
@@ -96,7 +96,8 @@ void raft_recording_update_masks(struct raft_recording_table *table, const struc
         uint32_t mask = find_earlier_mask(table, node->id, find_present_mask(table, view, node));
         set_mask(table, node->id, mask);
 
-        if (raft_view_lacks_vote(node) && raft_scene_find(&recording->present, node->id) != NULL) {
+        if (raft_view_lacks_vote(node) &&
+            raft_scene_find(&recording->present, node->id) != nullptr) {
             raft_recording_info(recording, node->id)->may_lack_vote = true;
         }
 

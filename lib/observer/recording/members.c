@@ -63,7 +63,7 @@ static void record_member(struct raft_recording *recording, const struct raft_sh
     bool is_joining =
         ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
 
-    if (node == NULL) {
+    if (node == nullptr) {
         return;
     }
 
@@ -78,7 +78,7 @@ static void record_member(struct raft_recording *recording, const struct raft_sh
 
     bool is_shown = node->votes == (member == RAFT_RECORDING_VOTER);
     if (is_shown && (!is_joining || node->votes)) { /* A joining learner waits until it votes. */
-        raft_steps_record(recording, &fact, NULL);
+        raft_steps_record(recording, &fact, nullptr);
     }
 }
 
@@ -110,7 +110,7 @@ bool raft_recording_voters_differ(const struct raft_recording *recording,
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_config *config = &recording->infos[i].config;
         const struct raft_scene_node *node = raft_scene_find(scene, recording->infos[i].id);
-        bool counts = node != NULL && node->role != RAFT_SCENE_DOWN && config->count > 0;
+        bool counts = node != nullptr && node->role != RAFT_SCENE_DOWN && config->count > 0;
         for (uint32_t v = 0; v < scene->count && counts; v++) {
             bool votes = raft_recording_member(config, scene->nodes[v].id) == RAFT_RECORDING_VOTER;
             differs |= votes != scene->nodes[v].votes || raft_config_is_joint(config);
@@ -171,8 +171,8 @@ static void offer_config(struct raft_recording *recording, raft_id id, raft_inde
 {
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
     bool is_initial = recording->config_index == 0 && index == 0;
-    bool replaces_shown = leader != NULL ? leader->id == id && index != recording->config_index
-                                         : index > recording->config_index;
+    bool replaces_shown = leader != nullptr ? leader->id == id && index != recording->config_index
+                                            : index > recording->config_index;
     const struct raft_fact fact = {.kind = RAFT_FACT_MEMBERS, .node = id, .first = index};
 
     if (config->count == 0 || (!is_initial && !replaces_shown)) {
@@ -205,7 +205,7 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
                            const struct raft_config *config, uint64_t time)
 {
     raft_recording_advance(recording, time);
-    bool has_info = recording->is_simulated && raft_recording_info(recording, id) != NULL;
+    bool has_info = recording->is_simulated && raft_recording_info(recording, id) != nullptr;
     offer_config(recording, id, index, config); /* may end a step that needs the former members */
     if (has_info) {
         struct raft_recording_info *info = raft_recording_info(recording, id); /* may have moved */

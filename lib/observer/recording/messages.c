@@ -26,7 +26,7 @@ static void record_send(struct raft_recording *recording, const struct raft_mess
     /* The message is remembered also during a busy step, so that the next one is compared with
      * it. */
     struct raft_recording_info *from = raft_recording_info(recording, message->from);
-    bool is_worth_showing = from != NULL && remember_sent(from, message);
+    bool is_worth_showing = from != nullptr && remember_sent(from, message);
     if (!is_worth_showing || raft_steps_are_busy(recording)) {
         return;
     }
@@ -63,7 +63,7 @@ static void end_flight(struct raft_recording *recording, size_t i)
 static void record_receive(struct raft_recording *recording, const struct raft_message *message)
 {
     struct raft_recording_info *to = raft_recording_info(recording, message->to);
-    if (to == NULL) {
+    if (to == nullptr) {
         return;
     }
 
@@ -130,7 +130,7 @@ static void infer_log(struct raft_recording *recording, const struct raft_messag
 {
     /* Our own nodes report their logs, and the scene has no log of a probed node. */
     const struct raft_scene_node *node = raft_scene_find(&recording->present, message->from);
-    if (node == NULL || !recording->infers_logs || (node->unknown & RAFT_SHM_POLLED) != 0) {
+    if (node == nullptr || !recording->infers_logs || (node->unknown & RAFT_SHM_POLLED) != 0) {
         return;
     }
 
@@ -168,7 +168,7 @@ void raft_recording_message(struct raft_recording *recording, bool is_outgoing,
 const struct raft_message *raft_recording_in_flight(const struct raft_recording *recording,
                                                     size_t i)
 {
-    return i < recording->flights_count ? &recording->flights[i].message : NULL;
+    return i < recording->flights_count ? &recording->flights[i].message : nullptr;
 }
 
 const struct raft_message *raft_recording_find(const struct raft_recording *recording,
@@ -179,7 +179,7 @@ const struct raft_message *raft_recording_find(const struct raft_recording *reco
             return &recording->flights[i].message;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_recording_set_fate(struct raft_recording *recording, size_t i,

@@ -52,7 +52,7 @@ static void free_changes(struct raft_recording *recording, size_t count)
 
 void raft_recording_free(struct raft_recording **recording)
 {
-    if (*recording != NULL) {
+    if (*recording != nullptr) {
         free_changes(*recording, (*recording)->count);
         for (size_t i = 0; i < RAFT_RECORDING_PRINTS; i++) {
             free((*recording)->prints[i].text);
@@ -61,7 +61,7 @@ void raft_recording_free(struct raft_recording **recording)
         free((*recording)->about);
         free((*recording)->flights);
         free(*recording);
-        *recording = NULL;
+        *recording = nullptr;
     }
 }
 
@@ -93,8 +93,9 @@ static void apply_role(struct raft_scene *scene, struct raft_scene_node *node,
 
 void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_change *change)
 {
-    struct raft_scene_node *node = change->node != 0 ? raft_scene_take(scene, change->node) : NULL;
-    if (node == NULL) {
+    struct raft_scene_node *node =
+        change->node != 0 ? raft_scene_take(scene, change->node) : nullptr;
+    if (node == nullptr) {
         return; /* It is about no node, or there are too many. */
     }
 
@@ -104,7 +105,7 @@ void raft_recording_apply(struct raft_scene *scene, const struct raft_recording_
         break;
     case RAFT_RECORDING_VOTES: {
         const struct raft_scene_node *voter = raft_scene_find(scene, (raft_id)change->voter);
-        if (voter != NULL) {
+        if (voter != nullptr) {
             node->counted_votes |= UINT64_C(1) << raft_scene_place(scene, voter);
         }
         break;
@@ -207,15 +208,15 @@ void raft_recording_set(struct raft_recording *recording, enum raft_recording_ki
 static struct raft_recording_info *take_info(struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    if (node != NULL) {
+    if (node != nullptr) {
         return &recording->infos[raft_scene_place(&recording->present, node)];
     }
 
     uint32_t count = recording->present.count;
     node = raft_scene_take(&recording->present, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         recording->lacks_nodes = true;
-        return NULL;
+        return nullptr;
     }
 
     /* The node is added to all three scenes, so that it has the same place in each of them. */
@@ -356,7 +357,7 @@ void raft_recording_load(struct raft_recording *recording, const struct raft_sce
                          uint64_t time)
 {
     raft_recording_advance(recording, time);
-    if (raft_recording_info(recording, node->id) == NULL) {
+    if (raft_recording_info(recording, node->id) == nullptr) {
         return;
     }
 
@@ -403,7 +404,7 @@ void raft_recording_hide_majorities(struct raft_recording *recording, bool hide)
 void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32_t unknown)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    if (node != NULL) {
+    if (node != nullptr) {
         const struct raft_recording_info *info = raft_recording_info(recording, id);
         /* Events overrule the record about the role. Probes show neither the vote nor the log. */
         unknown &= info->was_role_seen ? ~(uint32_t)RAFT_KNOWN_ROLE : UINT32_MAX;
@@ -415,8 +416,8 @@ void raft_recording_unknown(struct raft_recording *recording, raft_id id, uint32
         }
     }
 
-    if (unknown != (node != NULL ? node->unknown : 0) &&
-        raft_recording_info(recording, id) != NULL) {
+    if (unknown != (node != nullptr ? node->unknown : 0) &&
+        raft_recording_info(recording, id) != nullptr) {
         raft_recording_set(recording, RAFT_RECORDING_UNKNOWN, id, unknown);
     }
 }
@@ -426,7 +427,7 @@ void raft_recording_timers(struct raft_recording *recording, const struct raft_v
 {
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, recording->present.nodes[i].id);
-        uint64_t end = node != NULL ? node->node.election_deadline : 0;
+        uint64_t end = node != nullptr ? node->node.election_deadline : 0;
 
         /* Deadlines are in cluster time (us). A simulated timer that is due still counts, with no
          * time left. */
@@ -439,10 +440,10 @@ void raft_recording_timers(struct raft_recording *recording, const struct raft_v
 /* Appends to a text on the heap, with a space between. */
 static void append_text(char **text, const char *more)
 {
-    size_t used = *text != NULL ? strlen(*text) : 0;
+    size_t used = *text != nullptr ? strlen(*text) : 0;
     size_t bytes = used + strlen(more) + 2;
     *text = realloc(*text, bytes);
-    ASSERT(*text != NULL);
+    ASSERT(*text != nullptr);
     (void)snprintf(*text + used, bytes - used, "%s%s", used > 0 ? " " : "", more);
 }
 
@@ -459,8 +460,8 @@ void raft_recording_heading(struct raft_recording *recording, const char *text, 
 
     /* Consecutive comments of a story make one heading. */
     struct raft_recording_change *last =
-        recording->count > 0 ? &recording->changes[recording->count - 1] : NULL;
-    if (last != NULL && last->kind == RAFT_RECORDING_HEADING) {
+        recording->count > 0 ? &recording->changes[recording->count - 1] : nullptr;
+    if (last != nullptr && last->kind == RAFT_RECORDING_HEADING) {
         append_text(&last->text, text);
     } else {
         append_text(&heading.text, text);

@@ -23,7 +23,7 @@ struct raft_recording;
 
 /* is_simulated: no event is missing at the beginning, and all timers are known. */
 struct raft_recording *raft_recording_create(bool is_simulated);
-void raft_recording_free(struct raft_recording **recording); /* NULL is fine */
+void raft_recording_free(struct raft_recording **recording); /* nullptr is fine */
 
 /* Notes what the nodes of this cluster can show (shm/node_kinds.h). */
 void raft_recording_abilities(struct raft_recording *recording, const struct raft_view *view);
@@ -55,10 +55,11 @@ void raft_recording_config(struct raft_recording *recording, raft_id id, raft_in
 /* A message that a node has sent or received. Entries need no data. */
 void raft_recording_message(struct raft_recording *recording, bool is_outgoing,
                             const struct raft_message *message, uint64_t time);
-/* Returns the message i of those in flight: sent, and not yet received or lost. NULL = no more. */
+/* Returns the message i of those in flight: sent, and not yet received or lost. nullptr = no more.
+ */
 const struct raft_message *raft_recording_in_flight(const struct raft_recording *recording,
                                                     size_t i);
-/* Returns the message in flight that has this number in the recording; NULL = there is none. */
+/* Returns the message in flight that has this number in the recording; nullptr = there is none. */
 const struct raft_message *raft_recording_find(const struct raft_recording *recording,
                                                uint64_t number);
 /* UNSEEN: it is overdue, but nothing shows that it is lost. */
@@ -71,7 +72,7 @@ void raft_recording_set_fate(struct raft_recording *recording, size_t i,
 void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is_frozen,
                            uint64_t time);
 
-/* The state of a node's disk, as words that are kept: "is full". NULL = it works as usual. */
+/* The state of a node's disk, as words that are kept: "is full". nullptr = it works as usual. */
 void raft_recording_disk(struct raft_recording *recording, raft_id id, const char *trouble);
 /* A node's clock has jumped by so many us, and runs at this speed. */
 void raft_recording_clock(struct raft_recording *recording, raft_id id, int64_t jump,
@@ -118,8 +119,8 @@ size_t raft_recording_steps(const struct raft_recording *recording);
 /* The state after all that was added. */
 const struct raft_scene *raft_recording_present(const struct raft_recording *recording);
 
-/* Makes {"schema": "raftctl.recording/1", ..}. from: the command that shows this run; may be NULL.
- * Leaves out the oldest steps if the JSON would be larger than about bytes_max. */
+/* Makes {"schema": "raftctl.recording/1", ..}. from: the command that shows this run; may be
+ * nullptr. Leaves out the oldest steps if the JSON would be larger than about bytes_max. */
 struct raft_json *raft_recording_json(const struct raft_recording *recording, const char *title,
                                       const char *from, size_t bytes_max);
 

@@ -80,7 +80,7 @@ static void record_message(struct raft_recording *recording, const struct raft_s
         const struct raft_scene_node *to = raft_scene_find(&recording->present, record->message.to);
         recording->flights[count].wait.sent_time = record->time;
         recording->flights[count].wait.was_split =
-            to != NULL && to->side != raft_scene_find(&recording->present, record->node)->side;
+            to != nullptr && to->side != raft_scene_find(&recording->present, record->node)->side;
     }
 }
 
@@ -90,8 +90,9 @@ static void detect_late_log(struct raft_recording *recording, const struct raft_
                             const struct raft_shm_message *record)
 {
     struct raft_recording_info *info = raft_recording_info(recording, node->id);
-    const struct raft_message *sent = record->kind == RAFT_SHM_SENT ? &record->message : NULL;
-    bool is_ack = sent != NULL && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
+    const struct raft_message *sent = record->kind == RAFT_SHM_SENT ? &record->message : nullptr;
+    bool is_ack =
+        sent != nullptr && sent->type == RAFT_MESSAGE_APPEND_REPLY && sent->append_reply.ok;
     bool acks_more = is_ack && sent->append_reply.index > node->log.last;
     bool is_unread = is_ack && sent->append_reply.hint_term == RAFT_UNREAD;
 
@@ -131,7 +132,7 @@ void raft_recording_ring_record(struct raft_recording *recording,
 {
     const struct raft_shm_log_change *change = &record->change;
     raft_recording_advance(recording, record->real);
-    if (raft_recording_info(recording, record->node) == NULL) {
+    if (raft_recording_info(recording, record->node) == nullptr) {
         return;
     }
 
@@ -165,7 +166,7 @@ void raft_recording_update_flights(struct raft_recording *recording, const struc
         struct raft_recording_flight *flight = &recording->flights[i];
         bool is_overdue = raft_flows_is_overdue(&flight->wait, &flight->message, view, now);
         const struct raft_scene_node *to = raft_scene_find(&recording->present, flight->message.to);
-        bool is_down = to != NULL && to->role == RAFT_SCENE_DOWN;
+        bool is_down = to != nullptr && to->role == RAFT_SCENE_DOWN;
         if (view->frozen && raft_flows_may_wait(&flight->wait, &flight->message, view, taken) &&
             !raft_flows_may_be_lost(&flight->wait, &flight->message, view)) {
             raft_recording_set_fate(recording, i, RAFT_RECORDING_HELD, 0);

@@ -26,7 +26,7 @@ struct raft_scene_node *raft_scene_find(const struct raft_scene *scene, raft_id 
             return (struct raft_scene_node *)&scene->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_scene_knows(const struct raft_scene_node *node, uint32_t fields)
@@ -61,7 +61,7 @@ void raft_scene_repoint_runs(struct raft_scene *scene)
 struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id)
 {
     struct raft_scene_node *node = raft_scene_find(scene, id);
-    if (node != NULL || scene->count == RAFT_NODES_MAX) {
+    if (node != nullptr || scene->count == RAFT_NODES_MAX) {
         return node;
     }
 
@@ -190,10 +190,10 @@ uint32_t raft_scene_quorum(const struct raft_scene *scene)
 
 const struct raft_scene_node *raft_scene_leader(const struct raft_scene *scene)
 {
-    const struct raft_scene_node *leader = NULL;
+    const struct raft_scene_node *leader = nullptr;
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
-        if (node->role == RAFT_SCENE_LEADER && (leader == NULL || node->term > leader->term)) {
+        if (node->role == RAFT_SCENE_LEADER && (leader == nullptr || node->term > leader->term)) {
             leader = node;
         }
     }

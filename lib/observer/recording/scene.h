@@ -81,10 +81,11 @@ struct raft_scene_sentence {
 /* After a scene was copied: points the term tables of its nodes to their own runs. */
 void raft_scene_repoint_runs(struct raft_scene *scene);
 
-/* Returns the node, which is added if it is new: down, with an empty log. NULL: there is no room.
+/* Returns the node, which is added if it is new: down, with an empty log. nullptr: there is no
+ * room.
  */
 struct raft_scene_node *raft_scene_take(struct raft_scene *scene, raft_id id);
-/* Returns NULL if there is none. */
+/* Returns nullptr if there is none. */
 struct raft_scene_node *raft_scene_find(const struct raft_scene *scene, raft_id id);
 uint32_t raft_scene_place(const struct raft_scene *scene, const struct raft_scene_node *node);
 
@@ -128,7 +129,7 @@ raft_index raft_scene_common(const struct raft_terms *one, const struct raft_ter
 uint64_t raft_scene_side(const struct raft_scene *scene, uint32_t place);
 uint32_t raft_scene_voters(const struct raft_scene *scene);
 uint32_t raft_scene_quorum(const struct raft_scene *scene);
-/* The node that leads the highest term and runs; NULL = none. */
+/* The node that leads the highest term and runs; nullptr = none. */
 const struct raft_scene_node *raft_scene_leader(const struct raft_scene *scene);
 /* Returns the places of the voters whose logs have this entry, down or not. */
 uint64_t raft_scene_holders(const struct raft_scene *scene, raft_index index, raft_term term);

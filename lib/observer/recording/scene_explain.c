@@ -27,14 +27,14 @@ void raft_scene_explain(const struct raft_scene *scene, struct raft_scene_senten
     /* A sentence is about all nodes, so nothing is said if the state of one of them is not
      * known. */
     uint32_t needed =
-        leader == NULL ? RAFT_KNOWN_ROLE : RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_TIMER;
+        leader == nullptr ? RAFT_KNOWN_ROLE : RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT | RAFT_KNOWN_TIMER;
     for (uint32_t i = 0; i < scene->count; i++) {
         if (!raft_scene_knows(&scene->nodes[i], needed)) {
             return;
         }
     }
 
-    if (leader == NULL) {
+    if (leader == nullptr) {
         raft_scene_explain_majority(scene, sentence);
         return;
     }

@@ -67,8 +67,8 @@ bool raft_steps_are_starts(const struct raft_recording *recording)
 static size_t find_step_begin(struct raft_recording *recording, const struct raft_fact *fact)
 {
     const struct raft_recording_info *info =
-        fact->node != 0 ? raft_recording_info(recording, fact->node) : NULL;
-    bool follows_input = info != NULL && info->input >= recording->facts_end &&
+        fact->node != 0 ? raft_recording_info(recording, fact->node) : nullptr;
+    bool follows_input = info != nullptr && info->input >= recording->facts_end &&
                          info->input >= recording->finished_end;
     return follows_input ? info->input : recording->count;
 }
@@ -160,7 +160,7 @@ void raft_recording_fail(struct raft_recording *recording,
     }
     raft_steps_add(recording, &fact);
 
-    bool ends_with_punctuation = length > 0 && strchr(".:", failure->text[length - 1]) != NULL;
+    bool ends_with_punctuation = length > 0 && strchr(".:", failure->text[length - 1]) != nullptr;
     if (ends_with_punctuation) {
         length--;
     }
@@ -187,7 +187,7 @@ void raft_steps_record(struct raft_recording *recording, const struct raft_fact 
                        const struct raft_recording_change *change)
 {
     raft_steps_add(recording, fact);
-    if (change != NULL) {
+    if (change != nullptr) {
         raft_recording_change(recording, change);
     }
     raft_steps_mark_end(recording);
@@ -321,7 +321,7 @@ static bool is_probed(const struct raft_recording *recording)
 {
     const struct raft_scene_node *node =
         raft_scene_find(&recording->present, recording->facts.list[0].node);
-    return node != NULL && (node->unknown & RAFT_SHM_POLLED) != 0;
+    return node != nullptr && (node->unknown & RAFT_SHM_POLLED) != 0;
 }
 
 /* A step has the time of its last change, and readers compare that of an election with its table.
@@ -398,12 +398,12 @@ static size_t add_timers(struct raft_recording *recording, size_t place, uint64_
     return place;
 }
 
-/* Returns a copy without a final space, or NULL for an empty text. */
+/* Returns a copy without a final space, or nullptr for an empty text. */
 static char *copy_trimmed(const char *text)
 {
     size_t bytes = strlen(text);
-    char *copy = bytes > 0 ? strndup(text, bytes - (text[bytes - 1] == ' ')) : NULL;
-    ASSERT(copy != NULL || text[0] == '\0');
+    char *copy = bytes > 0 ? strndup(text, bytes - (text[bytes - 1] == ' ')) : nullptr;
+    ASSERT(copy != nullptr || text[0] == '\0');
     return copy;
 }
 
@@ -445,7 +445,7 @@ static void insert_sentence(struct raft_recording *recording, size_t place)
     recording->finished_end = place + 1;
     recording->steps++;
 
-    if (recording->watch != NULL) {
+    if (recording->watch != nullptr) {
         recording->watch(recording, &out);
     }
 }

@@ -38,14 +38,14 @@ void raft_recording_table_free(struct raft_recording_table *table)
     raft_archive_close(&table->archive);
     free(table->events);
     free(table->messages.list);
-    *table = (struct raft_recording_table){.shm = NULL};
+    *table = (struct raft_recording_table){.shm = nullptr};
 }
 
 /* A node that acts is not paused. The supervisor may notice that later. */
 static void resume_if_paused(struct raft_recording_table *table, raft_id id, uint64_t time)
 {
     const struct raft_scene_node *node = raft_scene_find(&table->recording->present, id);
-    if (node != NULL && node->role == RAFT_SCENE_PAUSED) {
+    if (node != nullptr && node->role == RAFT_SCENE_PAUSED) {
         const struct raft_shm_event up = {
             .type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = RAFT_SHM_PROCESS_UP};
         raft_recording_event(table->recording, &up, time);
@@ -67,7 +67,7 @@ static void add_record(struct raft_recording_table *table, const struct raft_shm
 {
     resume_if_paused(table, record->node, record->real);
     raft_recording_failures(table,
-                            (struct raft_recording_moment){record->time, record->real, NULL});
+                            (struct raft_recording_moment){record->time, record->real, nullptr});
     raft_recording_ring_record(table->recording, record);
 }
 
@@ -104,7 +104,7 @@ static void move_pending(struct raft_recording_table *table, const struct raft_v
 
 static void fetch_records(struct raft_recording_table *table)
 {
-    if (table->shm != NULL) {
+    if (table->shm != nullptr) {
         raft_flows_fetch(&table->messages, table->shm);
     }
 }
@@ -229,13 +229,13 @@ static void add_failures_if_quiet(struct raft_recording_table *table, const stru
 
     /* A frozen clock would never pass the time of the failure. */
     raft_time time = view->frozen ? UINT64_MAX : view->now;
-    raft_recording_failures(table, (struct raft_recording_moment){time, now, NULL});
+    raft_recording_failures(table, (struct raft_recording_moment){time, now, nullptr});
 }
 
 static void end_recording(struct raft_recording_table *table, uint64_t now)
 {
     /* No later moment will come, so each failure without a step is due. */
-    raft_recording_failures(table, (struct raft_recording_moment){UINT64_MAX, UINT64_MAX, NULL});
+    raft_recording_failures(table, (struct raft_recording_moment){UINT64_MAX, UINT64_MAX, nullptr});
     raft_recording_end(table->recording, now);
 }
 
@@ -243,11 +243,11 @@ void raft_recording_table_read(struct raft_recording_table *table, const struct 
                                bool is_last)
 {
     struct raft_recording *recording = table->recording;
-    uint64_t now = table->shm != NULL ? raft_shm_wall(table->shm) : 0;
+    uint64_t now = table->shm != nullptr ? raft_shm_wall(table->shm) : 0;
 
     /* The time is read first, so that all that has settled by then is fetched. */
     fetch_new(table, view);
-    ASSERT(table->events_count == 0 || table->events != NULL);
+    ASSERT(table->events_count == 0 || table->events != nullptr);
 
     /* The first step counts a majority, so all stays pending until the members are known. */
     bool is_first = recording->present.count == 0;

@@ -12,7 +12,7 @@
 
 struct raft_recording_table {
     struct raft_recording *recording; /* owned */
-    const struct raft_shm *shm;       /* NULL = the run has ended */
+    const struct raft_shm *shm;       /* nullptr = the run has ended */
     struct raft_archive *archive;     /* owned */
     bool is_in_gap;                   /* events are left out until the next state */
     raft_time resumed;                /* cluster time of the state after the last gap; 0 = none */
@@ -20,7 +20,7 @@ struct raft_recording_table {
     size_t events_room;
     struct raft_shm_event *events; /* not yet in the recording */
     struct raft_flows_reader messages;
-    const struct raft_view_checks *checks; /* whose failures become steps; NULL = none */
+    const struct raft_view_checks *checks; /* whose failures become steps; nullptr = none */
     bool has_step[RAFT_LIVE_COUNT];        /* the failure of this check is recorded */
 };
 
@@ -53,7 +53,7 @@ void raft_recording_update_masks(struct raft_recording_table *table, const struc
 struct raft_recording_moment {
     raft_time time;                     /* of the cluster */
     uint64_t real;                      /* by raft_shm_wall() */
-    const struct raft_shm_event *event; /* that is recorded next; or NULL */
+    const struct raft_shm_event *event; /* that is recorded next; or nullptr */
 };
 void raft_recording_failures(struct raft_recording_table *table, struct raft_recording_moment at);
 

@@ -23,7 +23,7 @@ void raft_recording_clock(struct raft_recording *recording, raft_id id, int64_t 
                          (double)rate_permille / 10);
     }
     raft_recording_advance(recording, time);
-    raft_steps_record(recording, &fact, NULL);
+    raft_steps_record(recording, &fact, nullptr);
 }
 
 /* Freezes or thaws one node. A thaw also clears recording->hit, the breakpoint that froze it. */
@@ -38,7 +38,7 @@ void raft_recording_freeze(struct raft_recording *recording, raft_id id, bool is
     const struct raft_recording_change change = {
         .kind = RAFT_RECORDING_FROZEN, .node = id, .is_frozen = is_frozen};
 
-    if (node == NULL || node->is_frozen == is_frozen) {
+    if (node == nullptr || node->is_frozen == is_frozen) {
         return;
     }
 
@@ -104,7 +104,7 @@ static void record_drop_hit(struct raft_recording *recording, const struct raft_
                                    .peer = is_sender ? event->node : peer,
                                    .dropped_by = (uint32_t)event->breakpoint.id};
 
-    if (info == NULL) {
+    if (info == nullptr) {
         return;
     }
 
@@ -119,7 +119,7 @@ static void record_drop_hit(struct raft_recording *recording, const struct raft_
     bool is_first = recording->now >= *until;
     *until = recording->now + PAUSE_NS;
     if (is_first) {
-        raft_steps_record(recording, &fact, NULL);
+        raft_steps_record(recording, &fact, nullptr);
     }
 }
 

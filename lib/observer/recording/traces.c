@@ -97,7 +97,8 @@ static enum raft_said_logs compare_logs(const struct raft_fact *fact,
                                         const struct raft_scene_node *voter,
                                         const struct raft_scene_node *candidate)
 {
-    if (candidate == NULL || !raft_scene_reports_log(voter) || !raft_scene_reports_log(candidate)) {
+    if (candidate == nullptr || !raft_scene_reports_log(voter) ||
+        !raft_scene_reports_log(candidate)) {
         return RAFT_LOGS_UNKNOWN;
     }
     if (!knows_last_term(&voter->log) || !knows_last_term(&candidate->log)) {
@@ -124,12 +125,12 @@ static bool is_same_answer(const struct raft_fact *before, const struct raft_fac
            before->refusal == answer->refusal && before->is_pre == answer->is_pre;
 }
 
-/* Returns NULL for a node that has shown no state: a story may forge a request in its name. */
+/* Returns nullptr for a node that has shown no state: a story may forge a request in its name. */
 static const struct raft_scene_node *find_candidate(const struct raft_recording *recording,
                                                     raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
-    return node != NULL && (node->role != RAFT_SCENE_DOWN || node->term > 0) ? node : NULL;
+    return node != nullptr && (node->role != RAFT_SCENE_DOWN || node->term > 0) ? node : nullptr;
 }
 
 /* Adds the reason that the scene shows to one voter's answer, and records it. */
@@ -147,7 +148,7 @@ static void record_answer(struct raft_recording *recording, struct raft_fact *an
     bool leads = voter->role == RAFT_SCENE_LEADER && answer->refusal == REFUSAL(LEADER);
     answer->refusing_leader = leads ? voter->id : 0;
 
-    raft_steps_record(recording, answer, NULL);
+    raft_steps_record(recording, answer, nullptr);
     answer->is_recorded = true;
 }
 
@@ -196,7 +197,7 @@ static struct raft_fact decode_answer(const struct raft_recording *recording,
     /* A refusal does not name its term, so it gets that of the candidate, or else of the voter. */
     const struct raft_scene_node *candidate = find_candidate(recording, answer.peer);
     const struct raft_scene_node *voter = raft_scene_find(&recording->present, answer.node);
-    answer.term = candidate != NULL ? candidate->term : voter->term;
+    answer.term = candidate != nullptr ? candidate->term : voter->term;
     return answer;
 }
 
@@ -326,7 +327,7 @@ static void record_win(struct raft_recording *recording, const struct raft_shm_e
 
     /* A stalled candidate may count its votes when a later term already has a leader. */
     const struct raft_scene_node *leader = raft_scene_leader(&recording->present);
-    if (leader == NULL || leader->term <= fact.term) {
+    if (leader == nullptr || leader->term <= fact.term) {
         raft_recording_use_config_of(recording, event->node);
     }
 
@@ -399,7 +400,7 @@ void raft_recording_trace(struct raft_recording *recording, const struct raft_sh
             1 + (is_own_time ? RAFT_REASONS_OWN_TIME : event->trace.step_down); /* 0 = none */
         break;
     case RAFT_TRACE_APPEND_REFUSED:
-        raft_steps_record(recording, &misfit, NULL);
+        raft_steps_record(recording, &misfit, nullptr);
         break;
     case RAFT_TRACE_TRUNCATED:
         info->deleted = event->trace.index;

@@ -19,10 +19,10 @@
 static struct raft_json *add_event(const struct raft_recording_writer *writer, uint64_t time,
                                    const char *kind)
 {
-    struct raft_json *event = raft_json_add_array(writer->events, NULL);
+    struct raft_json *event = raft_json_add_array(writer->events, nullptr);
     uint64_t us = time > writer->begin ? (time - writer->begin) / 1000 : 0;
-    raft_json_add_number(event, NULL, (double)us / 1000);
-    raft_json_add_string(event, NULL, kind);
+    raft_json_add_number(event, nullptr, (double)us / 1000);
+    raft_json_add_string(event, nullptr, kind);
     return event;
 }
 
@@ -31,7 +31,8 @@ static void add_node(const struct raft_recording_writer *writer, struct raft_jso
                      raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(writer->scene, id);
-    raft_json_add_count(event, NULL, node != NULL ? raft_scene_place(writer->scene, node) + 1 : 0);
+    raft_json_add_count(event, nullptr,
+                        node != nullptr ? raft_scene_place(writer->scene, node) + 1 : 0);
 }
 
 /* Adds the positions of the nodes in a mask, where bit 0 is position 1. */
@@ -39,7 +40,7 @@ static void add_positions(struct raft_json *to, uint64_t mask)
 {
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         if ((mask >> i & 1) != 0) {
-            raft_json_add_count(to, NULL, i + 1);
+            raft_json_add_count(to, nullptr, i + 1);
         }
     }
 }
@@ -62,13 +63,13 @@ static void write_node(const struct raft_recording_writer *writer, uint64_t time
     struct raft_json *event = add_node_event(writer, time, "node", node->id);
     /* A running node whose role is unknown is stored as a follower. */
     bool has_role = node->role != RAFT_SCENE_FOLLOWER || raft_scene_knows(node, RAFT_KNOWN_ROLE);
-    raft_json_add_string(event, NULL, has_role ? raft_scene_role_name(node->role) : NULL);
+    raft_json_add_string(event, nullptr, has_role ? raft_scene_role_name(node->role) : nullptr);
     bool has_term =
         raft_scene_knows(node, RAFT_KNOWN_TERM) && (node->term != 0 || raft_scene_is_own(node));
-    raft_json_add_known(event, NULL, has_term, (int64_t)node->term);
+    raft_json_add_known(event, nullptr, has_term, (int64_t)node->term);
     add_node(writer, event, node->vote);
     if (node->is_pre) {
-        raft_json_add_bool(event, NULL, true);
+        raft_json_add_bool(event, nullptr, true);
     }
 }
 
@@ -76,8 +77,8 @@ static void write_snapshot(const struct raft_recording_writer *writer, uint64_t 
                            raft_index index, raft_term term)
 {
     struct raft_json *event = add_node_event(writer, time, "snapshot", id);
-    raft_json_add_count(event, NULL, index);
-    raft_json_add_count(event, NULL, term);
+    raft_json_add_count(event, nullptr, index);
+    raft_json_add_count(event, nullptr, term);
 }
 
 /* Writes entries of one term. If there are too many, a snapshot stands for the older ones. */
@@ -91,10 +92,10 @@ static void write_log(const struct raft_recording_writer *writer, uint64_t time,
     }
 
     struct raft_json *event = add_node_event(writer, time, "log", id);
-    raft_json_add_count(event, NULL, first);
-    struct raft_json *terms = raft_json_add_array(event, NULL);
+    raft_json_add_count(event, nullptr, first);
+    struct raft_json *terms = raft_json_add_array(event, nullptr);
     for (uint64_t i = 0; i < count; i++) {
-        raft_json_add_count(terms, NULL, term);
+        raft_json_add_count(terms, nullptr, term);
     }
 }
 
@@ -106,9 +107,9 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
     bool is_known =
         node->commit > 0 ||
         (raft_scene_is_own(node) && raft_scene_knows(node, RAFT_KNOWN_COMMIT | RAFT_KNOWN_LOG));
-    raft_json_add_known(event, NULL, is_known, (int64_t)node->commit);
+    raft_json_add_known(event, nullptr, is_known, (int64_t)node->commit);
     if (!raft_scene_is_own(node)) { /* Adds where the index was read. */
-        raft_json_add_string(event, NULL,
+        raft_json_add_string(event, nullptr,
                              (node->unknown & RAFT_SHM_POLLED) != 0 ? "probes" : "messages");
     }
 }
@@ -117,7 +118,7 @@ static void write_commit(const struct raft_recording_writer *writer, uint64_t ti
 static void write_late(const struct raft_recording_writer *writer, uint64_t time,
                        const struct raft_scene_node *node)
 {
-    raft_json_add_bool(add_node_event(writer, time, "late", node->id), NULL, node->is_late);
+    raft_json_add_bool(add_node_event(writer, time, "late", node->id), nullptr, node->is_late);
 }
 
 static void write_votes(const struct raft_recording_writer *writer,
@@ -132,7 +133,7 @@ static void write_timer(const struct raft_recording_writer *writer,
 {
     struct raft_json *event = add_node_event(writer, change->time, "timer", change->node);
     uint64_t us = change->left_ns / 1000;
-    raft_json_add_number(event, NULL, (double)us / 1000);
+    raft_json_add_number(event, nullptr, (double)us / 1000);
 }
 
 /* Writes a sent message. Later events refer to it by its number. */
@@ -149,13 +150,13 @@ static void write_send(const struct raft_recording_writer *writer,
     raft_index first_entry = change->send.first;
     char text[32];
 
-    raft_json_add_count(event, NULL, change->send.flight);
+    raft_json_add_count(event, nullptr, change->send.flight);
     add_node(writer, event, change->node);
     add_node(writer, event, change->send.to);
-    raft_json_add_count(event, NULL, change->send.term);
+    raft_json_add_count(event, nullptr, change->send.term);
 
-    struct raft_json *payload = raft_json_add_object(event, NULL);
-    if (change->text != NULL) {
+    struct raft_json *payload = raft_json_add_object(event, nullptr);
+    if (change->text != nullptr) {
         raft_json_add_string(payload, "text", change->text);
         raft_json_add_string(payload, "kind", loads[change->send.load]);
     } else if (change->send.count > RAFT_RECORDING_ENTRIES_SHOWN / 4) {
@@ -165,7 +166,7 @@ static void write_send(const struct raft_recording_writer *writer,
         raft_json_add_count(payload, "from", first_entry);
         struct raft_json *terms = raft_json_add_array(payload, "terms");
         for (uint32_t i = 0; i < change->send.count; i++) {
-            raft_json_add_count(terms, NULL, raft_terms_at(&sender->log, first_entry + i));
+            raft_json_add_count(terms, nullptr, raft_terms_at(&sender->log, first_entry + i));
         }
     }
 }
@@ -178,7 +179,7 @@ static void write_message_fate(const struct raft_recording_writer *writer,
                                         [RAFT_RECORDING_OVERDUE] = "unseen",
                                         [RAFT_RECORDING_GONE] = "lost"};
     struct raft_json *event = add_event(writer, change->time, kinds[change->kind]);
-    raft_json_add_count(event, NULL, change->flight);
+    raft_json_add_count(event, nullptr, change->flight);
 }
 
 /* Writes the sides of the network: the groups of nodes that reach each other, or an empty list if
@@ -189,11 +190,11 @@ static void write_sides(struct raft_recording_writer *writer)
     const struct raft_scene *scene = writer->scene;
     uint64_t all = scene->count < 64 ? (UINT64_C(1) << scene->count) - 1 : UINT64_MAX;
     struct raft_json *event = add_event(writer, writer->sides_at, "sides");
-    struct raft_json *sides = raft_json_add_array(event, NULL);
+    struct raft_json *sides = raft_json_add_array(event, nullptr);
     for (uint32_t i = 0; i < scene->count && raft_scene_side(scene, 0) != all; i++) {
         uint64_t side = raft_scene_side(scene, i);
         if (side != 0) {
-            add_positions(raft_json_add_array(sides, NULL), side);
+            add_positions(raft_json_add_array(sides, nullptr), side);
         }
     }
     writer->sides_at = 0;
@@ -203,11 +204,11 @@ void raft_recording_write_members(const struct raft_recording_writer *writer, ui
 {
     const struct raft_scene *scene = writer->scene;
     struct raft_json *event = add_event(writer, time, "members");
-    struct raft_json *voters = raft_json_add_array(event, NULL);
-    struct raft_json *learners = raft_json_add_array(event, NULL);
+    struct raft_json *voters = raft_json_add_array(event, nullptr);
+    struct raft_json *learners = raft_json_add_array(event, nullptr);
     for (uint32_t i = 0; i < scene->count; i++) {
         if (scene->nodes[i].votes || scene->nodes[i].learns) {
-            raft_json_add_count(scene->nodes[i].votes ? voters : learners, NULL, i + 1);
+            raft_json_add_count(scene->nodes[i].votes ? voters : learners, nullptr, i + 1);
         }
     }
 }
@@ -223,15 +224,15 @@ static void write_frozen(const struct raft_recording_writer *writer, uint64_t ti
     for (uint32_t i = 0; i < scene->count; i++) {
         const struct raft_scene_node *node = &scene->nodes[i];
         if (node->is_frozen) {
-            raft_json_add_count(nodes, NULL, i + 1);
+            raft_json_add_count(nodes, nullptr, i + 1);
         }
         /* Skips a node that is down and no member: the scene also has those that join later. */
         is_all &=
             node->is_frozen || (node->role == RAFT_SCENE_DOWN && !node->votes && !node->learns);
     }
 
-    raft_json_add_count(event, NULL, is_all && raft_json_count(nodes) > 0 ? 1 : 0);
-    raft_json_add(event, NULL, nodes);
+    raft_json_add_count(event, nullptr, is_all && raft_json_count(nodes) > 0 ? 1 : 0);
+    raft_json_add(event, nullptr, nodes);
 }
 
 /* A change SENTENCE is a sentence for the reader. It is a comment, or tells a "fact", such as a won
@@ -247,14 +248,15 @@ static void write_fact(const struct raft_recording_writer *writer,
 
     const struct raft_recording_sentence *say = &change->sentence;
     struct raft_json *event = add_event(writer, change->time, "fact");
-    raft_json_add_string(event, NULL, say->is_comment ? "comment" : kinds[say->fact]);
+    raft_json_add_string(event, nullptr, say->is_comment ? "comment" : kinds[say->fact]);
     add_node(writer, event, change->node);
-    raft_json_add_count(event, NULL, say->term);
+    raft_json_add_count(event, nullptr, say->term);
 
     if (say->failed_at != 0) {
-        raft_json_add_number(event, NULL, (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
+        raft_json_add_number(event, nullptr,
+                             (double)(int64_t)(say->failed_at - writer->begin) / 1e6);
     } else if (say->has_error || say->has_client || say->has_bad_links) {
-        raft_json_add_bool(event, NULL, true);
+        raft_json_add_bool(event, nullptr, true);
     }
 }
 
@@ -263,12 +265,12 @@ static void write_sentence(const struct raft_recording_writer *writer,
                            const struct raft_recording_change *change)
 {
     struct raft_json *event = add_event(writer, change->time, "say");
-    raft_json_add_string(event, NULL, change->text);
-    if (change->why != NULL) {
-        raft_json_add_string(event, NULL, change->why);
+    raft_json_add_string(event, nullptr, change->text);
+    if (change->why != nullptr) {
+        raft_json_add_string(event, nullptr, change->why);
     }
-    if (change->why != NULL && change->sentence.focus.index != 0) {
-        struct raft_json *focus = raft_json_add_object(event, NULL);
+    if (change->why != nullptr && change->sentence.focus.index != 0) {
+        struct raft_json *focus = raft_json_add_object(event, nullptr);
         raft_json_add_count(focus, "index", change->sentence.focus.index);
         raft_json_add_count(focus, "term", change->sentence.focus.term);
         if (change->sentence.focus.is_doomed) {
@@ -281,9 +283,9 @@ void raft_recording_write_part(const struct raft_recording_writer *writer, uint6
                                const char *text, bool is_term)
 {
     struct raft_json *event = add_event(writer, time, "part");
-    raft_json_add_string(event, NULL, text);
+    raft_json_add_string(event, nullptr, text);
     if (is_term) {
-        raft_json_add_bool(event, NULL, true);
+        raft_json_add_bool(event, nullptr, true);
     }
 }
 

@@ -33,7 +33,7 @@ void raft_elections_free(struct raft_elections *elections)
 
 /* -- candidacies --------------------------------------------------------------------------------*/
 
-/* Returns the newest candidacy of a node; NULL = none. */
+/* Returns the newest candidacy of a node; nullptr = none. */
 static struct raft_candidacy *find_last(const struct raft_elections *elections, raft_id id)
 {
     for (size_t i = elections->count; i > 0; i--) {
@@ -41,7 +41,7 @@ static struct raft_candidacy *find_last(const struct raft_elections *elections, 
             return &elections->list[i - 1];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Has it not ended, or is it only paused? */
@@ -53,7 +53,7 @@ static bool is_open(const struct raft_ending *ending)
 bool raft_elections_leads(const struct raft_elections *elections, raft_id id)
 {
     const struct raft_candidacy *own = find_last(elections, id);
-    return (own != NULL && own->is_elected && is_open(&own->ending)) ||
+    return (own != nullptr && own->is_elected && is_open(&own->ending)) ||
            (elections->leader.id == id && is_open(&elections->leader.ending));
 }
 
@@ -63,7 +63,7 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
                          const struct raft_ending *ending)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    if (last != NULL && is_open(&last->ending)) {
+    if (last != nullptr && is_open(&last->ending)) {
         uint64_t *end_time = last->is_elected ? &last->until : &last->end;
         *end_time = ending->kind != RAFT_ENDING_NONE ? time : 0;
         last->ending = *ending;
@@ -83,7 +83,7 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
 static raft_term find_term(const struct raft_elections *elections, raft_id id)
 {
     const struct raft_reading_node *node = raft_reading_find(&elections->reading, id);
-    return node != NULL ? MAX(node->state.term, node->state.traced_term) : 0;
+    return node != nullptr ? MAX(node->state.term, node->state.traced_term) : 0;
 }
 
 static void take_process(struct raft_elections *elections, const struct raft_reading_node *node,
@@ -109,7 +109,7 @@ static void resume_leader(struct raft_elections *elections, raft_id id, raft_ter
 {
     struct raft_candidacy *last = find_last(elections, id);
     struct raft_elected *leader = &elections->leader;
-    if (last != NULL && last->is_elected && last->term == term &&
+    if (last != nullptr && last->is_elected && last->term == term &&
         last->ending.kind == RAFT_ENDING_UNKNOWN) {
         last->ending.kind = RAFT_ENDING_NONE;
         last->until = 0;
@@ -126,7 +126,7 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
 {
     const struct raft_reading_state *state = &node->state;
     const struct raft_candidacy *last = find_last(elections, node->id);
-    bool has_led = last != NULL ? last->is_elected : elections->leader.id == node->id;
+    bool has_led = last != nullptr ? last->is_elected : elections->leader.id == node->id;
 
     /* The state does not fit if the role is unknown or follower, if a former leader asks for votes,
      * or if the term has risen. */
@@ -137,7 +137,7 @@ static void take_role(struct raft_elections *elections, const struct raft_readin
         ending.kind = RAFT_ENDING_ROLE;
     } else if (raft_reading_is_candidate(state) && has_led) {
         ending.kind = RAFT_ENDING_UNSEEN;
-    } else if (last != NULL && state->term > last->term) {
+    } else if (last != nullptr && state->term > last->term) {
         ending.kind = has_led ? RAFT_ENDING_UNELECTED : RAFT_ENDING_AGAIN;
     }
 
@@ -188,7 +188,7 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     struct raft_elections_node *node = find_or_add_node(elections, event->node);
     struct raft_candidacy *candidacy = find_last(elections, event->node);
     bool is_same =
-        candidacy != NULL && candidacy->term == event->trace.term && !candidacy->is_elected;
+        candidacy != nullptr && candidacy->term == event->trace.term && !candidacy->is_elected;
     bool has_failed_pre_vote =
         is_same && !candidacy->has_requested_votes && !is_open(&candidacy->ending);
 
@@ -197,13 +197,13 @@ static struct raft_candidacy *begin_candidacy(struct raft_elections *elections,
     if (has_failed_pre_vote && has_new_trigger) {
         size_t later = (size_t)(&elections->list[--elections->count] - candidacy);
         memmove(candidacy, candidacy + 1, later * sizeof *candidacy);
-        candidacy = NULL;
+        candidacy = nullptr;
         is_same = false;
     }
 
     if (!is_same) {
         /* A candidate begins AGAIN. A leader that asks for votes has stepped down UNSEEN. */
-        const struct raft_ending ending = {.kind = candidacy == NULL || candidacy->is_elected
+        const struct raft_ending ending = {.kind = candidacy == nullptr || candidacy->is_elected
                                                        ? RAFT_ENDING_UNSEEN
                                                        : RAFT_ENDING_AGAIN};
         end_or_pause(elections, event->node, time, &ending);
@@ -238,7 +238,7 @@ const struct raft_answered *raft_elections_answer(const struct raft_candidacy *c
            (candidacy->answers[i].voter != voter || candidacy->answers[i].is_pre != is_pre)) {
         i++;
     }
-    return i < candidacy->answers_count ? &candidacy->answers[i] : NULL;
+    return i < candidacy->answers_count ? &candidacy->answers[i] : nullptr;
 }
 
 /* Step 3. A later report replaces an earlier one, except where it would lose what is known. */
@@ -247,12 +247,12 @@ static void store_answer(struct raft_candidacy *candidacy, const struct raft_ans
     struct raft_answered *stored =
         (struct raft_answered *)raft_elections_answer(candidacy, answer->voter, answer->is_pre);
 
-    if (stored == NULL && candidacy->answers_count < RAFT_ELECTIONS_ANSWERS) {
+    if (stored == nullptr && candidacy->answers_count < RAFT_ELECTIONS_ANSWERS) {
         stored = &candidacy->answers[candidacy->answers_count++];
         *stored = (struct raft_answered){.answer = RAFT_ANSWER_NONE};
     }
 
-    if (stored == NULL || stored->answer == RAFT_ANSWER_COUNTED ||
+    if (stored == nullptr || stored->answer == RAFT_ANSWER_COUNTED ||
         (stored->answer == RAFT_ANSWER_GRANTED && answer->answer == RAFT_ANSWER_REFUSED)) {
         return; /* A refusal of a repeated request does not undo a vote. */
     }
@@ -289,7 +289,7 @@ static void take_arrived_answer(struct raft_candidacy *own, const struct raft_sh
      * refuse without raising its term: it counts if the voter has reported it too. */
     const struct raft_answered *reported = raft_elections_answer(own, answer.voter, is_pre);
     if (is_granted || is_pre || event->trace.term >= own->term ||
-        (reported != NULL && reported->answer == RAFT_ANSWER_REFUSED)) {
+        (reported != nullptr && reported->answer == RAFT_ANSWER_REFUSED)) {
         store_answer(own, &answer);
     }
 
@@ -341,8 +341,8 @@ static void note_full_disk(struct raft_elections *elections, const struct raft_e
         struct raft_answered *vote =
             candidacy->term == find_term(elections, node->id) && candidacy->end == 0
                 ? (struct raft_answered *)raft_elections_answer(candidacy, node->id, false)
-                : NULL;
-        if (vote != NULL && vote->answer == RAFT_ANSWER_GRANTED) {
+                : nullptr;
+        if (vote != nullptr && vote->answer == RAFT_ANSWER_GRANTED) {
             vote->is_full = true;
         }
     }
@@ -377,7 +377,7 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
     answer.heard = refusal.heard;
     answer.voter_log = refusal.facts.voter_log;
 
-    if (candidate != NULL && can_answer(candidate, &answer, find_term(elections, event->node))) {
+    if (candidate != nullptr && can_answer(candidate, &answer, find_term(elections, event->node))) {
         candidate->log = refusal.facts.candidate_log;
         store_answer(candidate, &answer);
     }
@@ -439,15 +439,15 @@ static void take_timeout(struct raft_elections *elections, const struct raft_shm
     elections->has_timeout = true;
 }
 
-/* Returns the newest candidacy of a node. Returns NULL if the node has shown a later term: the
+/* Returns the newest candidacy of a node. Returns nullptr if the node has shown a later term: the
  * beginning of its present candidacy was then not seen. */
 static struct raft_candidacy *find_present(struct raft_elections *elections, raft_id id)
 {
     struct raft_candidacy *last = find_last(elections, id);
-    return last != NULL && last->term >= find_term(elections, id) ? last : NULL;
+    return last != nullptr && last->term >= find_term(elections, id) ? last : nullptr;
 }
 
-/* `own` is the winner's candidacy; NULL = its beginning was not seen. */
+/* `own` is the winner's candidacy; nullptr = its beginning was not seen. */
 static void take_win(struct raft_elections *elections, struct raft_candidacy *own,
                      const struct raft_shm_event *event, uint64_t time)
 {
@@ -465,7 +465,7 @@ static void take_win(struct raft_elections *elections, struct raft_candidacy *ow
     if (event->trace.peer != 0) {
         end_or_pause(elections, event->node, time,
                      &(struct raft_ending){.kind = RAFT_ENDING_UNELECTED});
-    } else if (own != NULL) {
+    } else if (own != nullptr) {
         own->is_elected = true;
         own->end = time;
         own->end_seq = elections->seq;
@@ -507,7 +507,7 @@ static void take_trace(struct raft_elections *elections, const struct raft_shm_e
         break;
     case RAFT_TRACE_VOTE_RECEIVED:
     case RAFT_TRACE_VOTE_DENIED:
-        if (own != NULL && !own->is_elected) { /* A program may count on after its win. */
+        if (own != nullptr && !own->is_elected) { /* A program may count on after its win. */
             take_arrived_answer(own, event);
         }
         break;
@@ -579,13 +579,13 @@ void raft_elections_event(struct raft_elections *elections, const struct raft_sh
         node->commanded = time;
     }
 
-    if (read != NULL && read->state.process != read->before.process) {
+    if (read != nullptr && read->state.process != read->before.process) {
         take_process(elections, read, event, time);
     }
 
     if (event->type == RAFT_SHM_EVENT_TRACE) {
         take_trace(elections, event, time);
-    } else if (read != NULL && raft_reading_runs(&read->state) &&
+    } else if (read != nullptr && raft_reading_runs(&read->state) &&
                (event->type == RAFT_SHM_EVENT_ROLE || read->state.role != read->before.role)) {
         take_role(elections, read, time);
     }

@@ -195,7 +195,7 @@ raft_term raft_elections_next_term(const struct raft_elections *elections, raft_
 uint32_t raft_elections_newest(const struct raft_elections *elections,
                                const struct raft_candidacy *list[RAFT_NODES_MAX]);
 
-/* Returns what a node answered; NULL = nothing is known. */
+/* Returns what a node answered; nullptr = nothing is known. */
 const struct raft_answered *raft_elections_answer(const struct raft_candidacy *candidacy,
                                                   raft_id voter, bool is_pre);
 

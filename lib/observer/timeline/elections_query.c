@@ -16,10 +16,10 @@ enum raft_answer raft_elections_vote(const struct raft_candidacy *candidacy,
         raft_elections_answer(candidacy, voter->id, !candidacy->has_requested_votes);
     bool is_in_term = voter->has_record && voter->node.term == candidacy->term;
     raft_id vote = candidacy->has_requested_votes && is_in_term ? voter->node.vote : 0;
-    bool is_counted = answer != NULL && answer->answer == RAFT_ANSWER_COUNTED;
+    bool is_counted = answer != nullptr && answer->answer == RAFT_ANSWER_COUNTED;
 
     if (vote == 0 || is_counted) {
-        return answer != NULL ? answer->answer : RAFT_ANSWER_NONE;
+        return answer != nullptr ? answer->answer : RAFT_ANSWER_NONE;
     }
     return vote == candidacy->id ? RAFT_ANSWER_GRANTED : RAFT_ANSWER_REFUSED;
 }
@@ -69,7 +69,7 @@ static bool has_taken_vote(const struct raft_candidacy *candidacy,
         }
 
         const struct raft_answered *other = raft_elections_answer(winner, vote->voter, false);
-        if (other != NULL && other->answer == RAFT_ANSWER_REFUSED) {
+        if (other != nullptr && other->answer == RAFT_ANSWER_REFUSED) {
             return true;
         }
     }
@@ -90,13 +90,13 @@ static bool takes_precedence(const struct raft_candidacy *candidacy,
 static const struct raft_candidacy *find_centre(const struct raft_candidacy *const list[],
                                                 uint32_t count)
 {
-    const struct raft_candidacy *found = NULL;
+    const struct raft_candidacy *found = nullptr;
     for (uint32_t i = 0; i < count; i++) {
         if (list[i]->is_elected) {
             return list[i];
         }
 
-        if (found == NULL || takes_precedence(list[i], found)) {
+        if (found == nullptr || takes_precedence(list[i], found)) {
             found = list[i];
         }
     }
@@ -170,7 +170,7 @@ static uint32_t count_withheld(const struct raft_round *round,
         for (uint32_t i = 0; i < round->count; i++) {
             const struct raft_answered *vote =
                 raft_elections_answer(round->list[i], answer->voter, false);
-            is_withheld &= vote == NULL || vote->answer == RAFT_ANSWER_REFUSED;
+            is_withheld &= vote == nullptr || vote->answer == RAFT_ANSWER_REFUSED;
         }
 
         if (is_withheld) {
@@ -256,7 +256,7 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
         }
     }
 
-    const struct raft_candidacy *newest = NULL;
+    const struct raft_candidacy *newest = nullptr;
     for (size_t i = 0; i < elections->count; i++) {
         const struct raft_candidacy *candidacy = &elections->list[i];
 
@@ -265,12 +265,12 @@ uint32_t raft_elections_newest(const struct raft_elections *elections,
             continue;
         }
 
-        if (newest == NULL || candidacy->asked >= newest->asked) {
+        if (newest == nullptr || candidacy->asked >= newest->asked) {
             newest = candidacy;
         }
     }
 
-    uint32_t count = newest != NULL ? list_election(elections, newest->term, true, list) : 0;
+    uint32_t count = newest != nullptr ? list_election(elections, newest->term, true, list) : 0;
     for (uint32_t i = 1; i < count; i++) { /* insertion sort by `asked`, descending */
         const struct raft_candidacy *candidacy = list[i];
         uint32_t place = i;

@@ -74,7 +74,7 @@ void raft_failovers_add(struct raft_failovers *failovers)
 const struct raft_failover *raft_failovers_present(const struct raft_failovers *failovers)
 {
     if (failovers->count == 0 || raft_succession_is_stopped(&failovers->succession)) {
-        return NULL;
+        return nullptr;
     }
     return &failovers->list[failovers->count - 1];
 }
@@ -172,7 +172,7 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     struct raft_json *list = raft_json_add_array(json, "failovers");
     for (size_t i = 0; i < failovers->count; i++) {
         if (failovers->list[i].end.ns >= from) {
-            add_row(raft_json_add_object(list, NULL), &failovers->list[i], from);
+            add_row(raft_json_add_object(list, nullptr), &failovers->list[i], from);
         }
     }
 

@@ -31,7 +31,7 @@ const char *raft_failover_mark(const struct raft_failover *failover);
 /* Adds the last failover of the succession to the list. */
 void raft_failovers_add(struct raft_failovers *failovers);
 
-/* Returns the failover that made the present leader; NULL = none, or the next one has begun. */
+/* Returns the failover that made the present leader; nullptr = none, or the next one has begun. */
 const struct raft_failover *raft_failovers_present(const struct raft_failovers *failovers);
 
 /* The durations of failovers. Transfers, those that a suspend of the machine has caused, and those

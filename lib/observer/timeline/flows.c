@@ -52,7 +52,7 @@ void raft_flows_fetch(struct raft_flows_reader *reader, const struct raft_shm *s
 void raft_flows_drop(struct raft_flows_reader *reader, size_t count)
 {
     reader->count -= count;
-    if (reader->count > 0) { /* The list is NULL before the first fetch. */
+    if (reader->count > 0) { /* The list is nullptr before the first fetch. */
         memmove(reader->list, reader->list + count, reader->count * sizeof *reader->list);
     }
 }
@@ -61,14 +61,14 @@ void raft_flows_drop(struct raft_flows_reader *reader, size_t count)
 static struct raft_message_flow *find_flow(const struct raft_flows *flows,
                                            const struct raft_message *message)
 {
-    struct raft_message_flow *found = NULL;
+    struct raft_message_flow *found = nullptr;
     for (size_t i = flows->count; i > 0 && flows->count - i < SEARCH_MAX; i--) {
         struct raft_message_flow *flow = &flows->list[i - 1];
         if (raft_shm_is_same_message(&flow->message, message)) {
             if (flow->received == 0) {
                 return flow;
             }
-            if (found == NULL) {
+            if (found == nullptr) {
                 found = flow;
             }
         }
@@ -81,11 +81,11 @@ struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgo
 {
     flows->list =
         raft_array_reserve(flows->list, &flows->room, flows->count + 1, sizeof *flows->list);
-    struct raft_message_flow *flow = is_outgoing ? NULL : find_flow(flows, message);
-    if (flow == NULL || flow->received != 0) { /* A second arrival becomes a copy. */
+    struct raft_message_flow *flow = is_outgoing ? nullptr : find_flow(flows, message);
+    if (flow == nullptr || flow->received != 0) { /* A second arrival becomes a copy. */
         flows->list[flows->count] =
-            flow != NULL ? *flow : (struct raft_message_flow){.message = *message};
-        flows->list[flows->count].is_copy = flow != NULL;
+            flow != nullptr ? *flow : (struct raft_message_flow){.message = *message};
+        flows->list[flows->count].is_copy = flow != nullptr;
         flow = &flows->list[flows->count++];
     }
 
@@ -103,7 +103,7 @@ struct raft_message_flow *raft_flows_request(const struct raft_flows *flows,
             return &flows->list[i - 1];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_flows_free(struct raft_flows *flows)
@@ -125,7 +125,7 @@ static bool holds_output(const struct raft_view_node *node)
 /* May this node keep a message that it has sent, or that it has not yet received? */
 static bool is_holding(const struct raft_view_node *node)
 {
-    return node != NULL && !raft_view_is_down(node) &&
+    return node != nullptr && !raft_view_is_down(node) &&
            (node->frozen || node->node.held_in > 0 || holds_output(node));
 }
 
@@ -158,7 +158,7 @@ bool raft_flows_is_dropped(const struct raft_flows_wait *wait, const struct raft
 {
     const struct raft_view_node *from = raft_view_find(view, message->from);
     const struct raft_view_node *to = raft_view_find(view, message->to);
-    if (from == NULL || to == NULL || holds_output(from)) {
+    if (from == nullptr || to == nullptr || holds_output(from)) {
         return false;
     }
 
@@ -186,15 +186,16 @@ bool raft_flows_may_wait(const struct raft_flows_wait *wait, const struct raft_m
     const struct raft_view_node *to = raft_view_find(view, message->to);
     struct raft_link link;
 
-    if (from != NULL && holds_output(from) &&
+    if (from != nullptr && holds_output(from) &&
         taken[RAFT_NODES_MAX + from->slot]++ < from->node.held_out) {
         return true; /* It may not have met its link yet. */
     }
 
     /* The message cannot wait if a node is gone, if the receiver has started since it was sent, or
      * if a cut has dropped it. */
-    if (from == NULL || to == NULL || raft_view_is_down(to) || to->service.started > wait->sent ||
-        (wait->was_split && !can_stall(view)) || is_cut_since(wait, from, to, view)) {
+    if (from == nullptr || to == nullptr || raft_view_is_down(to) ||
+        to->service.started > wait->sent || (wait->was_split && !can_stall(view)) ||
+        is_cut_since(wait, from, to, view)) {
         return false;
     }
 
@@ -261,8 +262,8 @@ static bool decide_fate(const struct raft_flows *flows, struct raft_message_flow
     /* In a frozen cluster, waiting does not help a message that nothing holds or delays. */
     const struct raft_view_node *from = raft_view_find(view, message->from);
     const struct raft_view_node *to = raft_view_find(view, message->to);
-    is_overdue |= view->frozen && from != NULL && to != NULL && !holds_output(from) && to->parked &&
-                  to->node.held_in == 0 && flow->wait.delay == 0;
+    is_overdue |= view->frozen && from != nullptr && to != nullptr && !holds_output(from) &&
+                  to->parked && to->node.held_in == 0 && flow->wait.delay == 0;
 
     /* While nobody reads (RAFT_FLOWS_PAST), a busy node leaves out records, except of votes. */
     bool is_vote = message->type == RAFT_MESSAGE_VOTE || message->type == RAFT_MESSAGE_VOTE_REPLY;

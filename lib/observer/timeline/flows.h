@@ -80,7 +80,7 @@ struct raft_flows {
  */
 struct raft_message_flow *raft_flows_add(struct raft_flows *flows, bool is_outgoing,
                                          const struct raft_message *message, uint64_t time);
-/* Returns the append that this reply answers; NULL = it is not known. */
+/* Returns the append that this reply answers; nullptr = it is not known. */
 struct raft_message_flow *raft_flows_request(const struct raft_flows *flows,
                                              const struct raft_message *reply);
 void raft_flows_free(struct raft_flows *flows);

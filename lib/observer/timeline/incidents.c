@@ -10,7 +10,7 @@
 /* The start of a run is not an outage, so a failover at that time has none. */
 static bool is_early_loss(const struct raft_incident *first)
 {
-    if (first->outage != NULL || first->failover->duration_us == 0) {
+    if (first->outage != nullptr || first->failover->duration_us == 0) {
         return false;
     }
     return first->failover->cause != RAFT_FAILOVER_TRANSFER &&
@@ -36,7 +36,7 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
     }
 
     /* Without a supervisor, nothing reports that a node has exited. */
-    bool has_lost_supervisor = view != NULL && !view->supervised && !outages->is_going_down;
+    bool has_lost_supervisor = view != nullptr && !view->supervised && !outages->is_going_down;
     uint64_t from = timeline->begin - timeline->omitted_ns;
     bool lacks_oldest = outages->has_forgotten && incidents->outage_summary.first == 0;
     if (has_lost_supervisor || outages->gap_end_ns >= from || lacks_oldest) {
@@ -52,11 +52,11 @@ static enum raft_incidents_coverage find_coverage(const struct raft_incidents *i
 static void add_incident(struct raft_incidents *incidents, const struct raft_failover *failover,
                          const struct raft_outage *outage)
 {
-    bool is_listed = outage != NULL && incidents->count > 0 &&
+    bool is_listed = outage != nullptr && incidents->count > 0 &&
                      incidents->list[incidents->count - 1].outage == outage;
 
     /* An outage needs an incident of its own only if no failover has listed it. */
-    if (failover != NULL || !is_listed) {
+    if (failover != nullptr || !is_listed) {
         incidents->list[incidents->count++] = (struct raft_incident){failover, outage, is_listed};
     }
 }
@@ -92,13 +92,13 @@ void raft_incidents_init(struct raft_incidents *incidents, const struct raft_tim
         while (next < failovers->count && precedes_end(&failovers->list[next], outage)) {
             const struct raft_failover *failover = &failovers->list[next++];
             bool is_within = failover->end.cluster_us > outage->begin.cluster_us;
-            add_incident(incidents, failover, is_within ? outage : NULL);
+            add_incident(incidents, failover, is_within ? outage : nullptr);
         }
-        add_incident(incidents, NULL, outage);
+        add_incident(incidents, nullptr, outage);
     }
 
     while (next < failovers->count) {
-        add_incident(incidents, &failovers->list[next++], NULL);
+        add_incident(incidents, &failovers->list[next++], nullptr);
     }
 
     incidents->coverage = find_coverage(incidents, timeline, view);
@@ -113,20 +113,20 @@ void raft_incidents_finish(struct raft_incidents *incidents)
 const struct raft_outage *raft_incidents_longest(const struct raft_incidents *incidents)
 {
     if (incidents->outage_summary.count == 0) {
-        return NULL;
+        return nullptr;
     }
     return raft_outage_at(&incidents->outages, incidents->outage_summary.longest);
 }
 
 const struct raft_outage *raft_incident_own_outage(const struct raft_incident *incident)
 {
-    return incident->is_continuation ? NULL : incident->outage;
+    return incident->is_continuation ? nullptr : incident->outage;
 }
 
 uint64_t raft_incident_begin(const struct raft_incident *incident)
 {
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    if (outage != NULL) {
+    if (outage != nullptr) {
         return outage->begin.ns;
     }
     return incident->failover->timing != RAFT_FAILOVER_UNTIMED ? incident->failover->begin.ns : 0;
@@ -135,7 +135,7 @@ uint64_t raft_incident_begin(const struct raft_incident *incident)
 uint64_t raft_incident_end(const struct raft_incident *incident)
 {
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    return outage != NULL ? outage->end.ns : incident->failover->end.ns;
+    return outage != nullptr ? outage->end.ns : incident->failover->end.ns;
 }
 
 static void describe_failover(const struct raft_failover *failover, char text[RAFT_OUTAGE_TEXT])
@@ -163,18 +163,18 @@ void raft_incident_describe(const struct raft_incident *incident, char text[RAFT
 {
     if (incident->is_continuation) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "during the outage above");
-    } else if (incident->outage == NULL) {
+    } else if (incident->outage == nullptr) {
         describe_failover(incident->failover, text);
     } else {
         raft_outage_describe_cause(incident->outage, text);
     }
 
-    if (incident->failover != NULL) {
+    if (incident->failover != nullptr) {
         raft_failover_append_delays(incident->failover, "; ", text, RAFT_OUTAGE_TEXT);
     }
 
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    if (outage != NULL && outage->new_leader == 0) {
+    if (outage != nullptr && outage->new_leader == 0) {
         raft_outage_append_ending(outage, text);
     }
 }

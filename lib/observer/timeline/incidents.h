@@ -11,8 +11,8 @@
 #include "timeline/timeline.h"
 
 struct raft_incident {
-    const struct raft_failover *failover; /* NULL = no leader was elected */
-    const struct raft_outage *outage;     /* NULL = there was none */
+    const struct raft_failover *failover; /* nullptr = no leader was elected */
+    const struct raft_outage *outage;     /* nullptr = there was none */
     bool is_continuation;                 /* the previous incident has the same outage */
 };
 
@@ -43,10 +43,10 @@ void raft_incidents_init(struct raft_incidents *incidents, const struct raft_tim
                          const struct raft_view *view);
 void raft_incidents_finish(struct raft_incidents *incidents);
 
-/* Returns the longest outage; NULL = there is none. */
+/* Returns the longest outage; nullptr = there is none. */
 const struct raft_outage *raft_incidents_longest(const struct raft_incidents *incidents);
 
-/* Returns the outage that begins with this incident; NULL = none does. */
+/* Returns the outage that begins with this incident; nullptr = none does. */
 const struct raft_outage *raft_incident_own_outage(const struct raft_incident *incident);
 
 /* These are times of the timeline. The beginning is 0 if its events are missing. */

@@ -30,7 +30,7 @@ struct raft_outage_summary raft_outage_summarize(const struct raft_outage_list *
 
 const struct raft_outage *raft_outage_find_present(const struct raft_outage_list *list)
 {
-    return list->count > 0 && list->last.ending == RAFT_OUTAGE_LASTS ? &list->last : NULL;
+    return list->count > 0 && list->last.ending == RAFT_OUTAGE_LASTS ? &list->last : nullptr;
 }
 
 /* Writes "n1, n3 and n5", or "7 nodes". */
@@ -232,7 +232,7 @@ struct raft_json *raft_outage_json(const struct raft_outage *outage, uint64_t fr
     raft_json_add_string(json, "cause", name_cause(&outage->cause));
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < outage->cause.nodes_count; i++) {
-        raft_json_add_id(nodes, NULL, 'n', outage->cause.nodes[i]);
+        raft_json_add_id(nodes, nullptr, 'n', outage->cause.nodes[i]);
     }
     raft_json_add_id(json, "old_leader", 'n', outage->cause.leader);
     raft_json_add_id(json, "new_leader", 'n', outage->new_leader);

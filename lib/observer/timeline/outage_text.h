@@ -21,7 +21,7 @@ struct raft_outage_summary {
 struct raft_outage_summary raft_outage_summarize(const struct raft_outage_list *list,
                                                  uint64_t from);
 
-/* Returns the outage that still lasts; NULL = none. */
+/* Returns the outage that still lasts; nullptr = none. */
 const struct raft_outage *raft_outage_find_present(const struct raft_outage_list *list);
 
 /* Did no node reach a majority for most of the outage? */

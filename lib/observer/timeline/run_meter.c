@@ -201,7 +201,7 @@ struct raft_run_figures raft_run_meter_read(const struct raft_run_meter *meter,
                             !succession->is_transferring &&
                             succession->interruption.cause != RAFT_FAILOVER_UNKNOWN,
         .is_growing = succession->is_out || meter->first_served == 0 ||
-                      raft_outage_find_present(&list) != NULL ||
+                      raft_outage_find_present(&list) != nullptr ||
                       raft_outages_has_open_wait(&meter->timeline.outages)};
 
     enum raft_blind_spot blindness = find_blindness(meter, view);

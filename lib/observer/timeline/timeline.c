@@ -71,7 +71,7 @@ static void forget_node(struct raft_timeline *timeline)
 
 static struct raft_timeline_node *ensure_node(struct raft_timeline *timeline, raft_id id)
 {
-    if (raft_timeline_find(timeline, id) != NULL) {
+    if (raft_timeline_find(timeline, id) != nullptr) {
         return &timeline->nodes[find_place(timeline, id)];
     }
 
@@ -363,7 +363,7 @@ static raft_term infer_term(const struct raft_timeline *timeline,
 {
     const struct raft_reading_node *read = raft_reading_find(&timeline->reading, node->id);
     bool leads = state == RAFT_TIMELINE_LEADER || state == RAFT_TIMELINE_STALE;
-    bool has_led = read != NULL && read->state.role == RAFT_READING_LEADER;
+    bool has_led = read != nullptr && read->state.role == RAFT_READING_LEADER;
     if (leads) {
         return has_led ? read->state.term : 0;
     }
@@ -407,18 +407,19 @@ void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *v
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *seen = &view->nodes[i];
-        struct raft_timeline_node *node = is_spare(seen) ? NULL : ensure_node(timeline, seen->id);
-        if (node != NULL && node->count == 0) {
+        struct raft_timeline_node *node =
+            is_spare(seen) ? nullptr : ensure_node(timeline, seen->id);
+        if (node != nullptr && node->count == 0) {
             add_span(node, timeline->begin, raft_timeline_state(seen),
                      raft_view_knows(seen, RAFT_KNOWN_TERM) ? seen->node.term : 0);
         }
 
-        if (node != NULL && raft_timeline_has_vanished(view, seen)) {
+        if (node != nullptr && raft_timeline_has_vanished(view, seen)) {
             add_unseen_end(node, time);
         }
 
         /* A program that has never shown a term or a role is not known to be a follower. */
-        bool has_shown_nothing = node != NULL && !raft_view_is_polled(seen) &&
+        bool has_shown_nothing = node != nullptr && !raft_view_is_polled(seen) &&
                                  !raft_view_knows(seen, RAFT_KNOWN_ROLE) && !node->has_term;
         for (uint32_t s = 0; has_shown_nothing && s < node->count; s++) {
             node->spans[s].is_silent = false;

@@ -116,8 +116,8 @@ void raft_timeline_sample(struct raft_timeline *timeline, const struct raft_view
 /* Sets the end, and adds the nodes of the view that had no event. */
 void raft_timeline_end(struct raft_timeline *timeline, const struct raft_view *view, uint64_t time);
 
-/* Returns the outages up to the end. `view` is that of the end; NULL = the events have the times of
- * the timeline, as in the report of a simulation. */
+/* Returns the outages up to the end. `view` is that of the end; nullptr = the events have the times
+ * of the timeline, as in the report of a simulation. */
 struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
                                               const struct raft_view *view);
 
@@ -134,7 +134,7 @@ bool raft_timeline_omit_forgotten(struct raft_timeline *timeline);
 /* Leaves it all 0. */
 void raft_timeline_free(struct raft_timeline *timeline);
 
-/* Returns NULL if there is no such node. */
+/* Returns nullptr if there is no such node. */
 const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *timeline,
                                                     raft_id id);
 

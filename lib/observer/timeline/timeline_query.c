@@ -44,7 +44,7 @@ const struct raft_timeline_node *raft_timeline_find(const struct raft_timeline *
             return &timeline->nodes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns this time, raised to that of the last event, so that times never go back. */
@@ -78,14 +78,14 @@ bool raft_timeline_omit_forgotten(struct raft_timeline *timeline)
 struct raft_outage_list raft_timeline_outages(const struct raft_timeline *timeline,
                                               const struct raft_view *view)
 {
-    raft_time time = view != NULL ? view->now : timeline->end / 1000;
+    raft_time time = view != nullptr ? view->now : timeline->end / 1000;
     const struct raft_instant now = {raft_reading_waking_time(&timeline->reading, time),
                                      timeline->end};
 
     /* The cluster's clock goes on after the end of its run. */
-    bool has_ended = view != NULL && !view->supervised && view->health == RAFT_HEALTH_DOWN;
+    bool has_ended = view != nullptr && !view->supervised && view->health == RAFT_HEALTH_DOWN;
     return raft_outages_list(&timeline->outages, &timeline->failovers.succession,
-                             &timeline->reading, has_ended ? NULL : &now);
+                             &timeline->reading, has_ended ? nullptr : &now);
 }
 
 /* Returns whether the list has the stalls of the whole run, from its leaders or its clients. */
@@ -102,7 +102,7 @@ void raft_timeline_add_outages(const struct raft_timeline *timeline,
         raft_outage_summarize(list, timeline->begin - timeline->omitted_ns);
     struct raft_json *rows = raft_json_add_array(json, "outages");
     for (size_t i = summary.first; i < list->count; i++) {
-        raft_json_add(rows, NULL, raft_outage_json(raft_outage_at(list, i), timeline->begin));
+        raft_json_add(rows, nullptr, raft_outage_json(raft_outage_at(list, i), timeline->begin));
     }
 
     bool is_measured = !timeline->reading.is_connected;

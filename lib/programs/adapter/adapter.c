@@ -55,7 +55,7 @@ struct raft_node *raft_adapter_open(struct raft_adapter *adapter,
     adapter->comms = ports->comms;
 
     /* What is known of earlier processes stays, so that a restart can be judged. */
-    if (adapter->facts == NULL) {
+    if (adapter->facts == nullptr) {
         adapter->facts = raft_facts_create(&facts);
         adapter->requests = raft_adapter_requests_create();
         adapter->probe = raft_adapter_probe_create();
@@ -86,8 +86,8 @@ enum raft_error raft_adapter_start(struct raft_adapter *adapter,
     raft_adapter_probe_begin(adapter, promised->term, promised->vote);
 
     /* No message will show that a lone node leads, so the observers are told here. 0 = no term. */
-    for (struct raft_node_observer *o = node->observers; o != NULL; o = o->next) {
-        if (o->role != NULL && is_alone(adapter)) {
+    for (struct raft_node_observer *o = node->observers; o != nullptr; o = o->next) {
+        if (o->role != nullptr && is_alone(adapter)) {
             o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 0);
         }
     }
@@ -110,11 +110,11 @@ void raft_adapter_finish(struct raft_adapter *adapter)
     free(adapter->fields);
     free(adapter->entries);
 
-    adapter->requests = NULL;
-    adapter->probe = NULL;
-    adapter->proofs = NULL;
-    adapter->fields = NULL;
-    adapter->entries = NULL;
+    adapter->requests = nullptr;
+    adapter->probe = nullptr;
+    adapter->proofs = nullptr;
+    adapter->fields = nullptr;
+    adapter->entries = nullptr;
     adapter->led = 0;
     adapter->snapshot = adapter->offered = 0;
     adapter->promised = (struct raft_program_promise){.term = 0};
@@ -132,7 +132,7 @@ static void notice_once(struct raft_adapter *adapter, uint32_t kind, const char 
 
 void raft_adapter_parsed_clear(struct raft_adapter_parsed *parsed)
 {
-    for (size_t i = 0; parsed != NULL && i < RAFT_ADAPTER_PARSED; i++) {
+    for (size_t i = 0; parsed != nullptr && i < RAFT_ADAPTER_PARSED; i++) {
         if (parsed->hashes[i] != 0) {
             raft_program_message_finish(&parsed->messages[i]);
             parsed->hashes[i] = 0;
@@ -202,10 +202,10 @@ struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *
 
     struct raft_json *ids = raft_json_add_array(body, "node_ids");
     for (uint32_t i = 0; i < options->config.count; i++) {
-        raft_json_add_id(ids, NULL, 'n', options->config.members[i].id);
+        raft_json_add_id(ids, nullptr, 'n', options->config.members[i].id);
     }
 
-    if (data_dir == NULL) {
+    if (data_dir == nullptr) {
         return body;
     }
 
@@ -242,7 +242,7 @@ bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raf
     raft_json_add_string(message, "src", src);
     raft_json_add_id(message, "dest", 'n', adapter->id);
     raft_json_add(message, "body", *body);
-    *body = NULL;
+    *body = nullptr;
 
     char *text = raft_json_text(message);
     raft_json_free(&message);
@@ -258,7 +258,7 @@ static bool parse_line(const struct raft_adapter *adapter, struct raft_span line
                        struct raft_program_message *message)
 {
     char why[WHY_BYTES];
-    uint64_t hash = adapter->parsed != NULL ? hash_line(line) : 0;
+    uint64_t hash = adapter->parsed != nullptr ? hash_line(line) : 0;
     if (hash != 0 && adapter->parsed->hashes[hash % RAFT_ADAPTER_PARSED] == hash) {
         adapter->parsed->hashes[hash % RAFT_ADAPTER_PARSED] = 0;
         *message = adapter->parsed->messages[hash % RAFT_ADAPTER_PARSED];
@@ -281,7 +281,7 @@ void raft_adapter_explain(const struct raft_node *node, struct raft_packet *pack
             ? raft_program_shown(&message)
             : (struct raft_message){.id = 0};
     if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
-        packet->line.meaning.append.entries = NULL; /* They are freed now; their count stays. */
+        packet->line.meaning.append.entries = nullptr; /* They are freed now; their count stays. */
     }
 
     raft_program_message_finish(&message);
@@ -388,7 +388,7 @@ static bool send_line(struct raft_adapter *adapter, struct raft_program_message 
     }
 
     bool asks_for_vote = message->meaning.type == RAFT_MESSAGE_VOTE && !message->meaning.vote.pre;
-    if (asks_for_vote && adapter->host->campaigns != NULL) {
+    if (asks_for_vote && adapter->host->campaigns != nullptr) {
         adapter->host->campaigns(adapter, message->meaning.term);
     }
 
@@ -436,7 +436,7 @@ bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line)
 
     bool is_message = error == RAFT_OK && message.type[0] != 0; /* A blank line has no type. */
     bool is_reusable = is_message && send_line(adapter, &message, line);
-    if (is_reusable && adapter->parsed != NULL) {
+    if (is_reusable && adapter->parsed != nullptr) {
         keep_parsed(adapter->parsed, &unchanged, line);
     } else {
         raft_program_message_finish(&message);

@@ -44,9 +44,9 @@ struct raft_adapter_host {
     void (*notice)(struct raft_adapter *adapter, uint32_t kind, const char *text);
     /* Gets learnt names or unread fields (rules/facts.h). */
     void (*lesson)(struct raft_adapter *adapter, const struct raft_program_lesson *lesson);
-    /* The results of raft_adapter_unread() have changed. May be NULL. */
+    /* The results of raft_adapter_unread() have changed. May be nullptr. */
     void (*unread)(struct raft_adapter *adapter);
-    /* A request for votes in this term is about to leave. May be NULL. */
+    /* A request for votes in this term is about to leave. May be nullptr. */
     void (*campaigns)(struct raft_adapter *adapter, raft_term term);
     /* The program has sent its first append of the term `led`, with this msg_id. */
     void (*leads)(struct raft_adapter *adapter, int64_t id);
@@ -74,9 +74,9 @@ struct raft_adapter {
     /* Set by the host: */
     const struct raft_adapter_host *host;
     raft_id id;
-    const char *folder; /* keeps probe and ids for the next process; NULL = only memory does */
+    const char *folder; /* keeps probe and ids for the next process; nullptr = only memory does */
     struct raft_program_names *names;   /* borrowed */
-    struct raft_adapter_parsed *parsed; /* borrowed; NULL = none */
+    struct raft_adapter_parsed *parsed; /* borrowed; nullptr = none */
     int64_t request_id;                 /* msg_id of the newest request of a client */
     raft_time now;                      /* the node's own clock */
     /* Set by the functions below: */
@@ -120,7 +120,7 @@ void raft_adapter_stop(struct raft_adapter *adapter);
 void raft_adapter_finish(struct raft_adapter *adapter);
 void raft_adapter_parsed_clear(struct raft_adapter_parsed *parsed);
 
-/* Returns the body of the message `init`. data_dir NULL = only the keys of Maelstrom. */
+/* Returns the body of the message `init`. data_dir nullptr = only the keys of Maelstrom. */
 struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *options,
                                     const char *data_dir);
 /* Sends a message of one of this node's clients, counted from 0, to the program, and frees the
@@ -157,7 +157,7 @@ struct raft_adapter_rule {
 const struct raft_adapter_rule *raft_adapter_rule(enum raft_program_rule rule);
 
 /* Describes a verdict about a node: text, rule, node, causes and the messages that prove it.
- * `other` is a further message, of another process; NULL = none. */
+ * `other` is a further message, of another process; nullptr = none. */
 struct raft_note_verdict raft_adapter_describe(const struct raft_adapter *adapter,
                                                const struct raft_program_verdict *verdict,
                                                raft_id node, const char *text, const char *other);
@@ -169,11 +169,11 @@ void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t 
 
 /* Describes how a program has ended, with what the end of its stderr says about that. */
 void raft_adapter_explain_end(const char *errors, int code, int signal, char *text, size_t bytes);
-/* Returns the line with the last exception of Python's main thread, or NULL. That of another thread
- * begins with RAFT_ADAPTER_THREAD_ERROR, and does not end the program. */
+/* Returns the line with the last exception of Python's main thread, or nullptr. That of another
+ * thread begins with RAFT_ADAPTER_THREAD_ERROR, and does not end the program. */
 const char *raft_adapter_main_error(const char *errors);
 #define RAFT_ADAPTER_THREAD_ERROR "Exception in thread "
-/* Returns the line that begins the first stack trace of Go, Rust or Java, or NULL. */
+/* Returns the line that begins the first stack trace of Go, Rust or Java, or nullptr. */
 const char *raft_adapter_find_trace(const char *errors);
 /* Appends `before` and the line of stderr that says most about a failure, if there is one. */
 void raft_adapter_add_cause(const char *errors, const char *before, char *text, size_t bytes);

@@ -31,8 +31,8 @@ static bool is_cause(const char *line)
 /* Does the line have one of these levels of a log, as in "[INFO]", " INFO " or "level=info"? */
 static bool has_level(const char *line, size_t length, const char *const *levels)
 {
-    for (; *levels != NULL; levels++) {
-        if (memmem(line, length, *levels, strlen(*levels)) != NULL) {
+    for (; *levels != nullptr; levels++) {
+        if (memmem(line, length, *levels, strlen(*levels)) != nullptr) {
             return true;
         }
     }
@@ -40,16 +40,16 @@ static bool has_level(const char *line, size_t length, const char *const *levels
     return false;
 }
 
-/* Returns the last error in a log, if only a few lines of lower levels follow it; else NULL. A
+/* Returns the last error in a log, if only a few lines of lower levels follow it; else nullptr. A
  * server often logs its shutdown after the cause, and Consul indents its whole log. */
 static const char *find_logged_error(const char *errors)
 {
     static const char *const high[] = {"[ERROR]", "[ERR]",       "[FATAL]",     "[FTL]", " ERROR ",
-                                       " FATAL ", "level=error", "level=fatal", NULL};
+                                       " FATAL ", "level=error", "level=fatal", nullptr};
     static const char *const low[] = {"[INFO]", "[INF]",  "[WARN]",     "[WRN]",      "[DEBUG]",
-                                      " INFO ", " WARN ", "level=info", "level=warn", NULL};
+                                      " INFO ", " WARN ", "level=info", "level=warn", nullptr};
 
-    const char *found = NULL;
+    const char *found = nullptr;
     int later = 0;
     for (const char *line = errors; *line != 0; line += strspn(line, "\n")) {
         size_t length = strcspn(line, "\n");
@@ -57,7 +57,7 @@ static const char *find_logged_error(const char *errors)
             found = line + strspn(line, " \t");
             later = 0;
         } else if (!has_level(line, length, low) || ++later > SHUTDOWN_LINES) {
-            found = NULL;
+            found = nullptr;
         }
         line += length;
     }
@@ -67,15 +67,15 @@ static const char *find_logged_error(const char *errors)
 
 const char *raft_adapter_main_error(const char *errors)
 {
-    const char *line = NULL;
+    const char *line = nullptr;
 
     /* Python ends a stack of the main thread with lines such as: File "node.py", line 9, in
      * <module> */
-    for (const char *at = errors; (at = strstr(at, ", in <module>\n")) != NULL; at++) {
+    for (const char *at = errors; (at = strstr(at, ", in <module>\n")) != nullptr; at++) {
         line = strchr(at, '\n') + 1;
     }
 
-    while (line != NULL && *line == ' ') { /* the rest of the stack */
+    while (line != nullptr && *line == ' ') { /* the rest of the stack */
         line += strcspn(line, "\n");
         if (*line != 0) {
             line++;
@@ -87,7 +87,7 @@ const char *raft_adapter_main_error(const char *errors)
 
 static bool line_has(const char *line, const char *text)
 {
-    return memmem(line, strcspn(line, "\n"), text, strlen(text)) != NULL;
+    return memmem(line, strcspn(line, "\n"), text, strlen(text)) != nullptr;
 }
 
 static const char *find_next_line(const char *line)
@@ -103,13 +103,13 @@ const char *raft_adapter_find_trace(const char *errors)
             return line;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A stack trace is indented. Node.js ends it with a brace and its version. */
 static bool is_stack_trace(const char *line)
 {
-    return strchr(" \t}", *line) != NULL || raft_text_starts_with(line, "Node.js v");
+    return strchr(" \t}", *line) != nullptr || raft_text_starts_with(line, "Node.js v");
 }
 
 static bool begins_help(const char *line)
@@ -120,7 +120,7 @@ static bool begins_help(const char *line)
 /* What a pass over stderr has found so far. */
 struct stderr_scan {
     const char *best;            /* the line that says most; "" = none */
-    const char *zookeeper_error; /* the last such line; NULL = none */
+    const char *zookeeper_error; /* the last such line; nullptr = none */
 };
 
 static void scan_line(struct stderr_scan *scan, const char *line)
@@ -136,7 +136,7 @@ static void scan_line(struct stderr_scan *scan, const char *line)
 
     /* ZooKeeper's last error only says that it exits, so the one before is taken. */
     if (line_has(line, "] ERROR ")) {
-        if (scan->zookeeper_error != NULL && line_has(line, "Exiting JVM")) {
+        if (scan->zookeeper_error != nullptr && line_has(line, "Exiting JVM")) {
             scan->best = scan->zookeeper_error;
         }
         scan->zookeeper_error = line;
@@ -168,17 +168,17 @@ static const char *find_cause(const char *errors)
 {
     /* Python's other threads may fail after its main thread. */
     const char *main_error = raft_adapter_main_error(errors);
-    if (main_error != NULL && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != NULL) {
+    if (main_error != nullptr && strstr(main_error, "\n" RAFT_ADAPTER_THREAD_ERROR) != nullptr) {
         return main_error;
     }
 
     const struct stderr_scan scan = scan_stderr(errors);
-    if (is_cause(scan.best) || scan.zookeeper_error != NULL) {
+    if (is_cause(scan.best) || scan.zookeeper_error != nullptr) {
         return scan.best;
     }
 
     const char *logged = find_logged_error(errors);
-    return logged != NULL ? logged : scan.best;
+    return logged != nullptr ? logged : scan.best;
 }
 
 /* Copies a line as printable text. Rust gives the reason on a second line, which is added:

@@ -36,7 +36,7 @@ static bool change_append(struct raft_json *body, const struct raft_program_name
     if (raft_json_kind(raft_json_get(body, index)) != RAFT_JSON_INTEGER ||
         raft_json_kind(raft_json_get(body, term)) != RAFT_JSON_INTEGER ||
         raft_json_kind(raft_json_get(body, commit)) != RAFT_JSON_INTEGER ||
-        raft_json_get(body, entries) == NULL) {
+        raft_json_get(body, entries) == nullptr) {
         return false;
     }
 
@@ -56,7 +56,7 @@ void raft_adapter_log_probe_send(struct raft_adapter *adapter,
 {
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_kept kept;
-    struct raft_json *request = NULL;
+    struct raft_json *request = nullptr;
     char why[128];
 
     /* The probe is a changed copy of this append, so all its fields must be understood. A process

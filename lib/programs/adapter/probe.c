@@ -97,34 +97,34 @@ void raft_adapter_probe_keep(struct raft_adapter *adapter, raft_term term, raft_
                    request->line, vote != adapter->id ? probe->answer : "");
     request->term = 0; /* so that it is saved only once */
 
-    if (adapter->folder == NULL) {
+    if (adapter->folder == nullptr) {
         return;
     }
 
     (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
     FILE *file = fopen(path, "we");
-    if (file != NULL) {
+    if (file != nullptr) {
         (void)fputs(probe->saved, file);
         (void)fclose(file); /* After an error no probe is sent. */
     }
 }
 
-/* Parses the saved request; NULL = there is none. If the node has a folder, probe->saved is first
- * filled from the file. */
+/* Parses the saved request; nullptr = there is none. If the node has a folder, probe->saved is
+ * first filled from the file. */
 static struct raft_json *read_saved_request(const struct raft_adapter *adapter)
 {
     char path[PATH_MAX + 16];
     char why[128];
     char *text = adapter->probe->saved;
-    struct raft_json *request = NULL;
+    struct raft_json *request = nullptr;
 
-    if (adapter->folder != NULL) {
+    if (adapter->folder != nullptr) {
         (void)snprintf(path, sizeof path, VOTE_FILE, adapter->folder);
         raft_file_read(path, text, sizeof adapter->probe->saved);
     }
 
     size_t bytes = strcspn(text, "\n");
-    return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : NULL;
+    return raft_json_parse(text, bytes, &request, why, sizeof why) == RAFT_OK ? request : nullptr;
 }
 
 /* A member that is neither this node nor the candidate; 0 = none. */
@@ -166,7 +166,7 @@ static void note_unprobed(struct raft_adapter *adapter, const char *key)
 {
     raft_text_escape((struct raft_span){key, strlen(key)}, adapter->unprobed_key,
                      sizeof adapter->unprobed_key);
-    if (adapter->host->unread != NULL) {
+    if (adapter->host->unread != nullptr) {
         adapter->host->unread(adapter);
     }
 }
@@ -180,10 +180,10 @@ static bool rename_candidate(struct raft_adapter *adapter, struct raft_json *bod
     static const enum raft_program_field known[] = {RAFT_PROGRAM_TERM, RAFT_PROGRAM_LAST_LOG_INDEX,
                                                     RAFT_PROGRAM_LAST_LOG_TERM};
     char name[16];
-    const char *key = NULL;
+    const char *key = nullptr;
 
     (void)snprintf(name, sizeof name, "n%u", from);
-    for (size_t i = 0; (key = raft_json_key(body, i)) != NULL; i++) {
+    for (size_t i = 0; (key = raft_json_key(body, i)) != nullptr; i++) {
         int64_t number = raft_json_integer(body, key, -1);
         char simple[RAFT_PROGRAM_TYPE_BYTES];
         raft_program_simplify(key, strlen(key), simple);
@@ -262,7 +262,7 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
     const struct raft_json *body = raft_json_get(request, "body");
 
     const char *key =
-        body != NULL ? raft_program_find_key(body, adapter->names, RAFT_PROGRAM_TERM) : "";
+        body != nullptr ? raft_program_find_key(body, adapter->names, RAFT_PROGRAM_TERM) : "";
     (void)snprintf(name, sizeof name, "n%u", probe->voted_for);
     probe->saved_id = raft_program_read_number(body, "msg_id");
 
@@ -271,7 +271,7 @@ static bool send_probe(struct raft_adapter *adapter, raft_id other, int64_t id)
                        change_request(adapter, request, probe->voted_for, other, id);
 
     /* With a folder, the saved lines come from an earlier adapter, whose proofs are gone. */
-    if (is_sendable && id == PROBE_ID && adapter->folder != NULL) {
+    if (is_sendable && id == PROBE_ID && adapter->folder != nullptr) {
         add_saved_to_proofs(adapter);
     }
 
@@ -307,7 +307,8 @@ void raft_adapter_probe_begin(struct raft_adapter *adapter, raft_term term, raft
     }
 }
 
-/* Reports that the first probe was granted. `answer` is the reply to the second probe, or NULL. */
+/* Reports that the first probe was granted. `answer` is the reply to the second probe, or nullptr.
+ */
 static void report_granted_probe(struct raft_adapter *adapter,
                                  const struct raft_program_message *answer)
 {
@@ -326,7 +327,7 @@ static void report_granted_probe(struct raft_adapter *adapter,
                                             {second_candidate, SECOND_PROBE_ID},
                                             {probe->voted_for, probe->saved_id}}};
 
-    if (answer != NULL && answer->meaning.vote_reply.granted) {
+    if (answer != nullptr && answer->meaning.vote_reply.granted) {
         verdict.rule = RAFT_PROGRAM_RULE_ONE_VOTE;
         (void)snprintf(text, sizeof text,
                        "n%u voted twice in term %llu: for n%u and for n%u (raftctl made up both "
@@ -401,12 +402,12 @@ bool raft_adapter_probe_take(struct raft_adapter *adapter,
         probe->granted_at = adapter->now;
         if (!send_probe(adapter, find_other_member(adapter, probe->first_candidate),
                         SECOND_PROBE_ID)) {
-            report_granted_probe(adapter, NULL);
+            report_granted_probe(adapter, nullptr);
         }
     } else if (probe->granted_at != 0 &&
                (is_answer || adapter->now > probe->granted_at + ANSWER_US)) {
         report_granted_probe(adapter,
-                             message->reply_to == SECOND_PROBE_ID && is_vote ? message : NULL);
+                             message->reply_to == SECOND_PROBE_ID && is_vote ? message : nullptr);
     }
 
     return is_answer;

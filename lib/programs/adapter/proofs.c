@@ -400,7 +400,7 @@ static void add_shown(const struct raft_adapter_proofs *proofs, const bool is_sh
         char safe[4 * TEXT_BYTES];
         if (is_shown[i % RING]) {
             quote(proofs->ring[i % RING].text, safe, sizeof safe);
-            raft_json_add_string(messages, NULL, safe);
+            raft_json_add_string(messages, nullptr, safe);
         }
     }
 }
@@ -471,12 +471,12 @@ struct raft_note_verdict raft_adapter_describe(const struct raft_adapter *adapte
                                                raft_id node, const char *text, const char *other)
 {
     struct raft_note_verdict note =
-        raft_note_verdict_make(text, raft_adapter_rule(verdict->rule)->rule, NULL);
+        raft_note_verdict_make(text, raft_adapter_rule(verdict->rule)->rule, nullptr);
     note.node = node;
     note.time_ms = (int64_t)(adapter->now / 1000);
 
-    if (other != NULL) {
-        raft_json_add_string(note.messages, NULL, other);
+    if (other != nullptr) {
+        raft_json_add_string(note.messages, nullptr, other);
     }
     uint32_t clues = add_messages(adapter, note.messages, verdict);
 

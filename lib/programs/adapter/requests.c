@@ -38,7 +38,7 @@ struct adapter_request {
     uint64_t packet_id;
     struct raft_address address;
     /* HTTP: */
-    raft_node_done done; /* NULL = none */
+    raft_node_done done; /* nullptr = none */
     void *context;
     void *result; /* of the app; owned */
     size_t result_bytes;
@@ -94,7 +94,7 @@ void raft_adapter_requests_take(struct raft_adapter *adapter, const struct raft_
 {
     const struct raft_request *wanted = &packet->request;
     struct adapter_request *request = find_duplicate(adapter, wanted);
-    bool is_duplicate = request != NULL;
+    bool is_duplicate = request != nullptr;
     if (!is_duplicate) {
         request = make_request(adapter);
         memcpy(request->client, wanted->client, sizeof request->client);
@@ -140,7 +140,7 @@ static struct adapter_request *find_duplicate(struct raft_adapter *adapter,
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Stores an upper limit of the msg_ids, so that the next process begins above it. A program may
@@ -185,7 +185,7 @@ static struct adapter_request *make_request(struct raft_adapter *adapter)
         finish(adapter, request, RAFT_REPLY_UNKNOWN, (struct raft_span){0});
     }
 
-    if (adapter->folder != NULL && adapter->request_id >= adapter->requests->reserved) {
+    if (adapter->folder != nullptr && adapter->request_id >= adapter->requests->reserved) {
         reserve_ids(adapter);
     }
 
@@ -206,7 +206,7 @@ static bool read_integer(struct raft_span text, int64_t *value)
     }
 
     memcpy(digits, text.data, text.bytes);
-    *value = strtoll(digits, NULL, 10);
+    *value = strtoll(digits, nullptr, 10);
 
     (void)snprintf(again, sizeof again, "%lld", (long long)*value);
     return strcmp(digits, again) == 0;
@@ -268,7 +268,7 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
         return;
     }
 
-    const char *bad = NULL;
+    const char *bad = nullptr;
     if (!is_sendable(command.key)) {
         bad = "key";
     } else if (!is_sendable(command.expected)) {
@@ -276,7 +276,7 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
     } else if (!is_sendable(command.value)) {
         bad = "value";
     }
-    if (bad != NULL) {
+    if (bad != nullptr) {
         raft_text_append(refusal, sizeof refusal,
                          "the %s is not UTF-8 or has a NUL byte, but the program gets it in JSON; "
                          "encode it, such as with base64",
@@ -306,20 +306,21 @@ static void send_command(struct raft_adapter *adapter, struct adapter_request *r
 
 /* -- answers ----------------------------------------------------------------------------------- */
 
-/* Returns the value as text, freed by the caller; NULL: there is none. */
+/* Returns the value as text, freed by the caller; nullptr: there is none. */
 static char *read_value(const struct raft_json *body)
 {
     const struct raft_json *value = raft_json_get(body, "value");
     enum raft_json_kind kind = raft_json_kind(value);
     if (kind == RAFT_JSON_NONE || kind == RAFT_JSON_NULL) {
-        return NULL;
+        return nullptr;
     }
 
-    const char *text = raft_json_string(body, "value", NULL);
-    char *json = text != NULL ? strdup(text) : raft_json_text(value);
+    const char *text = raft_json_string(body, "value", nullptr);
+    char *json = text != nullptr ? strdup(text) : raft_json_text(value);
 
-    char *dot = kind == RAFT_JSON_NUMBER ? strchr(json, '.') : NULL;
-    if (dot != NULL && strcmp(dot, ".0") == 0) { /* Some libraries read each number as a double. */
+    char *dot = kind == RAFT_JSON_NUMBER ? strchr(json, '.') : nullptr;
+    if (dot != nullptr &&
+        strcmp(dot, ".0") == 0) { /* Some libraries read each number as a double. */
         *dot = '\0';
     }
 
@@ -327,28 +328,28 @@ static char *read_value(const struct raft_json *body)
 }
 
 /* A read_ok without a value means that there is no such key, unless another field may be the value.
- * Returns the name of that field, or NULL. */
+ * Returns the name of that field, or nullptr. */
 static const char *find_other_value(const struct raft_json *body)
 {
-    const char *name = NULL;
+    const char *name = nullptr;
     bool has_value = raft_json_kind(raft_json_get(body, "value")) != RAFT_JSON_NONE;
-    for (size_t i = 0; !has_value && (name = raft_json_key(body, i)) != NULL; i++) {
+    for (size_t i = 0; !has_value && (name = raft_json_key(body, i)) != nullptr; i++) {
         if (!raft_program_matches("type in_reply_to msg_id key", name)) {
             return name;
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static void finish_success(struct raft_adapter *adapter, struct adapter_request *request,
                            const struct raft_json *body)
 {
-    char *value = request->op == RAFT_KV_GET ? read_value(body) : NULL;
-    size_t bytes = value != NULL ? strlen(value) : 0;
+    char *value = request->op == RAFT_KV_GET ? read_value(body) : nullptr;
+    size_t bytes = value != nullptr ? strlen(value) : 0;
     char *result = raft_malloc(bytes + 2);
-    result[0] = request->op == RAFT_KV_GET && value == NULL ? RAFT_KV_NOT_FOUND : RAFT_KV_OK;
-    (void)snprintf(result + 1, bytes + 1, "%s", value != NULL ? value : "");
+    result[0] = request->op == RAFT_KV_GET && value == nullptr ? RAFT_KV_NOT_FOUND : RAFT_KV_OK;
+    (void)snprintf(result + 1, bytes + 1, "%s", value != nullptr ? value : "");
 
     finish(adapter, request, RAFT_REPLY_OK, (struct raft_span){result, bytes + 1});
     free(result);
@@ -368,7 +369,7 @@ static void finish_failure(struct raft_adapter *adapter, struct adapter_request 
 
     if (code >= 0) {
         (void)snprintf(what, sizeof what, "error %lld", (long long)code);
-    } else if (is_error && raft_json_string(body, "code", NULL) != NULL) {
+    } else if (is_error && raft_json_string(body, "code", nullptr) != nullptr) {
         (void)snprintf(what, sizeof what, "the error code \"%.30s\" (a string, not a number)",
                        raft_json_string(body, "code", ""));
     } else if (is_error) {
@@ -453,7 +454,7 @@ void raft_adapter_requests_answer(struct raft_adapter *adapter,
         char success[16];
         (void)snprintf(success, sizeof success, "%s_ok", types[request->op]);
         if (strcmp(message->type, success) == 0 &&
-            (request->op != RAFT_KV_GET || find_other_value(body) == NULL)) {
+            (request->op != RAFT_KV_GET || find_other_value(body) == nullptr)) {
             finish_success(adapter, request, body);
         } else {
             finish_failure(adapter, request, message->type, body);
@@ -487,9 +488,9 @@ static void finish(struct raft_adapter *adapter, struct adapter_request *request
 
     store_answer(request, status, result);
 
-    if (request->done != NULL) {
+    if (request->done != nullptr) {
         raft_node_done done = request->done;
-        request->done = NULL;
+        request->done = nullptr;
         done(request->context, status, 0, result);
         return;
     }

@@ -47,7 +47,7 @@ void raft_adapter_count_snapshots(struct raft_adapter *adapter,
         note_offered(adapter, meaning->term, meaning->snapshot.index);
     } else if (meaning->type == RAFT_MESSAGE_SNAPSHOT) {
         /* In real time each process has a new adapter, and an earlier one may have counted it. */
-        if (adapter->snapshot == 0 && adapter->has_restarted && adapter->folder != NULL) {
+        if (adapter->snapshot == 0 && adapter->has_restarted && adapter->folder != nullptr) {
             adapter->snapshot = meaning->snapshot.index;
         }
 

@@ -37,7 +37,7 @@ struct raft_adapter_fields {
 
     bool has_granted;         /* this node has granted a vote */
     uint64_t granted_hash;    /* unread_hash of the newest vote that it has granted */
-    const char *vote_message; /* the kind of message with vote_keys; NULL = none */
+    const char *vote_message; /* the kind of message with vote_keys; nullptr = none */
     uint32_t vote_unnamed;    /* mask of the fields for which that message has no key */
     char vote_keys[sizeof((struct raft_program_message *)0)->unread_keys]; /* may mark a pre-vote */
 };
@@ -62,7 +62,7 @@ static bool note_granted_vote(struct raft_adapter_fields *fields,
 static bool keep_vote_keys(struct raft_adapter_fields *fields,
                            const struct raft_program_message *message, const char *kind)
 {
-    if (message->unread_hash == 0 || fields->vote_message != NULL) {
+    if (message->unread_hash == 0 || fields->vote_message != nullptr) {
         return false;
     }
 
@@ -158,7 +158,7 @@ void raft_adapter_note_unread(struct raft_adapter *adapter,
     has_news |= update_doubts(adapter, message);
     has_news |= update_unread(adapter->fields, message);
 
-    if (has_news && adapter->host->unread != NULL) {
+    if (has_news && adapter->host->unread != nullptr) {
         adapter->host->unread(adapter);
     }
 }
@@ -195,13 +195,13 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
         [RAFT_LIVE_MONOTONE] = LOG | BIT(LEADER_COMMIT),
         [RAFT_LIVE_PROMISES] = LOG | BIT(LAST_LOG_INDEX) | BIT(VOTE_GRANTED)};
 
-    if (adapter->fields == NULL) {
+    if (adapter->fields == nullptr) {
         return false;
     }
 
     /* The first reason that applies is shown. */
     uint32_t lacked = needs[check] & adapter->fields->unread;
-    if (check == RAFT_LIVE_MONOTONE && raft_facts_went_back(adapter->facts) != NULL) {
+    if (check == RAFT_LIVE_MONOTONE && raft_facts_went_back(adapter->facts) != nullptr) {
         (void)snprintf(why, why_bytes, "%s", raft_facts_went_back(adapter->facts));
     } else if ((needs[check] & LOG) != 0 && raft_program_from_zero(adapter->names, "unknown")) {
         (void)snprintf(why, why_bytes,
@@ -233,7 +233,7 @@ bool raft_adapter_unread(const struct raft_adapter *adapter, enum raft_live_chec
         (void)snprintf(why, why_bytes, "the commits of n%u are not checked: %s", adapter->id,
                        raft_facts_commit_doubt(adapter->facts));
     } else if ((check == RAFT_LIVE_VOTES || check == RAFT_LIVE_PROMISES) &&
-               adapter->fields->vote_message != NULL) {
+               adapter->fields->vote_message != nullptr) {
         explain_vote_keys(adapter->fields,
                           check == RAFT_LIVE_PROMISES ? "votes are not checked: " : "", why,
                           why_bytes);

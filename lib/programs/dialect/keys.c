@@ -103,7 +103,7 @@ static void join_names(char to[RAFT_PROGRAM_TYPE_BYTES], const char *outer, cons
     to[first + second] = '\0';
 }
 
-/* Lists the keys of an object; `outer` is its own key, or NULL. */
+/* Lists the keys of an object; `outer` is its own key, or nullptr. */
 static void add_keys(struct raft_program_keys *keys, const struct raft_json *object,
                      struct raft_program_key *outer)
 {
@@ -114,19 +114,19 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
     static const char log_positions[] =
         "prev prevlog* previouslog* preventry last lastlog* lastentry lastincl*";
 
-    bool is_data = outer != NULL && raft_program_matches(data, outer->simple);
-    const char *name = NULL;
+    bool is_data = outer != nullptr && raft_program_matches(data, outer->simple);
+    const char *name = nullptr;
     for (size_t i = 0;
-         keys->count < RAFT_PROGRAM_KEYS_MAX && (name = raft_json_key(object, i)) != NULL; i++) {
+         keys->count < RAFT_PROGRAM_KEYS_MAX && (name = raft_json_key(object, i)) != nullptr; i++) {
         struct raft_program_key key = {.object = object,
                                        .name = name,
                                        .kind = raft_json_kind(raft_json_get(object, name)),
-                                       .depth = outer != NULL ? outer->depth + 1 : 0};
+                                       .depth = outer != nullptr ? outer->depth + 1 : 0};
 
         char own[RAFT_PROGRAM_TYPE_BYTES];
         raft_program_simplify(name, strlen(name), own);
         join_names(key.simple, is_data ? outer->simple : "", own);
-        join_names(key.path, outer != NULL ? outer->path : "", own);
+        join_names(key.path, outer != nullptr ? outer->path : "", own);
 
         bool is_listed = !is_data || (raft_program_matches(log_positions, outer->simple) &&
                                       raft_program_matches("index idx term", own));
@@ -140,7 +140,7 @@ static void add_keys(struct raft_program_keys *keys, const struct raft_json *obj
         }
     }
 
-    if (outer != NULL) { /* Its keys stand for the object, unless all were left out as data. */
+    if (outer != nullptr) { /* Its keys stand for the object, unless all were left out as data. */
         bool has_listed_key = keys->list[keys->count - 1].object == object;
         outer->is_read = !is_data || has_listed_key;
     }
@@ -151,7 +151,7 @@ void raft_program_keys_list(struct raft_program_keys *keys, const struct raft_js
 {
     keys->names = names;
     keys->count = 0;
-    add_keys(keys, object, NULL);
+    add_keys(keys, object, nullptr);
 
     /* The list grows in this loop, so the keys of nested objects are visited too. */
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -226,7 +226,7 @@ const struct raft_program_key *raft_program_keys_find(struct raft_program_keys *
 {
     int found = find_best(keys, field);
     if (found < 0) {
-        return NULL;
+        return nullptr;
     }
 
     keys->list[found].is_read = true;
@@ -380,8 +380,8 @@ void raft_program_keys_note_unread(const struct raft_program_keys *keys,
             int64_t number = raft_json_integer(key->object, key->name, 0);
             raft_index index = number < 0 ? 0 : (raft_index)number + (raft_index)shift;
             message->claimed = MAX(message->claimed, index);
-            message->has_commit |=
-                strstr(key->simple, "commit") != NULL && !is_given(keys, key, RAFT_PROGRAM_IGNORE);
+            message->has_commit |= strstr(key->simple, "commit") != nullptr &&
+                                   !is_given(keys, key, RAFT_PROGRAM_IGNORE);
         }
     }
 }
@@ -394,7 +394,7 @@ const char *raft_program_find_key(const struct raft_json *body,
     raft_program_keys_list(&keys, body, names, 0);
     const struct raft_program_key *key = raft_program_keys_find(&keys, field);
 
-    return key != NULL ? key->name : "";
+    return key != nullptr ? key->name : "";
 }
 
 /* Can the numbers at this position of the entries be their terms? */

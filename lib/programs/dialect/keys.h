@@ -33,7 +33,7 @@ struct raft_program_keys {
 void raft_program_keys_list(struct raft_program_keys *keys, const struct raft_json *object,
                             const struct raft_program_names *names, uint32_t depth);
 
-/* Returns the key of a field, and marks it as read; NULL if there is none. */
+/* Returns the key of a field, and marks it as read; nullptr if there is none. */
 const struct raft_program_key *raft_program_keys_find(struct raft_program_keys *keys,
                                                       enum raft_program_field field);
 

@@ -37,7 +37,7 @@ struct reader {
 static const struct raft_program_key *find_key(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = raft_program_keys_find(&reader->keys, field);
-    if (key == NULL) {
+    if (key == nullptr) {
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
     }
@@ -49,7 +49,8 @@ static const struct raft_program_key *find_key(struct reader *reader, enum raft_
 static int64_t read_number(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = find_key(reader, field);
-    int64_t number = key == NULL ? NO_NUMBER : raft_json_integer(key->object, key->name, NO_NUMBER);
+    int64_t number =
+        key == nullptr ? NO_NUMBER : raft_json_integer(key->object, key->name, NO_NUMBER);
     if (number < -1 || (uint64_t)number + 1 >= RAFT_INDEX_MAX) {
         reader->message->missing |= 1U << field;
         return NO_NUMBER;
@@ -161,7 +162,7 @@ static bool read_result(struct reader *reader, enum raft_program_field field)
 {
     const struct raft_program_key *key = find_key(reader, field);
     bool is_yes = false;
-    if (key != NULL && !raft_program_read_result(key, reader->names->list[field], &is_yes)) {
+    if (key != nullptr && !raft_program_read_result(key, reader->names->list[field], &is_yes)) {
         reader->keys.list[key - reader->keys.list].is_read = false; /* `key` itself is const. */
         reader->message->missing |= 1U << field;
         reader->message->unnamed |= 1U << field;
@@ -205,10 +206,10 @@ struct payloads {
 };
 
 /* Returns the command of an entry as JSON: an object called "command", "cmd" or "op"; else the only
- * value beside term and index; else the whole entry. NULL if it has only term and index. */
+ * value beside term and index; else the whole entry. nullptr if it has only term and index. */
 static char *make_payload(const struct raft_json *entry, const struct raft_program_keys *keys)
 {
-    const char *command = NULL;
+    const char *command = nullptr;
     uint32_t parts = 0;
     for (uint32_t i = 0; i < keys->count; i++) {
         const struct raft_program_key *key = &keys->list[i];
@@ -223,7 +224,7 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
     }
 
     if (parts == 0) {
-        return NULL;
+        return nullptr;
     }
 
     return raft_json_text_sorted(parts > 1 ? entry : raft_json_get(entry, command));
@@ -234,7 +235,7 @@ static char *make_payload(const struct raft_json *entry, const struct raft_progr
 static void add_payload(struct payloads *payloads, struct raft_entry *entry, char *text)
 {
     size_t bytes =
-        text == NULL || raft_program_matches("null \"\" {} \\[]", text) ? 0 : strlen(text);
+        text == nullptr || raft_program_matches("null \"\" {} \\[]", text) ? 0 : strlen(text);
     payloads->has_command |= bytes > 0;
     if (entry->term == 0) {
         bytes = 0;
@@ -265,7 +266,7 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
                                 [RAFT_JSON_STRING] = 2,
                                 [RAFT_JSON_NULL] = 2,
                                 [RAFT_JSON_INTEGER] = 1};
-    const struct raft_json *command = NULL;
+    const struct raft_json *command = nullptr;
     uint32_t values = 0; /* beside term, index, flags and null */
     entry->term = (raft_term)raft_json_integer_at(json, term_place, 0);
     for (size_t i = 0; i < raft_json_count(json) && term_place != SIZE_MAX; i++) {
@@ -276,7 +277,7 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
 
         const struct raft_json *part = raft_json_at(json, i);
         bool is_better =
-            command == NULL || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
+            command == nullptr || ranks[raft_json_kind(part)] > ranks[raft_json_kind(command)];
         if (i != term_place && is_better) {
             command = part;
         }
@@ -290,7 +291,7 @@ static bool read_array_entry(const struct raft_json *json, size_t term_place,
 
     bool has_value = raft_json_kind(command) != RAFT_JSON_NULL;
     payloads->is_partial |= values > (has_value ? 1 : 0);
-    add_payload(payloads, entry, command != NULL ? raft_json_text_sorted(command) : NULL);
+    add_payload(payloads, entry, command != nullptr ? raft_json_text_sorted(command) : nullptr);
     return term_place != SIZE_MAX;
 }
 
@@ -372,7 +373,7 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
     message->has_partial_commands = payloads.is_partial;
     for (uint32_t i = 0, start = 0; i < count; i++) {
         struct raft_entry *entry = &message->entries[i];
-        entry->data = entry->bytes == 0 ? NULL : payloads.text + start;
+        entry->data = entry->bytes == 0 ? nullptr : payloads.text + start;
         start += entry->bytes;
     }
 
@@ -381,7 +382,7 @@ static void read_entries(struct reader *reader, const struct raft_json *list)
                           (append->prev_term > 0 || !payloads.has_command);
 
     message->has_entries = !is_placeholder;
-    append->entries = is_placeholder ? NULL : message->entries;
+    append->entries = is_placeholder ? nullptr : message->entries;
     append->count = is_placeholder ? 0 : count;
 }
 
@@ -413,10 +414,10 @@ static void read_append(struct reader *reader)
         raft_program_keys_find(&reader->keys, RAFT_PROGRAM_ENTRIES);
     raft_program_simplify(message->type, strlen(message->type), type);
     message->has_entries =
-        key != NULL && raft_json_count(raft_json_get(key->object, key->name)) > 0;
+        key != nullptr && raft_json_count(raft_json_get(key->object, key->name)) > 0;
     message->may_have_snapshot = raft_program_keys_may_be_snapshot(&reader->keys);
 
-    if (key == NULL) { /* An empty list is often left out. But an unread key may have entries. */
+    if (key == nullptr) { /* An empty list is often left out. But an unread key may have entries. */
         list_unread_keys(reader);
         bool is_heartbeat = raft_program_matches("heartbeat*", type);
         if (is_heartbeat || message->others[0] != '\0') {
@@ -474,8 +475,8 @@ static void forget_meaning(struct raft_program_message *message)
 {
     free(message->entries);
     free(message->payloads);
-    message->entries = NULL;
-    message->payloads = NULL;
+    message->entries = nullptr;
+    message->payloads = nullptr;
 
     message->meaning = (struct raft_message){.from = 0};
     message->missing = message->unnamed = message->from_zero = message->negative = 0;

@@ -18,7 +18,8 @@ enum { SHOWN_BYTES = 80 }; /* of a wrong line */
 static const char example[] =
     "{\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"type\": \"request_vote\", ..}}";
 
-/* Says why a line is no message; most are debug output. json_error is NULL if it is valid JSON. */
+/* Says why a line is no message; most are debug output. json_error is nullptr if it is valid JSON.
+ */
 static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span line,
                                    const char *json_error)
 {
@@ -26,7 +27,7 @@ static enum raft_error refuse_line(char *why, size_t why_bytes, struct raft_span
     char shown[SHOWN_BYTES];
     raft_text_escape(line, shown, sizeof shown);
 
-    if (json_error == NULL) {
+    if (json_error == nullptr) {
         return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                               "stdout has a line that is no message: \"%s\"; print debug output to "
                               "stderr, and messages as %s",
@@ -71,7 +72,7 @@ static enum raft_error parse_line(struct raft_span line, struct raft_json **json
         return RAFT_OK;
     }
 
-    return refuse_line(why, why_bytes, line, is_json ? NULL : json_error);
+    return refuse_line(why, why_bytes, line, is_json ? nullptr : json_error);
 }
 
 /* Returns the number of a node, "n3"; 0 for all other names. */
@@ -115,20 +116,20 @@ static enum raft_error read_envelope(struct raft_program_message *message, char 
         bool is_type = parts[i].copy == message->type;
         const char *place = is_type ? "the body of a message" : "a message";
         const char *key = parts[i].key;
-        const char *text = raft_json_string(parts[i].object, key, NULL);
+        const char *text = raft_json_string(parts[i].object, key, nullptr);
 
         if (is_type && raft_json_kind(body) != RAFT_JSON_OBJECT) {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                                   "a message has no body; it looks like %s", example);
         }
 
-        if (text == NULL && raft_json_get(parts[i].object, key) != NULL) {
+        if (text == nullptr && raft_json_get(parts[i].object, key) != nullptr) {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED,
                                   "%s has a %s that is no string; it looks like %s", place, key,
                                   example);
         }
 
-        if (text == NULL || text[0] == '\0') {
+        if (text == nullptr || text[0] == '\0') {
             return raft_text_fail(why, why_bytes, RAFT_MALFORMED, "%s has no %s; it looks like %s",
                                   place, key, example);
         }
@@ -157,7 +158,7 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
     why[0] = '\0';
 
     /* strchr() also finds the NUL that ends its string, so that byte needs its own test. */
-    while (bytes > 0 && strchr(" \t\r\n", line[bytes - 1]) != NULL && line[bytes - 1] != '\0') {
+    while (bytes > 0 && strchr(" \t\r\n", line[bytes - 1]) != nullptr && line[bytes - 1] != '\0') {
         bytes--;
     }
     while (bytes > 0 && (line[0] == ' ' || line[0] == '\t')) {
@@ -185,16 +186,16 @@ enum raft_error raft_program_read(const char *line, size_t bytes,
 
 char *raft_program_add_id(struct raft_span line, uint64_t id)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char head[32] = "{";
     char why[128];
     const char *first = memchr(line.data, '{', line.bytes);
-    ASSERT(first != NULL);
+    ASSERT(first != nullptr);
 
     size_t bytes = line.bytes - (size_t)(first + 1 - (const char *)line.data);
-    bool has_id = memmem(first, bytes, "\"id\"", 4) != NULL && /* This test saves most parses. */
+    bool has_id = memmem(first, bytes, "\"id\"", 4) != nullptr && /* This test saves most parses. */
                   raft_json_parse(line.data, line.bytes, &json, why, sizeof why) == RAFT_OK &&
-                  raft_json_get(json, "id") != NULL;
+                  raft_json_get(json, "id") != nullptr;
     if (!has_id) {
         raft_text_append(head, sizeof head, "\"id\":%llu,", (unsigned long long)id);
     }

@@ -139,7 +139,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
                        raft_program_field_name(find_conflicting_type(names, field, given + 1)));
     } else if ((field == RAFT_PROGRAM_FROM_ZERO || field == RAFT_PROGRAM_ENTRY_TERM ||
                 field == RAFT_PROGRAM_IGNORE) &&
-               strchr(given, ',') == NULL && raft_program_names_has(names, field, given)) {
+               strchr(given, ',') == nullptr && raft_program_names_has(names, field, given)) {
         return true; /* It is listed already: several nodes may learn the same name. */
     } else if (strlen(list) + strlen(given) >= RAFT_PROGRAM_LIST_BYTES) {
         (void)snprintf(why, why_bytes, "the names of %s exceed %d bytes", key,
@@ -155,7 +155,7 @@ static bool add_word(struct raft_program_names *names, const char *word, char *w
 bool raft_program_names_add(struct raft_program_names *names, const char *text, char *why,
                             size_t why_bytes)
 {
-    const struct raft_words_rules rules = {.value = NULL};
+    const struct raft_words_rules rules = {.value = nullptr};
     struct raft_words words;
 
     bool is_fine = raft_words_split(text, &rules, &words, why, why_bytes);

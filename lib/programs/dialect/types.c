@@ -165,7 +165,7 @@ void raft_program_list_body(struct raft_program_message *message,
     const struct raft_json *body = raft_json_get(message->json, "body");
     raft_program_keys_list(keys, body, names, DEPTH);
     for (const struct raft_program_key *key = keys->list; key < keys->list + keys->count; key++) {
-        bool is_only_key = key->depth > 0 && raft_json_key(key->object, 1) == NULL;
+        bool is_only_key = key->depth > 0 && raft_json_key(key->object, 1) == nullptr;
         bool is_tag = key->kind == RAFT_JSON_OBJECT && is_only_key &&
                       strlen(key->name) < sizeof message->type &&
                       raft_program_matches(tags, key->simple);

@@ -35,11 +35,11 @@ void raft_etcd_address(struct raft_etcd_message *message, raft_id from, raft_id 
 
 /* What a node writes to one connection. The caller sets `emit` and `context`; the rest is zeros. */
 struct raft_etcd_flow {
-    /* Gets the next bytes for the peer. If message is not NULL, they contain it at `buffer`. */
+    /* Gets the next bytes for the peer. If message is not nullptr, they contain it at `buffer`. */
     void (*emit)(void *context, struct raft_span bytes, struct raft_etcd_message *message,
                  struct raft_span buffer);
     void *context;
-    const char *problem; /* why the decoder has stopped; NULL = it has not */
+    const char *problem; /* why the decoder has stopped; nullptr = it has not */
     bool is_broken;      /* it has stopped inside a stream: the connection must be closed */
     bool is_plain;       /* all further bytes pass unchanged */
     bool is_chunked;     /* chunks of a body come next */

@@ -43,20 +43,20 @@ static bool is_reply_to(const struct raft_etcd_message *message,
 void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *message)
 {
     const struct raft_program_peer *peer = raft_facts_peer(facts, message->common.to);
-    uint64_t count = peer != NULL ? peer->received.count : 0;
-    struct raft_program_request *found = NULL;
+    uint64_t count = peer != nullptr ? peer->received.count : 0;
+    struct raft_program_request *found = nullptr;
     bool has_index = message->common.meaning.append_reply.index != 0;
 
     for (uint64_t i = 1; i <= count && i <= RAFT_PROGRAM_REQUESTS; i++) {
         struct raft_program_request *request =
             &peer->received.list[(count - i) % RAFT_PROGRAM_REQUESTS];
-        bool is_better = found == NULL || (!request->is_answered && has_index);
+        bool is_better = found == nullptr || (!request->is_answered && has_index);
         if (is_better && is_reply_to(message, request)) {
             found = request;
         }
     }
 
-    if (found != NULL) {
+    if (found != nullptr) {
         found->is_answered = true;
         message->common.reply_to = found->id;
         message->common.meaning.id = (uint64_t)found->id;
@@ -231,7 +231,7 @@ void raft_etcd_tell(struct raft_facts *facts, struct raft_etcd_message *message,
     }
 
     /* The observers also see a message that is not judged, or that is kept from the rules. */
-    if (is_judged && peer != NULL && !handle_special(facts, message, peer, is_sent)) {
+    if (is_judged && peer != nullptr && !handle_special(facts, message, peer, is_sent)) {
         (is_sent ? raft_facts_sent : raft_facts_received)(facts, common, now);
     } else if (common->meaning.type != 0) {
         struct raft_message shown = raft_program_shown(common);

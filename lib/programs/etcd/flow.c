@@ -59,7 +59,7 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
         (void)stop_decoding(flow, bytes.bytes > RAFT_ETCD_BYTES_MAX ? TOO_LONG : NOT_UNDERSTOOD);
     } else {
         flow->last = message;
-        flow->emit(flow->context, bytes, message.sender != 0 ? &message : NULL, buffer);
+        flow->emit(flow->context, bytes, message.sender != 0 ? &message : nullptr, buffer);
     }
 
     raft_program_message_finish(&message.common);
@@ -125,7 +125,7 @@ static size_t take_frame(struct raft_etcd_flow *flow, const char *data, size_t b
     struct raft_span buffer = none;
 
     if (form == ALIVE) { /* The frame is one zero byte: emits it as a chunk. */
-        flow->emit(flow->context, (struct raft_span){"1\r\n\0\r\n", 6}, NULL, none);
+        flow->emit(flow->context, (struct raft_span){"1\r\n\0\r\n", 6}, nullptr, none);
     } else if (form == LONG_APPEND) {
         buffer = raft_reader_span(&reader, raft_reader_number(&reader, 8));
     } else if (form == SHORT_APPEND && flow->last.common.meaning.type == RAFT_MESSAGE_APPEND) {
@@ -166,7 +166,7 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
      * checked only when enough bytes have arrived. */
     size_t digits = strspn(data, "0123456789abcdef"); /* of the size */
     size_t line = digits + 2;                         /* with CRLF */
-    size_t size = strtoul(data, NULL, 16);
+    size_t size = strtoul(data, nullptr, 16);
     if (digits > 8 || (bytes >= line && (digits == 0 || memcmp(data + digits, "\r\n", 2) != 0))) {
         return stop_decoding(flow, NOT_UNDERSTOOD);
     }
@@ -180,7 +180,7 @@ static size_t take_chunk(struct raft_etcd_flow *flow, const char *data, size_t b
         raft_buffer_add(&flow->frames, data + line, size);
     } else { /* Any other chunk passes unchanged, after the frames before it. */
         take_all(flow, &flow->frames, take_frame);
-        flow->emit(flow->context, (struct raft_span){data, line + size + 2}, NULL, none);
+        flow->emit(flow->context, (struct raft_span){data, line + size + 2}, nullptr, none);
     }
 
     return line + size + 2;
@@ -196,18 +196,18 @@ struct etcd_head {
     bool is_chunked;
 };
 
-/* Returns the place after `text` in a head; NULL if it is not there. */
+/* Returns the place after `text` in a head; nullptr if it is not there. */
 static const char *find_after(struct raft_span head, const char *text)
 {
     const char *found = memmem(head.data, head.bytes, text, strlen(text));
-    return found != NULL ? found + strlen(text) : NULL;
+    return found != nullptr ? found + strlen(text) : nullptr;
 }
 
 /* Any version from 3.4 on is tried, and given up only if its messages do not parse. */
 static bool has_usable_version(struct raft_span head)
 {
     const char *digits = find_after(head, "\nX-Server-Version: ");
-    if (digits == NULL || !isdigit((unsigned char)*digits)) {
+    if (digits == nullptr || !isdigit((unsigned char)*digits)) {
         return false;
     }
 
@@ -217,7 +217,7 @@ static bool has_usable_version(struct raft_span head)
         return false;
     }
 
-    unsigned long minor = strtoul(end + 1, NULL, 10);
+    unsigned long minor = strtoul(end + 1, nullptr, 10);
     return major > 3 || (major == 3 && minor >= 4);
 }
 
@@ -232,8 +232,8 @@ static bool asks_for_stream(const struct raft_etcd_flow *flow)
            raft_text_starts_with(flow->request, "GET /raft/stream/message/");
 }
 
-/* Reads a whole head. Returns why the decoder must stop, or NULL. Go always writes the headers in
- * this spelling:
+/* Reads a whole head. Returns why the decoder must stop, or nullptr. Go always writes the headers
+ * in this spelling:
  *
  *     POST /raft HTTP/1.1
  *     Content-Length: 37
@@ -247,23 +247,23 @@ static const char *read_head(const struct raft_etcd_flow *flow, struct raft_span
         .is_post = raft_text_starts_with(text.data, "POST /raft HTTP/"),
         .is_response = raft_text_starts_with(text.data, "HTTP/"),
         .is_stream = raft_text_starts_with(text.data, "HTTP/1.1 200 ") && asks_for_stream(flow),
-        .is_chunked = find_after(text, "\nTransfer-Encoding: chunked") != NULL,
+        .is_chunked = find_after(text, "\nTransfer-Encoding: chunked") != nullptr,
     };
 
     const char *digits = find_after(text, "\nContent-Length: ");
-    if (digits != NULL) {
+    if (digits != nullptr) {
         /* strtoul() would skip the line ends and read the body. */
         if (*digits < '0' || *digits > '9') {
             return NOT_UNDERSTOOD;
         }
-        head->body_bytes = strtoul(digits, NULL, 10);
+        head->body_bytes = strtoul(digits, nullptr, 10);
     }
 
     if ((head->is_post || head->is_stream) && !has_usable_version(text)) {
         return "the version is not 3.4 or later";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the length of the head at the start of the bytes. */
@@ -280,7 +280,7 @@ static size_t measure_head(struct raft_etcd_flow *flow, const char *data, size_t
 
     const struct raft_span searched = {data, MIN(bytes, RAFT_HTTP_HEADER_BYTES_MAX)};
     const char *end = find_after(searched, "\r\n\r\n");
-    if (end != NULL) {
+    if (end != nullptr) {
         return (size_t)(end - data);
     }
 
@@ -301,7 +301,7 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
 
     struct etcd_head head;
     const char *problem = read_head(flow, (struct raft_span){data, head_bytes}, &head);
-    if (problem != NULL) {
+    if (problem != nullptr) {
         return stop_decoding(flow, problem);
     }
 
@@ -323,7 +323,7 @@ static size_t take_http(struct raft_etcd_flow *flow, const char *data, size_t by
     if (head.is_post) {
         emit_message(flow, whole, (struct raft_span){data + head.bytes, head.body_bytes});
     } else {
-        flow->emit(flow->context, whole, NULL, none);
+        flow->emit(flow->context, whole, nullptr, none);
     }
 
     return flow->is_plain ? 0 : whole.bytes;
@@ -336,7 +336,7 @@ void raft_etcd_flow_write(struct raft_etcd_flow *flow, struct raft_span bytes)
     take_all(flow, &flow->frames, take_frame);
 
     if (flow->is_plain && !flow->is_broken && flow->input.bytes > 0) {
-        flow->emit(flow->context, (struct raft_span){flow->input.data, flow->input.bytes}, NULL,
+        flow->emit(flow->context, (struct raft_span){flow->input.data, flow->input.bytes}, nullptr,
                    none);
     }
 

@@ -185,7 +185,7 @@ static bool decode(struct raft_span bytes, struct etcd_message *message)
 
 static bool is_valid(const struct etcd_message *message)
 {
-    if (message->kind->type == 0 && message->kind->name == NULL) {
+    if (message->kind->type == 0 && message->kind->name == nullptr) {
         return false;
     }
 
@@ -269,7 +269,7 @@ bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message)
     };
 
     struct raft_program_message *common = &message->common;
-    if (sent.kind->name != NULL) {
+    if (sent.kind->name != nullptr) {
         (void)snprintf(common->type, sizeof common->type, "%s", sent.kind->name);
     }
 

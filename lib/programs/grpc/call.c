@@ -33,7 +33,7 @@ struct raft_grpc_call {
 
     size_t received; /* bytes of the connection */
     uint64_t http_status;
-    const struct raft_grpc_status *status; /* NULL = none has arrived */
+    const struct raft_grpc_status *status; /* nullptr = none has arrived */
     struct raft_buffer error;              /* the text of grpc-message */
     struct raft_buffer data;
 
@@ -56,10 +56,10 @@ static void fail(struct raft_grpc_call *call, const char *failure)
     }
 }
 
-/* Writes the text of the response. Returns why that is impossible, or NULL. */
+/* Writes the text of the response. Returns why that is impossible, or nullptr. */
 static const char *write_text(struct raft_grpc_call *call)
 {
-    if (call->status == NULL) {
+    if (call->status == nullptr) {
         raft_text_format(call->why, sizeof call->why, "the response (HTTP %u) has no gRPC status",
                          (unsigned)call->http_status);
         return call->why;
@@ -69,7 +69,7 @@ static const char *write_text(struct raft_grpc_call *call)
         raft_buffer_add(&call->text, call->status->name, strlen(call->status->name));
         raft_buffer_add(&call->text, ": ", 2);
         raft_buffer_add(&call->text, call->error.data, call->error.bytes);
-        return NULL;
+        return nullptr;
     }
 
     struct raft_reader reader;
@@ -87,7 +87,7 @@ static const char *write_text(struct raft_grpc_call *call)
         call->response.is_too_large = call->text.bytes > RAFT_GRPC_BYTES_MAX;
         return call->why;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A server may answer before it has read the whole request, so the stream need not be closed. */
@@ -103,7 +103,7 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *
 
     call->is_over = true;
     call->response.failure = write_text(call);
-    if (call->response.failure == NULL) {
+    if (call->response.failure == nullptr) {
         call->response.status = call->status;
         call->response.text = (struct raft_span){call->text.data, call->text.bytes};
     }
@@ -116,7 +116,7 @@ static void read_error(struct raft_grpc_call *call, const char *text)
     for (const char *at = text; *at != 0; at++) {
         char byte = *at;
         if (byte == '%' && isxdigit((unsigned char)at[1]) && isxdigit((unsigned char)at[2])) {
-            byte = (char)strtol((char[]){at[1], at[2], 0}, NULL, 16);
+            byte = (char)strtol((char[]){at[1], at[2], 0}, nullptr, 16);
             at += 2;
         }
         raft_buffer_add(&call->error, &byte, 1);
@@ -179,7 +179,7 @@ static int on_close(nghttp2_session *session, int32_t stream, uint32_t code, voi
 /* Moves the session's frames to the output. Only then does the session act on an error. */
 static void collect_output(struct raft_grpc_call *call)
 {
-    const uint8_t *data = NULL;
+    const uint8_t *data = nullptr;
     ssize_t bytes = 0;
     while ((bytes = nghttp2_session_mem_send(call->session, &data)) > 0) {
         raft_buffer_add(&call->output, data, (size_t)bytes);
@@ -207,7 +207,7 @@ const struct raft_grpc_response *raft_grpc_receive(struct raft_grpc_call *call,
         collect_output(call);
     }
 
-    return call->is_over ? &call->response : NULL;
+    return call->is_over ? &call->response : nullptr;
 }
 
 /* -- the request ------------------------------------------------------------------------------- */
@@ -232,7 +232,7 @@ static ssize_t supply_request(nghttp2_session *session, int32_t stream, uint8_t 
 /* These functions of libnghttp2 fail only for lack of memory. */
 static void open_session(struct raft_grpc_call *call)
 {
-    nghttp2_session_callbacks *callbacks = NULL;
+    nghttp2_session_callbacks *callbacks = nullptr;
     int error = nghttp2_session_callbacks_new(&callbacks);
     ASSERT(error == 0);
 
@@ -292,13 +292,13 @@ static void submit_request(struct raft_grpc_call *call, const struct raft_grpc_r
 
     for (size_t i = 0; i < request->headers_count; i++) {
         const char *line = request->headers[i];
-        if (line != NULL && line[0] != 0 && !is_reserved(line)) {
+        if (line != nullptr && line[0] != 0 && !is_reserved(line)) {
             headers[count++] = split_header(line);
         }
     }
 
     const nghttp2_data_provider body = {.read_callback = supply_request};
-    call->stream = nghttp2_submit_request(call->session, NULL, headers, count, &body, NULL);
+    call->stream = nghttp2_submit_request(call->session, nullptr, headers, count, &body, nullptr);
     ASSERT(call->stream > 0); /* out of memory */
     free(headers);
 }
@@ -333,7 +333,7 @@ void raft_grpc_note_sent(struct raft_grpc_call *call, size_t bytes)
 void raft_grpc_close(struct raft_grpc_call **call)
 {
     struct raft_grpc_call *old = *call;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
@@ -344,5 +344,5 @@ void raft_grpc_close(struct raft_grpc_call **call)
     free(old->data.data);
     free(old->text.data);
     free(old);
-    *call = NULL;
+    *call = nullptr;
 }

@@ -21,8 +21,8 @@ enum { DEPTH_MAX = 30 }; /* With a list at each level, the JSON parser still acc
 struct grpc_decoder {
     struct raft_buffer *out;
     unsigned depth;
-    const char *failure;                    /* the first one; NULL = none */
-    const struct raft_proto_field *culprit; /* the subject of the failure; NULL = the message */
+    const char *failure;                    /* the first one; nullptr = none */
+    const struct raft_proto_field *culprit; /* the subject of the failure; nullptr = the message */
 };
 
 static const char wrong_type[] = "does not have the type that the .proto file declares";
@@ -33,7 +33,7 @@ static void write_message(struct grpc_decoder *decoder, const struct raft_proto_
 static void fail(struct grpc_decoder *decoder, const struct raft_proto_field *culprit,
                  const char *failure)
 {
-    if (decoder->failure == NULL) {
+    if (decoder->failure == nullptr) {
         decoder->failure = failure;
         decoder->culprit = culprit;
     }
@@ -46,10 +46,10 @@ static bool next_record(struct grpc_decoder *decoder, struct raft_reader *reader
                         struct raft_proto_record *record)
 {
     int64_t groups = 0;
-    while (decoder->failure == NULL && (reader->left > 0 || groups != 0)) {
+    while (decoder->failure == nullptr && (reader->left > 0 || groups != 0)) {
         *record = raft_proto_read_record(reader);
         if (reader->bad || record->field == 0 || groups < 0) {
-            fail(decoder, NULL, "the response is not a valid protocol buffer");
+            fail(decoder, nullptr, "the response is not a valid protocol buffer");
         } else if (record->wire == RAFT_PROTO_GROUP_START) {
             groups++;
         } else if (record->wire == RAFT_PROTO_GROUP_END) {
@@ -85,8 +85,8 @@ static bool find_value(struct grpc_decoder *decoder, const struct raft_proto_typ
 
         /* Another field of the same oneof clears this one. */
         const struct raft_proto_field *other =
-            field->oneof != 0 ? raft_proto_find_number(type, record.field) : NULL;
-        if (other != NULL && other->oneof == field->oneof) {
+            field->oneof != 0 ? raft_proto_find_number(type, record.field) : nullptr;
+        if (other != nullptr && other->oneof == field->oneof) {
             is_present = false;
             merged->bytes = 0;
         }
@@ -100,7 +100,7 @@ static void write_text(struct grpc_decoder *decoder, const char *text)
 {
     raft_buffer_add(decoder->out, text, strlen(text));
     if (decoder->out->bytes > RAFT_GRPC_BYTES_MAX) {
-        fail(decoder, NULL, RAFT_GRPC_TOO_LARGE);
+        fail(decoder, nullptr, RAFT_GRPC_TOO_LARGE);
     }
 }
 
@@ -133,7 +133,7 @@ static void write_integer(struct grpc_decoder *decoder, const struct raft_proto_
 
     char digits[24];
     const struct raft_proto_field *constant = raft_proto_find_number(field->type, number);
-    if (constant != NULL) {
+    if (constant != nullptr) {
         write_quoted(decoder, constant->name);
     } else if (field->kind == RAFT_PROTO_UNSIGNED && number > INT64_MAX) {
         raft_text_format(digits, sizeof digits, "%" PRIu64, number);
@@ -166,7 +166,7 @@ static void write_real(struct grpc_decoder *decoder, const struct raft_proto_fie
     /* The shorter form prints 0.1 as it was written. The longer form is always exact. */
     char digits[32];
     raft_text_format(digits, sizeof digits, "%.*g", is_float ? 6 : 15, real);
-    bool is_exact = is_float ? strtof(digits, NULL) == narrow : strtod(digits, NULL) == wide;
+    bool is_exact = is_float ? strtof(digits, nullptr) == narrow : strtod(digits, nullptr) == wide;
     if (!is_exact) {
         raft_text_format(digits, sizeof digits, "%.*g", is_float ? 9 : 17, real);
     }
@@ -239,7 +239,7 @@ static void write_packed(struct grpc_decoder *decoder, const struct raft_proto_f
     struct raft_reader reader;
     raft_reader_init(&reader, content);
 
-    while (reader.left > 0 && decoder->failure == NULL) {
+    while (reader.left > 0 && decoder->failure == nullptr) {
         uint64_t number = raft_proto_read_number(&reader, field->wire);
         if (reader.bad) {
             fail(decoder, field, wrong_type);
@@ -303,8 +303,8 @@ static void write_map(struct grpc_decoder *decoder, const struct raft_proto_fiel
 
     write_text(decoder, "{");
     for (raft_reader_init(&reader, bytes); next_record(decoder, &reader, &record);) {
-        char *key = record.field == field->number ? read_key(decoder, field, &record) : NULL;
-        if (key != NULL && raft_json_integer(last_places, key, -1) == (int64_t)reader.left) {
+        char *key = record.field == field->number ? read_key(decoder, field, &record) : nullptr;
+        if (key != nullptr && raft_json_integer(last_places, key, -1) == (int64_t)reader.left) {
             begin_item(decoder);
             (key[0] == '"' ? write_text : write_quoted)(decoder, key);
             write_text(decoder, ":");
@@ -369,7 +369,7 @@ static void write_message(struct grpc_decoder *decoder, const struct raft_proto_
                           struct raft_span bytes)
 {
     if (decoder->depth == DEPTH_MAX) {
-        fail(decoder, NULL, "the response is nested more than 30 levels deep");
+        fail(decoder, nullptr, "the response is nested more than 30 levels deep");
         return;
     }
 
@@ -382,7 +382,7 @@ static void write_message(struct grpc_decoder *decoder, const struct raft_proto_
 
     decoder->depth++;
     write_text(decoder, "{");
-    for (size_t i = 0; i < type->count && decoder->failure == NULL; i++) {
+    for (size_t i = 0; i < type->count && decoder->failure == nullptr; i++) {
         write_field(decoder, type, &type->fields[i], bytes);
     }
     write_text(decoder, "}");
@@ -397,11 +397,11 @@ bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes
     struct grpc_decoder decoder = {.out = out};
     write_message(&decoder, type, bytes);
 
-    if (decoder.culprit != NULL) {
+    if (decoder.culprit != nullptr) {
         raft_text_format(why, why_bytes, "the field \"%s\" of the response %s",
                          decoder.culprit->name, decoder.failure);
-    } else if (decoder.failure != NULL) {
+    } else if (decoder.failure != nullptr) {
         raft_text_format(why, why_bytes, "%s", decoder.failure);
     }
-    return decoder.failure == NULL;
+    return decoder.failure == nullptr;
 }

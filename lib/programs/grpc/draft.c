@@ -76,7 +76,7 @@ static size_t rank_name(const char *name, const char *patterns)
     char list[256];
     char *rest = list;
     raft_text_format(list, sizeof list, "%s", patterns);
-    for (size_t rank = 0; rest != NULL; rank++) {
+    for (size_t rank = 0; rest != nullptr; rank++) {
         if (fnmatch(strsep(&rest, " "), plain, 0) == 0) {
             return rank;
         }
@@ -98,7 +98,7 @@ static bool has_kind(const struct raft_proto_field *field, unsigned kinds)
 static const struct raft_proto_field *find(const struct raft_proto_type *type, unsigned kinds,
                                            const char *patterns)
 {
-    const struct raft_proto_field *best = NULL;
+    const struct raft_proto_field *best = nullptr;
     size_t best_rank = SIZE_MAX;
     for (size_t i = 0; i < type->count; i++) {
         size_t rank = rank_name(type->fields[i].name, patterns);
@@ -134,14 +134,14 @@ static void add_identity(struct draft_body *body, const struct raft_proto_type *
     const struct raft_proto_field *request = find(type, STRING | INTEGER, REQUESTS);
     const struct raft_proto_field *sequence = find(type, STRING | INTEGER, SEQUENCES);
 
-    if (client != NULL) {
+    if (client != nullptr) {
         add_member(body, client, "{request_number}");
     }
-    if (request != NULL) {
+    if (request != nullptr) {
         add_member(body, request, "{request_number}");
     }
-    if (sequence != NULL) {
-        add_member(body, sequence, client != NULL ? "1" : "{request_number}");
+    if (sequence != nullptr) {
+        add_member(body, sequence, client != nullptr ? "1" : "{request_number}");
     }
 }
 
@@ -150,7 +150,7 @@ static bool add_operation(struct draft_body *body, const struct raft_proto_metho
                           const struct raft_proto_type *type, bool is_put)
 {
     const struct raft_proto_field *field = find(type, STRING | ENUM, OPERATIONS);
-    if (field == NULL) {
+    if (field == nullptr) {
         return false;
     }
 
@@ -161,10 +161,10 @@ static bool add_operation(struct draft_body *body, const struct raft_proto_metho
     }
 
     const struct raft_proto_field *constant = find(field->type, 0, is_put ? PUT_NAMES : GET_NAMES);
-    if (constant != NULL) {
+    if (constant != nullptr) {
         add_member(body, field, constant->name);
     }
-    return constant != NULL;
+    return constant != nullptr;
 }
 
 /* Adds the key and the value to a message. is_selected: a name has told the server the operation
@@ -176,17 +176,17 @@ static bool add_arguments(struct draft_body *body, const struct raft_proto_metho
     const struct raft_proto_field *value = find(type, DATA, VALUES);
     const struct raft_proto_field *command = find(type, STRING, COMMANDS);
 
-    if (key == NULL && command != NULL) {
+    if (key == nullptr && command != nullptr) {
         add_member(body, command, is_put ? "SET {key} {value}" : "GET {key}");
         return true;
     }
 
     /* The only argument of a plain read is the key, whatever its name is. */
-    if (key == NULL && type->count == 1 && is_named(name_of(method), "get read getval*")) {
+    if (key == nullptr && type->count == 1 && is_named(name_of(method), "get read getval*")) {
         key = find(type, DATA, "*");
     }
 
-    if (key == NULL || (is_put && value == NULL)) {
+    if (key == nullptr || (is_put && value == nullptr)) {
         return false;
     }
 
@@ -215,13 +215,13 @@ static bool write_body(struct draft_body *body, const struct raft_proto_method *
 
     /* The arguments may be in a nested message, or in the branch of a oneof. */
     const struct raft_proto_field *branch = find(type, MESSAGE, verbs);
-    const struct raft_proto_field *nested = branch != NULL ? branch : find(type, MESSAGE, "*");
-    if (nested == NULL) {
+    const struct raft_proto_field *nested = branch != nullptr ? branch : find(type, MESSAGE, "*");
+    if (nested == nullptr) {
         return false;
     }
 
     struct draft_body inner = {""};
-    is_selected |= add_operation(body, method, type, is_put) || branch != NULL;
+    is_selected |= add_operation(body, method, type, is_put) || branch != nullptr;
     add_identity(&inner, nested->type);
     if (!add_arguments(&inner, method, nested->type, is_put, is_selected)) {
         return false;
@@ -246,7 +246,7 @@ static void add_enum_sign(struct draft_signs *signs, const struct raft_proto_fie
     const struct raft_proto_field *ok =
         find(field->type, 0, "ok success *ok *success* *noerror *none");
     const struct raft_proto_field *missing = find(field->type, 0, "*nokey *notfound *notexist*");
-    if (ok == NULL) {
+    if (ok == nullptr) {
         return;
     }
 
@@ -254,7 +254,7 @@ static void add_enum_sign(struct draft_signs *signs, const struct raft_proto_fie
     char failure[RAFT_RECIPE_RULE_BYTES];
     raft_text_format(success, sizeof success, "\"%s\"", ok->name);
     raft_text_format(failure, sizeof failure, "(?!%s", success);
-    if (missing != NULL) {
+    if (missing != nullptr) {
         raft_text_append(failure, sizeof failure, "|\"%s\"", missing->name);
     }
     raft_text_append(failure, sizeof failure, ")");
@@ -287,19 +287,20 @@ static void write_put_rules(const struct raft_proto_type *type, char *text, size
 {
     const struct draft_signs signs = find_signs(type);
     const struct raft_proto_field *flag = find(type, BOOL, SUCCESSES);
-    if (flag == NULL && signs.success[0] == 0) {
+    if (flag == nullptr && signs.success[0] == 0) {
         flag = find(type, BOOL, "*");
     }
-    if (flag == NULL) {
+    if (flag == nullptr) {
         flag = find(type, MESSAGE, "success ok");
     }
 
-    if (flag != NULL) {
+    if (flag != nullptr) {
         raft_text_append(text, bytes, "ok: .%s", flag->name);
     } else if (signs.success[0] != 0) {
         raft_text_append(text, bytes, "ok: '%s'", signs.success);
-    } else if (find(type, STRING | ENUM | MESSAGE, "status result message msg re* err*") != NULL ||
-               find(type, DATA | MESSAGE, "*leader*") != NULL) {
+    } else if (find(type, STRING | ENUM | MESSAGE, "status result message msg re* err*") !=
+                   nullptr ||
+               find(type, DATA | MESSAGE, "*leader*") != nullptr) {
         /* The response seems able to report a failure, so the status alone proves nothing. */
         raft_text_append(text, bytes, "ok: '(?i):\"(ok|success|done|committed)'");
     } else {
@@ -312,7 +313,7 @@ static const struct raft_proto_field *write_value_rule(const struct raft_proto_t
                                                        char *text, size_t bytes)
 {
     const struct raft_proto_field *value = find(type, DATA, RESULTS " message");
-    if (value != NULL) {
+    if (value != nullptr) {
         raft_text_append(text, bytes, "value: .%s", value->name);
         return value;
     }
@@ -320,20 +321,20 @@ static const struct raft_proto_field *write_value_rule(const struct raft_proto_t
     for (size_t i = 0; i < type->count; i++) {
         const struct raft_proto_field *outer = &type->fields[i];
         bool is_message = outer->kind == RAFT_PROTO_MESSAGE && !outer->is_map;
-        value = is_message ? find(outer->type, DATA, VALUES) : NULL;
-        if (value != NULL) {
+        value = is_message ? find(outer->type, DATA, VALUES) : nullptr;
+        if (value != nullptr) {
             raft_text_append(text, bytes, "value: .%s%s.%s", outer->name,
                              outer->is_repeated ? ".0" : "", value->name);
             return value;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool write_get_rules(const struct raft_proto_type *type, char *text, size_t bytes)
 {
     const struct raft_proto_field *value = write_value_rule(type, text, bytes);
-    if (value == NULL) {
+    if (value == nullptr) {
         return false;
     }
     if (value->kind == RAFT_PROTO_BYTES) {
@@ -347,7 +348,7 @@ static bool write_get_rules(const struct raft_proto_type *type, char *text, size
         !value->is_optional && raft_proto_find_number(type, value->number) == value;
 
     raft_text_append(text, bytes, ", missing: '^NOT_FOUND|");
-    if (found != NULL) {
+    if (found != nullptr) {
         raft_text_append(text, bytes, "\"%s\":false", found->name);
     } else if (is_always_present) {
         raft_text_append(text, bytes, "\"%s\":%s", value->name,
@@ -358,15 +359,15 @@ static bool write_get_rules(const struct raft_proto_type *type, char *text, size
 
     /* A response with only a flag and a value cannot name the leader, so each node serves reads,
      * and the flag says whether the key exists. */
-    if (flag != NULL && type->count == 2) {
+    if (flag != nullptr && type->count == 2) {
         raft_text_append(text, bytes, "|\"%s\":false", flag->name);
-    } else if (flag != NULL && has_kind(value, DATA & ~INTEGER) &&
+    } else if (flag != nullptr && has_kind(value, DATA & ~INTEGER) &&
                is_named(value->name, "val* v")) {
         /* Some servers set the flag only for writes, so a response with a value is no refusal. A
          * field with a vaguer name, such as "data", may hold the text of an error. */
         raft_text_format(signs.failure, sizeof signs.failure, "^(?!.*\"%s\":\"[^\"]).*\"%s\":false",
                          value->name, flag->name);
-    } else if (flag != NULL) {
+    } else if (flag != nullptr) {
         raft_text_format(signs.failure, sizeof signs.failure, "\"%s\":false", flag->name);
     }
     raft_text_append(text, bytes, "'");
@@ -383,8 +384,8 @@ static bool shares_service_with_raft(const struct raft_proto *proto,
                                      const struct raft_proto_method *method)
 {
     size_t bytes = (size_t)(name_of(method) - method->path);
-    const struct raft_proto_method *other = NULL;
-    for (size_t i = 0; (other = raft_proto_method_at(proto, i)) != NULL; i++) {
+    const struct raft_proto_method *other = nullptr;
+    for (size_t i = 0; (other = raft_proto_method_at(proto, i)) != nullptr; i++) {
         if (is_of_raft(other) && strncmp(other->path, method->path, bytes) == 0) {
             return true;
         }
@@ -431,8 +432,8 @@ static void choose_step(const struct raft_proto *proto, bool has_port2, bool is_
 {
     size_t best_rank = SIZE_MAX;
     bool is_best_served = true; /* so that a method without a rank never wins a tie */
-    const struct raft_proto_method *method = NULL;
-    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+    const struct raft_proto_method *method = nullptr;
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != nullptr; i++) {
         size_t rank = rank_method(method, is_put);
         if (rank > best_rank) {
             continue;
@@ -460,8 +461,8 @@ void raft_grpc_draft(const struct raft_proto *proto, bool has_port2, struct raft
     choose_step(proto, has_port2, true, draft);
     choose_step(proto, has_port2, false, draft);
 
-    const struct raft_proto_method *method = NULL;
-    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+    const struct raft_proto_method *method = nullptr;
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != nullptr; i++) {
         if (!is_of_raft(method)) {
             raft_text_join(draft->methods, sizeof draft->methods, ", ", "%s", method->full_name);
         }

@@ -38,7 +38,7 @@ const struct raft_proto_field *raft_grpc_find_field(const struct raft_proto_type
         raft_text_append(why, why_bytes, ", %s", type->fields[i].name);
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* The value is not quoted, because it may be a secret that `setup` has kept. Returns false. */
@@ -115,7 +115,7 @@ static bool put_enum(const struct grpc_encoder *encoder, const struct raft_proto
 
     const struct raft_proto_field *constant =
         raft_grpc_find_field(field->type, text, encoder->why, encoder->why_bytes);
-    if (constant == NULL) {
+    if (constant == nullptr) {
         return false;
     }
 
@@ -138,7 +138,7 @@ static bool put_bool(const struct grpc_encoder *encoder, const struct raft_proto
 static bool put_real(const struct grpc_encoder *encoder, const struct raft_proto_field *field,
                      const char *text)
 {
-    char *end = NULL;
+    char *end = nullptr;
     double real = strtod(text, &end);
     float narrow = (float)real;
     bool overflows = field->bits == 32 && isfinite(real) && !isfinite(narrow);
@@ -245,8 +245,8 @@ static bool put_map(const struct grpc_encoder *encoder, const struct raft_proto_
     }
 
     bool is_valid = true;
-    const char *key = NULL;
-    for (size_t i = 0; is_valid && (key = raft_json_key(map, i)) != NULL; i++) {
+    const char *key = nullptr;
+    for (size_t i = 0; is_valid && (key = raft_json_key(map, i)) != nullptr; i++) {
         struct raft_buffer entry = {0};
         const struct grpc_encoder inner = {&entry, encoder->why, encoder->why_bytes};
         is_valid = put_scalar(&inner, &field->type->fields[0], key) &&
@@ -304,11 +304,11 @@ static bool check_oneof(const struct grpc_encoder *encoder, const struct raft_pr
 static bool put_fields(const struct grpc_encoder *encoder, const struct raft_proto_type *type,
                        const struct raft_json *object)
 {
-    const char *key = NULL;
-    for (size_t i = 0; (key = raft_json_key(object, i)) != NULL; i++) {
+    const char *key = nullptr;
+    for (size_t i = 0; (key = raft_json_key(object, i)) != nullptr; i++) {
         const struct raft_proto_field *field =
             raft_grpc_find_field(type, key, encoder->why, encoder->why_bytes);
-        if (field == NULL) {
+        if (field == nullptr) {
             return false;
         }
         if (!is_given(object, field)) {
@@ -328,7 +328,7 @@ static bool put_fields(const struct grpc_encoder *encoder, const struct raft_pro
 bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
                       struct raft_buffer *out, char *why, size_t why_bytes)
 {
-    struct raft_json *object = NULL;
+    struct raft_json *object = nullptr;
     struct raft_json_mistake mistake;
     if (raft_json_read(json, true, &object, &mistake) != RAFT_OK) {
         raft_text_format(why, why_bytes, "cannot read the body as JSON: %s", mistake.text);

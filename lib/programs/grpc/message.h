@@ -27,7 +27,7 @@ bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
 bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes,
                       struct raft_buffer *out, char *why, size_t why_bytes);
 
-/* Finds a field, or a value of an enum. NULL: `why` lists the valid names. */
+/* Finds a field, or a value of an enum. nullptr: `why` lists the valid names. */
 const struct raft_proto_field *raft_grpc_find_field(const struct raft_proto_type *type,
                                                     const char *name, char *why, size_t why_bytes);
 

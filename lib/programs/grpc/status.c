@@ -39,5 +39,5 @@ const struct raft_grpc_status *raft_grpc_status_named(const char *name)
             return &statuses[i];
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -16,7 +16,7 @@ struct raft_grpc_status {
 /* Returns UNKNOWN for a code that gRPC does not define. */
 const struct raft_grpc_status *raft_grpc_status_of(uint64_t code);
 
-/* Returns NULL if no status has this name. */
+/* Returns nullptr if no status has this name. */
 const struct raft_grpc_status *raft_grpc_status_named(const char *name);
 
 #endif

@@ -27,16 +27,18 @@ bool raft_grpc_load_proto(const struct raft_spec *spec, struct raft_proto **prot
 {
     if (spec->proto[0] != 0) {
         *proto = raft_proto_load(spec->proto, why, why_bytes);
-        return *proto != NULL;
+        return *proto != nullptr;
     }
 
     /* A file that the user has not named may be for something else, so its errors do not count. */
     char path[PATH_MAX];
-    *proto = raft_spec_find_only_proto(spec, path) ? raft_proto_load(path, why, why_bytes) : NULL;
+    *proto =
+        raft_spec_find_only_proto(spec, path) ? raft_proto_load(path, why, why_bytes) : nullptr;
     return true;
 }
 
-/* Adds the message types of these fields. Returns the first field with an imported type, or NULL.
+/* Adds the message types of these fields. Returns the first field with an imported type, or
+ * nullptr.
  */
 static const struct raft_proto_field *add_types(struct grpc_types *types,
                                                 const struct raft_proto_field *fields, size_t count)
@@ -56,7 +58,7 @@ static const struct raft_proto_field *add_types(struct grpc_types *types,
             types->list[types->count++] = fields[i].type;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_grpc_can_call(const struct raft_proto_method *method, char *why, size_t why_bytes)
@@ -69,45 +71,45 @@ bool raft_grpc_can_call(const struct raft_proto_method *method, char *why, size_
 
     struct grpc_types types = {0};
     const struct raft_proto_field *imported = add_types(&types, method->messages, 2);
-    for (size_t i = 0; imported == NULL && i < types.count; i++) {
+    for (size_t i = 0; imported == nullptr && i < types.count; i++) {
         imported = add_types(&types, types.list[i]->fields, types.list[i]->count);
     }
     free(types.list);
 
-    if (imported != NULL) {
+    if (imported != nullptr) {
         raft_text_format(
             why, why_bytes,
             "%s uses the imported type %s, but imports are not followed; use a copy of "
             "the .proto file with the imported file appended to it",
             method->full_name, imported->type_name);
     }
-    return imported == NULL;
+    return imported == nullptr;
 }
 
 const struct raft_proto_method *raft_grpc_find_method(const struct raft_proto *proto,
                                                       const struct raft_recipe_step *step,
                                                       char *why, size_t why_bytes)
 {
-    if (proto == NULL) {
+    if (proto == nullptr) {
         raft_text_format(why, why_bytes, "a grpc step requires a .proto file; add proto: FILE");
-        return NULL;
+        return nullptr;
     }
 
     const char *name =
         strchr(step->target, '/') + 1; /* The recipe's parser has checked the form. */
-    const struct raft_proto_method *method = NULL;
-    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+    const struct raft_proto_method *method = nullptr;
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != nullptr; i++) {
         if (strcmp(method->full_name, name) == 0) {
-            return raft_grpc_can_call(method, why, why_bytes) ? method : NULL;
+            return raft_grpc_can_call(method, why, why_bytes) ? method : nullptr;
         }
     }
 
     raft_text_format(why, why_bytes, "the .proto file has no method %s; it has", name);
-    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != NULL; i++) {
+    for (size_t i = 0; (method = raft_proto_method_at(proto, i)) != nullptr; i++) {
         raft_text_append(why, why_bytes, "%s %s", i > 0 ? "," : "", method->full_name);
     }
     raft_text_mark_cut(why, why_bytes);
-    return NULL;
+    return nullptr;
 }
 
 static bool check_body(const struct raft_proto_type *type, const struct raft_spec *spec,
@@ -125,8 +127,8 @@ static bool check_body(const struct raft_proto_type *type, const struct raft_spe
     return is_valid;
 }
 
-/* Returns the innermost field that a path names; NULL = one of them does not exist. Sets *is_whole
- * unless the path goes on into a list or a map. */
+/* Returns the innermost field that a path names; nullptr = one of them does not exist. Sets
+ * *is_whole unless the path goes on into a list or a map. */
 static const struct raft_proto_field *follow_path(const struct raft_proto_type *type,
                                                   const char *rule, bool *is_whole, char *why,
                                                   size_t why_bytes)
@@ -134,11 +136,11 @@ static const struct raft_proto_field *follow_path(const struct raft_proto_type *
     char path[RAFT_RECIPE_RULE_BYTES];
     raft_text_format(path, sizeof path, "%s", rule + 1);
 
-    const struct raft_proto_field *field = NULL;
-    for (char *rest = path; rest != NULL; type = field->type) {
+    const struct raft_proto_field *field = nullptr;
+    for (char *rest = path; rest != nullptr; type = field->type) {
         field = raft_grpc_find_field(type, strsep(&rest, "."), why, why_bytes);
-        *is_whole = rest == NULL;
-        if (field == NULL || field->kind != RAFT_PROTO_MESSAGE || field->is_map) {
+        *is_whole = rest == nullptr;
+        if (field == nullptr || field->kind != RAFT_PROTO_MESSAGE || field->is_map) {
             break;
         }
 
@@ -154,7 +156,8 @@ static bool check_rule(const struct raft_proto_type *type, const char *rule, cha
                        size_t why_bytes)
 {
     bool is_whole = false;
-    return !raft_recipe_is_path(rule) || follow_path(type, rule, &is_whole, why, why_bytes) != NULL;
+    return !raft_recipe_is_path(rule) ||
+           follow_path(type, rule, &is_whole, why, why_bytes) != nullptr;
 }
 
 static bool check_rules(const struct raft_proto_type *type, const struct raft_recipe_step *step,
@@ -167,7 +170,7 @@ static bool check_rules(const struct raft_proto_type *type, const struct raft_re
     }
 
     const struct raft_grpc_status *status = raft_grpc_status_named(step->rules[RAFT_RECIPE_OK]);
-    if (status != NULL && !status->is_ok) {
+    if (status != nullptr && !status->is_ok) {
         raft_text_format(why, why_bytes, "the ok rule requires the status OK, so %s cannot match",
                          status->name);
         return false;
@@ -191,13 +194,13 @@ const struct raft_recipe_step *raft_grpc_find_misfit(const struct raft_proto *pr
     for (size_t i = 0; i < steps.count; i++) {
         const struct raft_proto_method *method =
             raft_grpc_find_method(proto, steps.list[i], why, why_bytes);
-        if (method == NULL ||
+        if (method == nullptr ||
             !check_body(method->messages[0].type, spec, recipe, steps.list[i], why, why_bytes) ||
             !check_rules(method->messages[1].type, steps.list[i], why, why_bytes)) {
             return steps.list[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_grpc_always_matches(const struct raft_proto *proto, const struct raft_recipe_step *step,
@@ -205,14 +208,14 @@ bool raft_grpc_always_matches(const struct raft_proto *proto, const struct raft_
 {
     const char *path = step->rules[rule];
     const struct raft_proto_method *method = raft_grpc_find_method(proto, step, why, why_bytes);
-    if (method == NULL || !raft_recipe_is_path(path)) {
+    if (method == nullptr || !raft_recipe_is_path(path)) {
         return false;
     }
 
     bool is_whole = false;
     const struct raft_proto_field *field =
         follow_path(method->messages[1].type, path, &is_whole, why, why_bytes);
-    if (field == NULL || !is_whole) {
+    if (field == nullptr || !is_whole) {
         return false;
     }
 

@@ -8,13 +8,13 @@
 #include "spec/recipe.h"
 #include "traffic/proto.h"
 
-/* Loads the cluster's .proto file, or else the only one next to its program. *proto is NULL if
+/* Loads the cluster's .proto file, or else the only one next to its program. *proto is nullptr if
  * there is none. False: the file that the user has named cannot be read. */
 bool raft_grpc_load_proto(const struct raft_spec *spec, struct raft_proto **proto, char *why,
                           size_t why_bytes);
 
-/* Returns the method that a grpc step calls. NULL: it cannot be called, and `why` has the reason.
- * proto may be NULL. */
+/* Returns the method that a grpc step calls. nullptr: it cannot be called, and `why` has the
+ * reason. proto may be nullptr. */
 const struct raft_proto_method *raft_grpc_find_method(const struct raft_proto *proto,
                                                       const struct raft_recipe_step *step,
                                                       char *why, size_t why_bytes);
@@ -22,7 +22,7 @@ const struct raft_proto_method *raft_grpc_find_method(const struct raft_proto *p
 /* False: the method uses a stream or an imported type. */
 bool raft_grpc_can_call(const struct raft_proto_method *method, char *why, size_t why_bytes);
 
-/* Returns the first grpc step whose method, body or rules do not fit the file; NULL = all do. */
+/* Returns the first grpc step whose method, body or rules do not fit the file; nullptr = all do. */
 const struct raft_recipe_step *raft_grpc_find_misfit(const struct raft_proto *proto,
                                                      const struct raft_spec *spec,
                                                      const struct raft_recipe *recipe, char *why,

@@ -68,12 +68,12 @@ static bool is_rejection(const char *error)
 
 static void take_header(struct raft_netrpc_call *call, struct raft_span json)
 {
-    struct raft_json *header = NULL;
+    struct raft_json *header = nullptr;
     struct raft_json_mistake mistake;
     bool is_read = raft_json_read(json, true, &header, &mistake) == RAFT_OK;
-    const char *error = is_read ? raft_json_string(header, "Error", NULL) : NULL;
+    const char *error = is_read ? raft_json_string(header, "Error", nullptr) : nullptr;
 
-    if (error == NULL || raft_json_integer(header, "Seq", 0) != SEQUENCE) {
+    if (error == nullptr || raft_json_integer(header, "Seq", 0) != SEQUENCE) {
         finish(call, RAFT_NETRPC_GARBLED, not_gob);
     } else if (error[0] != 0) {
         finish(call, is_rejection(error) ? RAFT_NETRPC_REJECTED : RAFT_NETRPC_ERRED, error);
@@ -121,10 +121,10 @@ static bool read_handshake(struct raft_netrpc_call *call)
     const char *head = call->input.data;
     const char *end = strstr(head, "\n\n"); /* Go ends these lines without a carriage return. */
     const char *strict_end = strstr(head, "\n\r\n");
-    if (end == NULL || (strict_end != NULL && strict_end < end)) {
+    if (end == nullptr || (strict_end != nullptr && strict_end < end)) {
         end = strict_end;
     }
-    if (end == NULL) {
+    if (end == nullptr) {
         return false;
     }
 
@@ -178,7 +178,7 @@ const struct raft_netrpc_response *raft_netrpc_receive(struct raft_netrpc_call *
         while (call->part != OVER && read_next(call)) {
         }
     }
-    return call->part == OVER ? &call->response : NULL;
+    return call->part == OVER ? &call->response : nullptr;
 }
 
 /* -- the request ------------------------------------------------------------------------------- */
@@ -199,7 +199,7 @@ static void add_handshake(struct raft_netrpc_call *call, const struct raft_netrp
 static bool add_call(struct raft_buffer *out, const char *method, struct raft_span body, char *why,
                      size_t why_bytes)
 {
-    struct raft_json *argument = NULL;
+    struct raft_json *argument = nullptr;
     struct raft_json_mistake mistake;
     if (raft_json_read(body, true, &argument, &mistake) != RAFT_OK) {
         raft_text_format(why, why_bytes, "cannot read the body as JSON: %s", mistake.text);
@@ -207,10 +207,10 @@ static bool add_call(struct raft_buffer *out, const char *method, struct raft_sp
     }
 
     struct raft_json *values = raft_json_array();
-    struct raft_json *header = raft_json_add_object(values, NULL);
+    struct raft_json *header = raft_json_add_object(values, nullptr);
     raft_json_add_string(header, "ServiceMethod", method);
     raft_json_add_integer(raft_json_add_object(header, "Seq"), "uint", SEQUENCE);
-    raft_json_add(values, NULL, argument);
+    raft_json_add(values, nullptr, argument);
 
     bool is_valid = raft_netrpc_encode(values, out, why, why_bytes);
     raft_json_free(&values);
@@ -250,7 +250,7 @@ void raft_netrpc_note_sent(struct raft_netrpc_call *call, size_t bytes)
 void raft_netrpc_close(struct raft_netrpc_call **call)
 {
     struct raft_netrpc_call *old = *call;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
@@ -259,5 +259,5 @@ void raft_netrpc_close(struct raft_netrpc_call **call)
     free(old->input.data);
     free(old->text.data);
     free(old);
-    *call = NULL;
+    *call = nullptr;
 }

@@ -35,16 +35,16 @@ struct raft_netrpc_response {
     struct raft_span text; /* a NUL follows it */
 };
 
-/* NULL: the body cannot be encoded, and `why` has the reason. */
+/* nullptr: the body cannot be encoded, and `why` has the reason. */
 struct raft_netrpc_call *raft_netrpc_open(const struct raft_netrpc_request *request, char *why,
                                           size_t why_bytes);
-void raft_netrpc_close(struct raft_netrpc_call **call); /* NULL is allowed */
+void raft_netrpc_close(struct raft_netrpc_call **call); /* nullptr is allowed */
 
 /* Returns bytes that wait to be sent. After sending some, report their number and ask again. */
 struct raft_span raft_netrpc_output(const struct raft_netrpc_call *call);
 void raft_netrpc_note_sent(struct raft_netrpc_call *call, size_t bytes);
 
-/* Takes untrusted bytes. Returns NULL until the call is over. The call owns the response. */
+/* Takes untrusted bytes. Returns nullptr until the call is over. The call owns the response. */
 const struct raft_netrpc_response *raft_netrpc_receive(struct raft_netrpc_call *call,
                                                        struct raft_span bytes);
 

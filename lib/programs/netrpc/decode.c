@@ -143,7 +143,7 @@ static void add_zeros(const struct gob_decoder *decoder, const struct raft_gob_t
         if (field->type >= RAFT_GOB_BOOL && field->type <= RAFT_GOB_STRING) {
             add_key(decoder, field->name);
             add_text(decoder, zeros[field->type]);
-        } else if (inner != NULL && inner->kind == RAFT_GOB_SLICE) {
+        } else if (inner != nullptr && inner->kind == RAFT_GOB_SLICE) {
             add_key(decoder, field->name);
             add_text(decoder, "[]");
         }
@@ -233,7 +233,7 @@ static void add_value(const struct gob_decoder *decoder, int64_t id, int depth)
 
     if (id == RAFT_GOB_INTERFACE) {
         add_interface(decoder, depth + 1);
-    } else if (type == NULL) {
+    } else if (type == nullptr) {
         add_scalar(decoder, id);
     } else if (type->kind == RAFT_GOB_STRUCT) {
         add_struct(decoder, type, depth + 1);
@@ -252,7 +252,7 @@ void raft_netrpc_decode(struct raft_gob_stream *gob, int64_t id, struct raft_buf
 {
     const struct gob_decoder decoder = {gob, &gob->reader, out};
     const struct raft_gob_type *type = raft_gob_find_type(gob, id);
-    bool is_struct = type != NULL && type->kind == RAFT_GOB_STRUCT;
+    bool is_struct = type != nullptr && type->kind == RAFT_GOB_STRUCT;
 
     raft_gob_begin_value(gob, id);
     add_text(&decoder, is_struct ? "" : "{\"result\":");

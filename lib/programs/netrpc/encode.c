@@ -29,7 +29,7 @@ struct gob_encoder {
         struct raft_buffer parts; /* the encoding of its fields, or of its element and key */
     } types[RAFT_GOB_TYPES_MAX];  /* by id - FIRST_ID */
     uint32_t count;
-    const char *field; /* the innermost one, for messages; NULL = none */
+    const char *field; /* the innermost one, for messages; nullptr = none */
     char *why;
     size_t why_bytes;
 };
@@ -40,7 +40,7 @@ static int64_t put_value(struct gob_encoder *encoder, struct raft_buffer *out,
 /* The value is not quoted, because it may be a secret that `setup` has kept. Returns 0. */
 static int64_t refuse(const struct gob_encoder *encoder, const char *reason)
 {
-    if (encoder->field == NULL) {
+    if (encoder->field == nullptr) {
         raft_text_format(encoder->why, encoder->why_bytes, "invalid body: %s", reason);
     } else {
         raft_text_format(encoder->why, encoder->why_bytes, "invalid field \"%s\" in the body: %s",
@@ -178,7 +178,7 @@ static int64_t put_float(struct gob_encoder *encoder, struct raft_buffer *out,
 static bool read_uint(const struct raft_json *value, uint64_t *number)
 {
     const char *string = raft_json_as_string(value);
-    char *digits = string != NULL ? raft_strdup(string) : raft_json_text(value);
+    char *digits = string != nullptr ? raft_strdup(string) : raft_json_text(value);
     bool is_valid = raft_text_number(digits, number);
     free(digits);
     return is_valid;
@@ -200,7 +200,7 @@ static int64_t put_bytes(struct gob_encoder *encoder, struct raft_buffer *out,
                          const struct raft_json *value)
 {
     const char *text = raft_json_as_string(value);
-    if (text == NULL) {
+    if (text == nullptr) {
         return refuse(encoder, "bytes requires a string in double quotes");
     }
 
@@ -212,9 +212,10 @@ static int64_t put_base64(struct gob_encoder *encoder, struct raft_buffer *out,
                           const struct raft_json *value)
 {
     const char *text = raft_json_as_string(value);
-    size_t bytes = text != NULL ? strlen(text) : 0;
+    size_t bytes = text != nullptr ? strlen(text) : 0;
     char *data = raft_malloc(bytes + 1);
-    bool is_valid = text != NULL && raft_base64_get((struct raft_span){text, bytes}, data, &bytes);
+    bool is_valid =
+        text != nullptr && raft_base64_get((struct raft_span){text, bytes}, data, &bytes);
     if (is_valid) {
         add_bytes(out, data, bytes);
     }
@@ -232,7 +233,7 @@ static int64_t put_literal(struct raft_buffer *out, const struct raft_json *valu
     if (is_bool) {
         add_uint(out, strcmp(text, "true") == 0 ? 1 : 0);
     } else {
-        add_int(out, strtoll(text, NULL, 10));
+        add_int(out, strtoll(text, nullptr, 10));
     }
 
     free(text);
@@ -245,9 +246,9 @@ static int64_t put_own(struct gob_encoder *encoder, struct raft_buffer *out,
                        const struct raft_json *value, uint64_t kind)
 {
     const struct raft_json *base64 = raft_json_get(value, "base64");
-    if (raft_json_as_string(value) != NULL) {
+    if (raft_json_as_string(value) != nullptr) {
         add_string(out, raft_json_as_string(value));
-    } else if (base64 == NULL || raft_json_key(value, 1) != NULL) {
+    } else if (base64 == nullptr || raft_json_key(value, 1) != nullptr) {
         return refuse(encoder, "binary and gob require a string, or {\"base64\": \"...\"}");
     } else if (put_base64(encoder, out, base64) == 0) {
         return 0;
@@ -311,7 +312,7 @@ static int64_t put_items(struct gob_encoder *encoder, struct raft_buffer *out,
 {
     bool is_map = raft_json_kind(items) == RAFT_JSON_OBJECT;
     size_t count = is_map ? 0 : raft_json_count(items);
-    while (is_map && raft_json_key(items, count) != NULL) {
+    while (is_map && raft_json_key(items, count) != nullptr) {
         count++;
     }
     if (count == 0) {
@@ -321,7 +322,7 @@ static int64_t put_items(struct gob_encoder *encoder, struct raft_buffer *out,
     int64_t element = 0;
     add_uint(out, count);
     for (size_t i = 0; i < count; i++) {
-        const char *key = is_map ? raft_json_key(items, i) : NULL;
+        const char *key = is_map ? raft_json_key(items, i) : nullptr;
         if (is_map) {
             add_string(out, key);
         }
@@ -380,8 +381,8 @@ static int64_t put_interface(struct gob_encoder *encoder, struct raft_buffer *ou
 
     struct raft_buffer inner = {0};
     int64_t id = put_outer_value(encoder, &inner, raft_json_get(object, "interface"));
-    const char *name = raft_json_string(object, "type", id < FIRST_ID ? names[id] : NULL);
-    if (id != 0 && (name == NULL || name[0] == 0)) {
+    const char *name = raft_json_string(object, "type", id < FIRST_ID ? names[id] : nullptr);
+    if (id != 0 && (name == nullptr || name[0] == 0)) {
         id = refuse(encoder, "add the name that gob.Register gives its type, as in "
                              "{\"interface\": {...}, \"type\": \"main.Op\"}");
     }
@@ -431,8 +432,8 @@ static int64_t put_struct(struct gob_encoder *encoder, struct raft_buffer *out,
 {
     struct raft_buffer fields = {0};
     size_t count = 0;
-    const char *name = NULL;
-    for (size_t i = 0; (name = raft_json_key(object, i)) != NULL; i++) {
+    const char *name = nullptr;
+    for (size_t i = 0; (name = raft_json_key(object, i)) != nullptr; i++) {
         const struct raft_json *value = raft_json_get(object, name);
         if (is_left_out(value)) {
             continue;
@@ -466,13 +467,13 @@ static int64_t put_object(struct gob_encoder *encoder, struct raft_buffer *out,
 
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         const struct raft_json *value = raft_json_get(object, marks[i].name);
-        if (value != NULL && raft_json_key(object, 1) == NULL) {
+        if (value != nullptr && raft_json_key(object, 1) == nullptr) {
             return marks[i].put(encoder, out, value);
         }
     }
 
-    size_t keys = raft_json_get(object, "type") != NULL ? 2 : 1;
-    if (raft_json_get(object, "interface") != NULL && raft_json_key(object, keys) == NULL) {
+    size_t keys = raft_json_get(object, "type") != nullptr ? 2 : 1;
+    if (raft_json_get(object, "interface") != nullptr && raft_json_key(object, keys) == nullptr) {
         return put_interface(encoder, out, object);
     }
     return put_struct(encoder, out, object);

@@ -47,10 +47,10 @@ struct ask { /* a request that is under way */
     uint64_t deadline_ms;
     CURL *easy; /* for TCP it only connects */
     struct curl_slist *headers;
-    struct raft_program *program;       /* the command; NULL = HTTP or TCP */
-    struct raft_probe_session *session; /* NULL = the request uses none */
+    struct raft_program *program;       /* the command; nullptr = HTTP or TCP */
+    struct raft_probe_session *session; /* nullptr = the request uses none */
     int stream;     /* the TCP connection, or the output of the command; -1 = none */
-    char *body;     /* a copy of that of the request; NULL = it is a command */
+    char *body;     /* a copy of that of the request; nullptr = it is a command */
     size_t sent;    /* bytes of it, over TCP or to a session */
     char *received; /* the answer so far */
     char why[256];
@@ -66,7 +66,7 @@ struct raft_probe {
      */
     uint64_t dropping_until_ms;
     bool has_tls_answer;
-    raft_probe_preparer *prepare; /* NULL = none */
+    raft_probe_preparer *prepare; /* nullptr = none */
     CURLM *multi;
     struct ask *asks;
     struct raft_probe_session *idle_sessions;
@@ -77,7 +77,7 @@ static void set_events(const struct raft_probe *probe, int fd, uint32_t events, 
 {
     struct epoll_event event = {.events = events, .data.u64 = mark | (uint32_t)fd};
     if (events == 0) {
-        (void)epoll_ctl(probe->epoll, EPOLL_CTL_DEL, fd, NULL); /* It may not be there. */
+        (void)epoll_ctl(probe->epoll, EPOLL_CTL_DEL, fd, nullptr); /* It may not be there. */
     } else if (epoll_ctl(probe->epoll, EPOLL_CTL_MOD, fd, &event) != 0) {
         (void)epoll_ctl(probe->epoll, EPOLL_CTL_ADD, fd, &event); /* Else the request times out. */
     }
@@ -97,12 +97,12 @@ struct raft_probe *raft_probe_open(void)
 {
     struct raft_probe *probe = raft_calloc(1, sizeof *probe);
     probe->wake_ms = UINT64_MAX;
-    probe->multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
+    probe->multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : nullptr;
     probe->epoll = epoll_create1(EPOLL_CLOEXEC);
     probe->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
-    if (probe->multi == NULL || probe->epoll < 0 || probe->timer < 0) {
+    if (probe->multi == nullptr || probe->epoll < 0 || probe->timer < 0) {
         raft_probe_close(&probe);
-        return NULL;
+        return nullptr;
     }
 
     set_events(probe, probe->timer, EPOLLIN, 0);
@@ -121,7 +121,7 @@ static curl_socket_t open_socket(void *context, curlsocktype purpose, struct cur
     const struct raft_probe *probe = context;
     (void)purpose;
     int fd = socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
-    if (fd >= 0 && probe->prepare != NULL) {
+    if (fd >= 0 && probe->prepare != nullptr) {
         probe->prepare(fd, &to->addr, to->addrlen);
     }
     return fd;
@@ -138,17 +138,17 @@ void raft_probe_wake(struct raft_probe *probe, uint32_t ms)
     const struct itimerspec time = {.it_value = {ms / 1000, ms % 1000 * 1000000L + 1}};
     if (raft_clock_ms() + ms < probe->wake_ms) {
         probe->wake_ms = raft_clock_ms() + ms;
-        (void)timerfd_settime(probe->timer, 0, &time, NULL); /* Its arguments are valid. */
+        (void)timerfd_settime(probe->timer, 0, &time, nullptr); /* Its arguments are valid. */
     }
 }
 
-/* Marks the request as over; only the first call counts. failure NULL: the answer is whole. */
+/* Marks the request as over; only the first call counts. failure nullptr: the answer is whole. */
 static void set_outcome(struct ask *ask, const char *failure, bool is_success)
 {
     if (!ask->is_over) {
         ask->is_over = true;
         ask->answer.failure = failure;
-        ask->answer.is_success = failure == NULL && is_success;
+        ask->answer.is_success = failure == nullptr && is_success;
     }
 }
 
@@ -160,8 +160,8 @@ static size_t append_received(char *data, size_t item_bytes, size_t bytes, void 
     (void)item_bytes;
     char *input = bytes <= RAFT_PROBE_ANSWER_MAX - kept->bytes
                       ? realloc(ask->received, kept->bytes + bytes + 1)
-                      : NULL;
-    if (input == NULL) {
+                      : nullptr;
+    if (input == nullptr) {
         ask->answer.is_too_large = true;
         set_outcome(ask, "the response exceeds 2 MiB", false);
         return 0;
@@ -187,13 +187,14 @@ static size_t on_header_line(char *line, size_t item_bytes, size_t bytes, void *
 
 static void add_header(struct ask *ask, const char *line)
 {
-    for (const struct curl_slist *at = ask->headers; line != NULL && at != NULL; at = at->next) {
+    for (const struct curl_slist *at = ask->headers; line != nullptr && at != nullptr;
+         at = at->next) {
         if (strncasecmp(at->data, line, strcspn(line, ":") + 1) == 0) {
-            line = NULL;
+            line = nullptr;
         }
     }
 
-    if (line != NULL) {
+    if (line != nullptr) {
         ask->headers = curl_slist_append(ask->headers, line);
     }
 }
@@ -216,10 +217,10 @@ static void trust_system_bundle(CURL *easy)
 
 static void set_tls(struct ask *ask, const struct raft_probe_request *request)
 {
-    if (request->ca != NULL) { /* It replaces the authorities of the system. */
+    if (request->ca != nullptr) { /* It replaces the authorities of the system. */
         curl_easy_setopt(ask->easy, CURLOPT_CAINFO, request->ca);
-        curl_easy_setopt(ask->easy, CURLOPT_CAPATH, NULL);
-    } else if (curl_version_info(CURLVERSION_NOW)->cainfo == NULL) {
+        curl_easy_setopt(ask->easy, CURLOPT_CAPATH, nullptr);
+    } else if (curl_version_info(CURLVERSION_NOW)->cainfo == nullptr) {
         trust_system_bundle(ask->easy);
     }
 
@@ -234,7 +235,7 @@ static void set_http(struct ask *ask, const struct raft_probe_request *request)
     for (size_t i = 0; i < RAFT_PROBE_HEADERS; i++) {
         add_header(ask, request->headers[i]);
     }
-    add_header(ask, request->is_json ? "Content-Type: application/json" : NULL);
+    add_header(ask, request->is_json ? "Content-Type: application/json" : nullptr);
 
     set_tls(ask, request);
 
@@ -260,7 +261,7 @@ static void limit_reuse(const struct raft_probe *probe, const struct ask *ask)
     uint64_t since = (raft_clock_ms() - probe->failed_ms) / 1000;
     long seconds = since < KEEP_SECONDS ? (long)since : KEEP_SECONDS;
     /* A write gets its own connection: libcurl repeats a request if a reused one breaks. */
-    long is_one_use = ask->request.method != NULL && (ask->request.is_write || seconds == 0);
+    long is_one_use = ask->request.method != nullptr && (ask->request.is_write || seconds == 0);
     curl_easy_setopt(ask->easy, CURLOPT_FRESH_CONNECT, is_one_use);
     curl_easy_setopt(ask->easy, CURLOPT_FORBID_REUSE, is_one_use);
     curl_easy_setopt(ask->easy, CURLOPT_MAXLIFETIME_CONN, seconds);
@@ -291,7 +292,7 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     }
 
     ask->easy = curl_easy_init();
-    ASSERT(ask->easy != NULL);
+    ASSERT(ask->easy != nullptr);
     curl_easy_setopt(ask->easy, CURLOPT_URL, request->url);
     curl_easy_setopt(ask->easy, CURLOPT_PROXY, "");
     curl_easy_setopt(ask->easy, CURLOPT_NOSIGNAL, 1L);
@@ -309,7 +310,7 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     ask->answer.is_sent = true;
     copy_body(ask, request->body);
 
-    if (request->method != NULL) { /* A request over plain TCP has no method. */
+    if (request->method != nullptr) { /* A request over plain TCP has no method. */
         set_http(ask, request);
     } else {
         curl_easy_setopt(ask->easy, CURLOPT_CONNECT_ONLY, 1L);
@@ -351,7 +352,7 @@ static void begin_session(struct raft_probe *probe, struct ask *ask,
 {
     ask->session = raft_probe_session_acquire(&probe->idle_sessions, request->argv, request->folder,
                                               ask->why, sizeof ask->why);
-    if (ask->session == NULL) {
+    if (ask->session == nullptr) {
         set_outcome(ask, ask->why, false);
         return;
     }
@@ -374,7 +375,7 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
 
     if (probe->timer < 0) { /* A callback asks again during raft_probe_close(). */
         set_outcome(ask, "the node is shutting down", false);
-    } else if (request->url != NULL) {
+    } else if (request->url != nullptr) {
         begin_transfer(probe, ask, request);
     } else if (request->is_session) {
         begin_session(probe, ask, request);
@@ -389,9 +390,9 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
 {
     static const struct {
         CURLcode result;
-        const char *text; /* NULL = that of libcurl */
-    } unsent[] = {{CURLE_COULDNT_CONNECT, NULL},
-                  {CURLE_COULDNT_RESOLVE_HOST, NULL},
+        const char *text; /* nullptr = that of libcurl */
+    } unsent[] = {{CURLE_COULDNT_CONNECT, nullptr},
+                  {CURLE_COULDNT_RESOLVE_HOST, nullptr},
                   {CURLE_PEER_FAILED_VERIFICATION,
                    "its certificate is not signed by tls.ca, has expired, or is for another host"},
                   {CURLE_SSL_CACERT_BADFILE, "tls.ca is not a readable PEM file"},
@@ -400,7 +401,7 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
                   {CURLE_SSL_CONNECT_ERROR,
                    "the TLS handshake failed; check the port, tls.cert and tls.key"}};
 
-    const char *text = NULL;
+    const char *text = nullptr;
     for (size_t i = 0; i < sizeof unsent / sizeof unsent[0]; i++) {
         if (unsent[i].result == result) {
             ask->answer.is_sent = false;
@@ -416,13 +417,13 @@ static void note_failure(struct raft_probe *probe, struct ask *ask, CURLcode res
         text = dropped;
     }
 
-    set_outcome(ask, text != NULL ? text : curl_easy_strerror(result), false);
+    set_outcome(ask, text != nullptr ? text : curl_easy_strerror(result), false);
 }
 
 /* Handles a finished transfer: an HTTP request is over, or a TCP request has its connection. */
 static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message)
 {
-    char *context = NULL;
+    char *context = nullptr;
     curl_socket_t fd = CURL_SOCKET_BAD;
     curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &context);
     struct ask *ask = (void *)context;
@@ -431,10 +432,10 @@ static void handle_transfer_end(struct raft_probe *probe, const CURLMsg *message
 
     if (result != CURLE_OK) {
         note_failure(probe, ask, result);
-    } else if (ask->request.method != NULL) {
+    } else if (ask->request.method != nullptr) {
         probe->has_tls_answer |= ask->is_tls;
         curl_easy_getinfo(ask->easy, CURLINFO_RESPONSE_CODE, status);
-        set_outcome(ask, ask->has_head ? NULL : "the response headers are incomplete",
+        set_outcome(ask, ask->has_head ? nullptr : "the response headers are incomplete",
                     *status / 100 == 2);
     } else {
         curl_easy_getinfo(ask->easy, CURLINFO_ACTIVESOCKET, &fd);
@@ -466,7 +467,7 @@ static void serve_command(struct raft_probe *probe, struct ask *ask)
     ssize_t got = read_stream(ask);
 
     if (has_ended) {
-        set_outcome(ask, signal != 0 ? "the command was killed by a signal" : NULL, code == 0);
+        set_outcome(ask, signal != 0 ? "the command was killed by a signal" : nullptr, code == 0);
         return;
     }
 
@@ -524,7 +525,7 @@ static void serve_session(struct raft_probe *probe, struct ask *ask)
 
     struct raft_span *text = &ask->answer.text.bytes;
     const char *end = memchr(text->data, '\n', text->bytes);
-    if (end == NULL) {
+    if (end == nullptr) {
         if (has_ended) {
             fail_session(ask, signal != 0 ? "was killed by a signal" : "has exited");
         }
@@ -534,7 +535,7 @@ static void serve_session(struct raft_probe *probe, struct ask *ask)
         fail_session(ask, "responded before it had read the request");
     } else {
         text->bytes--;
-        set_outcome(ask, NULL, true);
+        set_outcome(ask, nullptr, true);
     }
 }
 
@@ -549,13 +550,13 @@ static void serve_connection(struct raft_probe *probe, struct ask *ask)
 
     ask->answer.text.has_hit_limit = false;
     if (received > before && raft_probe_meets_until(ask->request.until, &ask->answer.text)) {
-        set_outcome(ask, NULL, true);
+        set_outcome(ask, nullptr, true);
         return;
     }
 
     /* Without `until`, the answer ends with the connection. */
-    if (got == 0 && ask->request.until == NULL && received > 0) {
-        set_outcome(ask, NULL, true);
+    if (got == 0 && ask->request.until == nullptr && received > 0) {
+        set_outcome(ask, nullptr, true);
         return;
     }
 
@@ -604,9 +605,9 @@ static void serve_rpc(struct raft_probe *probe, struct ask *ask)
 
 static void serve_stream(struct raft_probe *probe, struct ask *ask)
 {
-    if (ask->program != NULL) {
+    if (ask->program != nullptr) {
         serve_command(probe, ask);
-    } else if (ask->session != NULL) {
+    } else if (ask->session != nullptr) {
         serve_session(probe, ask);
     } else if (raft_probe_rpc_is_open(&ask->request.rpc)) {
         serve_rpc(probe, ask);
@@ -627,16 +628,16 @@ static void unwatch_session(const struct raft_probe *probe, struct ask *ask)
 
 static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
 {
-    if (ask->session != NULL) {
+    if (ask->session != nullptr) {
         unwatch_session(probe, ask);
     }
 
-    if (ask->easy != NULL) {
+    if (ask->easy != nullptr) {
         (void)curl_multi_remove_handle(probe->multi, ask->easy); /* It is freed anyway. */
         curl_easy_cleanup(ask->easy);
     }
 
-    if (ask->program != NULL) {
+    if (ask->program != nullptr) {
         set_events(probe, raft_program_fd(ask->program), 0, 0);
     }
     set_events(probe, ask->stream, 0, 0);
@@ -645,13 +646,13 @@ static void deliver_and_free(struct raft_probe *probe, struct ask *ask)
 
     /* The callback may set `failure` (ask.h), so that is read after it. */
     ask->request.done(ask->request.context, &ask->answer);
-    if (ask->answer.failure != NULL) {
+    if (ask->answer.failure != nullptr) {
         probe->failed_ms = raft_clock_ms();
     }
 
     /* A line that no rule knows may be a greeting or a warning. The real response could then still
      * come, as after a timeout, and would be taken for that of the next request. */
-    if (ask->session != NULL && ask->answer.failure == NULL && ask->answer.text.has_matched) {
+    if (ask->session != nullptr && ask->answer.failure == nullptr && ask->answer.text.has_matched) {
         raft_probe_session_release(&probe->idle_sessions, &ask->session);
     }
     raft_probe_session_end(&ask->session);
@@ -674,7 +675,7 @@ static void run_transfers(struct raft_probe *probe, const struct epoll_event *ev
     }
 
     curl_multi_socket_action(probe->multi, CURL_SOCKET_TIMEOUT, 0, &left);
-    for (CURLMsg *done = NULL; (done = curl_multi_info_read(probe->multi, &left)) != NULL;) {
+    for (CURLMsg *done = nullptr; (done = curl_multi_info_read(probe->multi, &left)) != nullptr;) {
         handle_transfer_end(probe, done);
     }
 }
@@ -683,7 +684,7 @@ static void time_out(struct ask *ask)
 {
     raft_text_format(ask->why, sizeof ask->why, "no response within %.3g s",
                      ask->request.timeout_ms / 1000.0);
-    if (ask->session != NULL && !ask->session->has_answered) {
+    if (ask->session != nullptr && !ask->session->has_answered) {
         raft_text_append(ask->why, sizeof ask->why, "; check that the client flushes each line");
     }
     set_outcome(ask, ask->why, false);
@@ -703,10 +704,10 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
     uint64_t late_ms = woken_ms > probe->wake_ms ? woken_ms - probe->wake_ms : 0;
 
     probe->wake_ms = UINT64_MAX;
-    (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, NULL); /* Clears it. */
+    (void)timerfd_settime(probe->timer, 0, &(struct itimerspec){0}, nullptr); /* Clears it. */
     run_transfers(probe, events, count);
 
-    for (struct ask **link = &probe->asks; *link != NULL;) {
+    for (struct ask **link = &probe->asks; *link != nullptr;) {
         struct ask *ask = *link;
         uint64_t now = raft_clock_ms();
         if (ask->stream >= 0 && !ask->is_over) {
@@ -735,20 +736,20 @@ void raft_probe_poll(struct raft_probe *probe, bool is_frozen)
 void raft_probe_close(struct raft_probe **probe)
 {
     struct raft_probe *old = *probe;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
     /* The timer is closed first. raft_probe_ask() then refuses new requests of the callbacks. */
     raft_file_close(&old->timer);
-    while (old->asks != NULL) {
+    while (old->asks != nullptr) {
         struct ask *ask = old->asks;
         old->asks = ask->next;
         set_outcome(ask, "the node is shutting down", false);
         deliver_and_free(old, ask);
     }
 
-    while (old->idle_sessions != NULL) {
+    while (old->idle_sessions != nullptr) {
         raft_probe_session_end(&old->idle_sessions);
     }
 
@@ -756,5 +757,5 @@ void raft_probe_close(struct raft_probe **probe)
     curl_global_cleanup();
     raft_file_close(&old->epoll);
     free(old);
-    *probe = NULL;
+    *probe = nullptr;
 }

@@ -20,7 +20,7 @@ struct sockaddr;
 
 /* Its texts are valid until the callback returns. */
 struct raft_probe_answer {
-    const char *failure; /* why no whole answer came; NULL = one came */
+    const char *failure; /* why no whole answer came; nullptr = one came */
     bool is_sent;        /* false: the server certainly got nothing */
     bool is_too_large;   /* the answer has exceeded RAFT_PROBE_ANSWER_MAX */
     bool is_success;     /* a whole answer, with 2xx, OK or the exit code 0 if it has a status */
@@ -29,18 +29,19 @@ struct raft_probe_answer {
 
 /* Its texts are copied. */
 struct raft_probe_request {
-    const char *method; /* of HTTP; NULL = TCP or a command */
-    const char *url;    /* http://HOST:PORT.., also for TCP; NULL = a command */
+    const char *method; /* of HTTP; nullptr = TCP or a command */
+    const char *url;    /* http://HOST:PORT.., also for TCP; nullptr = a command */
     const char
-        *headers[RAFT_PROBE_HEADERS]; /* NAME: VALUE; NULL = none. The first of a name counts. */
-    const char *ca, *cert, *key;      /* PEM files for https; NULL = the default */
+        *headers[RAFT_PROBE_HEADERS]; /* NAME: VALUE; nullptr = none. The first of a name counts. */
+    const char *ca, *cert, *key;      /* PEM files for https; nullptr = the default */
     struct raft_span body;            /* what is sent by HTTP or TCP */
     bool is_json;                     /* the type of the body */
     bool is_write;                    /* it must not be repeated */
-    const struct raft_probe_field *until; /* borrowed; ends an answer over TCP. NULL = only EOF */
-    char *const *argv;                    /* the answer is stdout and stderr of this command */
-    const char *folder;                   /* of the command */
-    bool is_session; /* the command stays alive; the body and the answer are one line each */
+    const struct raft_probe_field
+        *until;         /* borrowed; ends an answer over TCP. nullptr = only EOF */
+    char *const *argv;  /* the answer is stdout and stderr of this command */
+    const char *folder; /* of the command */
+    bool is_session;    /* the command stays alive; the body and the answer are one line each */
     struct raft_probe_rpc rpc; /* replaces the body over TCP; the host closes it */
     uint32_t timeout_ms;
     uint32_t node; /* the id of the server, by which a simulation routes the request */
@@ -50,8 +51,8 @@ struct raft_probe_request {
     void *context;
 };
 
-struct raft_probe *raft_probe_open(void);         /* NULL: errno has the reason */
-void raft_probe_close(struct raft_probe **probe); /* NULL is allowed */
+struct raft_probe *raft_probe_open(void);         /* nullptr: errno has the reason */
+void raft_probe_close(struct raft_probe **probe); /* nullptr is allowed */
 
 /* Sets a function that gets each new TCP socket before it connects to this address. */
 typedef void raft_probe_preparer(int fd, const struct sockaddr *address, size_t bytes);

@@ -37,7 +37,7 @@ static bool compile_sequence(struct raft_probe_sequence *sequence, char *why, si
 static bool load_proto(struct raft_probe_caller *caller, char *why, size_t why_bytes)
 {
     const struct raft_recipe_words *words = &caller->words;
-    if (caller->proto != NULL || !raft_grpc_is_used(words->recipe)) {
+    if (caller->proto != nullptr || !raft_grpc_is_used(words->recipe)) {
         return true;
     }
 
@@ -49,10 +49,10 @@ static bool load_proto(struct raft_probe_caller *caller, char *why, size_t why_b
     char reason[400];
     const struct raft_recipe_step *misfit =
         raft_grpc_find_misfit(caller->proto, words->spec, words->recipe, reason, sizeof reason);
-    if (misfit != NULL) {
+    if (misfit != nullptr) {
         raft_text_format(why, why_bytes, "line %u of the recipe: %s", misfit->line, reason);
     }
-    return misfit == NULL;
+    return misfit == nullptr;
 }
 
 bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t why_bytes)
@@ -77,7 +77,7 @@ bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t 
     for (uint32_t i = 0; i < recipe->kept_count; i++) {
         char reason[400];
         caller->kept[i] = raft_probe_field_make(recipe->kept[i].rule, reason, sizeof reason);
-        if (caller->kept[i] == NULL) {
+        if (caller->kept[i] == nullptr) {
             raft_text_format(why, why_bytes, "line %u of the recipe: %s",
                              recipe->setup.steps[recipe->kept[i].step].line, reason);
             return false;
@@ -102,11 +102,11 @@ void raft_probe_caller_finish(struct raft_probe_caller *caller)
     }
     for (size_t i = 0; i < RAFT_RECIPE_HEADERS_MAX; i++) {
         free(caller->headers[i]);
-        caller->headers[i] = NULL;
+        caller->headers[i] = nullptr;
     }
 
     raft_proto_free(&caller->loaded_proto);
-    caller->proto = NULL;
+    caller->proto = nullptr;
 }
 
 /* -- requests ---------------------------------------------------------------------------------- */
@@ -118,8 +118,8 @@ static bool open_grpc(const struct raft_probe_caller *caller, const struct raft_
         raft_grpc_find_method(caller->proto, step, why, RAFT_PROBE_TEXT_BYTES);
     struct raft_buffer message = {0};
 
-    if (method != NULL && raft_grpc_encode(method->messages[0].type, request->body, &message, why,
-                                           RAFT_PROBE_TEXT_BYTES)) {
+    if (method != nullptr && raft_grpc_encode(method->messages[0].type, request->body, &message,
+                                              why, RAFT_PROBE_TEXT_BYTES)) {
         request->rpc.grpc =
             raft_grpc_open(&(struct raft_grpc_request){.method = method,
                                                        .authority = authority,
@@ -129,7 +129,7 @@ static bool open_grpc(const struct raft_probe_caller *caller, const struct raft_
     }
 
     free(message.data);
-    return request->rpc.grpc != NULL;
+    return request->rpc.grpc != nullptr;
 }
 
 /* Replaces the JSON body of a grpc or netrpc step with a call. False: see `why`. */
@@ -146,7 +146,7 @@ static bool open_rpc(const struct raft_probe_caller *caller, const struct raft_r
         const struct raft_netrpc_request call = {strchr(step->target, '/'), authority,
                                                  request->body};
         request->rpc.netrpc = raft_netrpc_open(&call, why, RAFT_PROBE_TEXT_BYTES);
-        is_open = request->rpc.netrpc != NULL;
+        is_open = request->rpc.netrpc != nullptr;
     }
 
     request->body = (struct raft_span){0};
@@ -168,7 +168,7 @@ static bool send_request(struct raft_probe_caller *caller, const struct raft_rec
         const char *written = recipe->headers[i];
         if (written[0] != 0) {
             free(caller->headers[i]);
-            caller->headers[i] = strstr(written, "{setup.") != NULL
+            caller->headers[i] = strstr(written, "{setup.") != nullptr
                                      ? raft_recipe_header(&caller->words, written)
                                      : raft_strdup(written);
             request.headers[count++] = caller->headers[i];
@@ -189,19 +189,19 @@ static bool send_request(struct raft_probe_caller *caller, const struct raft_rec
     }
 
     const char *refusal = caller->host->send(caller, &request);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         raft_probe_rpc_close(&request.rpc);
         raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "line %u of the recipe %s", step->line,
                          refusal);
     }
-    return refusal == NULL;
+    return refusal == nullptr;
 }
 
 static bool send_step(struct raft_probe_caller *caller, const struct raft_recipe_words *words,
                       const struct raft_recipe_step *step, const struct raft_recipe_request *filled,
                       struct raft_probe_request request, char *why)
 {
-    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
+    char *argv[RAFT_WORDS_MAX + 1] = {nullptr};
     char address[300];
 
     /* A request of a client has a key, and a step of `setup` is a write. */
@@ -242,7 +242,7 @@ bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_
     if (request.node != 0) {
         words.node = raft_spec_find(words.spec, request.node);
     }
-    if (kv != NULL) {
+    if (kv != nullptr) {
         words.key = kv->key;
         words.value = kv->value;
         words.old = kv->expected;
@@ -273,9 +273,9 @@ static size_t measure_secret(const struct raft_probe_caller *caller, const char 
     size_t longest = 0;
     for (size_t i = 0; i <= RAFT_RECIPE_HEADERS_MAX; i++) {
         const char *secret = caller->words.spec->http_token;
-        if (i < RAFT_RECIPE_HEADERS_MAX && caller->headers[i] != NULL) {
+        if (i < RAFT_RECIPE_HEADERS_MAX && caller->headers[i] != nullptr) {
             const char *blank = strrchr(caller->headers[i], ' ');
-            secret = blank != NULL ? blank + 1 : "";
+            secret = blank != nullptr ? blank + 1 : "";
         }
 
         size_t bytes = strlen(secret);
@@ -314,7 +314,7 @@ void raft_probe_describe(const struct raft_probe_caller *caller, raft_id node, c
                          char text[RAFT_PROBE_TEXT_BYTES])
 {
     const char *failure = answer->text.has_hit_limit ? RAFT_PROBE_LIMIT : answer->failure;
-    if (failure != NULL) {
+    if (failure != nullptr) {
         raft_text_format(text, RAFT_PROBE_TEXT_BYTES, "%s at n%u: %s", verb, node, failure);
         return;
     }

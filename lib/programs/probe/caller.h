@@ -34,12 +34,14 @@ enum {
 struct raft_probe_caller;
 
 struct raft_probe_host {
-    /* Begins a request, whose `done` it calls later. Returns why it can never be sent, or NULL. */
+    /* Begins a request, whose `done` it calls later. Returns why it can never be sent, or nullptr.
+     */
     const char *(*send)(struct raft_probe_caller *caller, struct raft_probe_request *request);
-    /* Stores the value of recipe->kept[index] for all nodes. Returns why that failed, or NULL. */
+    /* Stores the value of recipe->kept[index] for all nodes. Returns why that failed, or nullptr.
+     */
     const char *(*keep)(struct raft_probe_caller *caller, uint32_t index, const char *value);
     bool (*has_kept)(const struct raft_probe_caller *caller, uint32_t index);
-    /* Tells the user of a mistake in the recipe. NULL = the caller's `warn` does that. */
+    /* Tells the user of a mistake in the recipe. nullptr = the caller's `warn` does that. */
     void (*warn_of_recipe)(const struct raft_probe_caller *caller, const char *text);
     bool wants_raw_quotes; /* It escapes all texts itself. */
 };
@@ -64,21 +66,22 @@ struct raft_probe_sequence {
 /* The owner sets the members up to `trace`; all others begin as zeros. */
 struct raft_probe_caller {
     struct raft_recipe_words words; /* of the node */
-    const struct raft_proto *proto; /* NULL = it is loaded if a step needs it */
+    const struct raft_proto *proto; /* nullptr = it is loaded if a step needs it */
     const struct raft_probe_host *host;
     void *context;   /* of the host */
     bool *is_set_up; /* `setup` has succeeded; the owner shares this with the other nodes */
-    const struct raft_probe_reading *reading; /* knows how each node names itself; may be NULL */
+    const struct raft_probe_reading *reading; /* knows how each node names itself; may be nullptr */
     bool (*leads)(const struct raft_probe_caller *caller); /* for certain */
     /* Returns the node that says it leads, although `setup` still hides its role; 0 = none. May be
-     * NULL. */
+     * nullptr. */
     raft_id (*find_leader)(const struct raft_probe_caller *caller);
-    /* These report trouble, and each finished step of a sequence. `trace` may be NULL. */
+    /* These report trouble, and each finished step of a sequence. `trace` may be nullptr. */
     void (*warn)(const struct raft_probe_caller *caller, const char *text);
     void (*trace)(const struct raft_probe_caller *caller, const char *text);
 
     struct raft_proto *loaded_proto;
-    char *headers[RAFT_RECIPE_HEADERS_MAX]; /* as last sent; NULL = a value of `setup` is missing */
+    char *headers[RAFT_RECIPE_HEADERS_MAX]; /* as last sent; nullptr = a value of `setup` is missing
+                                             */
     struct raft_probe_rules rules[RAFT_PROBE_OPS];
     bool has_warned_of_rules;
     uint32_t open_count; /* requests of clients that wait for the server */
@@ -96,7 +99,8 @@ bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t 
 void raft_probe_caller_finish(struct raft_probe_caller *caller);
 
 /* Sends a step. `request` brings the callback, is_write and until, and perhaps timeout_ms and
- * another node. `kv` has the key and values of a client, or is NULL. False: `why` says why not. */
+ * another node. `kv` has the key and values of a client, or is nullptr. False: `why` says why not.
+ */
 bool raft_probe_call(struct raft_probe_caller *caller, const struct raft_recipe_step *step,
                      const struct raft_kv_command *kv, struct raft_probe_request request,
                      char why[RAFT_PROBE_TEXT_BYTES]);

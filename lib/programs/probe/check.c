@@ -15,7 +15,7 @@ struct recipe_check {
     const struct raft_spec *spec;
     const struct raft_recipe *recipe;
     const char *file;
-    struct raft_proto *proto; /* NULL = none is needed, or none was found */
+    struct raft_proto *proto; /* nullptr = none is needed, or none was found */
     struct raft_probe_findings *findings;
 };
 
@@ -45,7 +45,7 @@ static bool check_grpc_steps(const struct recipe_check *check)
     char why[WHY_BYTES];
     const struct raft_recipe_step *misfit =
         raft_grpc_find_misfit(check->proto, check->spec, check->recipe, why, sizeof why);
-    if (misfit != NULL) {
+    if (misfit != nullptr) {
         return refuse_step(check, misfit, why);
     }
 
@@ -60,7 +60,7 @@ static bool check_netrpc_step(const struct recipe_check *check, const struct raf
 {
     char why[WHY_BYTES];
     struct raft_recipe_request request;
-    struct raft_netrpc_call *call = NULL;
+    struct raft_netrpc_call *call = nullptr;
     if (raft_recipe_sample_request(check->spec, check->recipe, step, &request, why, sizeof why)) {
         call = raft_netrpc_open(&(struct raft_netrpc_request){strchr(step->target, '/'),
                                                               {"", 0},
@@ -68,7 +68,7 @@ static bool check_netrpc_step(const struct recipe_check *check, const struct raf
                                 why, sizeof why);
     }
 
-    bool is_valid = call != NULL;
+    bool is_valid = call != nullptr;
     raft_netrpc_close(&call);
     raft_recipe_request_finish(&request);
     return is_valid || refuse_step(check, step, why);
@@ -104,7 +104,7 @@ static bool check_rules(const struct recipe_check *check)
 
     if (is_valid && recipe->removed[0] != 0) {
         struct raft_probe_field *removed = raft_probe_field_make(recipe->removed, why, sizeof why);
-        is_valid = removed != NULL;
+        is_valid = removed != nullptr;
         raft_probe_field_free(&removed);
     }
 

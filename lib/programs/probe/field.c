@@ -23,7 +23,7 @@ enum { SEARCH_NS = 100000000, BYTE_NS = 450, HEAP_KIB = 16384, STEPS_PER_CHECK =
 
 struct raft_probe_field {
     uint64_t status;  /* the rule is this HTTP status; 0 = it is another kind */
-    pcre2_code *code; /* the rule is this regular expression; NULL = it is another kind */
+    pcre2_code *code; /* the rule is this regular expression; nullptr = it is another kind */
     const struct raft_grpc_status *grpc_status; /* the same for a status of gRPC */
     bool is_path;
     char rule[];
@@ -52,9 +52,9 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
 
     field->status = 0; /* It may hold a part of a number that was refused. */
     field->code = pcre2_compile((PCRE2_SPTR)rule, length, PCRE2_MULTILINE | PCRE2_AUTO_CALLOUT,
-                                &error, &offset, NULL);
+                                &error, &offset, nullptr);
 
-    if (field->code == NULL) {
+    if (field->code == nullptr) {
         (void)pcre2_get_error_message(error, text, sizeof text); /* It may be cut. */
         (void)snprintf(why, why_bytes, "%s, at character %zu of %s", text, offset, rule);
         raft_probe_field_free(&field);
@@ -66,7 +66,7 @@ struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size
 struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why, size_t why_bytes)
 {
     const struct raft_grpc_status *status = raft_grpc_status_named(rule);
-    if (status == NULL) {
+    if (status == nullptr) {
         return raft_probe_field_make(rule, why, why_bytes);
     }
 
@@ -85,14 +85,15 @@ struct raft_probe_field *raft_probe_field_make_path(const char *path)
 
 void raft_probe_field_free(struct raft_probe_field **field)
 {
-    if (*field != NULL) {
+    if (*field != nullptr) {
         pcre2_code_free((*field)->code);
     }
     free(*field);
-    *field = NULL;
+    *field = nullptr;
 }
 
-/* Returns the item of a list or an object that one name of a path selects; NULL = there is none. */
+/* Returns the item of a list or an object that one name of a path selects; nullptr = there is none.
+ */
 static const struct raft_json *find_item(const struct raft_json *value, const char *name,
                                          size_t length)
 {
@@ -101,7 +102,7 @@ static const struct raft_json *find_item(const struct raft_json *value, const ch
     for (size_t i = 0; i < length; i++) {
         if (name[i] == '\\') {
             const char pair[] = {name[i + 2], name[i + 3], 0};
-            key[bytes++] = (char)strtoul(pair, NULL, 16);
+            key[bytes++] = (char)strtoul(pair, nullptr, 16);
             i += strlen("xHH");
         } else {
             key[bytes++] = name[i];
@@ -113,10 +114,10 @@ static const struct raft_json *find_item(const struct raft_json *value, const ch
     const struct raft_json *item = is_item ? raft_json_at(value, index) : raft_json_get(value, key);
     bool has_zero = strlen(key) < bytes;
     free(key);
-    return has_zero ? NULL : item;
+    return has_zero ? nullptr : item;
 }
 
-/* Returns the value at a path such as ".a.0.b"; NULL = there is none. */
+/* Returns the value at a path such as ".a.0.b"; nullptr = there is none. */
 static const struct raft_json *find_path(const char *path, struct raft_probe_text *text)
 {
     struct raft_json_mistake mistake;
@@ -124,28 +125,28 @@ static const struct raft_json *find_path(const char *path, struct raft_probe_tex
      * stay equal. */
     if (!text->is_parsed && raft_json_read(text->bytes, true, &text->json, &mistake) != RAFT_OK &&
         raft_json_read(text->bytes, false, &text->json, &mistake) != RAFT_OK) {
-        text->json = NULL;
+        text->json = nullptr;
     }
     text->is_parsed = true;
 
     const struct raft_json *value = text->json;
-    for (size_t length = 0; value != NULL && *path == '.'; path += 1 + length) {
+    for (size_t length = 0; value != nullptr && *path == '.'; path += 1 + length) {
         length = strcspn(path + 1, ".");
         value = find_item(value, path + 1, length);
     }
 
     bool is_found = raft_json_kind(value) != RAFT_JSON_NULL;
     text->has_matched |= is_found;
-    return is_found ? value : NULL;
+    return is_found ? value : nullptr;
 }
 
 /* Returns a value as allocated text. */
 static char *write_json(const struct raft_json *value)
 {
     const char *string = raft_json_as_string(value);
-    char *found = string != NULL ? strdup(string) : raft_json_text(value);
-    size_t digits = found != NULL ? strspn(found, "0123456789") : 0;
-    if (string == NULL && digits > 0 && strcmp(found + digits, ".0") == 0) {
+    char *found = string != nullptr ? strdup(string) : raft_json_text(value);
+    size_t digits = found != nullptr ? strspn(found, "0123456789") : 0;
+    if (string == nullptr && digits > 0 && strcmp(found + digits, ".0") == 0) {
         found[digits] = 0; /* an integer that was read as a fraction */
     }
 
@@ -155,7 +156,7 @@ static char *write_json(const struct raft_json *value)
 static char *read_path(const char *path, struct raft_probe_text *text)
 {
     const struct raft_json *value = find_path(path, text);
-    return value != NULL ? write_json(value) : NULL;
+    return value != nullptr ? write_json(value) : nullptr;
 }
 
 /* The value ends at its first NUL, so that it cannot count as two. */
@@ -185,26 +186,28 @@ static int count_step(pcre2_callout_block *block, void *context)
 
 /* Searches the whole text for a pattern. The value of a match is its first group that has matched,
  * or the whole match if the pattern has no group. Returns the value of the last match; its data is
- * NULL if nothing matches or the search hits a limit. Adds each value to `all` unless it is NULL.
+ * nullptr if nothing matches or the search hits a limit. Adds each value to `all` unless it is
+ * nullptr.
  */
 static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text *answer,
                                   struct raft_buffer *all)
 {
     const struct raft_span text = answer->bytes;
-    pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, NULL);
-    pcre2_match_context *limits = pcre2_match_context_create(NULL);
+    pcre2_match_data *match = pcre2_match_data_create_from_pattern(code, nullptr);
+    pcre2_match_context *limits = pcre2_match_context_create(nullptr);
     const char *data = text.bytes > 0 ? text.data : "";
     struct field_search search = {.limit_ns = SEARCH_NS + BYTE_NS * (uint64_t)text.bytes};
-    struct raft_span found = {NULL, 0};
+    struct raft_span found = {nullptr, 0};
     bool has_failed = false;
 
-    ASSERT(match != NULL && limits != NULL);
+    ASSERT(match != nullptr && limits != nullptr);
     pcre2_set_callout(limits, count_step, &search);
     pcre2_set_heap_limit(limits, HEAP_KIB);
 
     const PCRE2_SIZE *offsets = pcre2_get_ovector_pointer(match); /* pairs of start and end */
     for (size_t from = 0; from <= text.bytes;) {
-        uint32_t flags = found.data != NULL ? PCRE2_NOTEMPTY : 0; /* (.*) matches at the end too. */
+        uint32_t flags =
+            found.data != nullptr ? PCRE2_NOTEMPTY : 0; /* (.*) matches at the end too. */
         int result = pcre2_match(code, (PCRE2_SPTR)data, text.bytes, from, flags, match, limits);
         if (result <= 0) {
             has_failed = result != PCRE2_ERROR_NOMATCH;
@@ -223,7 +226,7 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
 
         /* After an empty match the search moves on by one byte, or it would never end. */
         from = offsets[1] > from ? offsets[1] : from + 1;
-        if (all != NULL && found.bytes <= text.bytes) {
+        if (all != nullptr && found.bytes <= text.bytes) {
             add_value(all, found.data, found.bytes);
         }
     }
@@ -231,29 +234,31 @@ static struct raft_span find_last(const pcre2_code *code, struct raft_probe_text
     pcre2_match_context_free(limits);
     pcre2_match_data_free(match);
     answer->has_hit_limit |= has_failed;
-    answer->has_matched |= found.data != NULL;
-    return !has_failed && found.bytes <= text.bytes ? found : (struct raft_span){NULL, 0};
+    answer->has_matched |= found.data != nullptr;
+    return !has_failed && found.bytes <= text.bytes ? found : (struct raft_span){nullptr, 0};
 }
 
 char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
                             size_t *bytes)
 {
-    if (field != NULL && field->code != NULL) {
-        struct raft_span found = find_last(field->code, text, NULL);
+    if (field != nullptr && field->code != nullptr) {
+        struct raft_span found = find_last(field->code, text, nullptr);
         *bytes = found.bytes;
-        return found.data != NULL ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes) : NULL;
+        return found.data != nullptr ? memcpy(raft_calloc(1, *bytes + 1), found.data, *bytes)
+                                     : nullptr;
     }
 
-    char *value = NULL;
-    if (field != NULL && field->grpc_status != NULL) {
-        value = field->grpc_status == text->grpc_status ? strdup(field->grpc_status->name) : NULL;
-    } else if (field != NULL && field->status == 0) {
+    char *value = nullptr;
+    if (field != nullptr && field->grpc_status != nullptr) {
+        value =
+            field->grpc_status == text->grpc_status ? strdup(field->grpc_status->name) : nullptr;
+    } else if (field != nullptr && field->status == 0) {
         value = read_path(field->rule, text);
-    } else if (field != NULL && (long)field->status == text->status) {
+    } else if (field != nullptr && (long)field->status == text->status) {
         value = strdup(field->rule);
     }
 
-    *bytes = value != NULL ? strlen(value) : 0;
+    *bytes = value != nullptr ? strlen(value) : 0;
     return value;
 }
 
@@ -261,9 +266,9 @@ char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_pr
 {
     size_t bytes;
     char *value = raft_probe_field_copy(field, text, &bytes);
-    if (value != NULL && strlen(value) < bytes) { /* It has a zero byte, so it is no text. */
+    if (value != nullptr && strlen(value) < bytes) { /* It has a zero byte, so it is no text. */
         free(value);
-        return NULL;
+        return nullptr;
     }
 
     return value;
@@ -274,16 +279,17 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
 {
     bool is_found = false;
     list->words[0] = 0;
-    if (field != NULL && field->code != NULL) {
+    if (field != nullptr && field->code != nullptr) {
         struct raft_buffer values = {0};
-        is_found = find_last(field->code, text, &values).data != NULL;
+        is_found = find_last(field->code, text, &values).data != nullptr;
         for (size_t at = 0; at < values.bytes; at += strlen(values.data + at) + 1) {
             raft_text_append(list->words, sizeof list->words, "%s ", values.data + at);
         }
         free(values.data);
-    } else if (field != NULL && field->is_path) {
+    } else if (field != nullptr && field->is_path) {
         char *value = read_path(field->rule, text);
-        is_found = value != NULL && value[0] == '['; /* Only an array: a number may be a count. */
+        is_found =
+            value != nullptr && value[0] == '['; /* Only an array: a number may be a count. */
         raft_text_append(list->words, sizeof list->words, "%s", is_found ? value : "");
         free(value);
     }
@@ -295,19 +301,19 @@ bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_pro
 bool raft_probe_field_collect(const struct raft_probe_field *field, struct raft_probe_text *text,
                               struct raft_buffer *values)
 {
-    if (field->code != NULL) {
+    if (field->code != nullptr) {
         (void)find_last(field->code, text, values); /* A list may be empty. */
         return !text->has_hit_limit;
     }
 
-    const struct raft_json *list = field->is_path ? find_path(field->rule, text) : NULL;
+    const struct raft_json *list = field->is_path ? find_path(field->rule, text) : nullptr;
     if (raft_json_kind(list) != RAFT_JSON_ARRAY) {
         return false;
     }
 
     for (size_t i = 0; i < raft_json_count(list); i++) {
         char *value = write_json(raft_json_at(list, i));
-        ASSERT(value != NULL);
+        ASSERT(value != nullptr);
         add_value(values, value, strlen(value));
         free(value);
     }
@@ -329,14 +335,14 @@ static bool is_default(const struct raft_json *value)
 bool raft_probe_field_holds(const struct raft_probe_field *field, struct raft_probe_text *text)
 {
     /* The response of a remote call shows every field, so a default value means "not set". */
-    bool is_path = field != NULL && field->is_path;
-    if (is_path && text->grpc_status != NULL && is_default(find_path(field->rule, text))) {
+    bool is_path = field != nullptr && field->is_path;
+    if (is_path && text->grpc_status != nullptr && is_default(find_path(field->rule, text))) {
         return false;
     }
 
     size_t bytes;
     char *value = raft_probe_field_copy(field, text, &bytes);
-    bool holds = value != NULL && (field->code != NULL || strcmp(value, "false") != 0);
+    bool holds = value != nullptr && (field->code != nullptr || strcmp(value, "false") != 0);
     free(value);
     return holds;
 }

@@ -31,19 +31,20 @@ struct raft_probe_text {
     bool has_matched;       /* some rule has found a value */
     bool is_parsed;         /* the first rule with a path has tried to parse it into `json` */
     struct raft_json *json; /* the owner of the text frees it */
-    const struct raft_grpc_status *grpc_status; /* of a grpc or netrpc step (rpc.h); NULL = none */
+    const struct raft_grpc_status
+        *grpc_status; /* of a grpc or netrpc step (rpc.h); nullptr = none */
 };
 
-/* Returns NULL if the rule is wrong; `why` then has the reason. */
+/* Returns nullptr if the rule is wrong; `why` then has the reason. */
 struct raft_probe_field *raft_probe_field_make(const char *rule, char *why, size_t why_bytes);
 /* The same for a rule of a grpc step. */
 struct raft_probe_field *raft_probe_field_make_grpc(const char *rule, char *why, size_t why_bytes);
 /* Makes a rule for a path in which \xHH stands for any byte of a name, even a dot. */
 struct raft_probe_field *raft_probe_field_make_path(const char *path);
-void raft_probe_field_free(struct raft_probe_field **field); /* NULL is allowed */
+void raft_probe_field_free(struct raft_probe_field **field); /* nullptr is allowed */
 
-/* Returns the value, which the caller frees. NULL: there is none, it has a NUL byte, or the field
- * is NULL. */
+/* Returns the value, which the caller frees. nullptr: there is none, it has a NUL byte, or the
+ * field is nullptr. */
 char *raft_probe_field_read(const struct raft_probe_field *field, struct raft_probe_text *text);
 /* The same for a value of any bytes. Only a regular expression finds one with a NUL byte. */
 char *raft_probe_field_copy(const struct raft_probe_field *field, struct raft_probe_text *text,
@@ -54,7 +55,7 @@ struct raft_probe_list {
     char words[8192];
 };
 
-/* False: there is no list or match, the values do not fit, or the field is NULL or a status. */
+/* False: there is no list or match, the values do not fit, or the field is nullptr or a status. */
 bool raft_probe_field_list(const struct raft_probe_field *field, struct raft_probe_text *text,
                            struct raft_probe_list *list);
 

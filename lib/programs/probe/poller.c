@@ -29,7 +29,7 @@ void raft_probe_repeat(struct raft_probe_poller *poller, uint32_t index, uint64_
 
     /* The step may need a value that `setup` has not kept yet. */
     run->poller = poller;
-    run->is_asking = raft_probe_call(poller->caller, step, NULL, request, why);
+    run->is_asking = raft_probe_call(poller->caller, step, nullptr, request, why);
     run->began_ms = now_ms;
     run->due_ms = now_ms + (run->is_asking ? RAFT_PROBE_STATE_MS : RAFT_PROBE_CALM_MS);
 }
@@ -78,14 +78,14 @@ void raft_probe_take_answer(struct raft_probe_run *run, struct raft_probe_answer
     uint64_t slow_pause = PAUSE_FACTOR * (now_ms - run->began_ms);
 
     source->is_error = !answer->is_success;
-    if (take_text(poller, index, &answer->text, answer->failure == NULL)) {
+    if (take_text(poller, index, &answer->text, answer->failure == nullptr)) {
         run->read_ms = run->began_ms;
         /* An error or a single slow answer may come from an outage. Its end must be seen soon. */
         pause = MAX(pause, MIN(slow_pause, answer->is_success ? run->slow_ms : RAFT_PROBE_CALM_MS));
         if (answer->is_success) {
             run->slow_ms = MIN(slow_pause, RAFT_PROBE_STATE_MS);
         }
-    } else if (answer->failure != NULL) {
+    } else if (answer->failure != nullptr) {
         run->read_ms = run->began_ms;
         source->has_failed = true;
         raft_text_format(run->failure, sizeof run->failure, "%s", answer->failure);
@@ -251,14 +251,14 @@ static void report_change(const struct raft_probe_poller *poller,
         leader_term = 0;
     }
 
-    for (struct raft_node_observer *o = observers; o != NULL; o = o->next) {
-        if (o->role != NULL && change->has_new_role) {
+    for (struct raft_node_observer *o = observers; o != nullptr; o = o->next) {
+        if (o->role != nullptr && change->has_new_role) {
             o->role(o->context, former_role, core->role, change->term);
         }
-        if (o->leader != NULL && change->has_new_leader) {
+        if (o->leader != nullptr && change->has_new_leader) {
             o->leader(o->context, core->leader, leader_term);
         }
-        if (o->commit != NULL) { /* It makes the server publish the whole status. */
+        if (o->commit != nullptr) { /* It makes the server publish the whole status. */
             o->commit(o->context, core->commit, now->applied);
         }
     }

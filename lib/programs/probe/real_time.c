@@ -10,7 +10,7 @@
 
 static const char *choose(const char *text, const char *otherwise)
 {
-    return text != NULL && text[0] != 0 ? text : otherwise;
+    return text != nullptr && text[0] != 0 ? text : otherwise;
 }
 
 static const char *send_request(struct raft_probe_caller *caller,
@@ -20,14 +20,14 @@ static const char *send_request(struct raft_probe_caller *caller,
     request->folder = choose(caller->words.spec->program_folder, caller->words.folder);
 
     /* The program curl reads these variables, but its library does not. */
-    request->ca = choose(recipe->tls_ca,
-                         choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), NULL)));
-    request->cert = choose(recipe->tls_cert, NULL);
-    request->key = choose(recipe->tls_key, NULL);
+    request->ca = choose(
+        recipe->tls_ca, choose(getenv("CURL_CA_BUNDLE"), choose(getenv("SSL_CERT_FILE"), nullptr)));
+    request->cert = choose(recipe->tls_cert, nullptr);
+    request->key = choose(recipe->tls_key, nullptr);
 
     caller->words.request_number++;
     raft_probe_ask(caller->context, request);
-    return NULL;
+    return nullptr;
 }
 
 static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
@@ -37,7 +37,7 @@ static const char *keep(struct raft_probe_caller *caller, uint32_t index, const 
 
     const struct raft_span content = {value, strlen(value)};
     bool is_stored = raft_file_replace(path, content, RAFT_FILE_DURABLE | RAFT_FILE_SECRET);
-    return is_stored ? NULL : strerror(errno);
+    return is_stored ? nullptr : strerror(errno);
 }
 
 static bool has_kept(const struct raft_probe_caller *caller, uint32_t index)

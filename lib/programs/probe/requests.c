@@ -91,13 +91,13 @@ static void finish_refused(const struct step_request *request,
                   (struct raft_span){text, strlen(text)});
 }
 
-/* Ends a request that would fail again. The answer is quoted after `why`, unless it is NULL. */
+/* Ends a request that would fail again. The answer is quoted after `why`, unless it is nullptr. */
 static void reject(const struct step_request *request, const char *why,
                    const struct raft_probe_answer *answer)
 {
     const struct raft_probe_caller *caller = request->caller;
     char said[RAFT_PROBE_TEXT_BYTES] = "";
-    if (answer != NULL) {
+    if (answer != nullptr) {
         raft_probe_describe(caller, caller->words.node->id, verbs[request->op], answer, true, said);
     }
 
@@ -112,14 +112,14 @@ static const struct raft_probe_field *find_rule(const struct step_request *reque
                                                 enum raft_recipe_rule rule)
 {
     const struct raft_probe_field *filled = request->filled.fields[rule];
-    return filled != NULL ? filled : request->caller->rules[request->op].fields[rule];
+    return filled != nullptr ? filled : request->caller->rules[request->op].fields[rule];
 }
 
 /* After a rule was given up no later one counts, because that rule may have overruled it. */
 static bool matches(const struct step_request *request, enum raft_recipe_rule rule,
                     struct raft_probe_answer *answer)
 {
-    return answer->failure == NULL && !answer->text.has_hit_limit &&
+    return answer->failure == nullptr && !answer->text.has_hit_limit &&
            raft_probe_field_holds(find_rule(request, rule), &answer->text);
 }
 
@@ -131,14 +131,14 @@ static void reject_with_message(const struct step_request *request,
     char *found = raft_probe_field_read(find_rule(request, RAFT_RECIPE_ERROR), &answer->text);
 
     /* A rule such as an HTTP status matches without finding a text. */
-    if (found == NULL || found[0] == 0) {
+    if (found == nullptr || found[0] == 0) {
         reject(request, ERROR_MATCHES, answer);
     } else {
         char text[2 * RAFT_PROBE_TEXT_BYTES] = ERROR_MATCHES;
         size_t used = strlen(text);
         (void)raft_probe_quote(caller, (struct raft_span){found, strlen(found)}, text + used,
                                sizeof text - used);
-        reject(request, text, NULL);
+        reject(request, text, nullptr);
     }
     free(found);
 
@@ -149,11 +149,11 @@ static void reject_with_message(const struct step_request *request,
 /* These statuses say that the server has not processed the request (RFC 9110, 15.5). */
 static bool is_rejection(const struct raft_probe_answer *answer)
 {
-    if (answer->failure == NULL && answer->text.grpc_status != NULL) {
+    if (answer->failure == nullptr && answer->text.grpc_status != nullptr) {
         return answer->text.grpc_status->is_rejection;
     }
 
-    long status = answer->failure == NULL ? answer->text.status : 0;
+    long status = answer->failure == nullptr ? answer->text.status : 0;
     return (status >= 400 && status <= 405) || (status >= 413 && status <= 415);
 }
 
@@ -185,37 +185,37 @@ static void take_action_answer(const struct step_request *request, struct raft_p
         finish_with_result(request, RAFT_KV_OK, no_value);
     } else if (matches(request, RAFT_RECIPE_ERROR, answer)) {
         reject_with_message(request, answer);
-    } else if (answer->failure == NULL) {
+    } else if (answer->failure == nullptr) {
         reject(request, "", answer);
     } else {
         finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
     }
 }
 
-/* Returns the allocated value in the answer to a get. NULL: it has none. */
+/* Returns the allocated value in the answer to a get. nullptr: it has none. */
 static char *read_value(const struct step_request *request, struct raft_probe_answer *answer,
                         size_t *bytes)
 {
     if (!answer->is_success || answer->text.has_hit_limit) {
-        return NULL;
+        return nullptr;
     }
 
     char *text = raft_probe_field_copy(find_rule(request, RAFT_RECIPE_VALUE), &answer->text, bytes);
-    if (text == NULL || !request->caller->words.recipe->get.is_base64) {
+    if (text == nullptr || !request->caller->words.recipe->get.is_base64) {
         return text;
     }
 
     char *decoded = raft_malloc(*bytes + 1);
     if (!raft_base64_get((struct raft_span){text, *bytes}, decoded, bytes)) {
         free(decoded);
-        decoded = NULL;
+        decoded = nullptr;
     }
 
     free(text);
     return decoded;
 }
 
-/* For an answer to a get without a value: returns why a retry cannot help, or NULL if it may. A
+/* For an answer to a get without a value: returns why a retry cannot help, or nullptr if it may. A
  * node that does not lead may give any answer, so a retry may help there. */
 static const char *find_lasting_failure(const struct raft_probe_caller *caller,
                                         const struct raft_probe_text *text)
@@ -223,12 +223,12 @@ static const char *find_lasting_failure(const struct raft_probe_caller *caller,
     const struct raft_grpc_status *grpc = text->grpc_status;
     long status = text->status;
     bool leads = caller->leads(caller);
-    if (status / 100 == 2 || (grpc != NULL && grpc->is_ok)) {
-        return leads ? "the recipe's value rule does not match: " : NULL;
+    if (status / 100 == 2 || (grpc != nullptr && grpc->is_ok)) {
+        return leads ? "the recipe's value rule does not match: " : nullptr;
     }
 
     if (!leads && caller->words.recipe->probes_count > 0) {
-        return NULL;
+        return nullptr;
     }
 
     if (status == 301 || status == 308) {
@@ -239,27 +239,28 @@ static const char *find_lasting_failure(const struct raft_probe_caller *caller,
     bool is_wrong = status == 401 || (status >= 403 && status <= 405);
 
     /* Followers use many statuses of gRPC to turn a client away, so only the leader's counts. */
-    if (grpc != NULL && leads) {
+    if (grpc != nullptr && leads) {
         is_wrong = grpc->is_rejection || grpc == raft_grpc_status_named("NOT_FOUND");
     }
-    return is_wrong ? "none of the recipe's get rules matches: " : NULL;
+    return is_wrong ? "none of the recipe's get rules matches: " : nullptr;
 }
 
 static void take_get_answer(const struct step_request *request, struct raft_probe_answer *answer)
 {
     size_t bytes = 0;
     char *value = read_value(request, answer, &bytes);
-    const char *why = value == NULL ? find_lasting_failure(request->caller, &answer->text) : NULL;
+    const char *why =
+        value == nullptr ? find_lasting_failure(request->caller, &answer->text) : nullptr;
 
-    if (value != NULL && bytes > RAFT_KV_VALUE_BYTES_MAX) {
-        reject(request, "the value exceeds 1 MiB, the limit of raftctl get", NULL);
-    } else if (value != NULL) {
+    if (value != nullptr && bytes > RAFT_KV_VALUE_BYTES_MAX) {
+        reject(request, "the value exceeds 1 MiB, the limit of raftctl get", nullptr);
+    } else if (value != nullptr) {
         finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, bytes});
     } else if (matches(request, RAFT_RECIPE_ERROR, answer)) {
         reject_with_message(request, answer);
     } else if (answer->is_too_large || answer->text.has_hit_limit) {
         reject(request, "", answer);
-    } else if (why != NULL) {
+    } else if (why != nullptr) {
         reject(request, why, answer);
     } else {
         /* A read has no effect, so the client may try again. */
@@ -277,7 +278,7 @@ static void take_lookup_answer(const struct step_request *request, struct raft_p
     }
 
     char *value = raft_probe_field_read(find_rule(request, RAFT_RECIPE_VALUE), &answer->text);
-    if (value != NULL) {
+    if (value != nullptr) {
         finish_with_result(request, RAFT_KV_OK, (struct raft_span){value, strlen(value)});
     } else {
         finish_with_result(request, RAFT_KV_NOT_FOUND, no_value);
@@ -291,14 +292,14 @@ static void take_list_answer(const struct step_request *request, struct raft_pro
     const struct raft_probe_field *rule = find_rule(request, RAFT_RECIPE_VALUE);
 
     /* A queue may still hold back the values that it has delivered to this request. */
-    if (answer->failure != NULL && !answer->is_too_large) {
+    if (answer->failure != nullptr && !answer->is_too_large) {
         finish_with_answer(request, RAFT_REPLY_UNKNOWN, answer);
     } else if (!answer->is_success || !matches(request, RAFT_RECIPE_OK, answer)) {
         reject(request, "", answer);
     } else if (!raft_probe_field_collect(rule, &answer->text, &values)) {
         reject(request, "the recipe's value rule finds no list: ", answer);
     } else if (values.bytes > RAFT_KV_VALUE_BYTES_MAX) {
-        reject(request, "the values of the list exceed 1 MiB", NULL);
+        reject(request, "the values of the list exceed 1 MiB", nullptr);
     } else {
         finish_with_result(request, RAFT_KV_OK,
                            values.bytes > 0 ? (struct raft_span){values.data, values.bytes}
@@ -331,7 +332,7 @@ static bool is_ambiguous(const struct step_request *request, struct raft_probe_a
     bool is_flag = strcmp(value, "true") == 0;
     free(value);
     return !is_flag || step->source != RAFT_RECIPE_GRPC ||
-           raft_grpc_status_named(step->rules[RAFT_RECIPE_OK]) == NULL;
+           raft_grpc_status_named(step->rules[RAFT_RECIPE_OK]) == nullptr;
 }
 
 static void finish_ambiguous(const struct step_request *request,
@@ -347,8 +348,8 @@ static void finish_ambiguous(const struct step_request *request,
 
     if (!caller->has_warned_of_rules) {
         caller->has_warned_of_rules = true;
-        (caller->host->warn_of_recipe != NULL ? caller->host->warn_of_recipe : caller->warn)(caller,
-                                                                                             text);
+        (caller->host->warn_of_recipe != nullptr ? caller->host->warn_of_recipe
+                                                 : caller->warn)(caller, text);
     }
 
     char said[RAFT_PROBE_TEXT_BYTES];
@@ -376,7 +377,7 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
         finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
     } else if (matches(request, RAFT_RECIPE_REFUSED, answer)) {
         finish_refused(request, answer);
-    } else if (is_rest && answer->failure == NULL) {
+    } else if (is_rest && answer->failure == nullptr) {
         finish_with_result(request, answer->is_success ? RAFT_KV_OK : RAFT_KV_BAD,
                            answer->text.bytes.bytes < REST_BYTES ? answer->text.bytes : no_value);
     } else if (is_action(request->op)) {
@@ -436,7 +437,7 @@ bool raft_probe_admit(struct raft_probe_caller *caller, struct raft_span command
     if (step->source == RAFT_RECIPE_NONE) {
         raft_text_format(why, sizeof why, "the recipe has no %s step; see raftctl help servers",
                          verbs[op]);
-        reject(&(struct step_request){caller, op, done, .context = context}, why, NULL);
+        reject(&(struct step_request){caller, op, done, .context = context}, why, nullptr);
         return false;
     }
 
@@ -462,7 +463,7 @@ static bool fill_rule(const struct raft_recipe_words *words, const char *rule,
 {
     bool is_path;
     char *filled = raft_recipe_fill_rule(words, rule, &is_path);
-    if (filled == NULL) {
+    if (filled == nullptr) {
         return true;
     }
 
@@ -470,7 +471,7 @@ static bool fill_rule(const struct raft_recipe_words *words, const char *rule,
     *field = is_path ? raft_probe_field_make_path(filled)
                      : raft_probe_field_make(filled, why, sizeof why);
     free(filled);
-    return *field != NULL;
+    return *field != nullptr;
 }
 
 static bool fill_rules(struct step_request *request, const struct raft_recipe_step *step,
@@ -496,20 +497,20 @@ static bool fill_member_rules(struct step_request *request, const struct raft_re
                               char why[RAFT_PROBE_TEXT_BYTES])
 {
     const struct raft_recipe_words *words = &request->caller->words;
-    if (words->to == NULL) {
+    if (words->to == nullptr) {
         raft_text_format(why, RAFT_PROBE_TEXT_BYTES, "the node has left the cluster");
         return false;
     }
 
     for (int rule = 0; rule < RAFT_RECIPE_RULES; rule++) {
-        if (strstr(step->rules[rule], "{member.") == NULL) {
+        if (strstr(step->rules[rule], "{member.") == nullptr) {
             continue;
         }
 
         char *filled = raft_recipe_step_text(words, step, step->rules[rule]);
         request->filled.fields[rule] = raft_probe_field_make(filled, why, RAFT_PROBE_TEXT_BYTES);
         free(filled);
-        if (request->filled.fields[rule] == NULL) {
+        if (request->filled.fields[rule] == nullptr) {
             return false;
         }
     }
@@ -523,7 +524,7 @@ static void set_subject(struct raft_probe_caller *caller, const struct raft_reci
     words->to = raft_spec_find(words->spec, order->to);
     words->to_self = order->self;
 
-    if (order->self[0] == 0 && words->to != NULL && caller->reading != NULL) {
+    if (order->self[0] == 0 && words->to != nullptr && caller->reading != nullptr) {
         words->to_self = caller->reading->selves[words->to - words->spec->nodes];
     }
 }
@@ -555,15 +556,15 @@ bool raft_probe_submit(struct raft_probe_caller *caller, struct raft_span comman
     const struct raft_probe_field *until = request->filled.until;
     const struct raft_probe_request asked = {.is_write = op != RAFT_KV_GET,
                                              .until =
-                                                 until != NULL ? until : caller->rules[op].until,
+                                                 until != nullptr ? until : caller->rules[op].until,
                                              .done = take_answer,
                                              .context = request};
-    bool is_sent = has_rules && raft_probe_call(caller, step, has_key ? &kv : NULL, asked, why);
-    caller->words.to = NULL;
-    caller->words.to_self = NULL;
+    bool is_sent = has_rules && raft_probe_call(caller, step, has_key ? &kv : nullptr, asked, why);
+    caller->words.to = nullptr;
+    caller->words.to_self = nullptr;
 
     if (!is_sent) {
-        reject(request, why, NULL);
+        reject(request, why, nullptr);
         free_request(request);
         return false;
     }

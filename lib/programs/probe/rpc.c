@@ -6,12 +6,12 @@
 
 struct raft_span raft_probe_rpc_output(const struct raft_probe_rpc *rpc)
 {
-    return rpc->grpc != NULL ? raft_grpc_output(rpc->grpc) : raft_netrpc_output(rpc->netrpc);
+    return rpc->grpc != nullptr ? raft_grpc_output(rpc->grpc) : raft_netrpc_output(rpc->netrpc);
 }
 
 void raft_probe_rpc_note_sent(struct raft_probe_rpc *rpc, size_t bytes)
 {
-    if (rpc->grpc != NULL) {
+    if (rpc->grpc != nullptr) {
         raft_grpc_note_sent(rpc->grpc, bytes);
     } else {
         raft_netrpc_note_sent(rpc->netrpc, bytes);
@@ -24,13 +24,13 @@ static struct raft_probe_answer make_answer(const struct raft_grpc_response *res
         .failure = response->failure,
         .is_sent = true,
         .is_too_large = response->is_too_large,
-        .is_success = response->status != NULL && response->status->is_ok,
+        .is_success = response->status != nullptr && response->status->is_ok,
         .text = {.bytes = response->text, .grpc_status = response->status}};
 }
 
 static struct raft_grpc_response convert(const struct raft_netrpc_response *response)
 {
-    const char *status = NULL;
+    const char *status = nullptr;
     switch (response->outcome) {
     case RAFT_NETRPC_REPLIED:
         status = "OK";
@@ -56,20 +56,20 @@ static struct raft_grpc_response convert(const struct raft_netrpc_response *resp
 bool raft_probe_rpc_receive(struct raft_probe_rpc *rpc, struct raft_span bytes,
                             struct raft_probe_answer *answer)
 {
-    if (rpc->grpc != NULL) {
+    if (rpc->grpc != nullptr) {
         const struct raft_grpc_response *response = raft_grpc_receive(rpc->grpc, bytes);
-        if (response != NULL) {
+        if (response != nullptr) {
             *answer = make_answer(response);
         }
-        return response != NULL;
+        return response != nullptr;
     }
 
     const struct raft_netrpc_response *response = raft_netrpc_receive(rpc->netrpc, bytes);
-    if (response != NULL) {
+    if (response != nullptr) {
         const struct raft_grpc_response converted = convert(response);
         *answer = make_answer(&converted);
     }
-    return response != NULL;
+    return response != nullptr;
 }
 
 void raft_probe_rpc_close(struct raft_probe_rpc *rpc)

@@ -22,7 +22,7 @@ struct raft_probe_rpc {
 
 static inline bool raft_probe_rpc_is_open(const struct raft_probe_rpc *rpc)
 {
-    return rpc->grpc != NULL || rpc->netrpc != NULL;
+    return rpc->grpc != nullptr || rpc->netrpc != nullptr;
 }
 
 /* Returns bytes that wait to be sent. After sending some, report their number and ask again. */

@@ -67,7 +67,7 @@ static bool is_usable(const struct raft_probe_session *session)
 static struct raft_probe_session *take_idle(struct raft_probe_session **link,
                                             const struct raft_buffer *command)
 {
-    while (*link != NULL) {
+    while (*link != nullptr) {
         struct raft_probe_session *session = *link;
         if (!has_command(session, command)) {
             link = &session->next;
@@ -75,11 +75,11 @@ static struct raft_probe_session *take_idle(struct raft_probe_session **link,
             raft_probe_session_end(link);
         } else {
             *link = session->next;
-            session->next = NULL;
+            session->next = nullptr;
             return session;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session **idle,
@@ -87,13 +87,13 @@ struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session 
                                                       char *why, size_t why_bytes)
 {
     struct raft_buffer command = {0};
-    ASSERT(argv[0] != NULL);
-    for (size_t i = 0; argv[i] != NULL; i++) {
+    ASSERT(argv[0] != nullptr);
+    for (size_t i = 0; argv[i] != nullptr; i++) {
         raft_buffer_add(&command, argv[i], strlen(argv[i]) + 1);
     }
 
     struct raft_probe_session *session = take_idle(idle, &command);
-    if (session != NULL) {
+    if (session != nullptr) {
         free(command.data);
         return session;
     }
@@ -113,13 +113,13 @@ void raft_probe_session_release(struct raft_probe_session **idle,
     (*session)->error_line[0] = 0; /* It does not explain the failure of a later request. */
     (*session)->next = *idle;
     *idle = *session;
-    *session = NULL;
+    *session = nullptr;
 }
 
 void raft_probe_session_end(struct raft_probe_session **session)
 {
     struct raft_probe_session *old = *session;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
     *session = old->next;

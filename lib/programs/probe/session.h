@@ -26,14 +26,14 @@ struct raft_probe_session {
     bool is_in_error_line; /* that line has not ended yet */
 };
 
-/* Removes an idle program with these arguments from the list, or starts one. NULL: see `why`. */
+/* Removes an idle program with these arguments from the list, or starts one. nullptr: see `why`. */
 struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session **idle,
                                                       char *const *argv, const char *folder,
                                                       char *why, size_t why_bytes);
-/* Puts it into the list, and sets *session to NULL. */
+/* Puts it into the list, and sets *session to nullptr. */
 void raft_probe_session_release(struct raft_probe_session **idle,
                                 struct raft_probe_session **session);
-/* Kills the program and frees it. *session becomes the next one of its list; NULL is allowed. */
+/* Kills the program and frees it. *session becomes the next one of its list; nullptr is allowed. */
 void raft_probe_session_end(struct raft_probe_session **session);
 
 /* Reads its stderr into error_line. Returns false if the program has closed it. */

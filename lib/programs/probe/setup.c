@@ -49,19 +49,19 @@ static bool keep_value(struct raft_probe_sequence *run, uint32_t index,
     struct raft_probe_caller *caller = run->caller;
     const char *name = caller->words.recipe->kept[index].name;
     char *value = raft_probe_field_read(caller->kept[index], text);
-    bool fits = value != NULL && value[0] != 0 && strlen(value) < RAFT_RECIPE_VALUE_BYTES;
-    const char *error = fits ? caller->host->keep(caller, index, value) : NULL;
+    bool fits = value != nullptr && value[0] != 0 && strlen(value) < RAFT_RECIPE_VALUE_BYTES;
+    const char *error = fits ? caller->host->keep(caller, index, value) : nullptr;
     free(value);
 
     if (!fits) {
         raft_text_format(run->failure, sizeof run->failure,
                          "setup: keep finds no %s of 1 to %d bytes", name,
                          RAFT_RECIPE_VALUE_BYTES - 1);
-    } else if (error != NULL) {
+    } else if (error != nullptr) {
         raft_text_format(run->failure, sizeof run->failure, "setup: cannot keep %s: %s", name,
                          error);
     }
-    return fits && error == NULL;
+    return fits && error == nullptr;
 }
 
 static void report_failure(struct raft_probe_sequence *run, bool is_urgent)
@@ -83,7 +83,7 @@ static void finish_step(struct raft_probe_sequence *run)
     run->failure[0] = 0;
     *run->caller->is_set_up |= is_setup(run) && run->done == run->steps->count;
 
-    if (run->caller->trace != NULL) {
+    if (run->caller->trace != nullptr) {
         char text[64];
         raft_text_format(text, sizeof text, "has finished step %u of %s", run->done, run->name);
         run->caller->trace(run->caller, text);
@@ -111,7 +111,7 @@ static bool is_redirected(const struct raft_recipe_step *step, long status)
 /* Returns whether the request may have run although no response confirms it. */
 static bool is_outcome_unknown(const struct raft_probe_answer *answer)
 {
-    if (answer->failure != NULL || answer->text.has_hit_limit) {
+    if (answer->failure != nullptr || answer->text.has_hit_limit) {
         return answer->is_sent;
     }
 
@@ -134,17 +134,17 @@ static void choose_node(struct raft_probe_sequence *run, const struct raft_probe
     }
 
     /* The first node has refused nothing if it cannot be reached, as while it starts. */
-    if (answer->failure != NULL && run->turn == 0) {
+    if (answer->failure != nullptr && run->turn == 0) {
         return;
     }
 
-    raft_id id = caller->find_leader != NULL ? caller->find_leader(caller) : 0;
-    const struct raft_spec_node *leader = id != 0 ? raft_spec_find(spec, id) : NULL;
-    run->tries_all |= was_redirected && (leader == NULL || id == find_asked_node(run));
+    raft_id id = caller->find_leader != nullptr ? caller->find_leader(caller) : 0;
+    const struct raft_spec_node *leader = id != 0 ? raft_spec_find(spec, id) : nullptr;
+    run->tries_all |= was_redirected && (leader == nullptr || id == find_asked_node(run));
 
     if (run->tries_all) {
         run->turn = (run->turn + 1) % spec->nodes_count;
-    } else if (leader != NULL) {
+    } else if (leader != nullptr) {
         run->turn = (uint32_t)(leader - spec->nodes);
     }
 }
@@ -155,9 +155,9 @@ static void take_answer(void *context, struct raft_probe_answer *answer)
     struct raft_probe_caller *caller = run->caller;
     bool was_redirected =
         is_setup(run) && is_redirected(&run->steps->steps[run->done], answer->text.status);
-    bool is_grpc_error = answer->text.grpc_status != NULL && !answer->is_success;
+    bool is_grpc_error = answer->text.grpc_status != nullptr && !answer->is_success;
     bool is_ok =
-        answer->failure == NULL && !is_grpc_error && !was_redirected &&
+        answer->failure == nullptr && !is_grpc_error && !was_redirected &&
         raft_probe_field_holds(run->rules[run->done].fields[RAFT_RECIPE_OK], &answer->text);
 
     run->is_asking = false;
@@ -210,7 +210,7 @@ static void send_step(struct raft_probe_sequence *run)
                                                .context = run};
     char why[RAFT_PROBE_TEXT_BYTES];
     run->is_asking =
-        raft_probe_call(run->caller, &run->steps->steps[run->done], NULL, request, why);
+        raft_probe_call(run->caller, &run->steps->steps[run->done], nullptr, request, why);
     if (!run->is_asking) {
         raft_text_format(run->failure, sizeof run->failure, "%s", why);
         report_failure(run, false);

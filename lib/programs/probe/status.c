@@ -44,7 +44,7 @@ bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_rec
         *field = step->source == RAFT_RECIPE_GRPC
                      ? raft_probe_field_make_grpc(rule, reason, sizeof reason)
                      : raft_probe_field_make(rule, reason, sizeof reason);
-        if (*field == NULL) {
+        if (*field == nullptr) {
             (void)snprintf(why, why_bytes, "line %u of the recipe: %s", step->line, reason);
             return false;
         }
@@ -63,7 +63,7 @@ void raft_probe_rules_finish(struct raft_probe_rules *rules)
 
 static bool read_number(const struct raft_recipe *recipe, const char *text, uint64_t *number)
 {
-    char *end = NULL;
+    char *end = nullptr;
     uint64_t value = strtoull(text, &end, recipe->is_hexadecimal ? 16 : 10);
 
     /* strtoull() also accepts blanks, a sign and an empty text, so the first byte is tested. */
@@ -129,10 +129,11 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
 
     /* Servers that share 127.0.0.1 may call it localhost, so only their port is compared. */
     bool shares_host = raft_spec_runs_program(spec) && !has_own_hosts;
-    bool is_host = shares_host || (at != NULL && (at == name || strchr("/@", at[-1]) != NULL));
+    bool is_host =
+        shares_host || (at != nullptr && (at == name || strchr("/@", at[-1]) != nullptr));
 
     bool is_port = false;
-    if (raft_text_number(colon != NULL ? colon + 1 : name, &port) && port != 0) {
+    if (raft_text_number(colon != nullptr ? colon + 1 : name, &port) && port != 0) {
         for (int i = 0; i < RAFT_SPEC_SERVER_PORTS; i++) {
             is_port |= node->server.ports[i] == port;
         }
@@ -144,7 +145,7 @@ static bool is_address(const struct raft_spec *spec, const struct raft_spec_node
 /* Does a server get its index, from 0, on its command line? Else it may get its id. */
 static bool uses_index(const struct raft_spec *spec)
 {
-    return strstr(spec->program, "{index}") != NULL;
+    return strstr(spec->program, "{index}") != nullptr;
 }
 
 /* Returns whether the number in a name such as node-2 can be trusted to name a node. */
@@ -163,7 +164,7 @@ static bool can_use_number(const struct raft_probe_reading *reading, const char 
     }
 
     /* If its command line has both, the number may be the index or the id. */
-    return !uses_index(spec) || strstr(spec->program, "{id}") == NULL;
+    return !uses_index(spec) || strstr(spec->program, "{id}") == nullptr;
 }
 
 /* Reads the number of a name such as "2", "node-2" or "raft_2". */
@@ -235,7 +236,7 @@ static bool is_regression(const struct raft_recipe *recipe, int rule, const char
                                 (read_number(recipe, old, &former) && number < former));
 }
 
-/* Returns what a rule finds as allocated text, in which a binary number has become digits. NULL:
+/* Returns what a rule finds as allocated text, in which a binary number has become digits. nullptr:
  * the rule finds no such value. */
 static char *read_value(const struct raft_recipe *recipe, const struct raft_probe_rules *rules,
                         int rule, struct raft_probe_text *text)
@@ -247,7 +248,7 @@ static char *read_value(const struct raft_recipe *recipe, const struct raft_prob
     size_t bytes = 0;
     uint64_t number = 0;
     char *value = raft_probe_field_copy(rules->fields[rule], text, &bytes);
-    bool is_number = value != NULL && bytes >= 1 && bytes <= sizeof number;
+    bool is_number = value != nullptr && bytes >= 1 && bytes <= sizeof number;
     for (size_t i = 0; is_number && i < bytes; i++) {
         size_t at = rules->numbers == RAFT_RECIPE_BIG_ENDIAN ? i : bytes - 1 - i;
         number = number << CHAR_BIT | (uint8_t)value[at];
@@ -257,12 +258,12 @@ static char *read_value(const struct raft_recipe *recipe, const struct raft_prob
     char digits[24];
     raft_text_format(digits, sizeof digits, recipe->is_hexadecimal ? "%llx" : "%llu",
                      (unsigned long long)number);
-    return is_number ? raft_strdup(digits) : NULL;
+    return is_number ? raft_strdup(digits) : nullptr;
 }
 
 static bool may_be_of_new_group(const struct raft_probe_rules *rules, struct raft_probe_text *line)
 {
-    return rules->fields[RAFT_RECIPE_NEW_GROUP] != NULL &&
+    return rules->fields[RAFT_RECIPE_NEW_GROUP] != nullptr &&
            raft_probe_field_holds(rules->fields[RAFT_RECIPE_ROLE], line);
 }
 
@@ -276,8 +277,9 @@ static uint32_t read_values(const struct raft_recipe *recipe, struct raft_probe_
 
     for (int i = 0; i <= RAFT_RECIPE_SELF; i++) { /* SELF is the last rule of a probe. */
         bool is_list = i == RAFT_RECIPE_VOTERS || i == RAFT_RECIPE_LEARNERS;
-        char *value = is_list ? NULL : read_value(recipe, &next->rules, i, text);
-        if (value != NULL && !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
+        char *value = is_list ? nullptr : read_value(recipe, &next->rules, i, text);
+        if (value != nullptr &&
+            !(must_not_fall && is_regression(recipe, i, value, next->values[i]))) {
             (void)snprintf(next->values[i], sizeof next->values[i], "%s", value);
             found |= 1U << i;
         }
@@ -304,20 +306,20 @@ static void read_names(const struct raft_probe_reading *reading, char *words,
                        struct raft_probe_voters *voters, char shown[RAFT_PROBE_VALUE_BYTES])
 {
     static const char *const gaps = " \t\r\n,\"'[]";
-    const char *names[RAFT_NODES_MAX] = {NULL}; /* the first name seen for each of spec->nodes */
-    char *rest = NULL;
-    for (char *word = strtok_r(words, gaps, &rest); word != NULL;
-         word = strtok_r(NULL, gaps, &rest)) {
+    const char *names[RAFT_NODES_MAX] = {nullptr}; /* the first name seen for each of spec->nodes */
+    char *rest = nullptr;
+    for (char *word = strtok_r(words, gaps, &rest); word != nullptr;
+         word = strtok_r(nullptr, gaps, &rest)) {
         raft_id id = 0;
         const struct raft_spec_node *node =
-            resolve_name(reading, word, &id) ? raft_spec_find(reading->spec, id) : NULL;
-        const char **name = node != NULL ? &names[node - reading->spec->nodes] : NULL;
+            resolve_name(reading, word, &id) ? raft_spec_find(reading->spec, id) : nullptr;
+        const char **name = node != nullptr ? &names[node - reading->spec->nodes] : nullptr;
 
-        if (name != NULL && *name == NULL) {
+        if (name != nullptr && *name == nullptr) {
             *name = word;
             voters->count++;
             (void)raft_config_set(&voters->nodes, id, RAFT_MEMBER_VOTER); /* All nodes have room. */
-        } else if (name == NULL || strcmp(*name, word) != 0) {
+        } else if (name == nullptr || strcmp(*name, word) != 0) {
             voters->count++;
             voters->may_be_nodes = lacks_self(reading);
             raft_text_join(shown, RAFT_PROBE_VALUE_BYTES, " ", "%s", word);
@@ -465,7 +467,8 @@ static void update_pair(const struct raft_recipe *recipe, struct raft_probe_sour
     }
 
     char *digest = raft_probe_field_read(next->rules.fields[RAFT_RECIPE_DIGEST], text);
-    if (digest != NULL && read_number(recipe, next->values[RAFT_RECIPE_APPLIED], &pair->applied)) {
+    if (digest != nullptr &&
+        read_number(recipe, next->values[RAFT_RECIPE_APPLIED], &pair->applied)) {
         pair->hash = raft_hash_bytes(RAFT_HASH_SEED, digest, strlen(digest));
         pair->is_repeated = pair->applied == former.applied && pair->hash == former.hash;
     }
@@ -560,27 +563,27 @@ uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_rec
     for (uint32_t i = 0; i < reading->recipe->probes_count; i++) {
         struct raft_probe_field *const *fields = reading->sources[i].rules.fields;
         /* For the term, the first probe with a role wins over earlier probes. */
-        bool wins = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != NULL && !has_role;
-        if (fields[rule] != NULL && (wins || found == NO_PROBE)) {
+        bool wins = rule == RAFT_RECIPE_TERM && fields[RAFT_RECIPE_ROLE] != nullptr && !has_role;
+        if (fields[rule] != nullptr && (wins || found == NO_PROBE)) {
             found = i;
         }
-        has_role |= fields[RAFT_RECIPE_ROLE] != NULL;
+        has_role |= fields[RAFT_RECIPE_ROLE] != nullptr;
     }
 
     return found;
 }
 
-/* Returns the text of a field; NULL = unknown. The leader is "" if the server has none. */
+/* Returns the text of a field; nullptr = unknown. The leader is "" if the server has none. */
 static const char *find_value(const struct raft_probe_reading *reading, enum raft_recipe_rule rule)
 {
     uint32_t index = raft_probe_find(reading, rule);
     if (index == NO_PROBE) {
-        return NULL;
+        return nullptr;
     }
 
     const struct raft_probe_source *source = &reading->sources[index];
     if (source->has_failed && (rule == RAFT_RECIPE_ROLE || rule == RAFT_RECIPE_LEADER)) {
-        return NULL;
+        return nullptr;
     }
 
     /* Many servers leave the leader out while they have none. That is assumed only of a server that
@@ -598,7 +601,7 @@ static const char *find_value(const struct raft_probe_reading *reading, enum raf
         return source->values[rule];
     }
 
-    return is_left_out ? "" : NULL;
+    return is_left_out ? "" : nullptr;
 }
 
 const char *raft_probe_read_ailment(const struct raft_probe_reading *reading)
@@ -615,7 +618,7 @@ const char *raft_probe_read_ailment(const struct raft_probe_reading *reading)
             return reason;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
@@ -623,8 +626,8 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading)
     const char *leader = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id id = 0;
     bool is_other =
-        leader != NULL && strcmp(leader, "0") != 0 && !resolve_name(reading, leader, &id);
-    return is_other && !lacks_self(reading) ? leader : NULL;
+        leader != nullptr && strcmp(leader, "0") != 0 && !resolve_name(reading, leader, &id);
+    return is_other && !lacks_self(reading) ? leader : nullptr;
 }
 
 static bool find_number(const struct raft_probe_reading *reading, enum raft_recipe_rule rule,
@@ -632,7 +635,7 @@ static bool find_number(const struct raft_probe_reading *reading, enum raft_reci
 {
     const char *text = find_value(reading, rule);
     *number = 0;
-    return text != NULL && read_number(reading->recipe, text, number);
+    return text != nullptr && read_number(reading->recipe, text, number);
 }
 
 bool raft_probe_read_applied(const struct raft_probe_reading *reading, raft_index *applied)
@@ -674,14 +677,14 @@ static struct role_and_leader read_role_and_leader(const struct raft_probe_readi
     struct role_and_leader shown = {.role = RAFT_ROLE_FOLLOWER};
 
     const char *role = find_value(reading, RAFT_RECIPE_ROLE);
-    if (role != NULL && read_role(reading->recipe, role, &shown.role)) {
+    if (role != nullptr && read_role(reading->recipe, role, &shown.role)) {
         shown.has_role = true;
         shown.is_paired = reading->sources[raft_probe_find(reading, RAFT_RECIPE_ROLE)].is_paired;
     }
 
     const char *name = find_value(reading, RAFT_RECIPE_LEADER);
     raft_id leader = 0;
-    if (name != NULL && resolve_name(reading, name, &leader) &&
+    if (name != nullptr && resolve_name(reading, name, &leader) &&
         !may_be_unknown_server(reading, leader)) {
         shown.has_leader = true;
         shown.leader = leader;
@@ -705,7 +708,7 @@ static struct role_and_leader conclude_role_and_leader(const struct raft_probe_r
     }
 
     /* A server may print only changes of its role. If it names another leader, it follows. */
-    if (reads_file(reading, role_probe) && find_value(reading, RAFT_RECIPE_ROLE) == NULL) {
+    if (reads_file(reading, role_probe) && find_value(reading, RAFT_RECIPE_ROLE) == nullptr) {
         bool names_other = state.leader != 0 && !names_itself;
         state.has_role = names_other && !reading->sources[role_probe].has_failed;
         return state;

@@ -27,7 +27,7 @@
 
 enum { RAFT_PROBE_VALUE_BYTES = 128 };
 
-/* The rules of one step of a recipe. NULL = it has none. */
+/* The rules of one step of a recipe. nullptr = it has none. */
 struct raft_probe_rules {
     struct raft_probe_field *fields[RAFT_RECIPE_RULES];
     struct raft_probe_field *until;
@@ -98,10 +98,10 @@ uint64_t raft_probe_hash_change(const struct raft_probe_reading *reading, uint32
 /* Returns the index of the probe that gives this field; RAFT_RECIPE_STEPS_MAX = none does. */
 uint32_t raft_probe_find(const struct raft_probe_reading *reading, enum raft_recipe_rule rule);
 
-/* Returns the name of the leader if it is certainly none of the nodes, else NULL. */
+/* Returns the name of the leader if it is certainly none of the nodes, else nullptr. */
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
 
-/* Returns why the server calls itself unhealthy in its latest answer; NULL = it does not.
+/* Returns why the server calls itself unhealthy in its latest answer; nullptr = it does not.
  * Silence is no recovery. */
 const char *raft_probe_read_ailment(const struct raft_probe_reading *reading);
 

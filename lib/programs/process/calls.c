@@ -58,13 +58,13 @@ const struct raft_calls *raft_calls_find(long number)
             return &calls[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_calls_has_timeout(struct raft_registers *registers)
 {
     const struct raft_calls *call = raft_calls_find(registers->number);
-    if (call == NULL || call->kind == RAFT_CALLS_UNTIMED) {
+    if (call == nullptr || call->kind == RAFT_CALLS_UNTIMED) {
         return false;
     }
 
@@ -146,7 +146,7 @@ static void allow_without_timeout(struct filter *filter, const struct raft_calls
     } else if (call->kind == RAFT_CALLS_MS) {
         allow_if(filter, BPF_JSET, UINT32_C(1) << 31); /* negative */
     } else {
-        allow_if(filter, BPF_JEQ, 0); /* NULL; other pointers rarely end in 32 zero bits */
+        allow_if(filter, BPF_JEQ, 0); /* nullptr; other pointers rarely end in 32 zero bits */
     }
 }
 

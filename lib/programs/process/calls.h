@@ -39,7 +39,7 @@ struct raft_calls {
     int timeout; /* index of the argument with the timeout; for a read, with the result */
 };
 
-/* Returns NULL if the call has nothing to do with time. */
+/* Returns nullptr if the call has nothing to do with time. */
 const struct raft_calls *raft_calls_find(long number);
 
 /* Returns whether the thread is in a wait that has a timeout. It may be at the exit of the call. */

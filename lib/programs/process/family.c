@@ -45,7 +45,7 @@ static pid_t reap_child(int options, struct raft_family_killed *killed)
         killed->name[strcspn(killed->name, "\n")] = '\0';
     }
 
-    waitpid(child.si_pid, NULL, __WALL | WNOHANG); /* A tracee may have left its stop. */
+    waitpid(child.si_pid, nullptr, __WALL | WNOHANG); /* A tracee may have left its stop. */
     return child.si_pid;
 }
 
@@ -90,7 +90,7 @@ struct process_list {
 static uint64_t read_field(const char *status, const char *name, int base)
 {
     const char *line = strstr(status, name);
-    return line == NULL ? 0 : strtoull(line + strlen(name), NULL, base);
+    return line == nullptr ? 0 : strtoull(line + strlen(name), nullptr, base);
 }
 
 uint64_t raft_family_read_number(const char *path, const char *name, int base)
@@ -112,8 +112,8 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
     }
 
     const char *state = strstr(text, "\nState:\t");
-    bool sleeps = state != NULL && strchr("SZX", state[strlen("\nState:\t")]) != NULL;
-    if (!sleeps && !raft_disk_tracer_is_held(search->disk, (pid_t)strtol(thread, NULL, 10))) {
+    bool sleeps = state != nullptr && strchr("SZX", state[strlen("\nState:\t")]) != nullptr;
+    if (!sleeps && !raft_disk_tracer_is_held(search->disk, (pid_t)strtol(thread, nullptr, 10))) {
         return false;
     }
 
@@ -130,7 +130,7 @@ static bool visit_thread(struct process_list *search, pid_t pid, const char *thr
 
 bool raft_family_sleeps(pid_t pid, uint64_t *work)
 {
-    return raft_family_waits(pid, NULL, work);
+    return raft_family_waits(pid, nullptr, work);
 }
 
 bool raft_family_waits(pid_t pid, const struct raft_disk_tracer *disk, uint64_t *work)
@@ -142,7 +142,7 @@ bool raft_family_waits(pid_t pid, const struct raft_disk_tracer *disk, uint64_t 
         pid = search.pids[--search.count];
         snprintf(path, sizeof path, "/proc/%d/task", pid);
         DIR *threads = opendir(path);
-        for (const char *thread; (thread = raft_file_next(&threads)) != NULL;) {
+        for (const char *thread; (thread = raft_file_next(&threads)) != nullptr;) {
             sleeps = sleeps && (thread[0] == '.' || visit_thread(&search, pid, thread));
         }
     }

@@ -21,7 +21,7 @@ struct raft_family_killed raft_family_kill(pid_t leader);
 /* Returns whether each thread of the process and its descendants sleeps. *work changes when one of
  * them has run since. */
 bool raft_family_sleeps(pid_t pid, uint64_t *work);
-/* The same, but a thread may also wait for a fault of this disk, which may be NULL. */
+/* The same, but a thread may also wait for a fault of this disk, which may be nullptr. */
 struct raft_disk_tracer;
 bool raft_family_waits(pid_t pid, const struct raft_disk_tracer *disk, uint64_t *work);
 

@@ -140,7 +140,7 @@ static bool take_signals(sigset_t set, uint32_t counts[NSIG])
 {
     bool has_taken = false;
     sigdelset(&set, SIGTSTP);
-    for (int number; (number = sigtimedwait(&set, NULL, &(struct timespec){0})) > 0;) {
+    for (int number; (number = sigtimedwait(&set, nullptr, &(struct timespec){0})) > 0;) {
         counts[number]++;
         has_taken = true;
     }
@@ -254,8 +254,8 @@ static void unblock_once(int number)
     sigset_t one;
     sigemptyset(&one);
     sigaddset(&one, number);
-    sigprocmask(SIG_UNBLOCK, &one, NULL);
-    sigprocmask(SIG_BLOCK, &one, NULL);
+    sigprocmask(SIG_UNBLOCK, &one, nullptr);
+    sigprocmask(SIG_BLOCK, &one, nullptr);
 }
 
 void raft_foreground_pause(void)
@@ -294,7 +294,7 @@ struct raft_foreground_end raft_foreground_finish(struct raft_foreground *comman
         raft_family_kill(command->guard);
     }
 
-    (void)waitpid(command->guard, NULL, 0); /* It may have been reaped above. */
+    (void)waitpid(command->guard, nullptr, 0); /* It may have been reaped above. */
     raft_file_close(&command->socket);
     raft_file_close(&command->signals);
     return report.end;

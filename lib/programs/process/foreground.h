@@ -37,7 +37,7 @@ struct raft_foreground_end {
     struct raft_family_killed killed; /* the processes that it has left */
 };
 
-/* Starts argv, which ends with NULL. Signals stay blocked in this process. Without sets_filter,
+/* Starts argv, which ends with nullptr. Signals stay blocked in this process. Without sets_filter,
  * `calls` is -1. False: nothing was started, and `why` has the reason. */
 bool raft_foreground_start(char *const *argv, bool sets_filter, struct raft_foreground *command,
                            char *why, size_t why_bytes);

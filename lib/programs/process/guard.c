@@ -52,7 +52,7 @@ struct guard_delivery {
 
     signal(SIGPIPE, SIG_DFL); /* raftctl ignores these two. */
     signal(SIGXFSZ, SIG_DFL);
-    sigprocmask(SIG_SETMASK, &options->mask, NULL);
+    sigprocmask(SIG_SETMASK, &options->mask, nullptr);
 
     execvp(options->argv[0], options->argv);
     report_end(options->socket, (struct raft_foreground_end){.start_error = errno});
@@ -112,7 +112,7 @@ static bool reap_children(const struct guard *guard, int *command_status)
 /* Returns the status of the command, or that of a SIGKILL if the caller has ended first. */
 static int await_command(const struct guard *guard)
 {
-    int signals = raft_process_catch((const int[]){SIGCHLD, SIGTERM, 0}, NULL);
+    int signals = raft_process_catch((const int[]){SIGCHLD, SIGTERM, 0}, nullptr);
     struct pollfd ready[] = {{.fd = guard->socket, .events = POLLIN},
                              {.fd = signals, .events = POLLIN}};
     int status = 0;

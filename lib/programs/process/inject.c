@@ -28,7 +28,7 @@ static uint64_t read_word(const struct raft_tracee *thread, uintptr_t from)
  * program. Returns the address of the entry, or 0. Its value is the next word. */
 static uintptr_t find_auxiliary(const struct raft_tracee *thread, uintptr_t stack, uint64_t wanted)
 {
-    uintptr_t at = stack + WORD * (read_word(thread, stack) + 2); /* after argc, argv, NULL */
+    uintptr_t at = stack + WORD * (read_word(thread, stack) + 2); /* after argc, argv, nullptr */
     uint64_t type;
     while (read_word(thread, at) != 0) { /* skips the environment */
         at += WORD;
@@ -80,7 +80,7 @@ struct symbols {
 static bool find_symbols(struct symbols *symbols)
 {
     const char *image = (const char *)getauxval(AT_SYSINFO_EHDR);
-    if (image == NULL) {
+    if (image == nullptr) {
         return false;
     }
 
@@ -98,7 +98,7 @@ static bool find_symbols(struct symbols *symbols)
     }
 
     symbols->image = image;
-    return symbols->first != NULL && symbols->names != NULL;
+    return symbols->first != nullptr && symbols->names != nullptr;
 }
 
 /* Redirects a symbol to the offset `function` in our code. False: it cannot be changed. */
@@ -115,7 +115,7 @@ static bool redirect(const struct raft_tracee *thread, const struct symbols *sym
 static bool redirect_all(const struct raft_tracee *thread, const struct raft_inside_code *code,
                          uint64_t *kernel)
 {
-    struct symbols symbols = {.first = NULL};
+    struct symbols symbols = {.first = nullptr};
     bool is_redirected = thread->vdso != 0 && find_symbols(&symbols);
     for (const Elf64_Sym *symbol = symbols.first;
          is_redirected && (const char *)(symbol + 1) <= symbols.names; symbol++) {
@@ -148,7 +148,7 @@ static bool has_note_of_go(const struct raft_tracee *thread, uintptr_t stack)
     char header[GO_HEADER_BYTES];
     uintptr_t start = read_auxiliary(thread, stack, AT_PHDR) / sizeof header * sizeof header;
     return raft_tracee_read(thread, start, header, sizeof header) &&
-           memmem(header, sizeof header, note, sizeof note) != NULL;
+           memmem(header, sizeof header, note, sizeof note) != nullptr;
 }
 
 /* The "light" filter of system calls (calls.h) lets Go's waits pass, and knows them by an address

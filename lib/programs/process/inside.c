@@ -29,7 +29,7 @@ INLINED long call_kernel(long id, struct timespec *time)
 INLINED long read_real(const struct raft_inside *clock, int id, struct timespec *time)
 {
     clock_function *kernel = (clock_function *)(uintptr_t)clock->kernel;
-    return kernel != NULL ? kernel(id, time) : call_kernel(id, time);
+    return kernel != nullptr ? kernel(id, time) : call_kernel(id, time);
 }
 
 /* Reads the program's virtual clock. A clock that is not virtual shows the real time. */
@@ -74,12 +74,12 @@ COPIED static long inside_clock_gettime(int id, struct timespec *time)
 COPIED static long inside_gettimeofday(struct timeval *time, struct timezone *zone)
 {
     struct timespec now;
-    if (zone != NULL) {
+    if (zone != nullptr) {
         zone->tz_minuteswest = 0;
         zone->tz_dsttime = 0;
     }
 
-    if (time != NULL) {
+    if (time != nullptr) {
         read_clock(CLOCK_REALTIME, &now);
         time->tv_sec = now.tv_sec;
         time->tv_usec = now.tv_nsec / 1000;
@@ -91,7 +91,7 @@ COPIED static time_t inside_time(time_t *seconds)
 {
     struct timespec now;
     read_clock(CLOCK_REALTIME, &now);
-    if (seconds != NULL) {
+    if (seconds != nullptr) {
         *seconds = now.tv_sec;
     }
     return now.tv_sec;

@@ -34,8 +34,8 @@ enum { STOP_MS = 1000, STOP_STEP_NS = 10000000 };
 
 struct keeper {
     pid_t program;
-    struct raft_tracer *tracer;    /* NULL: the program has real time */
-    struct raft_disk_tracer *disk; /* NULL: it gets no disk faults */
+    struct raft_tracer *tracer;    /* nullptr: the program has real time */
+    struct raft_disk_tracer *disk; /* nullptr: it gets no disk faults */
     sigset_t signals; /* SIGCHLD, and SIGUSR1 for a request; Linux gives SIGUSR1 first */
     struct raft_program_time (*read_time)(void);
     void (*write_end)(int file);
@@ -80,7 +80,7 @@ static void reset_signals(void)
     }
 
     sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
 /* Runs the program in the keeper's child. The pipe `go` gets a byte when it may begin. */
@@ -101,7 +101,7 @@ static void reset_signals(void)
 
     reset_signals();
     if ((options->has_clock && !raft_calls_filter(options->is_server)) ||
-        (options->disk != NULL && !raft_disk_tracer_filter())) {
+        (options->disk != nullptr && !raft_disk_tracer_filter())) {
         exit_with_failure(FAILURE_FD, RAFT_KEEPER_FILTER);
     }
 
@@ -126,10 +126,10 @@ static void start_program(struct keeper *keeper, const struct raft_program_optio
 
     if (options->has_clock) {
         keeper->tracer = raft_tracer_begin(keeper->program, options, keeper->real_timers);
-        if (keeper->tracer == NULL) {
+        if (keeper->tracer == nullptr) {
             exit_with_failure(failure, RAFT_KEEPER_TRACE);
         }
-    } else if (options->disk != NULL && !raft_disk_tracer_attach(keeper->program)) {
+    } else if (options->disk != nullptr && !raft_disk_tracer_attach(keeper->program)) {
         exit_with_failure(failure, RAFT_KEEPER_TRACE);
     }
 
@@ -160,9 +160,9 @@ static int reap_events(const struct keeper *keeper, int *end_status)
             }
         }
 
-        if (keeper->tracer != NULL) {
+        if (keeper->tracer != nullptr) {
             raft_tracer_handle(keeper->tracer, pid, status);
-        } else if (keeper->disk != NULL) {
+        } else if (keeper->disk != nullptr) {
             raft_disk_tracer_resume(pid, status);
         }
         events++;
@@ -184,7 +184,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
             return false;
         }
         if (events == 0) {
-            sigtimedwait(&keeper->signals, NULL, &step);
+            sigtimedwait(&keeper->signals, nullptr, &step);
         }
     }
 
@@ -194,7 +194,7 @@ static bool set_time(const struct keeper *keeper, const struct raft_program_time
 
 static bool needs_time(const struct keeper *keeper)
 {
-    return keeper->tracer != NULL && raft_tracer_needs_time(keeper->tracer);
+    return keeper->tracer != nullptr && raft_tracer_needs_time(keeper->tracer);
 }
 
 /* Sets the clock if it has missed a change during a pause, and then once for each request in the
@@ -211,7 +211,7 @@ static bool serve_requests(const struct keeper *keeper, int *end_status)
     }
 
     while ((got = recv(SOCKET_FD, &time, sizeof time, MSG_DONTWAIT)) > 0) {
-        if (keeper->tracer != NULL && !set_time(keeper, &time, end_status)) {
+        if (keeper->tracer != nullptr && !set_time(keeper, &time, end_status)) {
             return false;
         }
         send_event(RAFT_KEEPER_READY, 0);
@@ -245,10 +245,10 @@ static bool serve_requests(const struct keeper *keeper, int *end_status)
     }
 
     raft_family_kill(keeper->program);
-    if (keeper->disk != NULL) {
+    if (keeper->disk != nullptr) {
         raft_disk_tracer_end(keeper->disk);
     }
-    if (keeper->write_end != NULL) {
+    if (keeper->write_end != nullptr) {
         keeper->write_end(END_FD);
     }
 
@@ -268,7 +268,7 @@ static bool serve_requests(const struct keeper *keeper, int *end_status)
     sigset_t all;
     sigfillset(&all);
     sigdelset(&all, SIGSEGV); /* If it is blocked, a sanitizer cannot report a crash. */
-    sigprocmask(SIG_BLOCK, &all, NULL);
+    sigprocmask(SIG_BLOCK, &all, nullptr);
     signal(SIGCHLD, SIG_DFL); /* If it is ignored, there is no status to wait for. */
 
     setsid(); /* So kill -9 of our process group does not reach the keeper. */

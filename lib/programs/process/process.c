@@ -37,7 +37,7 @@ struct raft_program {
     uint64_t start_ticks; /* of that process; 0 = it had ended already */
     bool has_clock;
     int64_t date_shift;                  /* as it was last set */
-    const struct raft_disk_tracer *disk; /* may be NULL */
+    const struct raft_disk_tracer *disk; /* may be nullptr */
     _Atomic unsigned *real_timers;       /* a mask of enum raft_real_timer, which the keeper sets */
 };
 
@@ -74,7 +74,7 @@ static enum raft_error explain_failure(const struct raft_program_options *option
         /* A refused clock is no error: raft_program_start() has tried again without it. So it is
          * the tracing of the disk that was refused. */
         snprintf(message, message_bytes, "--disk-faults cannot trace %s: %s", name, reason);
-    } else if (is_missing && strchr(name, '/') == NULL) {
+    } else if (is_missing && strchr(name, '/') == nullptr) {
         snprintf(message, message_bytes,
                  "cannot find %s in PATH; write ./%s for a file in this directory", name, name);
     } else if (is_missing) {
@@ -95,15 +95,15 @@ static void free_program(struct raft_program *program)
     free(program);
 }
 
-/* Starts the program. Returns NULL if it does not run; *why tells the reason. */
+/* Starts the program. Returns nullptr if it does not run; *why tells the reason. */
 static struct raft_program *try_to_start(const struct raft_program_options *options,
                                          struct raft_keeper_failure *why)
 {
-    void *shared =
-        mmap(NULL, sizeof(unsigned int), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    void *shared = mmap(nullptr, sizeof(unsigned int), PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = errno};
-        return NULL;
+        return nullptr;
     }
 
     struct raft_program *program = raft_calloc(1, sizeof *program);
@@ -118,7 +118,7 @@ static struct raft_program *try_to_start(const struct raft_program_options *opti
     if (program->keeper < 0) {
         *why = (struct raft_keeper_failure){.step = RAFT_KEEPER_SETUP, .number = errno};
         free_program(program);
-        return NULL;
+        return nullptr;
     }
 
     /* End of file (got == 0) means that the exec has succeeded. */
@@ -154,11 +154,11 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
     *program = try_to_start(options, &why);
 
     /* If the program cannot be traced here, it still runs, but in real time. */
-    if (*program == NULL && is_clock_refused(&why)) {
+    if (*program == nullptr && is_clock_refused(&why)) {
         without_clock.has_clock = false;
         *program = try_to_start(&without_clock, &why);
     }
-    return *program != NULL ? RAFT_OK : explain_failure(options, &why, message, message_bytes);
+    return *program != nullptr ? RAFT_OK : explain_failure(options, &why, message, message_bytes);
 }
 
 bool raft_program_has_clock(const struct raft_program *program)
@@ -177,7 +177,7 @@ const char *raft_program_real_timer(const struct raft_program *program)
         return "alarm() or setitimer()";
     }
 
-    return timers != 0 ? "timer_create()" : NULL;
+    return timers != 0 ? "timer_create()" : nullptr;
 }
 
 bool raft_program_set_time(struct raft_program *program, const struct raft_program_time *time)
@@ -207,7 +207,7 @@ bool raft_program_rest(struct raft_program *program, uint32_t ms)
         }
 
         previous_work = sleeps ? work : 0;
-        poll(NULL, 0, REST_MS);
+        poll(nullptr, 0, REST_MS);
     }
 }
 
@@ -272,8 +272,8 @@ void raft_program_end(struct raft_program **program)
 {
     int status = 0;
     struct raft_program *old = *program;
-    *program = NULL;
-    if (old == NULL) {
+    *program = nullptr;
+    if (old == nullptr) {
         return;
     }
 
@@ -314,10 +314,10 @@ static void explain_refusal(const struct raft_keeper_failure *why, const char *l
     }
 }
 
-/* Starts a program that sleeps for an hour on a stopped clock. NULL: `why` has the reason. */
+/* Starts a program that sleeps for an hour on a stopped clock. nullptr: `why` has the reason. */
 static struct raft_program *start_sleeper(const char *lead, char *why, size_t why_bytes)
 {
-    char *argv[] = {"sleep", "3600", NULL};
+    char *argv[] = {"sleep", "3600", nullptr};
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
     struct raft_program_options options = {.argv = argv,
                                            .environment = environ,
@@ -330,7 +330,7 @@ static struct raft_program *start_sleeper(const char *lead, char *why, size_t wh
     struct raft_keeper_failure failure = {.number = 0};
     struct raft_program *program = try_to_start(&options, &failure);
     close(null);
-    if (program == NULL) {
+    if (program == nullptr) {
         explain_refusal(&failure, lead, why, why_bytes);
     }
     return program;
@@ -339,7 +339,7 @@ static struct raft_program *start_sleeper(const char *lead, char *why, size_t wh
 bool raft_program_test_tracing(const char *lead, char *why, size_t why_bytes)
 {
     struct raft_program *program = start_sleeper(lead, why, why_bytes);
-    bool has_started = program != NULL;
+    bool has_started = program != nullptr;
     raft_program_end(&program);
     return has_started;
 }
@@ -351,7 +351,7 @@ bool raft_program_test(char *why, size_t why_bytes)
     struct raft_program *program = start_sleeper("Time control is unavailable", why, why_bytes);
     int code = -1;
     int signal;
-    if (program == NULL) {
+    if (program == nullptr) {
         return false;
     }
 

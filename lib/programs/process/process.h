@@ -54,15 +54,15 @@ struct raft_program_options {
     bool is_server; /* light filter (calls.h): Go is faster at real speed, slower at others */
     struct raft_program_time time;
     /* Returns the time with which a paused program continues, if its clock was running. The keeper
-     * calls it, so it sees only shared memory change. NULL = the clock stays as it is. */
+     * calls it, so it sees only shared memory change. nullptr = the clock stays as it is. */
     struct raft_program_time (*read_time)(void);
     /* The date (CLOCK_REALTIME, in ns) when its clock shows 0, before any date_shift. Nodes with
      * the same value have the same date. 0: the program starts with the date of this machine. */
     uint64_t date;
-    /* The keeper calls it with end_file when all processes have ended. May be NULL. */
+    /* The keeper calls it with end_file when all processes have ended. May be nullptr. */
     void (*write_end)(int file);
     int end_file;                  /* 0 or -1 = none */
-    struct raft_disk_tracer *disk; /* disk/tracer.h; NULL = it gets no disk faults */
+    struct raft_disk_tracer *disk; /* disk/tracer.h; nullptr = it gets no disk faults */
 };
 
 /* Starts the program. RAFT_NOT_FOUND, RAFT_PERMISSION: message names the program and what to do. */
@@ -73,7 +73,7 @@ enum raft_error raft_program_start(const struct raft_program_options *options,
 /* False: it runs in real time, by choice or because tracing was refused. */
 bool raft_program_has_clock(const struct raft_program *program);
 
-/* Names a timer that the program has started and that ignores its clock. NULL: none was seen. */
+/* Names a timer that the program has started and that ignores its clock. nullptr: none was seen. */
 const char *raft_program_real_timer(const struct raft_program *program);
 
 /* Sets the clock; returns when all threads of the program have it. While the clock stands the
@@ -99,7 +99,8 @@ uint32_t raft_program_pid(const struct raft_program *program);
  * and it continues if it was paused. It has ended when all these processes have. */
 void raft_program_terminate(struct raft_program *program, uint64_t shown);
 
-/* Kills the program with its descendants, and frees it. *program becomes NULL; NULL is fine. */
+/* Kills the program with its descendants, and frees it. *program becomes nullptr; nullptr is fine.
+ */
 void raft_program_end(struct raft_program **program);
 
 /* Tries in about 0.1 s whether the clock of a program can be stopped here. False: why says in a

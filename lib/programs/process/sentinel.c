@@ -56,7 +56,7 @@ static void await_group_signals(void)
 {
     sigset_t all;
     sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, NULL);
+    sigprocmask(SIG_BLOCK, &all, nullptr);
 
     /* While it is stopped, it would not notice the end of the socket. */
     prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -73,7 +73,7 @@ static void await_group_signals(void)
         sigemptyset(&pending);
 
         await_group_signals(); /* The caller may have got one that is not here yet. */
-        for (int number; (number = sigtimedwait(&all, NULL, &(struct timespec){0})) > 0;) {
+        for (int number; (number = sigtimedwait(&all, nullptr, &(struct timespec){0})) > 0;) {
             sigaddset(&pending, number);
         }
         await_group_signals(); /* One of these may not have reached the caller yet. */
@@ -138,6 +138,6 @@ void raft_sentinel_take(const struct raft_sentinel *sentinel, sigset_t *signals)
 void raft_sentinel_stop(struct raft_sentinel *sentinel)
 {
     kill(sentinel->pid, SIGKILL);
-    (void)waitpid(sentinel->pid, NULL, 0); /* Its status is known. */
+    (void)waitpid(sentinel->pid, nullptr, 0); /* Its status is known. */
     raft_file_close(&sentinel->socket);
 }

@@ -43,7 +43,7 @@ enum { CALL_PIDFD_OPEN = 434, CALL_PIDFD_GETFD = 438, WAIT_KILLABLE = 1 << 5, OF
  * so the other threads of this process stay without it. */
 struct job {
     void (*start)(void *context);
-    void (*serve)(void *context, int calls); /* NULL = execve is not stopped */
+    void (*serve)(void *context, int calls); /* nullptr = execve is not stopped */
     void *context;
     bool is_client;
     bool has_door;
@@ -57,7 +57,7 @@ struct job {
 static int set_filter(const struct job *job)
 {
     const uint32_t of_servers = job->is_client ? SECCOMP_RET_ALLOW : SECCOMP_RET_USER_NOTIF;
-    const uint32_t of_scripts = job->serve == NULL ? SECCOMP_RET_ALLOW : SECCOMP_RET_USER_NOTIF;
+    const uint32_t of_scripts = job->serve == nullptr ? SECCOMP_RET_ALLOW : SECCOMP_RET_USER_NOTIF;
     const uint32_t of_sends = job->lacks_relay ? SECCOMP_RET_ALLOW : of_servers;
     const uint32_t of_sockets = job->lacks_relay ? SECCOMP_RET_USER_NOTIF : SECCOMP_RET_ALLOW;
     const uint32_t of_mptcp =
@@ -104,7 +104,7 @@ static int copy_descriptor(int process, int fd)
     return copy;
 }
 
-/* Returns why the descriptors of a child cannot be copied; NULL if they can. */
+/* Returns why the descriptors of a child cannot be copied; nullptr if they can. */
 static const char *find_refusal(void)
 {
     char scope[8] = "";
@@ -115,7 +115,7 @@ static const char *find_refusal(void)
 
     /* Tries the call with an invalid descriptor: EBADF shows that the call itself is allowed. */
     if (copy_descriptor(raft_process_open(getpid()), -1) < 0 && errno == EBADF) {
-        return NULL;
+        return nullptr;
     }
 
     return errno == ENOSYS ? "they require pidfd_getfd (Linux 5.6 or later)"
@@ -126,33 +126,33 @@ static const char *find_refusal(void)
 static void *run_job(void *context)
 {
     struct job *job = context;
-    if (job->refusal == NULL && !job->lacks_relay) {
+    if (job->refusal == nullptr && !job->lacks_relay) {
         job->refusal = find_refusal();
     }
 
-    if (job->refusal == NULL) {
+    if (job->refusal == nullptr) {
         job->calls = set_filter(job);
     }
-    if (job->refusal == NULL && job->calls < 0) {
+    if (job->refusal == nullptr && job->calls < 0) {
         job->refusal = errno == EBUSY ? "another program is already intercepting system calls"
                                       : "they need seccomp filters, on x86-64 or arm64";
     }
 
     /* A server is started also without the filter, unless a door depends on it. A client is not. */
-    if (job->start != NULL && (job->calls >= 0 || !(job->is_client || job->has_door))) {
+    if (job->start != nullptr && (job->calls >= 0 || !(job->is_client || job->has_door))) {
         job->start(job->context);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void await_job(struct job *job, pthread_t thread)
 {
-    if (job->serve == NULL) {
-        pthread_join(thread, NULL);
+    if (job->serve == nullptr) {
+        pthread_join(thread, nullptr);
         return;
     }
 
-    while (pthread_tryjoin_np(thread, NULL) == EBUSY) {
+    while (pthread_tryjoin_np(thread, nullptr) == EBUSY) {
         if (poll(&(struct pollfd){.fd = job->calls, .events = POLLIN}, 1, 1) > 0) {
             job->serve(job->context, job->calls);
         }
@@ -162,7 +162,7 @@ static void await_job(struct job *job, pthread_t thread)
 static int watch(struct job job, char *why, size_t why_bytes)
 {
     pthread_t thread;
-    if (pthread_create(&thread, NULL, run_job, &job) == 0) {
+    if (pthread_create(&thread, nullptr, run_job, &job) == 0) {
         await_job(&job, thread);
     } else {
         job.refusal = "cannot start a thread (see ulimit -u)";
@@ -215,7 +215,7 @@ int raft_sockets_give(int calls, const struct raft_sockets_call *call, int fd, b
 bool raft_sockets_can_give(void)
 {
     char why[256];
-    int calls = raft_sockets_watch_guarded(NULL, NULL, false, why, sizeof why);
+    int calls = raft_sockets_watch_guarded(nullptr, nullptr, false, why, sizeof why);
 
     /* No call is stopped: ENOENT shows that the kernel knows the request. */
     bool can_give = calls >= 0 &&
@@ -227,7 +227,7 @@ bool raft_sockets_can_give(void)
 
 bool raft_sockets_test(char *why, size_t why_bytes)
 {
-    int calls = raft_sockets_watch(NULL, NULL, why, why_bytes);
+    int calls = raft_sockets_watch(nullptr, nullptr, why, why_bytes);
     return calls >= 0 && close(calls) == 0;
 }
 
@@ -323,8 +323,8 @@ bool raft_sockets_has_port(pid_t pid)
     DIR *descriptors = opendir(path);
 
     bool has_port = false;
-    for (const char *name; (name = raft_file_next(&descriptors)) != NULL;) {
-        int copy = copy_descriptor(raft_process_open(pid), (int)strtol(name, NULL, 10));
+    for (const char *name; (name = raft_file_next(&descriptors)) != nullptr;) {
+        int copy = copy_descriptor(raft_process_open(pid), (int)strtol(name, nullptr, 10));
         has_port |= copy >= 0 && is_open_port(copy);
         raft_file_close(&copy);
     }

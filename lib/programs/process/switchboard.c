@@ -96,7 +96,7 @@ static void remove_line(struct raft_switchboard *board, struct switchboard_line 
     }
 
     /* close() does not remove it from the set while a forked child has a copy. */
-    epoll_ctl(board->epoll, EPOLL_CTL_DEL, line->fd, NULL);
+    epoll_ctl(board->epoll, EPOLL_CTL_DEL, line->fd, nullptr);
     raft_file_close(&line->fd);
     free(line->calls);
     free(line);
@@ -119,7 +119,7 @@ struct raft_switchboard *raft_switchboard_open(int *main_line)
         listen(board->listener, SOMAXCONN) != 0 ||
         socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
         raft_switchboard_close(&board);
-        return NULL;
+        return nullptr;
     }
 
     watch(board, board->listener, &board->listener);
@@ -131,18 +131,18 @@ struct raft_switchboard *raft_switchboard_open(int *main_line)
 void raft_switchboard_close(struct raft_switchboard **closed)
 {
     struct raft_switchboard *board = *closed;
-    if (board == NULL) {
+    if (board == nullptr) {
         return;
     }
 
-    while (board->lines != NULL) {
+    while (board->lines != nullptr) {
         remove_line(board, board->lines);
     }
     raft_file_close(&board->calls);
     raft_file_close(&board->listener);
     raft_file_close(&board->epoll);
     free(board);
-    *closed = NULL;
+    *closed = nullptr;
 }
 
 const char *raft_switchboard_address(const struct raft_switchboard *board)
@@ -161,17 +161,17 @@ int raft_switchboard_fd(const struct raft_switchboard *board)
     return board->epoll;
 }
 
-/* Returns the line of this process or of its nearest ancestor that has one, or NULL. */
+/* Returns the line of this process or of its nearest ancestor that has one, or nullptr. */
 static struct switchboard_line *find_line(const struct raft_switchboard *board, pid_t pid)
 {
     for (; pid > 0; pid = raft_process_parent(pid)) {
-        for (struct switchboard_line *line = board->lines; line != NULL; line = line->next) {
+        for (struct switchboard_line *line = board->lines; line != nullptr; line = line->next) {
             if (line->owner == pid) {
                 return line;
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns whether a link below /proc/PID, such as "exe", leads to the same file as our own. */
@@ -186,13 +186,13 @@ static bool shares(pid_t pid, const char *link)
 
 static void accept_line(struct raft_switchboard *board)
 {
-    int fd = accept4(board->listener, NULL, NULL, SOCK_CLOEXEC);
+    int fd = accept4(board->listener, nullptr, nullptr, SOCK_CLOEXEC);
     struct ucred peer = {.pid = 0};
     (void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer}); /* or pid 0 */
 
     /* A call names its thread by an id that is valid only in our namespace. The byte tells the peer
      * that it may start its command. */
-    if (find_line(board, peer.pid) != NULL && shares(peer.pid, "ns/pid") &&
+    if (find_line(board, peer.pid) != nullptr && shares(peer.pid, "ns/pid") &&
         send(fd, "", 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1) {
         add_line(board, peer.pid, fd);
     } else {
@@ -218,7 +218,7 @@ static void route_call(const struct raft_switchboard *board, const struct raft_s
 
     /* A relay that has joined cannot answer its own call. The requests of our commands and the
      * connections of a proxy do not belong to the client of the main line. */
-    if (line == NULL || line->owner == call->thread ||
+    if (line == nullptr || line->owner == call->thread ||
         (line->owner == getpid() && shares(call->thread, "exe"))) {
         raft_sockets_answer(board->calls, call, RAFT_SOCKETS_PASS);
         return;

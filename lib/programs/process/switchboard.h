@@ -16,9 +16,9 @@
 
 struct raft_switchboard;
 
-/* Returns NULL with errno set if it fails. *main_line belongs to the caller. */
+/* Returns nullptr with errno set if it fails. *main_line belongs to the caller. */
 struct raft_switchboard *raft_switchboard_open(int *main_line);
-void raft_switchboard_close(struct raft_switchboard **board); /* NULL is fine */
+void raft_switchboard_close(struct raft_switchboard **board); /* nullptr is fine */
 
 /* Returns the text that raft_switchboard_join() needs. */
 const char *raft_switchboard_address(const struct raft_switchboard *board);

@@ -116,13 +116,13 @@ static bool read_timer(const struct raft_timer_fd *timer, uint64_t *left, uint64
     /* The file has lines such as "ticks: 0" and "it_value: (1, 500000000)". */
     const char *count = strstr(info, ticks_name);
     const char *value = strstr(info, left_name);
-    if (count == NULL || value == NULL) {
+    if (count == nullptr || value == nullptr) {
         return false;
     }
 
-    *ticks = strtoull(count + strlen(ticks_name), NULL, 10);
+    *ticks = strtoull(count + strlen(ticks_name), nullptr, 10);
     *left = strtoull(value + strlen(left_name), &end, 10) * NS_PER_S;
-    *left += strtoull(end + 1, NULL, 10); /* "(seconds, ns)" */
+    *left += strtoull(end + 1, nullptr, 10); /* "(seconds, ns)" */
     return *left > 0 || *ticks > 0;
 }
 

@@ -85,7 +85,7 @@ bool raft_tracee_is_native(const struct raft_tracee *thread)
 void raft_tracee_interrupt(struct raft_tracee *thread)
 {
     if (thread->tid != 0 && !thread->has_stopped) {
-        thread->must_stop = ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL) == 0;
+        thread->must_stop = ptrace(PTRACE_INTERRUPT, thread->tid, nullptr, nullptr) == 0;
         thread->has_stopped = !thread->must_stop; /* The call fails for a dead thread. */
     }
 }
@@ -95,7 +95,7 @@ bool raft_tracee_step(struct raft_tracee *thread)
     for (;;) {
         siginfo_t info;
         int status;
-        if (ptrace(PTRACE_SYSCALL, thread->tid, NULL, NULL) != 0) {
+        if (ptrace(PTRACE_SYSCALL, thread->tid, nullptr, nullptr) != 0) {
             return false;
         }
 
@@ -132,14 +132,14 @@ void raft_tracee_resume(struct raft_tracee *thread, int how, int signal)
 
     thread->has_stopped = false;
     if (thread->must_stop) { /* Any other stop has cancelled the request, so it is repeated. */
-        ptrace(PTRACE_INTERRUPT, thread->tid, NULL, NULL);
+        ptrace(PTRACE_INTERRUPT, thread->tid, nullptr, nullptr);
     }
 
     if (how == PTRACE_CONT && thread->is_watched) {
         how = PTRACE_SYSCALL;
     }
 
-    ptrace((enum __ptrace_request)how, thread->tid, NULL, signal);
+    ptrace((enum __ptrace_request)how, thread->tid, nullptr, signal);
 }
 
 long raft_tracee_call(struct raft_tracee *thread, uintptr_t instruction, long number,

@@ -55,19 +55,19 @@ static struct raft_tracee *find_thread(struct raft_tracer *tracer, pid_t tid)
             return &tracer->threads[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns NULL if there are too many threads. */
+/* Returns nullptr if there are too many threads. */
 static struct raft_tracee *find_or_add(struct raft_tracer *tracer, pid_t tid)
 {
     struct raft_tracee *thread = find_thread(tracer, tid);
-    if (thread == NULL) {
+    if (thread == nullptr) {
         thread = find_thread(tracer, 0);
-        if (thread == NULL && tracer->count < THREADS_MAX) {
+        if (thread == nullptr && tracer->count < THREADS_MAX) {
             thread = &tracer->threads[tracer->count++];
         }
-        if (thread != NULL) {
+        if (thread != nullptr) {
             *thread = (struct raft_tracee){.tid = tid, .pid = tid, .changed = -1};
         }
     }
@@ -136,17 +136,17 @@ struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_opt
     const struct raft_program_time *time = &program->time;
     if (!RAFT_PROCESSOR_IS_SUPPORTED) {
         errno = ENOSYS;
-        return NULL;
+        return nullptr;
     }
 
     /* This runs in the keeper, which must not call malloc() (keeper.h). */
     struct raft_tracer *tracer =
-        mmap(NULL, sizeof *tracer, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, sizeof *tracer, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     long options = PTRACE_O_TRACESYSGOOD | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACEEXEC |
                    PTRACE_O_TRACECLONE | PTRACE_O_TRACEFORK | PTRACE_O_TRACEVFORK |
                    PTRACE_O_TRACEVFORKDONE | PTRACE_O_EXITKILL;
-    if (tracer == MAP_FAILED || ptrace(PTRACE_SEIZE, child, NULL, options) != 0) {
-        return NULL;
+    if (tracer == MAP_FAILED || ptrace(PTRACE_SEIZE, child, nullptr, options) != 0) {
+        return nullptr;
     }
 
     tracer->clock = (struct raft_inside){
@@ -201,7 +201,7 @@ static bool are_all_paused(const struct raft_tracer *tracer)
 static bool has_missed_change(const struct raft_tracer *tracer)
 {
     const struct raft_inside *clock = &tracer->clock;
-    if (tracer->paused_at == 0 || tracer->read_time == NULL || clock->rate == 0) {
+    if (tracer->paused_at == 0 || tracer->read_time == nullptr || clock->rate == 0) {
         return false;
     }
 
@@ -256,10 +256,10 @@ static void count_cpu_time(const struct raft_tracee *thread, uint64_t rate)
 static void handle_child(struct raft_tracer *tracer, struct raft_tracee *parent, int event)
 {
     unsigned long tid = 0;
-    ptrace(PTRACE_GETEVENTMSG, parent->tid, NULL, &tid);
+    ptrace(PTRACE_GETEVENTMSG, parent->tid, nullptr, &tid);
     struct raft_tracee *child = find_or_add(tracer, (pid_t)tid);
     parent->is_forking = event == PTRACE_EVENT_VFORK;
-    if (child == NULL) {
+    if (child == nullptr) {
         return;
     }
 
@@ -283,12 +283,12 @@ static void handle_child(struct raft_tracer *tracer, struct raft_tracee *parent,
 static void handle_exec(struct raft_tracer *tracer, struct raft_tracee *thread)
 {
     unsigned long former = 0;
-    ptrace(PTRACE_GETEVENTMSG, thread->tid, NULL, &former);
+    ptrace(PTRACE_GETEVENTMSG, thread->tid, nullptr, &former);
 
     /* If another thread than the main one has called execve(), its former id gets no exit
      * status. */
     struct raft_tracee *old = find_thread(tracer, (pid_t)former);
-    if (old != NULL && old != thread) {
+    if (old != nullptr && old != thread) {
         old->tid = 0;
     }
 
@@ -307,7 +307,7 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
     int event = status >> EVENT_SHIFT;
     if (!WIFSTOPPED(status)) {
         struct raft_tracee *dead = find_thread(tracer, tid);
-        if (dead != NULL) {
+        if (dead != nullptr) {
             dead->tid = 0;
         }
         raft_timers_forget(&tracer->timers, tid);
@@ -315,8 +315,8 @@ void raft_tracer_handle(struct raft_tracer *tracer, pid_t tid, int status)
     }
 
     struct raft_tracee *thread = find_or_add(tracer, tid);
-    if (thread == NULL) { /* The table is full: this thread runs in real time. */
-        ptrace(PTRACE_CONT, tid, NULL, event == 0 ? WSTOPSIG(status) & ~CALL_BIT : 0);
+    if (thread == nullptr) { /* The table is full: this thread runs in real time. */
+        ptrace(PTRACE_CONT, tid, nullptr, event == 0 ? WSTOPSIG(status) & ~CALL_BIT : 0);
         return;
     }
 

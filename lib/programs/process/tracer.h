@@ -16,7 +16,7 @@
 struct raft_tracer;
 
 /* Attaches to a child before its execve(). It is killed when this process ends. The tracer adds
- * each enum raft_real_timer that it sees to *real_timers. NULL: see errno. */
+ * each enum raft_real_timer that it sees to *real_timers. nullptr: see errno. */
 struct raft_tracer *raft_tracer_begin(pid_t child, const struct raft_program_options *program,
                                       _Atomic unsigned *real_timers);
 

@@ -77,8 +77,8 @@ static int read_timer_clock(pid_t pid, int timer, bool is_posix)
      * The fdinfo of a timerfd has a line such as "clockid: 1". */
     snprintf(name, sizeof name, "\nID: %d\n", timer);
     const char *part = is_posix ? strstr(info, name) : info;
-    const char *clock = part != NULL ? strcasestr(part, "clockid: ") : NULL;
-    return clock == NULL ? NO_CLOCK : (int)strtol(clock + strlen("clockid: "), NULL, 10);
+    const char *clock = part != nullptr ? strcasestr(part, "clockid: ") : nullptr;
+    return clock == nullptr ? NO_CLOCK : (int)strtol(clock + strlen("clockid: "), nullptr, 10);
 }
 
 /* Reads which clock a call uses, and whether its timeout is absolute. */
@@ -281,7 +281,7 @@ bool raft_waits_enter(struct raft_tracee *thread, const struct raft_inside *cloc
 
     raft_tracee_get(thread, &registers);
     const struct raft_calls *call = raft_calls_find(registers.number);
-    if (thread->page == 0 || call == NULL) { /* page 0: the process has real time */
+    if (thread->page == 0 || call == nullptr) { /* page 0: the process has real time */
         return false;
     }
 
@@ -376,7 +376,7 @@ void raft_waits_leave(struct raft_tracee *thread, const struct raft_inside *cloc
      * time, so it is written again by the program's clock. */
     const struct raft_calls *call = raft_calls_find(registers.number);
     int rest = find_remainder_argument(&registers);
-    if (call != NULL && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
+    if (call != nullptr && rest >= 0 && *raft_tracee_argument(&registers, rest) != 0) {
         uint64_t shown = raft_inside_shown(clock, raft_clock_read(CLOCK_BOOTTIME));
         write_time(thread, call, *raft_tracee_argument(&registers, rest),
                    thread->deadline > shown ? thread->deadline - shown : 0);

@@ -130,7 +130,7 @@ void raft_relay_take_arrival(struct raft_relay *relay, const struct raft_relay_n
     static const struct raft_gate_input_ops ops = {deliver_arrival, drop_arrival, describe_arrival};
     struct raft_relay_arrival **end = &relay->arrivals;
     uint32_t count = 0;
-    for (; *end != NULL; end = &(*end)->next) {
+    for (; *end != nullptr; end = &(*end)->next) {
         if ((*end)->note.from.slot == note->from.slot) {
             count++;
         }
@@ -164,7 +164,7 @@ void raft_relay_take_arrival(struct raft_relay *relay, const struct raft_relay_n
 
 void raft_relay_run_arrivals(struct raft_relay *relay, bool must_close)
 {
-    for (struct raft_relay_arrival **at = &relay->arrivals; *at != NULL;) {
+    for (struct raft_relay_arrival **at = &relay->arrivals; *at != nullptr;) {
         struct raft_relay_arrival *arrival = *at;
         struct raft_relay_note *note = &arrival->note;
         struct raft_link link = raft_relay_find_link(relay, note->from.slot, relay->options.slot);

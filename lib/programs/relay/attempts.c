@@ -108,7 +108,7 @@ static bool is_abandoned(const struct raft_relay_attempt *attempt)
     char path[48];
     char text[512];
     (void)snprintf(path, sizeof path, "/proc/self/fdinfo/%d", attempt->opener);
-    return raft_file_read(path, text, sizeof text) > 0 && strstr(text, "tfd:") == NULL;
+    return raft_file_read(path, text, sizeof text) > 0 && strstr(text, "tfd:") == nullptr;
 }
 
 /* Returns whether the attempt goes on. */
@@ -144,7 +144,7 @@ static bool run_attempt(struct raft_relay *relay, struct raft_relay_attempt *att
 
 void raft_relay_run_attempts(struct raft_relay *relay, bool must_close)
 {
-    for (struct raft_relay_attempt **at = &relay->attempts; *at != NULL;) {
+    for (struct raft_relay_attempt **at = &relay->attempts; *at != nullptr;) {
         struct raft_relay_attempt *attempt = *at;
         if (!must_close && run_attempt(relay, attempt)) {
             at = &attempt->next;

@@ -78,7 +78,7 @@ static int64_t make_bind(struct raft_relay_call *call)
         bool is_ipv4 = raft_relay_get_option(call->fd, IPPROTO_IPV6, IPV6_V6ONLY) != 1;
         port->ip = raft_relay_home(call->relay, is_ipv4);
         call->name = raft_relay_make_name(call->fd, port);
-        is_any = call->relay->options.host == NULL;
+        is_any = call->relay->options.host == nullptr;
     }
 
     if (port->protocol == RAFT_SHM_UDP && port->port != 0) {
@@ -88,7 +88,8 @@ static int64_t make_bind(struct raft_relay_call *call)
     if (port->port != 0) { /* A restart must not wait for old connections in TIME_WAIT. */
         setsockopt(call->fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     }
-    if (port->port != 0 && call->relay->options.door != NULL) { /* Its front may still be there. */
+    if (port->port != 0 &&
+        call->relay->options.door != nullptr) { /* Its front may still be there. */
         setsockopt(call->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
     }
     if (bind(call->fd, &call->name.any, call->name.bytes) != 0) {
@@ -277,7 +278,7 @@ static int64_t send_udp(struct raft_relay_call *call, bool is_local, int more)
             bytes = failed;
         }
     } else {
-        message.msg_name = call->name.bytes > 0 ? &call->name.any : NULL;
+        message.msg_name = call->name.bytes > 0 ? &call->name.any : nullptr;
         message.msg_namelen = call->name.bytes;
         if (sendmsg(call->fd, &message, more | MSG_DONTWAIT | MSG_NOSIGNAL) < 0) {
             bytes = -errno;
@@ -461,7 +462,7 @@ static int64_t handle_unreadable(struct raft_relay_call *call)
     raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
                       "faults miss its traffic: its socket calls cannot be read (%s)",
                       strerror(errno));
-    if (call->made.number == SYS_listen && call->relay->options.door != NULL) {
+    if (call->made.number == SYS_listen && call->relay->options.door != nullptr) {
         raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_UNREADABLE);
     }
     return RAFT_SOCKETS_PASS;
@@ -472,7 +473,7 @@ static int64_t make_call(struct raft_relay_call *call)
     if (call->made.number < 0) {
         raft_relay_report(call->relay, RAFT_RELAY_UNSEEN,
                           "faults miss the traffic of its 32-bit program");
-        if (call->relay->options.door != NULL) {
+        if (call->relay->options.door != nullptr) {
             raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_32_BIT);
         }
         return RAFT_SOCKETS_PASS;

@@ -12,7 +12,7 @@
 
 static bool wants_copies(const struct raft_relay *relay)
 {
-    return relay->options.decoder != NULL && relay->options.decoder->datagram != NULL;
+    return relay->options.decoder != nullptr && relay->options.decoder->datagram != nullptr;
 }
 
 void raft_relay_show_datagram(struct raft_relay *relay, const struct raft_relay_target *to,

@@ -98,7 +98,7 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
 {
     struct raft_relay_datagram **end = &relay->datagrams;
     uint32_t count = 0;
-    for (; *end != NULL; end = &(*end)->next) {
+    for (; *end != nullptr; end = &(*end)->next) {
         if ((*end)->to.slot == to->slot) {
             count++;
         }
@@ -133,7 +133,7 @@ static void queue_copy(struct raft_relay *relay, int fd, const struct raft_relay
 static bool awaits_overtaking(const struct raft_relay *relay, uint32_t slot)
 {
     bool is_reordered = false;
-    for (const struct raft_relay_datagram *at = relay->datagrams; at != NULL; at = at->next) {
+    for (const struct raft_relay_datagram *at = relay->datagrams; at != nullptr; at = at->next) {
         if (at->to.slot == slot) {
             is_reordered = at->is_reordered && relay->newest_sent[slot] < at->id;
         }
@@ -310,7 +310,7 @@ static bool run_datagram(struct raft_relay *relay, struct raft_relay_datagram *d
     }
     memcpy(offer.preview, datagram->data,
            offer.bytes < sizeof offer.preview ? offer.bytes : sizeof offer.preview);
-    datagram->is_offered = raft_relay_send_note(relay, to, offer, NULL);
+    datagram->is_offered = raft_relay_send_note(relay, to, offer, nullptr);
     return datagram->is_offered;
 }
 
@@ -318,7 +318,7 @@ void raft_relay_run_datagrams(struct raft_relay *relay)
 {
     uint32_t offers[RAFT_NODES_MAX] = {0};    /* among the earlier datagrams, by slot */
     bool is_behind[RAFT_NODES_MAX] = {false}; /* an earlier one is not handed over yet */
-    for (struct raft_relay_datagram **at = &relay->datagrams; *at != NULL;) {
+    for (struct raft_relay_datagram **at = &relay->datagrams; *at != nullptr;) {
         uint32_t slot = (*at)->to.slot;
         if ((*at)->is_offered || run_datagram(relay, *at, offers[slot], &is_behind[slot])) {
             offers[slot] += (*at)->is_offered;
@@ -332,21 +332,21 @@ void raft_relay_run_datagrams(struct raft_relay *relay)
 void raft_relay_take_answer(struct raft_relay *relay, const struct raft_relay_note *note)
 {
     struct raft_relay_datagram **at = &relay->datagrams;
-    while (*at != NULL && (*at)->id != note->id) {
+    while (*at != nullptr && (*at)->id != note->id) {
         at = &(*at)->next;
     }
 
-    if (*at != NULL && note->kind == RAFT_RELAY_TAKE) {
+    if (*at != nullptr && note->kind == RAFT_RELAY_TAKE) {
         transmit(relay, *at);
     }
-    if (*at != NULL) {
+    if (*at != nullptr) {
         remove_datagram(at);
     }
 }
 
 void raft_relay_drop_datagrams(struct raft_relay *relay, uint32_t slot)
 {
-    for (struct raft_relay_datagram **at = &relay->datagrams; *at != NULL;) {
+    for (struct raft_relay_datagram **at = &relay->datagrams; *at != nullptr;) {
         if ((*at)->to.slot == slot) {
             remove_datagram(at);
         } else {
@@ -424,7 +424,7 @@ int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_sh
 static void answer_offer(struct raft_gate_input *input)
 {
     struct offer *offer = (struct offer *)input;
-    raft_relay_send_note(offer->relay, &offer->note.from, offer->note, NULL);
+    raft_relay_send_note(offer->relay, &offer->note.from, offer->note, nullptr);
     free(offer);
 }
 

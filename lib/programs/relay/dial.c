@@ -55,7 +55,7 @@ static struct raft_relay_connection *add_connection(struct raft_relay *relay,
                                                  .local.watch = {note_events, local},
                                                  .remote.watch = {note_events, -1}};
 
-    uint32_t input = relay->options.decoder != NULL ? EPOLLIN | EPOLLPRI : 0;
+    uint32_t input = relay->options.decoder != nullptr ? EPOLLIN | EPOLLPRI : 0;
     setsockopt(local, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     raft_relay_watch(relay, &connection->local.watch, input | EPOLLOUT | EPOLLRDHUP | EPOLLET);
     connection->faults = raft_relay_find_faults(connection);
@@ -72,8 +72,9 @@ static void set_remote(struct raft_relay_connection *connection, int remote, boo
 
     connection->remote.watch.fd = remote;
     raft_relay_watch(connection->relay, &connection->remote.watch,
-                     (decoder != NULL ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP | EPOLLET);
-    if (decoder != NULL && connection->decoding == NULL) {
+                     (decoder != nullptr ? EPOLLOUT : 0) | EPOLLIN | EPOLLPRI | EPOLLRDHUP |
+                         EPOLLET);
+    if (decoder != nullptr && connection->decoding == nullptr) {
         connection->decoding =
             decoder->open(connection, connection->peer.node, connection->peer.port.port, is_opener);
     }
@@ -201,7 +202,7 @@ static void hand_over(struct raft_relay_connection *connection, struct far_end d
                                                                       : RAFT_RELAY_CONNECTION,
                                          .id = connection->id};
     int pair[2] = {-1, -1};
-    bool is_decoded = relay->options.decoder != NULL;
+    bool is_decoded = relay->options.decoder != nullptr;
     errno = far < 0 ? -far : 0;
     if (is_decoded) {
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair); /* If not, the send fails. */
@@ -350,7 +351,7 @@ int raft_relay_open_stream(struct raft_relay *relay, int fd, const struct raft_r
         .peer = *to, .source = raft_relay_own_port(fd, RAFT_SHM_TCP), .user = find_user(relay, fd)};
 
     /* A server may recognize its peers by their address. */
-    if (relay->options.host != NULL && raft_relay_is_any(&dialling.source) &&
+    if (relay->options.host != nullptr && raft_relay_is_any(&dialling.source) &&
         raft_relay_is_ipv4(&to->port)) {
         dialling.source.ip = raft_relay_home(relay, true);
     }

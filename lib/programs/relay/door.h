@@ -40,9 +40,9 @@ struct raft_door_refusal {
 bool raft_door_test(char *why, size_t why_bytes);
 
 /* calls: -1 if the program has a relay. Otherwise the descriptor of raft_sockets_watch_guarded(),
- * which it takes over. marker: see raft_door_next(). NULL: see errno. */
+ * which it takes over. marker: see raft_door_next(). nullptr: see errno. */
 struct raft_door *raft_door_open(int calls, const char *marker);
-/* Passes on what the program has sent last, and ends the process. NULL is fine. */
+/* Passes on what the program has sent last, and ends the process. nullptr is fine. */
 void raft_door_close(struct raft_door **door);
 
 /* Makes a program's listen(), with `fd` as a copy of its socket. Returns 0 or -errno. */

@@ -44,7 +44,7 @@ static void keep(int fd, ino_t inode)
     *oldest = (struct kept_socket){fd, inode, ++count};
 }
 
-/* Returns the socket in the call's first argument, or NULL. EACCES: the program hides it. */
+/* Returns the socket in the call's first argument, or nullptr. EACCES: the program hides it. */
 static struct kept_socket *find_kept(const struct raft_sockets_call *call)
 {
     char path[48];

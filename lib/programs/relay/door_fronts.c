@@ -222,7 +222,7 @@ static void check_fronts(void)
     }
 }
 
-/* Returns the front for a socket of the program, and opens it if necessary. NULL: see errno. */
+/* Returns the front for a socket of the program, and opens it if necessary. nullptr: see errno. */
 static struct front *find_front(int fd)
 {
     const struct raft_shm_port port = raft_relay_own_port(fd, RAFT_SHM_TCP);

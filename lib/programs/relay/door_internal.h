@@ -25,8 +25,8 @@ struct raft_door_watch {
 struct raft_shm_pass raft_door_draw_pass(void);
 /* Puts the pass into the packets of a socket that is not connected yet. IPv6 has no room for it. */
 void raft_door_show_pass(int fd, struct raft_shm_pass pass);
-/* Sends the connections with this pass to the program, and those from this IPv6 port (NULL = none).
- * False: see errno. */
+/* Sends the connections with this pass to the program, and those from this IPv6 port (nullptr =
+ * none). False: see errno. */
 bool raft_door_set_switch(int front, struct raft_shm_pass pass, const struct raft_shm_port *source);
 /* Opens the front for a socket that is bound, and does not listen yet. -1: see errno. */
 int raft_door_open_front(int fd);

@@ -19,7 +19,7 @@ struct stream_end {
     struct door_stream *stream;
     struct stream_end *other;
     bool has_ended; /* nothing more is read from it */
-    char *output;   /* what it has not taken yet; NULL = nothing */
+    char *output;   /* what it has not taken yet; nullptr = nothing */
     size_t output_bytes;
 };
 

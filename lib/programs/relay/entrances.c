@@ -43,7 +43,8 @@ static void note_ready(struct raft_relay *relay, struct raft_relay_watch *watch,
 static bool resolve(const struct raft_relay_destination *to, struct raft_shm_port *port)
 {
     struct addrinfo *found;
-    if (getaddrinfo(to->host, NULL, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) != 0) {
+    if (getaddrinfo(to->host, nullptr, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &found) !=
+        0) {
         return false;
     }
 
@@ -77,7 +78,7 @@ uint16_t raft_relay_open_entrance(struct raft_relay *relay, const struct raft_re
         return 0;
     }
 
-    if (relay->entrances == NULL) {
+    if (relay->entrances == nullptr) {
         relay->accounts = raft_account_open(fd);
     }
 
@@ -135,7 +136,7 @@ static bool is_member(const struct raft_relay *relay, const struct raft_relay_ta
 static void accept_clients(struct raft_relay *relay, struct raft_relay_entrance *entrance)
 {
     for (int i = 0; i < ACCEPTS_MAX; i++) {
-        int near = accept4(entrance->listener.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        int near = accept4(entrance->listener.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
         if (near < 0 && errno == EAGAIN) {
             entrance->is_ready = false;
             return;
@@ -178,7 +179,7 @@ void raft_relay_look_for_redirect(const struct raft_relay_connection *connection
 
 void raft_relay_run_entrances(struct raft_relay *relay)
 {
-    for (struct raft_relay_entrance *at = relay->entrances; at != NULL; at = at->next) {
+    for (struct raft_relay_entrance *at = relay->entrances; at != nullptr; at = at->next) {
         if (at->is_ready) {
             accept_clients(relay, at);
         }
@@ -187,7 +188,7 @@ void raft_relay_run_entrances(struct raft_relay *relay)
 
 void raft_relay_close_entrances(struct raft_relay *relay)
 {
-    while (relay->entrances != NULL) {
+    while (relay->entrances != nullptr) {
         struct raft_relay_entrance *entrance = relay->entrances;
         relay->entrances = entrance->next;
         raft_relay_unwatch(relay, &entrance->listener);

@@ -55,7 +55,8 @@ static bool is_plain_http(struct raft_span bytes)
     static const char version[] = " HTTP/1.";
     const char *start = bytes.data;
     const char *end = memchr(start, '\n', bytes.bytes);
-    return end != NULL && memmem(start, (size_t)(end - start), version, strlen(version)) != NULL;
+    return end != nullptr &&
+           memmem(start, (size_t)(end - start), version, strlen(version)) != nullptr;
 }
 
 static void note_request(const struct raft_relay_connection *connection, struct raft_span bytes)
@@ -74,7 +75,7 @@ static void note_request(const struct raft_relay_connection *connection, struct 
 /* The two directions of a connection have the same id. */
 static void note_first_answer(const struct raft_relay *relay, uint64_t id)
 {
-    for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+    for (struct raft_relay_connection *at = relay->connections; at != nullptr; at = at->next) {
         if (at->id == id) {
             at->answered = relay->faults.next_id;
         }

@@ -120,7 +120,7 @@ static_assert(sizeof(struct raft_relay_transit) <= RAFT_RELAY_PREVIEW_BYTES,
 
 struct raft_relay {
     struct raft_relay_options options;
-    struct raft_gate *gate; /* NULL = none */
+    struct raft_gate *gate; /* nullptr = none */
     struct raft_faults faults;
     struct raft_topology topology;
     uint64_t faults_epoch;
@@ -267,7 +267,7 @@ int raft_relay_make_listener(const struct raft_relay_call *call, const struct ra
 bool raft_relay_listen(struct raft_relay *relay);
 /* Returns a socket to the relay of this node, or -1. */
 int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node);
-/* Sends a note, with two descriptors or none (NULL). Returns false if it is lost. */
+/* Sends a note, with two descriptors or none (nullptr). Returns false if it is lost. */
 bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
                           struct raft_relay_note note, const int *fds);
 /* Whether the relay of this node has read enough notes, so that one more is not lost. */

@@ -67,7 +67,7 @@ static struct raft_shm_port port_of_path(const struct raft_relay_call *call)
     if (name[0] != '\0') { /* An abstract name begins with a zero byte. */
         size_t length = strnlen(name, path.bytes);
         const char *slash = memrchr(name, '/', length);
-        size_t before = slash != NULL ? (size_t)(slash - name) + 1 : 0;
+        size_t before = slash != nullptr ? (size_t)(slash - name) + 1 : 0;
         /* If the folder is not found, the program's own call fails too. */
         stat_as_program(call, (struct raft_span){name, before}, &status);
         path = (struct raft_span){name + before, length - before};

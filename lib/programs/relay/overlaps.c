@@ -43,10 +43,10 @@ static struct raft_shm_port parse_port(const char *text, uint16_t protocol)
     for (size_t i = 0, words = digits / WORD_DIGITS; i < words; i++) {
         char word[WORD_DIGITS + 1] = "";
         memcpy(word, text + i * WORD_DIGITS, WORD_DIGITS);
-        port.ip.s6_addr32[4 - words + i] = (uint32_t)strtoul(word, NULL, 16);
+        port.ip.s6_addr32[4 - words + i] = (uint32_t)strtoul(word, nullptr, 16);
     }
 
-    port.port = text[digits] != '\0' ? (uint16_t)strtoul(text + digits + 1, NULL, 16) : 0;
+    port.port = text[digits] != '\0' ? (uint16_t)strtoul(text + digits + 1, nullptr, 16) : 0;
     return port;
 }
 
@@ -58,13 +58,14 @@ static bool read_row(FILE *file, uint16_t protocol, struct listed_socket *row)
     char remote[38];
     char state[3];
     char inode[21];
-    while (fgets(line, sizeof line, file) != NULL) {
+    while (fgets(line, sizeof line, file) != nullptr) {
         /* A row looks like "0: 0100007F:0035 00000000:0000 0A ..": local and remote address, state,
          * five other columns, and the inode. The line of headings does not match. */
         if (sscanf(line, " %*[0-9]: %37s %37s %2s %*s %*s %*s %*s %*s %20s", local, remote, state,
                    inode) == 4) {
-            *row = (struct listed_socket){parse_port(local, protocol), parse_port(remote, protocol),
-                                          strtoul(state, NULL, 16), strtoull(inode, NULL, 10)};
+            *row =
+                (struct listed_socket){parse_port(local, protocol), parse_port(remote, protocol),
+                                       strtoul(state, nullptr, 16), strtoull(inode, nullptr, 10)};
             return protocol == RAFT_SHM_UDP || row->state == TCP_LISTEN;
         }
     }
@@ -80,7 +81,7 @@ static raft_id run_search(const struct socket_search *search)
     for (int is_ipv6 = 0; is_ipv6 < 2 && found == 0; is_ipv6++) {
         const char *path = paths[search->port.protocol][is_ipv6];
         FILE *file = fopen(path, "re");
-        if (file != NULL) {
+        if (file != nullptr) {
             for (struct listed_socket row;
                  found == 0 && read_row(file, search->port.protocol, &row);) {
                 found = search->find(search, &row);

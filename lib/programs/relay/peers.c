@@ -93,7 +93,7 @@ static void accept_peers(struct raft_relay *relay, struct raft_relay_watch *acce
                          uint32_t events)
 {
     (void)events;
-    for (int fd; (fd = accept4(acceptor->fd, NULL, NULL, FD_FLAGS)) >= 0;) {
+    for (int fd; (fd = accept4(acceptor->fd, nullptr, nullptr, FD_FLAGS)) >= 0;) {
         uint32_t i = 0;
         while (i < RAFT_RELAY_FROM_MAX && relay->from[i].fd >= 0) {
             i++;
@@ -170,5 +170,5 @@ bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_targ
 
     note.from = (struct raft_relay_target){to->port, relay->options.self, relay->options.slot};
     const struct raft_span data = {&note, sizeof note};
-    return raft_descriptors_send(peer->fd, data, fds, fds != NULL ? CONNECTION_FDS : 0) > 0;
+    return raft_descriptors_send(peer->fd, data, fds, fds != nullptr ? CONNECTION_FDS : 0) > 0;
 }

@@ -33,7 +33,7 @@ struct raft_shm_port raft_relay_loopback(bool is_ipv4, uint16_t protocol)
 struct in6_addr raft_relay_home(const struct raft_relay *relay, bool is_ipv4)
 {
     struct in6_addr ip = raft_relay_loopback(is_ipv4, RAFT_SHM_TCP).ip;
-    if (is_ipv4 && relay->options.host != NULL) { /* After an error it stays 127.0.0.1. */
+    if (is_ipv4 && relay->options.host != nullptr) { /* After an error it stays 127.0.0.1. */
         (void)inet_pton(AF_INET, relay->options.host, ip.s6_addr + IPV4_AT);
     }
     return ip;
@@ -281,7 +281,7 @@ struct raft_relay_target raft_relay_find_owner(const struct raft_relay *relay,
 void raft_relay_note_unanswered(const struct raft_relay *relay,
                                 const struct raft_relay_target *target)
 {
-    if (target->node == 0 && relay->options.unanswered != NULL &&
+    if (target->node == 0 && relay->options.unanswered != nullptr &&
         raft_relay_is_local(&target->port)) {
         relay->options.unanswered(target->port.port);
     }
@@ -322,10 +322,10 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
     }
 
     struct raft_relay_port *own = relay->ports;
-    while (own != NULL && !raft_relay_is_same_port(&own->port, port)) {
+    while (own != nullptr && !raft_relay_is_same_port(&own->port, port)) {
         own = own->next;
     }
-    if (own == NULL) {
+    if (own == nullptr) {
         own = raft_malloc(sizeof *own);
         *own = (struct raft_relay_port){.proxy.fd = -1, .next = relay->ports, .port = *port};
         relay->ports = own;
@@ -337,7 +337,7 @@ struct raft_relay_port *raft_relay_claim(struct raft_relay *relay, const struct 
  * that one, and a client may get it next. */
 void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
 {
-    for (struct raft_relay_port **at = &relay->ports; *at != NULL;) {
+    for (struct raft_relay_port **at = &relay->ports; *at != nullptr;) {
         struct raft_relay_port *own = *at;
         if (!is_all && (own->port.protocol == RAFT_SHM_UNIX || !can_bind(&own->port))) {
             at = &own->next;

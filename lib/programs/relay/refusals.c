@@ -98,7 +98,7 @@ int raft_relay_refuse(struct raft_relay *relay, int fd, bool is_ipv4, uint32_t s
 
 void raft_relay_run_refusals(struct raft_relay *relay, bool must_close)
 {
-    for (struct raft_relay_refusal **at = &relay->refusals; *at != NULL;) {
+    for (struct raft_relay_refusal **at = &relay->refusals; *at != nullptr;) {
         struct raft_relay_refusal *refusal = *at;
         if (!must_close && raft_relay_awaits_refusal(relay, refusal->slot, refusal->dialled)) {
             at = &refusal->next;

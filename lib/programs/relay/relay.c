@@ -72,7 +72,7 @@ enum raft_error raft_relay_open(const struct raft_relay_options *options, int ca
     /* A client passes SIGCONT on to its program, and calls raft_relay_resume() instead. */
     relay->resumed = (struct raft_relay_watch){on_resumed, -1};
     if (!options->is_client) {
-        relay->resumed.fd = raft_process_catch((const int[]){SIGCONT, 0}, NULL);
+        relay->resumed.fd = raft_process_catch((const int[]){SIGCONT, 0}, nullptr);
         raft_relay_watch(relay, &relay->resumed, EPOLLIN);
     }
 
@@ -85,19 +85,19 @@ void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate)
 {
     struct raft_gate *former = relay->gate;
     relay->gate = gate;
-    if (former != NULL) {
-        raft_gate_drop_stream(former, NULL);
+    if (former != nullptr) {
+        raft_gate_drop_stream(former, nullptr);
     }
 }
 
 void raft_relay_close(struct raft_relay **closed)
 {
     struct raft_relay *relay = *closed;
-    if (relay == NULL) {
+    if (relay == nullptr) {
         return;
     }
 
-    ASSERT(relay->gate == NULL);
+    ASSERT(relay->gate == nullptr);
     raft_relay_pause(relay);
     raft_relay_close_entrances(relay);
     raft_relay_run_attempts(relay, true);
@@ -121,7 +121,7 @@ void raft_relay_close(struct raft_relay **closed)
     }
 
     free(relay);
-    *closed = NULL;
+    *closed = nullptr;
 }
 
 int raft_relay_fd(const struct raft_relay *relay)
@@ -136,7 +136,7 @@ void raft_relay_poll_at(struct raft_relay *relay, uint64_t at)
         .it_value = {.tv_sec = (time_t)(at / NS_PER_S), .tv_nsec = (long)(at % NS_PER_S)}};
     if (at < relay->timer_at) {
         relay->timer_at = at;
-        int failed = timerfd_settime(relay->timer.fd, TFD_TIMER_ABSTIME, &time, NULL);
+        int failed = timerfd_settime(relay->timer.fd, TFD_TIMER_ABSTIME, &time, nullptr);
         ASSERT(failed == 0);
     }
 }
@@ -175,7 +175,7 @@ uint32_t raft_relay_poll(struct raft_relay *relay)
 
     for (int i = 0; i < count; i++) {
         struct raft_relay_watch *watch = events[i].data.ptr;
-        if (watch != NULL) {
+        if (watch != nullptr) {
             watch->ready(relay, watch, events[i].events);
         } else { /* a descriptor that the caller has added to the epoll set */
             relay->found |= RAFT_RELAY_CALLER_READY;
@@ -235,7 +235,7 @@ void raft_relay_watch(const struct raft_relay *relay, struct raft_relay_watch *w
 void raft_relay_unwatch(const struct raft_relay *relay, struct raft_relay_watch *watch)
 {
     if (watch->fd >= 0) { /* close() does not remove it while a copy of it is open. */
-        epoll_ctl(relay->epoll, EPOLL_CTL_DEL, watch->fd, NULL);
+        epoll_ctl(relay->epoll, EPOLL_CTL_DEL, watch->fd, nullptr);
     }
     raft_file_close(&watch->fd);
 }
@@ -376,7 +376,7 @@ void raft_relay_give(struct raft_relay *relay, struct raft_gate_input *input, ra
     input->has_point = true; /* A breakpoint can stop at it, and match its peer. */
     input->number = peer;
 
-    if (relay->gate != NULL) {
+    if (relay->gate != nullptr) {
         (void)raft_gate_give(relay->gate, input); /* It is delivered now or later. */
     } else {
         input->ops->deliver(input);
@@ -401,7 +401,7 @@ void raft_relay_describe(const char *what, raft_id peer, size_t bytes, const cha
 void raft_relay_note_delivered(struct raft_relay *relay)
 {
     /* The callback may poll the relay, so it is not called from within a poll. */
-    if (!relay->is_polling && relay->gate != NULL && raft_gate_is_closed(relay->gate)) {
+    if (!relay->is_polling && relay->gate != nullptr && raft_gate_is_closed(relay->gate)) {
         relay->options.stepped();
     }
 }

@@ -45,7 +45,7 @@ struct raft_relay_copy {
 /* Reads the connections of a program. All nodes of a cluster have a decoder, or none has. */
 struct raft_relay_decoder {
     /* port: the one that was dialled; is_opener: by this node. Returns the state for the other
-     * functions; NULL = the connection is not decoded. */
+     * functions; nullptr = the connection is not decoded. */
     void *(*open)(struct raft_relay_connection *connection, raft_id peer, uint16_t port,
                   bool is_opener);
     /* The program has written these bytes. The peer gets only what raft_relay_forward() gets. */
@@ -53,7 +53,7 @@ struct raft_relay_decoder {
     /* These bytes of the peer have passed the faults and the gate, and go to the program. */
     void (*received)(void *state, struct raft_span bytes);
     void (*close)(void *state);
-    /* Gets a sent datagram before the faults, and a received one after them. May be NULL. */
+    /* Gets a sent datagram before the faults, and a received one after them. May be nullptr. */
     void (*datagram)(const struct raft_relay_copy *copy);
     /* The relay forwards all bytes itself. `sent` also gets those of a connection that a cut keeps
      * from being dialled. */
@@ -75,8 +75,9 @@ struct raft_relay_options {
     raft_id self;       /* 0 for a client */
     uint32_t slot;
     uint32_t slots_count; /* above the slots of the nodes so far; 0 = they have no relays */
-    /* The node's IPv4 address, if the nodes do not all share 127.0.0.1; else NULL. Like the address
-     * of a container, it stands for all interfaces, and is the source of its traffic. Borrowed. */
+    /* The node's IPv4 address, if the nodes do not all share 127.0.0.1; else nullptr. Like the
+     * address of a container, it stands for all interfaces, and is the source of its traffic.
+     * Borrowed. */
     const char *host;
     /* For a client: the ports that servers will open, and may not have claimed yet. Borrowed. */
     const struct raft_relay_destination *planned;
@@ -84,12 +85,12 @@ struct raft_relay_options {
     uint64_t cluster;
     uint64_t seed;
     struct raft_shm *shm;                     /* borrowed */
-    const struct raft_relay_decoder *decoder; /* NULL = none */
-    const struct raft_door *door;             /* of the program (door.h); NULL = none */
+    const struct raft_relay_decoder *decoder; /* nullptr = none */
+    const struct raft_door *door;             /* of the program (door.h); nullptr = none */
     /* Gets a sentence about traffic that the faults miss, once for each kind, and one for each
      * refusal of data. */
     void (*report)(uint32_t kind, const char *text);
-    /* Gets a local port that the program dials while no node has it. May be NULL. */
+    /* Gets a local port that the program dials while no node has it. May be nullptr. */
     void (*unanswered)(uint16_t port);
     /* The program has got an input through the closed gate. It may call raft_relay_poll(). */
     void (*stepped)(void);
@@ -108,12 +109,12 @@ bool raft_relay_is_unguarded(uint32_t kind);
  */
 enum raft_error raft_relay_open(const struct raft_relay_options *options, int calls,
                                 struct raft_relay **relay) RAFT_MUST_USE;
-/* Sets the gate, or removes it with what waits there (NULL). Without one all input passes. */
+/* Sets the gate, or removes it with what waits there (nullptr). Without one all input passes. */
 void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate);
-void raft_relay_close(struct raft_relay **relay); /* NULL is fine */
+void raft_relay_close(struct raft_relay **relay); /* nullptr is fine */
 
 /* The descriptor is readable when raft_relay_poll() has work. It is an epoll set, and the caller
- * may add its own descriptors with the data NULL: one system call then checks all of them. */
+ * may add its own descriptors with the data nullptr: one system call then checks all of them. */
 int raft_relay_fd(const struct raft_relay *relay);
 /* Does not block. Returns bits: the program has made a call; a caller's descriptor is ready. */
 enum { RAFT_RELAY_CALLED = 1, RAFT_RELAY_CALLER_READY = 2 };
@@ -159,7 +160,7 @@ bool raft_relay_answer(struct raft_relay_connection *connection, struct raft_spa
 void raft_relay_reset(struct raft_relay_connection *connection);
 /* For a decoder. Whether a cut stops the bytes from our program to the peer. */
 bool raft_relay_is_blocked(const struct raft_relay_connection *connection);
-/* Both ends of a connection have the same id. raft_relay_find() returns NULL if it is closed. */
+/* Both ends of a connection have the same id. raft_relay_find() returns nullptr if it is closed. */
 uint64_t raft_relay_id(const struct raft_relay_connection *connection);
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id);
 /* Returns what the decoder's `open` has returned. */

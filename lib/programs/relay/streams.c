@@ -119,7 +119,7 @@ uint64_t raft_relay_find_faults(const struct raft_relay_connection *connection)
 
 void raft_relay_follow_faults(struct raft_relay *relay, bool resets_healed)
 {
-    for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+    for (struct raft_relay_connection *at = relay->connections; at != nullptr; at = at->next) {
         uint64_t former = at->faults;
         at->faults = raft_relay_find_faults(at);
 
@@ -158,7 +158,7 @@ static void deliver_piece(struct raft_gate_input *input)
     struct piece *piece = (struct piece *)input;
     struct raft_relay_connection *connection = piece->connection;
     const struct raft_span bytes = {piece->data, piece->bytes};
-    if (connection->decoding != NULL && bytes.bytes > 0) {
+    if (connection->decoding != nullptr && bytes.bytes > 0) {
         connection->relay->options.decoder->received(connection->decoding, bytes);
     }
 
@@ -311,7 +311,7 @@ static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *
                                 .jitter_draw = raft_random_next(&relay->random),
                                 .bytes = (size_t)got};
         memcpy(piece->data, relay->buffer, piece->bytes);
-        *(connection->first != NULL ? &connection->last->next : &connection->first) = piece;
+        *(connection->first != nullptr ? &connection->last->next : &connection->first) = piece;
         connection->last = piece;
         connection->bytes += sizeof *piece + piece->bytes;
     }
@@ -328,7 +328,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
      * holds them, and repeats them as the node's kernel would. */
     bool ignores_cuts = relay->options.drops_packets && !connection->is_outgoing;
 
-    while (connection->first != NULL) {
+    while (connection->first != nullptr) {
         struct piece *piece = connection->first;
         bool is_cut = !ignores_cuts && is_stopped(relay, piece);
         if (is_cut || connection->is_reset) {
@@ -346,7 +346,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
          * itself. */
         if ((link.quality[RAFT_LINK_LOSS] | link.quality[RAFT_LINK_DUP] |
              link.quality[RAFT_LINK_REORDER] | link.quality[RAFT_LINK_CORRUPT]) != 0 &&
-            (connection->decoding == NULL || raft_relay_only_reads(relay))) {
+            (connection->decoding == nullptr || raft_relay_only_reads(relay))) {
             raft_relay_report(relay, RAFT_RELAY_RELIABLE,
                               "loss, dup, reorder and corrupt have no effect on the TCP "
                               "connections from n%u; delays and cuts have",
@@ -387,7 +387,7 @@ static void read_from_program(struct raft_relay *relay, struct raft_relay_connec
 
         const struct raft_span bytes = {relay->buffer, (size_t)got};
         connection->remote.must_end = got == 0;
-        bool is_decoded = connection->decoding != NULL && got > 0;
+        bool is_decoded = connection->decoding != nullptr && got > 0;
         if (is_decoded) {
             relay->options.decoder->sent(connection->decoding, bytes);
         }
@@ -436,7 +436,7 @@ void *raft_relay_state(const struct raft_relay_connection *connection)
 static struct raft_relay_connection *find_known(const struct raft_relay *relay, uint64_t id)
 {
     struct raft_relay_connection *connection = relay->connections;
-    while (connection != NULL && (connection->id != id || connection->is_reset)) {
+    while (connection != nullptr && (connection->id != id || connection->is_reset)) {
         connection = connection->next;
     }
     return connection;
@@ -444,7 +444,7 @@ static struct raft_relay_connection *find_known(const struct raft_relay *relay, 
 
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id)
 {
-    if (find_known(relay, id) == NULL) {
+    if (find_known(relay, id) == nullptr) {
         raft_relay_read_notes(relay); /* Another relay may just have handed it over. */
     }
     return find_known(relay, id);
@@ -466,7 +466,7 @@ static bool is_needed(const struct raft_relay *relay,
 
     /* It is needed while this relay can still write in one of the directions that it carries. */
     return !connection->local.is_shut ||
-           (relay->options.decoder != NULL && !connection->remote.is_shut);
+           (relay->options.decoder != nullptr && !connection->remote.is_shut);
 }
 
 /* The program accepts a connection when the first bytes of its opener can arrive too. */
@@ -487,7 +487,7 @@ static void run_handshake(struct raft_relay *relay, struct raft_relay_connection
 
 void raft_relay_abandon_handshakes(struct raft_relay *relay, uint32_t slot)
 {
-    for (struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+    for (struct raft_relay_connection *at = relay->connections; at != nullptr; at = at->next) {
         if (at->peer.slot == slot && at->remote.watch.fd >= 0) {
             at->remote.is_abandoned = true;
             at->remote.is_readable = true;
@@ -523,7 +523,7 @@ static bool run_connection(struct raft_relay *relay, struct raft_relay_connectio
         return !connection->is_reset;
     }
 
-    if (relay->options.decoder != NULL && !connection->is_half_open) {
+    if (relay->options.decoder != nullptr && !connection->is_half_open) {
         read_from_program(relay, connection);
     }
 
@@ -564,14 +564,14 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
         (void)shutdown(connection->local.watch.fd, SHUT_RDWR);
     }
 
-    if (connection->decoding != NULL) {
+    if (connection->decoding != nullptr) {
         relay->options.decoder->close(connection->decoding);
     }
 
     if (connection->held > 0) {
         raft_gate_drop_stream(relay->gate, connection);
     }
-    while (connection->first != NULL) {
+    while (connection->first != nullptr) {
         struct piece *piece = connection->first;
         connection->first = piece->next;
         free(piece);
@@ -589,7 +589,7 @@ static void close_connection(struct raft_relay *relay, struct raft_relay_connect
 static size_t count_waiting(const struct raft_relay_connection *connection)
 {
     size_t bytes = connection->local.output_bytes;
-    for (const struct piece *piece = connection->first; piece != NULL; piece = piece->next) {
+    for (const struct piece *piece = connection->first; piece != nullptr; piece = piece->next) {
         bytes += piece->bytes;
     }
     return bytes;
@@ -599,7 +599,7 @@ static size_t count_waiting(const struct raft_relay_connection *connection)
  * client's user only then, and would refuse a socket that this relay has closed meanwhile. */
 static bool awaits_reaction(const struct raft_relay_connection *connection)
 {
-    return connection->handshake > 0 && connection->first == NULL && connection->answered == 0 &&
+    return connection->handshake > 0 && connection->first == nullptr && connection->answered == 0 &&
            !connection->remote.has_ended;
 }
 
@@ -607,7 +607,8 @@ struct raft_relay_backlog raft_relay_find_backlog(struct raft_relay *relay)
 {
     struct raft_relay_backlog backlog = {.is_sending = false};
     uint32_t own = relay->options.slot;
-    for (const struct raft_relay_connection *at = relay->connections; at != NULL; at = at->next) {
+    for (const struct raft_relay_connection *at = relay->connections; at != nullptr;
+         at = at->next) {
         if (raft_relay_is_cut(relay, own, at->peer.slot)) {
             continue;
         }
@@ -640,7 +641,7 @@ struct raft_relay_backlog raft_relay_find_backlog(struct raft_relay *relay)
 void raft_relay_run_streams(struct raft_relay *relay, bool must_close)
 {
     raft_relay_read_faults(relay);
-    for (struct raft_relay_connection **at = &relay->connections; *at != NULL;) {
+    for (struct raft_relay_connection **at = &relay->connections; *at != nullptr;) {
         struct raft_relay_connection *connection = *at;
         if (!must_close && run_connection(relay, connection)) {
             at = &connection->next;

@@ -40,7 +40,7 @@ struct raft_relay_connection {
     struct raft_relay_target peer;      /* port: the one that was dialled */
     struct raft_shm_port source;        /* the address that the program dials from */
     struct stream_socket local, remote; /* remote.watch.fd -1: the peer is not dialled yet */
-    void *decoding;                     /* the decoder's state; NULL = none */
+    void *decoding;                     /* the decoder's state; nullptr = none */
     struct piece *first, *last;         /* that wait for the link */
     size_t bytes;                       /* of all pieces */
     uint32_t held;                      /* pieces at the gate */
@@ -65,7 +65,7 @@ struct raft_relay_connection {
 
 static inline bool raft_relay_only_reads(const struct raft_relay *relay)
 {
-    return relay->options.decoder != NULL && relay->options.decoder->only_reads;
+    return relay->options.decoder != nullptr && relay->options.decoder->only_reads;
 }
 
 /* Returns the present value for its field `handshake`. */

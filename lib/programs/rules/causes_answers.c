@@ -164,7 +164,7 @@ void raft_rules_answer_causes(uint32_t clues, char *text, size_t bytes)
         }
 
         raft_text_append(text, bytes, "%s", count++ > 0 ? "\n" : "");
-        if (cause->text != NULL) {
+        if (cause->text != nullptr) {
             raft_text_append(text, bytes, "%s", cause->text);
         } else {
             add_stale_read(clues, text, bytes);

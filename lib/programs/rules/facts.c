@@ -48,11 +48,11 @@ static void forget_requests(struct raft_facts *facts)
 
 void raft_facts_destroy(struct raft_facts **facts)
 {
-    if (*facts != NULL) {
+    if (*facts != nullptr) {
         forget_requests(*facts);
         raft_program_log_finish(&(*facts)->log);
         free(*facts);
-        *facts = NULL;
+        *facts = nullptr;
     }
 }
 
@@ -71,7 +71,7 @@ uint64_t raft_facts_bit(const struct raft_facts *facts, raft_id id)
 struct raft_program_peer *raft_facts_peer(struct raft_facts *facts, raft_id id)
 {
     uint64_t bit = id != facts->options.self ? raft_facts_bit(facts, id) : 0;
-    return bit != 0 ? &facts->peers[__builtin_ctzll(bit)] : NULL;
+    return bit != 0 ? &facts->peers[__builtin_ctzll(bit)] : nullptr;
 }
 
 void raft_facts_set_role(struct raft_facts *facts, enum raft_role role)
@@ -309,7 +309,7 @@ static void on_append(struct raft_facts *facts, const struct raft_program_messag
     /* A new leader shows a lower commit index than we have concluded. */
     facts->is_commit_doubted |= is_new_leader && append->commit < facts->commit;
 
-    raft_facts_note_known(facts, whole, NULL); /* for the observers of the commit */
+    raft_facts_note_known(facts, whole, nullptr); /* for the observers of the commit */
     raft_facts_take_commit(facts, append->commit);
     peer->next = MAX(peer->next, append->prev_index + append->count + 1);
 }
@@ -320,7 +320,7 @@ static void on_vote_reply(struct raft_facts *facts, const struct raft_program_me
 {
     const struct raft_message *meaning = &message->meaning;
     /* A reply whose request is not known may answer a pre-vote too. */
-    if (request == NULL || request->is_pre ||
+    if (request == nullptr || request->is_pre ||
         raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
         return;
     }
@@ -375,7 +375,7 @@ static void accept_entries(struct raft_facts *facts, struct raft_program_request
         raft_facts_take_entries(facts, request->prev, request->entries,
                                 (uint32_t)(match - request->prev.index));
     } else if (match == request->last.index) { /* Only the end of the entries is known. */
-        raft_facts_take_entries(facts, request->last, NULL, 0);
+        raft_facts_take_entries(facts, request->last, nullptr, 0);
     }
 
     raft_facts_note_known(facts, facts->present, request); /* for the observers of the commit */
@@ -572,7 +572,7 @@ static bool may_commit_unseen(const struct raft_facts *facts,
                               const struct raft_program_request *request)
 {
     /* Once a reply of this term was matched with its append, later ones will be too. */
-    if (request == NULL) {
+    if (request == nullptr) {
         return facts->leader == 0;
     }
 
@@ -589,7 +589,7 @@ static void on_append_reply(struct raft_facts *facts, const struct raft_program_
         facts->is_commit_doubted = true;
     }
 
-    if (request == NULL) {
+    if (request == nullptr) {
         return;
     }
 
@@ -627,7 +627,7 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
     struct raft_program_message *message = raft_facts_as_append(whole, &copy);
     const struct raft_message *meaning = &message->meaning;
     struct raft_program_peer *peer = raft_facts_peer(facts, message->to);
-    struct raft_program_request *request = NULL;
+    struct raft_program_request *request = nullptr;
     bool is_snapshot = message != whole; /* Only a snapshot is copied. */
 
     facts->now = now;
@@ -638,14 +638,14 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         facts->rules.asked |= raft_facts_bit(facts, message->to);
     }
 
-    if (message->from != facts->options.self || peer == NULL) {
+    if (message->from != facts->options.self || peer == nullptr) {
         return;
     }
 
     facts->unanswered_at = 0;
     if (meaning->type == 0) { /* It is not understood. */
         if (raft_program_requests_type(&peer->received, message->reply_to) == RAFT_MESSAGE_APPEND) {
-            raft_facts_note_reply(facts, NULL);
+            raft_facts_note_reply(facts, nullptr);
         }
         raft_facts_note_unknown(facts, message);
         raft_rules_note_unknown(facts, message, &peer->received);
@@ -678,14 +678,14 @@ void raft_facts_sent(struct raft_facts *facts, struct raft_program_message *whol
         raft_facts_note_reply(facts, request);
     }
 
-    facts->present = NULL;
+    facts->present = nullptr;
     raft_facts_note_known(facts, whole, request);
     raft_facts_report_leader(facts);
 
     struct raft_message shown = raft_program_shown(whole);
 
     /* Without its request and without an index, a success does not tell which entries it means. */
-    if (shown.type == RAFT_MESSAGE_APPEND_REPLY && shown.append_reply.ok && request == NULL &&
+    if (shown.type == RAFT_MESSAGE_APPEND_REPLY && shown.append_reply.ok && request == nullptr &&
         shown.append_reply.index == 0) {
         shown.append_reply.hint_term = RAFT_UNREAD; /* means "result unknown" (raft/known.h) */
     }

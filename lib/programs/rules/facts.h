@@ -42,7 +42,7 @@ struct raft_facts_options {
 struct raft_facts *raft_facts_create(const struct raft_facts_options *options);
 /* Replaces options.config, and keeps what is known of the nodes that stay. */
 void raft_facts_set_nodes(struct raft_facts *facts, const struct raft_config *nodes);
-void raft_facts_destroy(struct raft_facts **facts); /* NULL is allowed */
+void raft_facts_destroy(struct raft_facts **facts); /* nullptr is allowed */
 
 /* What the program must still know after a restart. */
 struct raft_program_promise {
@@ -100,7 +100,8 @@ bool raft_facts_doubts_commits(const struct raft_facts *facts);
 /* Names that message, and what the user can do. */
 const char *raft_facts_commit_doubt(const struct raft_facts *facts);
 
-/* Returns a sentence if the program has gone back to a lower term without a verdict, else NULL. */
+/* Returns a sentence if the program has gone back to a lower term without a verdict, else nullptr.
+ */
 const char *raft_facts_went_back(const struct raft_facts *facts);
 
 /* Returns whether a node has sent a heartbeat that has only a term, in a term in which it had not

@@ -41,7 +41,7 @@ void raft_facts_note_reply(struct raft_facts *facts, const struct raft_program_r
     struct raft_program_contact *contact = &facts->contact;
     facts->heard = contact->delivered;
     contact->owes_reply = false;
-    if (request == NULL || request->term != facts->term ||
+    if (request == nullptr || request->term != facts->term ||
         contact->replies == RAFT_REPLIES_TO_ALL) {
         return;
     }

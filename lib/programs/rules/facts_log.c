@@ -37,7 +37,7 @@ static void truncate_log(struct raft_facts *facts, raft_index first, raft_term t
     /* facts->present is the message that the program is sending. If that is an append, there is no
      * trace: a leader may keep its entry, and only send it with another term. */
     bool sends_append =
-        facts->present != NULL && facts->present->meaning.type == RAFT_MESSAGE_APPEND;
+        facts->present != nullptr && facts->present->meaning.type == RAFT_MESSAGE_APPEND;
     if (!sends_append) {
         NOTIFY(facts, trace, RAFT_TRACE_TRUNCATED, 0, first, last);
     }
@@ -129,7 +129,7 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last)
     const struct raft_entry *newest = raft_program_log_at(&facts->log, seen_last);
     /* The leader of the unseen entry may have replaced uncommitted ones of another term. */
     bool may_be_replaced =
-        newest != NULL && seen_last > facts->committed && newest->term != last.term;
+        newest != nullptr && seen_last > facts->committed && newest->term != last.term;
 
     if (last.index <= seen_last) {
         raft_facts_take_last(facts, last);
@@ -186,11 +186,11 @@ void raft_facts_note_start(struct raft_facts *facts, const struct raft_program_m
     if (meaning->type == RAFT_MESSAGE_VOTE) {
         facts->began_empty |= !meaning->vote.pre && raft_facts_has_last(message->missing) &&
                               meaning->vote.last_term == 0 && meaning->vote.last_index <= 1;
-    } else if (request != NULL && request->type == RAFT_MESSAGE_VOTE) {
+    } else if (request != nullptr && request->type == RAFT_MESSAGE_VOTE) {
         facts->began_empty |= meaning->vote_reply.granted && !request->is_pre &&
                               raft_facts_has_last(request->missing) && request->last.term == 0 &&
                               request->last.index <= 1;
-    } else if (request != NULL) {
+    } else if (request != nullptr) {
         facts->began_empty |= meaning->append_reply.ok && raft_facts_has_prev(request->missing) &&
                               request->prev.term == 0 && request->term == 1;
     }

@@ -33,7 +33,7 @@ void raft_facts_set_nodes(struct raft_facts *facts, const struct raft_config *no
     struct raft_program_peer *peers = raft_calloc(RAFT_NODES_MAX, sizeof *peers);
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct raft_program_peer *known = raft_facts_peer(facts, nodes->members[i].id);
-        if (known != NULL) {
+        if (known != nullptr) {
             peers[i] = *known;
         }
         peers[i].id = nodes->members[i].id;

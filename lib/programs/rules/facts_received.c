@@ -94,7 +94,7 @@ static void receive_vote_reply(struct raft_facts *facts, const struct raft_progr
                                const struct raft_program_request *request)
 {
     const struct raft_message *meaning = &message->meaning;
-    raft_term term = request == NULL ? meaning->term : request->term;
+    raft_term term = request == nullptr ? meaning->term : request->term;
 
     if (meaning->vote_reply.pre || raft_facts_lacks(message->missing, RAFT_PROGRAM_VOTE_GRANTED)) {
         return;
@@ -132,7 +132,7 @@ static void receive_append_reply(struct raft_facts *facts,
     const struct raft_append_reply *reply = &meaning->append_reply;
 
     /* The reply counts only if its result was read, and it answers a known request of this term. */
-    if (request == NULL || raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) ||
+    if (request == nullptr || raft_facts_lacks(message->missing, RAFT_PROGRAM_SUCCESS) ||
         request->term != facts->term) {
         return;
     }
@@ -167,7 +167,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
     facts->now = now;
     facts->seq++;
 
-    if (message->to != facts->options.self || peer == NULL) {
+    if (message->to != facts->options.self || peer == nullptr) {
         return;
     }
 
@@ -187,7 +187,7 @@ void raft_facts_received(struct raft_facts *facts, struct raft_program_message *
         raft_facts_measure_timing(facts, meaning);
         bool is_snapshot = message != original;
         receive_request(facts, message, peer, is_snapshot);
-        raft_rules_received(facts, message, NULL);
+        raft_rules_received(facts, message, nullptr);
 
         const struct raft_message shown = raft_program_shown(original);
         NOTIFY(facts, message, false, &shown);

@@ -121,8 +121,9 @@ struct raft_facts {
 
 /* Calls one callback of each observer that has it. */
 #define NOTIFY(facts, callback, ...)                                                               \
-    for (const struct raft_node_observer *o = (facts)->options.observer; o != NULL; o = o->next) { \
-        if (o->callback != NULL) {                                                                 \
+    for (const struct raft_node_observer *o = (facts)->options.observer; o != nullptr;             \
+         o = o->next) {                                                                            \
+        if (o->callback != nullptr) {                                                              \
             o->callback(o->context, __VA_ARGS__);                                                  \
         }                                                                                          \
     }
@@ -130,7 +131,7 @@ struct raft_facts {
 /* Returns the bit of a member in a set of nodes; 0 if `id` is not a member. */
 uint64_t raft_facts_bit(const struct raft_facts *facts, raft_id id);
 
-/* Returns NULL for the node itself, and for one that is no member. */
+/* Returns nullptr for the node itself, and for one that is no member. */
 struct raft_program_peer *raft_facts_peer(struct raft_facts *facts, raft_id id);
 /* Raises the term, if it is higher. The role is that of the message which shows the new term. */
 void raft_facts_raise_term(struct raft_facts *facts, raft_term term, enum raft_role role);
@@ -143,15 +144,15 @@ void raft_facts_report_leader(struct raft_facts *facts);
 void raft_facts_measure_timing(struct raft_facts *facts, const struct raft_message *meaning);
 
 /* Update facts->heard for an append from a current leader, and for the program's reply to an
- * append. request: the one that it answers, or NULL. */
+ * append. request: the one that it answers, or nullptr. */
 void raft_facts_note_delivery(struct raft_facts *facts, const struct raft_program_message *message);
 void raft_facts_note_reply(struct raft_facts *facts, const struct raft_program_request *request);
 
-/* Fills in what a reply does not say itself. request: the one that it answers, or NULL. */
+/* Fills in what a reply does not say itself. request: the one that it answers, or nullptr. */
 void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_program_message *message,
                                const struct raft_program_request *request);
 
-/* Notes which fields a sent message shows. request: the one that it answers, or NULL. */
+/* Notes which fields a sent message shows. request: the one that it answers, or nullptr. */
 void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request);
 /* The same for a sent message that is not understood. */
@@ -174,7 +175,8 @@ void raft_facts_take_claim(struct raft_facts *facts, struct raft_last last);
 /* Notes the entries in a sent or received append. */
 void raft_facts_note_carried(struct raft_facts *facts, const struct raft_append *append,
                              bool is_snapshot);
-/* Notes whether a sent message shows an empty start. request: the one that it answers, or NULL. */
+/* Notes whether a sent message shows an empty start. request: the one that it answers, or nullptr.
+ */
 void raft_facts_note_start(struct raft_facts *facts, const struct raft_program_message *message,
                            const struct raft_program_request *request);
 /* Returns whether the program cannot have this entry: no message has brought it, or one before it.

@@ -43,7 +43,7 @@ static bool leads_term_zero(const struct raft_facts *facts)
 }
 
 /* Notes whether a sent message shows the role, term, vote and leader. Returns false if its term
- * cannot be trusted. `request` is the one that the message answers, or NULL. */
+ * cannot be trusted. `request` is the one that the message answers, or nullptr. */
 static bool note_state_known(struct raft_facts *facts, const struct raft_program_message *message,
                              const struct raft_program_request *request)
 {
@@ -51,7 +51,7 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
                                   RAFT_KNOWN_VOTE | RAFT_KNOWN_LEADER;
     raft_term term = message->meaning.term;
 
-    if (request == NULL && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
+    if (request == nullptr && raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
         return false;
     }
 
@@ -60,12 +60,12 @@ static bool note_state_known(struct raft_facts *facts, const struct raft_program
         return false;
     }
 
-    if (request != NULL && leaves_term_open(facts, message, request)) {
+    if (request != nullptr && leaves_term_open(facts, message, request)) {
         facts->known &= ~state_fields;
         return false;
     }
 
-    if (request != NULL || term != 0 || leads_term_zero(facts)) {
+    if (request != nullptr || term != 0 || leads_term_zero(facts)) {
         facts->known |= state_fields;
     }
 
@@ -79,9 +79,9 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
 {
     const struct raft_message *meaning = &message->meaning;
     bool is_ack = meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok;
-    bool is_accepted = is_ack && request != NULL && !request->is_snapshot;
+    bool is_accepted = is_ack && request != nullptr && !request->is_snapshot;
 
-    if (is_ack && request == NULL) {
+    if (is_ack && request == nullptr) {
         facts->known &= ~(uint32_t)RAFT_KNOWN_LOG; /* It has stored entries that are not known. */
     }
 
@@ -95,7 +95,7 @@ void raft_facts_note_known(struct raft_facts *facts, const struct raft_program_m
     }
 
     /* The mask of the fields that this append lacks. */
-    uint32_t missing = request != NULL ? request->missing : message->missing;
+    uint32_t missing = request != nullptr ? request->missing : message->missing;
     bool has_entries =
         is_accepted ? request->last.index > request->prev.index : message->has_entries;
     if (raft_facts_has_prev(missing)) {
@@ -259,7 +259,7 @@ const char *raft_facts_commit_doubt(const struct raft_facts *facts)
 
 const char *raft_facts_went_back(const struct raft_facts *facts)
 {
-    return facts != NULL && facts->went_back[0] != '\0' ? facts->went_back : NULL;
+    return facts != nullptr && facts->went_back[0] != '\0' ? facts->went_back : nullptr;
 }
 
 void raft_facts_status(const struct raft_facts *facts, struct raft_node_status *status)
@@ -305,7 +305,7 @@ uint32_t raft_facts_entries(const struct raft_facts *facts, raft_index first, ra
     uint32_t count = 0;
     const struct raft_entry *entry;
     while (count < entries_max && first + count <= last &&
-           (entry = raft_program_log_at(&facts->log, first + count)) != NULL) {
+           (entry = raft_program_log_at(&facts->log, first + count)) != nullptr) {
         entries[count++] = *entry;
     }
     return count;
@@ -322,5 +322,5 @@ raft_index raft_facts_stored(struct raft_facts *facts, raft_id id)
         return 0;
     }
 
-    return peer != NULL && peer->acked < last ? peer->acked : last;
+    return peer != nullptr && peer->acked < last ? peer->acked : last;
 }

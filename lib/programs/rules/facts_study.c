@@ -37,7 +37,8 @@ static void read_as_reply(struct raft_program_message *message,
 {
     enum raft_message_type type = raft_program_requests_type(requests, message->reply_to);
     const struct raft_message *meaning = &message->meaning;
-    if (type == 0 || strcmp(message->type, "error") == 0 || strstr(message->type, "pre") != NULL) {
+    if (type == 0 || strcmp(message->type, "error") == 0 ||
+        strstr(message->type, "pre") != nullptr) {
         return;
     }
 
@@ -47,7 +48,7 @@ static void read_as_reply(struct raft_program_message *message,
                                       : RAFT_PROGRAM_APPEND_ENTRIES_REPLY);
 
     const struct raft_program_request *request = raft_program_requests_find(requests, message);
-    if (request != NULL && request->is_snapshot) {
+    if (request != nullptr && request->is_snapshot) {
         raft_program_find_meaning(message, names, RAFT_PROGRAM_INSTALL_SNAPSHOT_REPLY);
         if (raft_program_matches("*snapshot_res", message->type)) {
             return; /* Its name shows what it answers, so its term need not. */
@@ -56,8 +57,8 @@ static void read_as_reply(struct raft_program_message *message,
 
     bool is_yes = is_vote ? meaning->vote_reply.granted : meaning->append_reply.ok;
     /* A reply has the term of its request; only a refusal may have a higher one. */
-    if (request == NULL || (message->missing & BIT(TERM)) != 0 || meaning->term < request->term ||
-        (is_yes && meaning->term > request->term)) {
+    if (request == nullptr || (message->missing & BIT(TERM)) != 0 ||
+        meaning->term < request->term || (is_yes && meaning->term > request->term)) {
         message->meaning = (struct raft_message){.from = 0}; /* It is not understood after all. */
     }
 }
@@ -69,12 +70,12 @@ void raft_facts_complete_reply(const struct raft_facts *facts, struct raft_progr
     struct raft_append_reply *reply = &meaning->append_reply;
 
     if (raft_facts_lacks(message->missing, RAFT_PROGRAM_TERM)) {
-        meaning->term = request == NULL ? facts->term : request->term;
+        meaning->term = request == nullptr ? facts->term : request->term;
     }
 
     if (meaning->type == RAFT_MESSAGE_VOTE_REPLY) {
-        meaning->vote_reply.pre = request != NULL && request->is_pre;
-    } else if (request != NULL) {
+        meaning->vote_reply.pre = request != nullptr && request->is_pre;
+    } else if (request != nullptr) {
         /* An index inside the request acknowledges a part of its entries. */
         bool is_part = reply->index > request->prev.index && reply->index < request->last.index;
         if (!reply->ok) {
@@ -236,7 +237,7 @@ static bool repeats_old_entry(const struct raft_facts *facts, const struct raft_
 {
     const struct raft_entry *sent = &append->entries[0];
     const struct raft_entry *known = raft_program_log_at(&facts->log, append->prev_index + 1);
-    return known != NULL && known->term == sent->term && sent->term < facts->term &&
+    return known != nullptr && known->term == sent->term && sent->term < facts->term &&
            known->bytes == sent->bytes && sent->bytes > 0 &&
            memcmp(known->data, sent->data, sent->bytes) == 0;
 }
@@ -349,8 +350,8 @@ static bool discard_doubtful_append(const struct raft_facts *facts,
     const struct raft_append *append = &message->meaning.append;
     const struct raft_entry *prev = raft_program_log_at(&facts->log, append->prev_index);
 
-    if (facts->role == RAFT_ROLE_LEADER && facts->term == message->meaning.term && prev != NULL &&
-        prev->term != append->prev_term) {
+    if (facts->role == RAFT_ROLE_LEADER && facts->term == message->meaning.term &&
+        prev != nullptr && prev->term != append->prev_term) {
         message->missing |= BIT(PREV_LOG_TERM);
     }
 
@@ -404,35 +405,35 @@ static bool resends_earlier_entries(const struct raft_facts *facts,
 static void note_answered(struct raft_program_accepted *accepted, raft_term reply_term,
                           const struct raft_program_request *request, bool is_yes)
 {
-    raft_term term = request != NULL && request->term > reply_term ? request->term : reply_term;
+    raft_term term = request != nullptr && request->term > reply_term ? request->term : reply_term;
 
     if (!is_yes) {
         accepted->term = MAX(accepted->term, term);
         accepted->prev = 0;
-    } else if (request != NULL &&
+    } else if (request != nullptr &&
                (term > accepted->term ||
                 (term == accepted->term && request->prev.index < accepted->prev))) {
         *accepted = (struct raft_program_accepted){term, request->prev.index, request->id};
     }
 }
 
-/* Returns the append that a reply answers. NULL if that is a snapshot, or is not certain. */
+/* Returns the append that a reply answers. nullptr if that is a snapshot, or is not certain. */
 static const struct raft_program_request *
 find_certain_append(const struct raft_program_requests *requests,
                     const struct raft_program_message *reply)
 {
     if (reply->reply_to < 0) {
-        return NULL;
+        return nullptr;
     }
 
     const struct raft_program_request *request = raft_program_requests_find(requests, reply);
-    return request != NULL && !request->is_snapshot ? request : NULL;
+    return request != nullptr && !request->is_snapshot ? request : nullptr;
 }
 
-/* request may be NULL. A reply of a higher term refuses, whatever its result says. */
+/* request may be nullptr. A reply of a higher term refuses, whatever its result says. */
 static bool says_yes(const struct raft_message *reply, const struct raft_program_request *request)
 {
-    if (request != NULL && reply->term > request->term) {
+    if (request != nullptr && reply->term > request->term) {
         return false;
     }
 
@@ -447,7 +448,7 @@ static bool is_sent_reply_ambiguous(struct raft_program_peer *peer,
     bool is_yes = says_yes(&reply->meaning, request);
     note_answered(&peer->accepted, reply->meaning.term, request, is_yes);
 
-    return is_yes && request != NULL && contradicts_itself(reply, request);
+    return is_yes && request != nullptr && contradicts_itself(reply, request);
 }
 
 /* Returns whether a reply that the program receives says both yes and no. */
@@ -455,7 +456,7 @@ static bool is_received_reply_ambiguous(const struct raft_program_peer *peer,
                                         const struct raft_program_message *reply)
 {
     const struct raft_program_request *request = find_certain_append(&peer->sent, reply);
-    if (request == NULL) {
+    if (request == nullptr) {
         return false;
     }
 
@@ -484,7 +485,7 @@ static bool disproves_success(struct raft_facts *facts, struct raft_program_peer
 
     /* As after a refusal, earlier entries may come: the leader may repeat its lost requests. */
     if (meaning->type == RAFT_MESSAGE_SNAPSHOT && !is_sent) {
-        note_answered(&peer->accepted, meaning->term, NULL, false);
+        note_answered(&peer->accepted, meaning->term, nullptr, false);
     }
 
     bool is_granted = meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted;
@@ -579,7 +580,7 @@ void raft_facts_study(struct raft_facts *facts, struct raft_program_names *names
     struct raft_program_peer *peer = raft_facts_peer(facts, is_sent ? message->to : message->from);
     *lesson = (struct raft_program_lesson){.unread = 0};
 
-    if (peer == NULL) {
+    if (peer == nullptr) {
         return;
     }
 

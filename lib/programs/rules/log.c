@@ -26,15 +26,15 @@ raft_index raft_program_log_last(const struct raft_program_log *log)
 const struct raft_entry *raft_program_log_at(const struct raft_program_log *log, raft_index index)
 {
     bool is_known = index > log->base && index <= raft_program_log_last(log);
-    return is_known ? &log->entries[log->first + (index - log->base - 1)] : NULL;
+    return is_known ? &log->entries[log->first + (index - log->base - 1)] : nullptr;
 }
 
 bool raft_program_log_term(const struct raft_program_log *log, raft_index index, raft_term *term)
 {
     const struct raft_entry *entry = raft_program_log_at(log, index);
     raft_term base_term = index == log->base ? log->base_term : 0; /* 0 = not known */
-    *term = entry != NULL ? entry->term : base_term;
-    return entry != NULL || index == 0 || base_term != 0;
+    *term = entry != nullptr ? entry->term : base_term;
+    return entry != nullptr || index == 0 || base_term != 0;
 }
 
 static void free_entry(struct raft_program_log *log, size_t place)
@@ -73,7 +73,7 @@ const struct raft_entry *raft_program_log_append(struct raft_program_log *log,
     struct raft_entry *copy = &log->entries[log->end++];
     *copy = *entry;
 
-    copy->data = NULL;
+    copy->data = nullptr;
     if (entry->bytes > 0) {
         void *data = raft_malloc(entry->bytes);
         memcpy(data, entry->data, entry->bytes);

@@ -25,7 +25,7 @@ struct raft_program_log {
 void raft_program_log_finish(struct raft_program_log *log);
 
 raft_index raft_program_log_last(const struct raft_program_log *log);
-/* Returns NULL for an entry that is not known. */
+/* Returns nullptr for an entry that is not known. */
 const struct raft_entry *raft_program_log_at(const struct raft_program_log *log, raft_index index);
 /* Returns false if the entry's term is not known. */
 bool raft_program_log_term(const struct raft_program_log *log, raft_index index, raft_term *term);

@@ -92,7 +92,7 @@ struct raft_program_request *raft_program_requests_add(struct raft_program_reque
                                                        const struct raft_program_message *message,
                                                        uint64_t seq)
 {
-    if (requests->list == NULL) {
+    if (requests->list == nullptr) {
         requests->list = raft_calloc(RAFT_PROGRAM_REQUESTS, sizeof *requests->list);
     }
 
@@ -109,7 +109,8 @@ void raft_program_requests_note_unknown(struct raft_program_requests *requests,
                                         const struct raft_program_message *message)
 {
     bool is_request = message->id >= 0 && message->reply_to < 0;
-    for (uint32_t i = 0; is_request && requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
+    for (uint32_t i = 0; is_request && requests->list != nullptr && i < RAFT_PROGRAM_REQUESTS;
+         i++) {
         struct raft_program_request *other = &requests->list[i];
         other->is_unsure |= other->type == RAFT_MESSAGE_VOTE && other->id == message->id;
     }
@@ -146,7 +147,7 @@ void raft_program_request_keep(struct raft_program_request *request,
 void raft_program_request_free_entries(struct raft_program_request *request)
 {
     free(request->entries);
-    request->entries = NULL;
+    request->entries = nullptr;
     request->count = 0;
     request->bytes = 0;
 }
@@ -160,14 +161,14 @@ raft_program_requests_find(const struct raft_program_requests *requests,
     uint64_t count =
         requests->count < RAFT_PROGRAM_REQUESTS ? requests->count : RAFT_PROGRAM_REQUESTS;
 
-    struct raft_program_request *found = NULL;
+    struct raft_program_request *found = nullptr;
     bool has_id = reply->reply_to >= 0;
 
     /* A reply without an id is matched by its term. If this term has both a pre-vote and a real
      * request for a vote, it could answer either. So the search goes on after the first match. */
     bool must_see_all = !has_id && type == RAFT_MESSAGE_VOTE;
 
-    for (uint64_t i = 1; i <= count && (found == NULL || must_see_all); i++) {
+    for (uint64_t i = 1; i <= count && (found == nullptr || must_see_all); i++) {
         struct raft_program_request *request = request_at(requests, requests->count - i);
         bool matches =
             has_id ? request->id == reply->reply_to : request->term == reply->meaning.term;
@@ -175,11 +176,11 @@ raft_program_requests_find(const struct raft_program_requests *requests,
             continue;
         }
 
-        if (request->is_unsure || (found != NULL && found->is_pre != request->is_pre)) {
-            return NULL;
+        if (request->is_unsure || (found != nullptr && found->is_pre != request->is_pre)) {
+            return nullptr;
         }
 
-        if (found == NULL) {
+        if (found == nullptr) {
             found = request;
         }
     }
@@ -190,7 +191,7 @@ raft_program_requests_find(const struct raft_program_requests *requests,
 enum raft_message_type raft_program_requests_type(const struct raft_program_requests *requests,
                                                   int64_t id)
 {
-    for (uint32_t i = 0; id >= 0 && requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
+    for (uint32_t i = 0; id >= 0 && requests->list != nullptr && i < RAFT_PROGRAM_REQUESTS; i++) {
         if (requests->list[i].type != 0 && requests->list[i].id == id) {
             return requests->list[i].type;
         }
@@ -200,7 +201,7 @@ enum raft_message_type raft_program_requests_type(const struct raft_program_requ
 
 void raft_program_requests_finish(struct raft_program_requests *requests)
 {
-    for (uint32_t i = 0; requests->list != NULL && i < RAFT_PROGRAM_REQUESTS; i++) {
+    for (uint32_t i = 0; requests->list != nullptr && i < RAFT_PROGRAM_REQUESTS; i++) {
         raft_program_request_free_entries(&requests->list[i]);
     }
 

@@ -32,7 +32,7 @@ struct raft_program_request {
 
 /* One direction. All zeros is an empty list. */
 struct raft_program_requests {
-    struct raft_program_request *list; /* RAFT_PROGRAM_REQUESTS, or NULL */
+    struct raft_program_request *list; /* RAFT_PROGRAM_REQUESTS, or nullptr */
     uint64_t count;                    /* that were added */
     int64_t newest;                    /* the highest id */
 };
@@ -51,8 +51,8 @@ void raft_program_request_keep(struct raft_program_request *request,
                                const struct raft_append *append);
 void raft_program_request_free_entries(struct raft_program_request *request);
 
-/* Finds the request of a reply, NULL if it is not certain which one it is. Without an id, it is the
- * newest one of this kind and term. */
+/* Finds the request of a reply, nullptr if it is not certain which one it is. Without an id, it is
+ * the newest one of this kind and term. */
 struct raft_program_request *
 raft_program_requests_find(const struct raft_program_requests *requests,
                            const struct raft_program_message *reply);

@@ -38,7 +38,7 @@ void raft_rules_report(struct raft_facts *facts, const struct raft_program_verdi
 {
     char text[400];
     bool is_reported = facts->rules.reported[verdict->rule] == verdict->term + 1;
-    if (is_reported || facts->options.broken == NULL) {
+    if (is_reported || facts->options.broken == nullptr) {
         return;
     }
 
@@ -597,7 +597,7 @@ static bool covers_request(const struct raft_facts *facts, const struct raft_app
     /* A program may accept a heartbeat without comparing the previous entry. So a heartbeat counts
      * only if that entry is known to match. */
     const struct raft_entry *prev = raft_program_log_at(&facts->log, request->prev.index);
-    return prev != NULL && prev->term == request->prev.term;
+    return prev != nullptr && prev->term == request->prev.term;
 }
 
 /* Judges the term of a reply with "success". A certain acknowledgement moves rules.had forward. */
@@ -670,7 +670,7 @@ void raft_rules_judge_replace(struct raft_facts *facts, raft_index index, raft_t
     raft_term next_term;
 
     /* Only a committed entry whose term is known can prove a replacement. */
-    if (index > facts->committed || message == NULL || facts->rules.ignores_replies ||
+    if (index > facts->committed || message == nullptr || facts->rules.ignores_replies ||
         !raft_program_log_term(&facts->log, index, &committed_term) || committed_term == term ||
         committed_term == 0) {
         return;

@@ -123,7 +123,7 @@ void raft_rules_recall_campaign(struct raft_facts *facts, raft_term term);
 /* A new process begins. facts->promised is still that of the former one. */
 void raft_rules_restart(struct raft_facts *facts);
 
-/* Call these for each message of Raft before the facts change. request: of a reply, or NULL. */
+/* Call these for each message of Raft before the facts change. request: of a reply, or nullptr. */
 void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message *message,
                      const struct raft_program_request *request);
 void raft_rules_received(struct raft_facts *facts, const struct raft_program_message *message,

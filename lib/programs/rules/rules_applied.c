@@ -11,18 +11,18 @@
 #include "base/hash.h"
 #include "rules/facts_state.h"
 
-/* Returns the digest of a report, else its command; NULL if it has neither. */
+/* Returns the digest of a report, else its command; nullptr if it has neither. */
 static const struct raft_json *find_compared(const struct raft_json *body)
 {
     const struct raft_json *digest = raft_json_get(body, "digest");
-    bool has_digest = digest != NULL && raft_json_kind(digest) != RAFT_JSON_NULL;
+    bool has_digest = digest != nullptr && raft_json_kind(digest) != RAFT_JSON_NULL;
     return has_digest ? digest : raft_json_get(body, "command");
 }
 
 bool raft_rules_can_read_applied(const struct raft_program_message *message)
 {
     const struct raft_json *body = raft_json_get(message->json, "body");
-    return raft_program_read_number(body, "index") >= 0 && find_compared(body) != NULL;
+    return raft_program_read_number(body, "index") >= 0 && find_compared(body) != nullptr;
 }
 
 bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program_message *message,
@@ -55,13 +55,13 @@ bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program
      * entry is "uncompared" if a leader's commit index has covered it (rules.explained), but no
      * append with such a commit index has reached as far as the entry (rules.bound). */
     bool is_beyond_bound = (raft_index)index > facts->rules.bound && facts->rules.bound > 0 &&
-                           raft_program_log_at(&facts->log, (raft_index)index) != NULL;
+                           raft_program_log_at(&facts->log, (raft_index)index) != nullptr;
     *applied = (struct raft_program_applied){
         .node = facts->options.self,
         .index = index,
         .digest = digest,
         .term = facts->term,
-        .is_uncompared = is_beyond_bound && command != NULL && facts->role != RAFT_ROLE_LEADER &&
+        .is_uncompared = is_beyond_bound && command != nullptr && facts->role != RAFT_ROLE_LEADER &&
                          (raft_index)index <= facts->rules.explained};
     return true;
 }

@@ -121,7 +121,7 @@ void raft_rules_note_unknown(struct raft_facts *facts, const struct raft_program
 
     /* A request that may change the log counts like an append of a later leader. */
     if (is_received && message->reply_to < 0 &&
-        (may_replicate || strstr(message->type, "napshot") != NULL)) {
+        (may_replicate || strstr(message->type, "napshot") != nullptr)) {
         rules->appends_term = MAX(rules->appends_term, facts->term + 1);
     }
 }
@@ -156,7 +156,7 @@ void raft_rules_sent(struct raft_facts *facts, const struct raft_program_message
 
     /* Only its reply to an append of a higher term proves that it has read that term. A correct
      * program may ignore a request for a vote, or a late reply. */
-    if (higher->read == 0 && meaning->type == RAFT_MESSAGE_APPEND_REPLY && request != NULL &&
+    if (higher->read == 0 && meaning->type == RAFT_MESSAGE_APPEND_REPLY && request != nullptr &&
         meaning->term != 0 && message->reply_to >= 0 && request->term > higher->led &&
         request->seq >= higher->seq) {
         higher->read = facts->now;
@@ -189,7 +189,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
         rules->bound = MAX(rules->bound, allowed_commit);
         rules->explained = MAX(rules->explained, append->commit);
         note_higher_term(facts, message);
-    } else if (request != NULL && !request->is_pre) {
+    } else if (request != nullptr && !request->is_pre) {
         note_higher_term(facts, message);
         if (request->term == rules->higher.led && meaning->term > request->term) {
             rules->higher.refused |= raft_facts_bit(facts, message->from);
@@ -198,7 +198,7 @@ void raft_rules_received(struct raft_facts *facts, const struct raft_program_mes
 
     if (meaning->type == RAFT_MESSAGE_APPEND_REPLY && meaning->append_reply.ok) {
         rules->has_acks = true;
-        if (request == NULL || message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
+        if (request == nullptr || message->reply_to < 0 || !raft_facts_has_prev(request->missing)) {
             /* It is not certain which entries the reply means, so it counts for all of them. */
             raft_facts_peer(facts, message->from)->acked = raft_program_log_last(&facts->log);
             raft_rules_acknowledged(facts);

@@ -15,7 +15,7 @@ const struct raft_traffic_claim *raft_traffic_find_claim(const struct raft_traff
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 void raft_traffic_drop_claim(struct raft_traffic_record *record, uint32_t index)
@@ -29,7 +29,7 @@ struct raft_traffic_claim *raft_traffic_add_claim(struct raft_traffic_record *re
                                                   raft_term term)
 {
     const struct raft_traffic_claim *older = raft_traffic_find_claim(record, term);
-    if (older != NULL) {
+    if (older != nullptr) {
         raft_traffic_drop_claim(record, (uint32_t)(older - record->claims));
     } else if (record->claims_count == RAFT_TRAFFIC_CLAIMS_MAX) {
         raft_traffic_drop_claim(record, 0);

@@ -73,7 +73,7 @@ struct raft_traffic_record {
 struct raft_traffic_claim *raft_traffic_add_claim(struct raft_traffic_record *record,
                                                   raft_term term);
 void raft_traffic_drop_claim(struct raft_traffic_record *record, uint32_t index);
-/* Returns NULL if there is none. */
+/* Returns nullptr if there is none. */
 const struct raft_traffic_claim *raft_traffic_find_claim(const struct raft_traffic_record *record,
                                                          raft_term term);
 

@@ -50,7 +50,7 @@ static bool is_http1(const void *first)
 static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
     const char *first = bytes.data;
-    if (flow->read != NULL) {
+    if (flow->read != nullptr) {
         return flow->read(flow, bytes);
     }
 
@@ -64,7 +64,7 @@ static size_t read_next(struct raft_traffic_flow *flow, struct raft_span bytes)
     }
 
     /* Our own packets begin with this magic, which follows a length on TCP (comms/comms.h). */
-    if (memmem(first, CHOICE_BYTES, "RFT1", 4) != NULL) {
+    if (memmem(first, CHOICE_BYTES, "RFT1", 4) != nullptr) {
         return raft_traffic_stop(flow, "it comes from raftctl's library, so use up --embedded");
     }
 
@@ -94,7 +94,7 @@ static void free_flows(struct raft_traffic_connection *connection)
         raft_http_reader_next(&flow->http);
         raft_traffic_free_gob(flow->gob);
         raft_traffic_free_grpc(flow->grpc);
-        *flow = (struct raft_traffic_flow){.read = NULL};
+        *flow = (struct raft_traffic_flow){.read = nullptr};
     }
 }
 
@@ -143,14 +143,14 @@ void raft_traffic_close(struct raft_traffic_connection **connection)
     /* A short connection may end before its reader has given up. It is reported here if its bytes
      * have shown neither a message nor a known format. */
     bool has_format =
-        flow->read != NULL && (flow->read != raft_traffic_read_values || flow->scan.offset > 0);
+        flow->read != nullptr && (flow->read != raft_traffic_read_values || flow->scan.offset > 0);
     if (flow->count == 0 && flow->input.bytes > 0 && !has_format) {
         raft_traffic_stop(flow, "its format is not known");
     }
 
     free_flows(*connection);
     free(*connection);
-    *connection = NULL;
+    *connection = nullptr;
 }
 
 /* Turns {"method": M, "params": [P], "id": 7} into the call number 7, and an object with "result"
@@ -159,9 +159,9 @@ static void open_json_rpc(struct raft_traffic_value *value)
 {
     struct raft_json *params = raft_json_get(value->body, "params");
     struct raft_json *result = raft_json_get(value->body, "result");
-    bool is_call = params != NULL && raft_json_get(value->body, "method") != NULL;
+    bool is_call = params != nullptr && raft_json_get(value->body, "method") != nullptr;
     if ((!is_call && raft_json_kind(result) != RAFT_JSON_OBJECT) ||
-        raft_json_get(value->body, "id") == NULL) {
+        raft_json_get(value->body, "id") == nullptr) {
         return;
     }
 
@@ -174,10 +174,10 @@ static void open_json_rpc(struct raft_traffic_value *value)
     }
     raft_json_free(&id);
 
-    struct raft_json *only = raft_json_count(params) == 1 ? raft_json_at(params, 0) : NULL;
+    struct raft_json *only = raft_json_count(params) == 1 ? raft_json_at(params, 0) : nullptr;
     if (raft_json_kind(only) == RAFT_JSON_OBJECT) {
         struct raft_json *fields = raft_json_object();
-        for (const char *key; (key = raft_json_key(only, 0)) != NULL;) {
+        for (const char *key; (key = raft_json_key(only, 0)) != nullptr;) {
             char *name = raft_strdup(key); /* The key is freed with its place. */
             raft_json_add(fields, name, raft_json_take(only, name));
             free(name);
@@ -189,13 +189,14 @@ static void open_json_rpc(struct raft_traffic_value *value)
 /* Some programs encode the payload of an envelope on its own, so that it is JSON in a string. */
 static void open_strings(struct raft_json *body)
 {
-    const char *key = NULL;
-    for (size_t i = 0; i < RAFT_PROGRAM_KEYS_MAX && (key = raft_json_key(body, i)) != NULL; i++) {
+    const char *key = nullptr;
+    for (size_t i = 0; i < RAFT_PROGRAM_KEYS_MAX && (key = raft_json_key(body, i)) != nullptr;
+         i++) {
         const char *text = raft_json_string(body, key, "");
         struct raft_json *object =
             text[0] == '{' ? raft_traffic_decode_json((struct raft_span){text, strlen(text)})
-                           : NULL;
-        if (object != NULL) {
+                           : nullptr;
+        if (object != nullptr) {
             raft_json_add(body, key, object); /* The key keeps its place. */
         }
     }
@@ -207,7 +208,7 @@ void raft_traffic_emit_error(const struct raft_traffic_flow *flow, const char *t
     const struct raft_traffic_sink *sink = &flow->connection->sink;
     char safe[RAFT_TRAFFIC_TEXT_BYTES / 2] = "";
     char text[RAFT_TRAFFIC_TEXT_BYTES];
-    if (sink->take_error == NULL) {
+    if (sink->take_error == nullptr) {
         return;
     }
 
@@ -223,7 +224,7 @@ static void emit_json_rpc_error(const struct raft_traffic_flow *flow, const stru
 {
     const char *text = raft_json_string(raft_json_get(body, "error"), "message",
                                         raft_json_string(body, "error", ""));
-    if (text[0] != 0 && raft_json_get(body, "id") != NULL) {
+    if (text[0] != 0 && raft_json_get(body, "id") != nullptr) {
         raft_traffic_emit_error(flow, "JSON-RPC", (struct raft_span){text, strlen(text)});
     }
 }
@@ -235,13 +236,13 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
 
     flow->count++;
     value.side = flow->side;
-    value.omits_zeros = flow->gob != NULL || flow->grpc != NULL;
+    value.omits_zeros = flow->gob != nullptr || flow->grpc != nullptr;
 
     /* net/rpc sends each message as two values: a header such as {"ServiceMethod": "Raft.Vote",
      * "Seq": 7}, and then the body. Only the header of a reply has the key "Error". */
-    if (flow->header != NULL) {
+    if (flow->header != nullptr) {
         const char *name = raft_json_string(flow->header, "ServiceMethod", "");
-        bool is_return = raft_json_get(flow->header, "Error") != NULL;
+        bool is_return = raft_json_get(flow->header, "Error") != nullptr;
         raft_text_escape((struct raft_span){name, strlen(name)}, method, sizeof method);
         value.path = method;
         value.format = "Go's net/rpc";
@@ -253,7 +254,7 @@ void raft_traffic_emit(struct raft_traffic_flow *flow, struct raft_traffic_value
             raft_traffic_emit_error(flow, method, (struct raft_span){error, strlen(error)});
         }
         raft_json_free(&flow->header);
-    } else if (raft_json_get(value.body, "ServiceMethod") != NULL) {
+    } else if (raft_json_get(value.body, "ServiceMethod") != nullptr) {
         flow->header = value.body;
         return;
     }
@@ -300,8 +301,8 @@ void raft_traffic_add_header(struct raft_json *to, struct raft_span name, struct
     char simple[RAFT_PROGRAM_TYPE_BYTES];
 
     raft_program_simplify(name.data, name.bytes, simple);
-    if (!raft_program_matches(standard, simple) && raft_json_get(to, simple) == NULL &&
-        raft_json_key(to, RAFT_PROGRAM_KEYS_MAX) == NULL) {
+    if (!raft_program_matches(standard, simple) && raft_json_get(to, simple) == nullptr &&
+        raft_json_key(to, RAFT_PROGRAM_KEYS_MAX) == nullptr) {
         raft_traffic_add_text(to, simple, value);
     }
 }

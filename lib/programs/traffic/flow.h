@@ -43,8 +43,9 @@ struct raft_traffic_sink {
     /* Gets why something is not read. is_final: nor is the rest of the connection. */
     void (*skip)(void *context, const char *why, bool is_final);
     void *context;
-    const struct raft_proto *proto; /* borrowed; NULL = none */
-    /* Gets each error response as printable text, with the side that has sent it. May be NULL. */
+    const struct raft_proto *proto; /* borrowed; nullptr = none */
+    /* Gets each error response as printable text, with the side that has sent it. May be nullptr.
+     */
     void (*take_error)(void *context, enum raft_traffic_side side, const char *text);
 };
 

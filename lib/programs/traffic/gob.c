@@ -37,7 +37,7 @@ static void add_zeros(const struct raft_gob_stream *gob, const struct raft_gob_t
             raft_json_add_integer(to, field->name, 0);
         } else if (field->type == RAFT_GOB_STRING || field->type == RAFT_GOB_BYTES) {
             raft_json_add_string(to, field->name, "");
-        } else if (inner != NULL && inner->kind == RAFT_GOB_SLICE) {
+        } else if (inner != nullptr && inner->kind == RAFT_GOB_SLICE) {
             (void)raft_json_add_array(to, field->name);
         }
     }
@@ -45,8 +45,8 @@ static void add_zeros(const struct raft_gob_stream *gob, const struct raft_gob_t
 
 /* NOLINTBEGIN(misc-no-recursion): add_value() limits the depth. */
 
-/* Reads a value at the top or in an interface. In this and the next functions, `to` is NULL for a
- * value that is only skipped. */
+/* Reads a value at the top or in an interface. In this and the next functions, `to` is nullptr for
+ * a value that is only skipped. */
 static void add_outer_value(struct raft_gob_stream *gob, int64_t id, struct raft_json *to,
                             const char *key, int depth)
 {
@@ -67,17 +67,17 @@ static void add_container(struct raft_gob_stream *gob, const struct raft_gob_typ
                           struct raft_json *to, const char *key, int depth)
 {
     struct raft_reader *reader = &gob->reader;
-    struct raft_json *inner = NULL;
+    struct raft_json *inner = nullptr;
 
     /* An element of a list has no key. It is only counted (flow.h), so it becomes null. */
-    if (to != NULL && key == NULL) {
+    if (to != nullptr && key == nullptr) {
         raft_json_add_null(to, key);
-    } else if (to != NULL && type->kind == RAFT_GOB_STRUCT) {
+    } else if (to != nullptr && type->kind == RAFT_GOB_STRUCT) {
         inner = raft_json_add_object(to, key);
         if (depth <= 3) { /* Deeper keys are not read, and their zeros could fill the memory. */
             add_zeros(gob, type, inner);
         }
-    } else if (to != NULL) {
+    } else if (to != nullptr) {
         inner = raft_json_add_array(to, key);
     }
 
@@ -90,9 +90,9 @@ static void add_container(struct raft_gob_stream *gob, const struct raft_gob_typ
 
     for (uint64_t left = raft_gob_read_uint(reader); left > 0 && !reader->bad; left--) {
         if (type->kind == RAFT_GOB_MAP) {
-            add_value(gob, type->key, NULL, NULL, depth + 1);
+            add_value(gob, type->key, nullptr, nullptr, depth + 1);
         }
-        add_value(gob, type->element, inner, NULL, depth + 1);
+        add_value(gob, type->element, inner, nullptr, depth + 1);
     }
 }
 
@@ -102,18 +102,19 @@ static void add_value(struct raft_gob_stream *gob, int64_t id, struct raft_json 
     struct raft_reader *reader = &gob->reader;
     const struct raft_gob_type *type = raft_gob_find_type(gob, id);
     raft_reader_require(reader, depth < RAFT_TRAFFIC_DEPTH_MAX);
-    raft_reader_require(reader, type != NULL || (id >= RAFT_GOB_BOOL && id <= RAFT_GOB_INTERFACE));
+    raft_reader_require(reader,
+                        type != nullptr || (id >= RAFT_GOB_BOOL && id <= RAFT_GOB_INTERFACE));
     if (reader->bad) {
         return;
     }
 
-    if (type != NULL && type->kind <= RAFT_GOB_MAP) {
+    if (type != nullptr && type->kind <= RAFT_GOB_MAP) {
         add_container(gob, type, to, key, depth);
     } else if (id == RAFT_GOB_INTERFACE) {
         add_interface(gob, to, key, depth);
-    } else if (type != NULL || id == RAFT_GOB_BYTES || id == RAFT_GOB_STRING) {
+    } else if (type != nullptr || id == RAFT_GOB_BYTES || id == RAFT_GOB_STRING) {
         struct raft_span text = raft_reader_span(reader, raft_gob_read_uint(reader));
-        if (to != NULL) {
+        if (to != nullptr) {
             raft_traffic_add_text(to, key, text);
         }
     } else {
@@ -121,9 +122,9 @@ static void add_value(struct raft_gob_stream *gob, int64_t id, struct raft_json 
             id == RAFT_GOB_INT ? raft_gob_read_int(reader) : (int64_t)raft_gob_read_uint(reader);
         if (id == RAFT_GOB_COMPLEX) {
             (void)raft_gob_read_uint(reader);
-        } else if (to != NULL && id == RAFT_GOB_BOOL) {
+        } else if (to != nullptr && id == RAFT_GOB_BOOL) {
             raft_json_add_bool(to, key, number != 0);
-        } else if (to != NULL) {
+        } else if (to != nullptr) {
             raft_json_add_integer(to, key, number); /* of a float: its bits */
         }
     }
@@ -149,13 +150,13 @@ static void read_message(struct raft_traffic_flow *flow, int64_t id)
     const struct raft_gob_type *type = raft_gob_find_type(flow->gob, id);
     raft_traffic_emit(flow, (struct raft_traffic_value){.number = flow->count,
                                                         .format = "gob",
-                                                        .path = type != NULL ? type->name : "",
+                                                        .path = type != nullptr ? type->name : "",
                                                         .body = body});
 }
 
 size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
-    if (flow->gob == NULL) {
+    if (flow->gob == nullptr) {
         flow->gob = raft_calloc(1, sizeof *flow->gob);
     }
 
@@ -181,7 +182,7 @@ size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span by
 
 void raft_traffic_free_gob(struct raft_gob_stream *gob)
 {
-    if (gob != NULL) {
+    if (gob != nullptr) {
         raft_gob_finish(gob);
     }
     free(gob);

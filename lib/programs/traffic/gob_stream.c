@@ -35,7 +35,7 @@ const struct raft_gob_type *raft_gob_find_type(const struct raft_gob_stream *gob
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 bool raft_gob_next_field(struct raft_reader *reader, uint64_t *field, uint64_t count)
@@ -86,7 +86,7 @@ static void define_type(struct raft_gob_stream *gob, int64_t negative_id)
     }
 
     raft_reader_require(reader, raft_gob_read_uint(reader) == 0 && gob->count < RAFT_GOB_TYPES_MAX);
-    if (!reader->bad && raft_gob_find_type(gob, type.id) == NULL) {
+    if (!reader->bad && raft_gob_find_type(gob, type.id) == nullptr) {
         gob->types[gob->count] = raft_malloc(sizeof type);
         *gob->types[gob->count++] = type;
     }
@@ -160,7 +160,7 @@ void raft_gob_begin_value(struct raft_gob_stream *gob, int64_t id)
     const struct raft_gob_type *type = raft_gob_find_type(gob, id);
 
     /* gob writes a 0 before a value that is no struct. */
-    if (type == NULL || type->kind != RAFT_GOB_STRUCT) {
+    if (type == nullptr || type->kind != RAFT_GOB_STRUCT) {
         raft_reader_require(&gob->reader, raft_gob_read_uint(&gob->reader) == 0);
     }
 }

@@ -57,7 +57,7 @@ struct raft_gob_stream {
 uint64_t raft_gob_read_uint(struct raft_reader *reader);
 int64_t raft_gob_read_int(struct raft_reader *reader);
 
-/* Returns NULL for a type that is predefined or unknown. */
+/* Returns nullptr for a type that is predefined or unknown. */
 const struct raft_gob_type *raft_gob_find_type(const struct raft_gob_stream *gob, int64_t id);
 
 /* Moves *field, which counts from 1, to the next field of a struct. Returns false at its end. */

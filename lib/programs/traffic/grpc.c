@@ -107,7 +107,8 @@ static void take_header(struct grpc_call *call, enum raft_traffic_side side,
     }
 }
 
-/* `call` is NULL if it has ended. Its headers must be unpacked anyway, as later ones refer to them.
+/* `call` is nullptr if it has ended. Its headers must be unpacked anyway, as later ones refer to
+ * them.
  */
 static bool read_headers(struct raft_traffic_grpc *grpc, enum raft_traffic_side side,
                          struct grpc_call *call, const struct grpc_frame *frame)
@@ -131,7 +132,7 @@ static bool read_headers(struct raft_traffic_grpc *grpc, enum raft_traffic_side 
                    nghttp2_hd_inflate_end_headers(inflater) == 0;
         }
 
-        if (call != NULL) {
+        if (call != nullptr) {
             take_header(call, side, &header);
         }
     }
@@ -163,8 +164,8 @@ static void emit_message(struct raft_traffic_flow *flow, const struct grpc_call 
         value.number = flow->count;
     }
 
-    const char *key = NULL;
-    for (size_t i = 0; (key = raft_json_key(call->metadata, i)) != NULL; i++) {
+    const char *key = nullptr;
+    for (size_t i = 0; (key = raft_json_key(call->metadata, i)) != nullptr; i++) {
         raft_json_add_string(value.body, key, raft_json_string(call->metadata, key, ""));
     }
 
@@ -181,8 +182,8 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
 {
     const struct raft_proto *proto = flow->connection->sink.proto;
     const struct raft_proto_method *method =
-        proto != NULL ? raft_proto_find(proto, call->path) : NULL;
-    if (method == NULL) {
+        proto != nullptr ? raft_proto_find(proto, call->path) : nullptr;
+    if (method == nullptr) {
         flow->connection->lacks_proto = true;
         raft_traffic_skip(flow, "this gRPC call requires its .proto file: add --proto FILE",
                           (struct raft_span){call->path, strlen(call->path)});
@@ -209,7 +210,7 @@ static void read_data(struct raft_traffic_flow *flow, struct raft_traffic_grpc *
 
     call->data[flow->side] = all;
     if (reader.left < all.bytes) { /* A new buffer, so that an idle call keeps no large one. */
-        call->data[flow->side] = (struct raft_buffer){.data = NULL};
+        call->data[flow->side] = (struct raft_buffer){.data = nullptr};
         raft_buffer_add(&call->data[flow->side], reader.next, reader.left);
         free(all.data);
     }
@@ -253,7 +254,7 @@ static bool read_frame(struct raft_traffic_flow *flow, struct raft_traffic_grpc 
 
     size_t place = find_call(grpc, frame->stream);
     if (has_headers) { /* If they are damaged, the messages can still be read. */
-        (void)read_headers(grpc, flow->side, place < grpc->count ? grpc->calls[place] : NULL,
+        (void)read_headers(grpc, flow->side, place < grpc->count ? grpc->calls[place] : nullptr,
                            frame);
     }
     if (place == grpc->count) {
@@ -287,7 +288,7 @@ static nghttp2_hd_inflater *create_inflater(void)
 
 size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
-    if (flow->side == RAFT_TRAFFIC_OPENER && flow->grpc == NULL) {
+    if (flow->side == RAFT_TRAFFIC_OPENER && flow->grpc == nullptr) {
         if (bytes.bytes < NGHTTP2_CLIENT_MAGIC_LEN) {
             return 0;
         }
@@ -311,7 +312,7 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
         return 0;
     }
 
-    if (grpc != NULL && !read_frame(flow, grpc, &frame)) {
+    if (grpc != nullptr && !read_frame(flow, grpc, &frame)) {
         return raft_traffic_stop(flow, "it has damaged HTTP/2");
     }
 
@@ -320,7 +321,7 @@ size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span b
 
 void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc)
 {
-    if (grpc == NULL) {
+    if (grpc == nullptr) {
         return;
     }
 

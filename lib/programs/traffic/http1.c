@@ -18,7 +18,7 @@ static void add_form(struct raft_json *to, const char *form)
         size_t bytes = strcspn(form, "&");
         size_t key_bytes = strcspn(form, "=&");
         raft_text_escape((struct raft_span){form, key_bytes}, key, sizeof key);
-        if (key_bytes < bytes && raft_json_get(to, key) == NULL) {
+        if (key_bytes < bytes && raft_json_get(to, key) == nullptr) {
             raft_traffic_add_text(to, key,
                                   (struct raft_span){form + key_bytes + 1, bytes - key_bytes - 1});
         }
@@ -26,12 +26,12 @@ static void add_form(struct raft_json *to, const char *form)
     }
 }
 
-/* Sets the body and the format. The body stays NULL if it cannot be read. */
+/* Sets the body and the format. The body stays nullptr if it cannot be read. */
 static void decode_body(const struct raft_http_reader *http, struct raft_traffic_value *value)
 {
     const struct raft_span bytes = {http->body.data, http->body.bytes};
-    const char *type = raft_http_find_header(http, "Content-Type", NULL);
-    bool is_form = type != NULL && strstr(type, "x-www-form-urlencoded") != NULL;
+    const char *type = raft_http_find_header(http, "Content-Type", nullptr);
+    bool is_form = type != nullptr && strstr(type, "x-www-form-urlencoded") != nullptr;
 
     if (bytes.bytes == 0 || (is_form && http->body.data[0] != '{')) {
         value->format = "forms over HTTP";
@@ -55,7 +55,7 @@ static void emit_message(struct raft_traffic_flow *flow)
                                        .number = flow->count,
                                        .path = path};
     decode_body(http, &value);
-    if (value.body == NULL) {
+    if (value.body == nullptr) {
         if (is_call) { /* A response may be any error page. */
             raft_traffic_skip(flow, "an HTTP body is not a JSON object",
                               (struct raft_span){http->body.data, http->body.bytes});
@@ -112,7 +112,7 @@ bool raft_traffic_is_open_ended(const struct raft_http_reader *http)
 static size_t read_status_line(struct raft_traffic_flow *flow, struct raft_span bytes)
 {
     const char *end = memchr(bytes.data, '\n', bytes.bytes);
-    if (end == NULL) {
+    if (end == nullptr) {
         return 0;
     }
 
@@ -140,7 +140,7 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
         return used;
     }
 
-    if (raft_http_find_header(http, "X-Etcd-Cluster-ID", NULL) != NULL) {
+    if (raft_http_find_header(http, "X-Etcd-Cluster-ID", nullptr) != nullptr) {
         flow->connection->is_etcd = true;
         return raft_traffic_stop(flow, "it is etcd's protocol, so add wire: etcd to a recipe");
     }
@@ -161,14 +161,15 @@ size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span 
     }
 
     if (is_response && raft_traffic_is_open_ended(http)) {
-        flow->read = NULL; /* The rest is a body or a tunnel. `http` stays whole, for values.c. */
+        flow->read =
+            nullptr; /* The rest is a body or a tunnel. `http` stays whole, for values.c. */
         return used > 0 ? used : raft_traffic_stop(flow, "it has damaged HTTP");
     }
 
     if (strcmp(http->method, "CONNECT") == 0) { /* Go's rpc.DialHTTP() */
         raft_text_escape((struct raft_span){http->target, strlen(http->target)},
                          flow->connection->tunnel, sizeof flow->connection->tunnel);
-        flow->read = NULL;
+        flow->read = nullptr;
     } else {
         emit_message(flow);
     }

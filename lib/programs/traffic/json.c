@@ -68,16 +68,16 @@ bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span byt
     return false;
 }
 
-/* Returns NULL unless the bytes are one JSON value. */
+/* Returns nullptr unless the bytes are one JSON value. */
 static struct raft_json *decode_value(struct raft_span bytes)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_json_mistake mistake;
     enum raft_error error = raft_json_read(bytes, true, &json, &mistake);
     if (error == RAFT_TOO_LARGE) { /* A random id may need all 64 bits. */
         error = raft_json_read(bytes, false, &json, &mistake);
     }
-    return error == RAFT_OK ? json : NULL;
+    return error == RAFT_OK ? json : nullptr;
 }
 
 struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
@@ -85,7 +85,7 @@ struct raft_json *raft_traffic_decode_json(struct raft_span bytes)
     struct raft_json *json = decode_value(bytes);
     if (raft_json_kind(json) == RAFT_JSON_STRING) {
         struct raft_json *outer = raft_json_array();
-        raft_json_add(outer, NULL, json);
+        raft_json_add(outer, nullptr, json);
 
         const char *text = raft_json_string_at(outer, 0);
         json = decode_value((struct raft_span){text, strlen(text)});

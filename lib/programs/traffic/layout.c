@@ -81,11 +81,11 @@ static void find_places(struct raft_traffic_layout *layout, struct raft_program_
         uint64_t further = find_keys(keys, fields[i].further);
 
         /* A looser name is only a guess, so it is taken only if exactly one key has it. */
-        if (key == NULL && __builtin_popcountll(further) == 1) {
+        if (key == nullptr && __builtin_popcountll(further) == 1) {
             key = &keys->list[__builtin_ctzll(further)];
         }
 
-        if (key == NULL) {
+        if (key == nullptr) {
             continue;
         }
 
@@ -155,7 +155,7 @@ static void list_labels(struct labels *labels, const struct raft_traffic_layout 
     for (size_t end = strlen(path), at = end; at > 0; at--) {
         if (at == 1 || path[at - 1] == '/' || path[at - 1] == '.') {
             add_label(labels, path + at - 1, end - at + 1);
-            if (end > at && strchr("0123456789", path[end - 1]) == NULL) {
+            if (end > at && strchr("0123456789", path[end - 1]) == nullptr) {
                 break;
             }
             end = at - 1;
@@ -207,7 +207,7 @@ static enum raft_program_field guess_by_label(const struct raft_traffic_layout *
         }
 
         bool is_request =
-            HAS(PREV_LOG_INDEX) || HAS(LEADER_COMMIT) || strstr(label, "heartbeat") != NULL;
+            HAS(PREV_LOG_INDEX) || HAS(LEADER_COMMIT) || strstr(label, "heartbeat") != nullptr;
         return is_request ? RAFT_PROGRAM_APPEND_ENTRIES : RAFT_TRAFFIC_NO_TYPE;
     }
 
@@ -255,7 +255,7 @@ static void find_type(struct raft_traffic_layout *layout, const struct raft_prog
         const char *label = labels.list[i];
         layout->is_pre_vote |=
             raft_program_matches("pre *prevot* *preelect* prereq* *poll* *canvass*", label);
-        is_snapshot |= strstr(label, "snap") != NULL;
+        is_snapshot |= strstr(label, "snap") != nullptr;
         if (layout->type == RAFT_TRAFFIC_NO_TYPE) {
             memcpy(named.type, label, sizeof named.type);
             layout->type = raft_program_find_named_type(&named, keys);

@@ -76,9 +76,9 @@ struct raft_json *raft_traffic_write_marks(const struct raft_traffic_marks *mark
 
 void raft_traffic_read_marks(const struct raft_json *json, struct raft_traffic_marks *marks)
 {
-    const char *name = NULL;
+    const char *name = nullptr;
     marks->count = 0;
-    for (size_t i = 0; (name = raft_json_key(json, i)) != NULL; i++) {
+    for (size_t i = 0; (name = raft_json_key(json, i)) != nullptr; i++) {
         add_mark(marks, name)->hash = (uint32_t)raft_json_integer(json, name, 0);
     }
 }

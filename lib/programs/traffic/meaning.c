@@ -28,7 +28,7 @@ static const struct raft_program_key *find_key(const struct raft_traffic_reading
                                                enum raft_program_field field)
 {
     const int8_t *place = &reading->layout->places[field];
-    return *place >= 0 ? &reading->keys.list[*place] : NULL;
+    return *place >= 0 ? &reading->keys.list[*place] : nullptr;
 }
 
 /* Also reads "7" and 7.0. The -1 of an empty log becomes 0. */
@@ -37,13 +37,13 @@ static uint64_t read_number(const struct raft_traffic_reading *reading,
 {
     const struct raft_program_key *key = find_key(reading, field);
     uint64_t number = UINT64_MAX;
-    if (key != NULL && key->kind == RAFT_JSON_STRING) {
+    if (key != nullptr && key->kind == RAFT_JSON_STRING) {
         if (!raft_text_number(raft_json_string(key->object, key->name, ""), &number)) {
             number = UINT64_MAX;
         }
-    } else if (key != NULL && raft_json_integer(key->object, key->name, 0) == -1) {
+    } else if (key != nullptr && raft_json_integer(key->object, key->name, 0) == -1) {
         number = 0;
-    } else if (key != NULL) {
+    } else if (key != nullptr) {
         number = (uint64_t)raft_program_read_number(key->object, key->name);
     }
 
@@ -81,7 +81,8 @@ static void read_append(const struct raft_traffic_reading *reading,
     append->prev_term = read_number(reading, RAFT_PROGRAM_PREV_LOG_TERM, &message->missing);
     append->commit = read_number(reading, RAFT_PROGRAM_LEADER_COMMIT, &message->missing);
 
-    if (entries != NULL && (entries->kind == RAFT_JSON_ARRAY || entries->kind == RAFT_JSON_NULL)) {
+    if (entries != nullptr &&
+        (entries->kind == RAFT_JSON_ARRAY || entries->kind == RAFT_JSON_NULL)) {
         append->count = (uint32_t)raft_json_count(raft_json_get(entries->object, entries->name));
     } else {
         message->missing |= BIT(ENTRIES);
@@ -89,9 +90,9 @@ static void read_append(const struct raft_traffic_reading *reading,
 
     /* Some leaders send null if there is no previous entry. */
     const struct raft_program_key *prev = find_key(reading, RAFT_PROGRAM_PREV_LOG_INDEX);
-    bool has_first_entries = prev != NULL && prev->kind == RAFT_JSON_NULL && append->count > 0;
+    bool has_first_entries = prev != nullptr && prev->kind == RAFT_JSON_NULL && append->count > 0;
     bool has_log = (message->missing & BIT(PREV_LOG_INDEX)) == 0 || has_first_entries;
-    message->is_vague = !has_log || find_key(reading, RAFT_PROGRAM_SUCCESS) != NULL;
+    message->is_vague = !has_log || find_key(reading, RAFT_PROGRAM_SUCCESS) != nullptr;
 }
 
 static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
@@ -102,15 +103,15 @@ static void read_reply(const struct raft_traffic_reading *reading, bool is_vote,
     bool lacks_term = (message->missing & BIT(TERM)) != 0;
 
     /* Without a term, {"ok": true} may only confirm that the message has arrived. */
-    bool is_receipt = lacks_term && key != NULL && reading->keys.names->list[field][0] == 0 &&
+    bool is_receipt = lacks_term && key != nullptr && reading->keys.names->list[field][0] == 0 &&
                       raft_program_matches("ok ack status", key->simple);
 
     /* A number under such a name may be a code, in which 0 means success. */
-    bool is_code = key != NULL && key->kind == RAFT_JSON_INTEGER &&
+    bool is_code = key != nullptr && key->kind == RAFT_JSON_INTEGER &&
                    reading->keys.names->list[field][0] == 0 &&
                    raft_program_matches("status result* response vote voteresult", key->simple);
 
-    if (key == NULL || is_receipt || is_code ||
+    if (key == nullptr || is_receipt || is_code ||
         !raft_program_read_result(key, reading->keys.names->list[field], &message->is_yes)) {
         message->missing |= 1U << field;
         if (lacks_term) {
@@ -195,7 +196,7 @@ bool raft_traffic_may_hide(const struct raft_traffic_reading *reading,
                            enum raft_program_field field)
 {
     const struct raft_program_key *found = find_key(reading, field);
-    if (found != NULL) {
+    if (found != nullptr) {
         return found->kind != RAFT_JSON_NULL;
     }
 
@@ -357,7 +358,7 @@ bool raft_traffic_has_type(const struct raft_traffic_reading *reading)
 void raft_traffic_note_greeting(const struct raft_traffic_reading *reading,
                                 struct raft_traffic_marks **greeting)
 {
-    if (*greeting == NULL && reading->value->part == RAFT_TRAFFIC_SINGLE &&
+    if (*greeting == nullptr && reading->value->part == RAFT_TRAFFIC_SINGLE &&
         !raft_traffic_has_type(reading)) {
         *greeting = raft_calloc(1, sizeof **greeting);
         raft_traffic_add_unread(reading, *greeting);

@@ -139,14 +139,14 @@ static void add_value(struct raft_reader *reader, struct raft_json *to, const ch
         raft_traffic_add_text(to, key, raft_reader_span(reader, head.number));
     } else if (head.kind == NIL || reader->bad) {
         raft_json_add_null(to, key);
-    } else if (key == NULL || depth == RAFT_TRAFFIC_DEPTH_MAX) {
+    } else if (key == nullptr || depth == RAFT_TRAFFIC_DEPTH_MAX) {
         *reader = start;
         skip_value(reader);
         raft_json_add_null(to, key);
     } else if (head.kind == ARRAY) {
         struct raft_json *list = raft_json_add_array(to, key);
         for (uint64_t i = 0; i < head.number && !reader->bad; i++) {
-            add_value(reader, list, NULL, depth + 1);
+            add_value(reader, list, nullptr, depth + 1);
         }
     } else {
         struct raft_json *object = raft_json_add_object(to, key);

@@ -16,14 +16,14 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_traffic_note, group, "group"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_traffic_note, mixed, "mixed"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_traffic_note, hints.has_term, "has_term")},
-    {.name = NULL}};
+    {.name = nullptr}};
 
 static const struct raft_note_key doubt_keys[] = {
 #define X(check, key, what)                                                                        \
     {RAFT_NOTE_KEY(raft_traffic_note, is_doubted[RAFT_LIVE_##check], key), .is_optional = true},
     RAFT_LIVE_CHECKS(X)
 #undef X
-        {.name = NULL}};
+        {.name = nullptr}};
 
 bool raft_traffic_note_write(const struct raft_shm *shm, uint32_t slot,
                              const struct raft_traffic_note *note)
@@ -60,11 +60,11 @@ bool raft_traffic_note_read(const struct raft_shm *shm, uint32_t slot,
     const struct raft_json *hints = raft_json_get(json, "hints");
     for (enum raft_program_field field = 0; field < RAFT_PROGRAM_FIELD_COUNT; field++) {
         const char *name = raft_program_field_name(field);
-        const char *text = raft_json_string(hints, name, NULL);
-        if (text != NULL) {
+        const char *text = raft_json_string(hints, name, nullptr);
+        if (text != nullptr) {
             note->hints.hinted |= 1U << field;
             raft_text_format(note->hints.texts[field], RAFT_TRAFFIC_NOTE_TEXT, "%s", text);
-        } else if (raft_json_get(hints, name) != NULL) {
+        } else if (raft_json_get(hints, name) != nullptr) {
             note->hints.found |= 1U << field;
         }
     }
@@ -156,26 +156,26 @@ static void read_claim(const struct raft_json *json, struct raft_traffic_record 
 {
     struct raft_traffic_claim *claim = raft_traffic_add_claim(record, read_count(json, "term"));
     const struct raft_json *ports = raft_json_get(json, "ports");
-    const char *node = NULL;
+    const char *node = nullptr;
 
     claim->has_campaigned = raft_json_bool(json, "campaigned", false);
     claim->is_vague = raft_json_bool(json, "vague", true);
     claim->clues = (uint32_t)read_count(json, "clues");
-    claim->has_free_port = ports != NULL;
+    claim->has_free_port = ports != nullptr;
     read_text(json, "leader", claim->leader, sizeof claim->leader);
     read_text(json, "line", claim->line, sizeof claim->line);
     raft_traffic_read_marks(raft_json_get(json, "unread"), &claim->marks);
 
-    for (size_t i = 0; i < RAFT_NODES_MAX && (node = raft_json_key(ports, i)) != NULL; i++) {
+    for (size_t i = 0; i < RAFT_NODES_MAX && (node = raft_json_key(ports, i)) != nullptr; i++) {
         claim->ports.list[claim->ports.count++] =
-            (struct raft_traffic_port){.node = (raft_id)strtoul(node + 1, NULL, 10),
+            (struct raft_traffic_port){.node = (raft_id)strtoul(node + 1, nullptr, 10),
                                        .port = (uint16_t)read_count(ports, node)};
     }
 }
 
 static void read_sample(const struct raft_json *json, struct raft_traffic_sample *sample)
 {
-    sample->is_taken = json != NULL;
+    sample->is_taken = json != nullptr;
     raft_traffic_read_marks(json, &sample->marks);
 }
 
@@ -184,13 +184,13 @@ void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_
     const struct raft_json *claims = raft_json_get(json, RAFT_NOTE_CLAIMS);
     const struct raft_json *promise = raft_json_get(json, "promise");
     const struct raft_json *commit = raft_json_get(json, "commit");
-    const char *term = NULL;
+    const char *term = nullptr;
 
     record->node = (raft_id)read_count(json, "node");
     record->has_restarted = raft_json_bool(json, "restarted", false);
 
     record->claims_count = 0;
-    for (size_t i = 0; (term = raft_json_key(claims, i)) != NULL; i++) {
+    for (size_t i = 0; (term = raft_json_key(claims, i)) != nullptr; i++) {
         read_claim(raft_json_get(claims, term), record);
     }
 

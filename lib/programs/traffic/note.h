@@ -41,7 +41,7 @@ bool raft_traffic_note_read(const struct raft_shm *shm, uint32_t slot,
 
 /* The nodes share their records as JSON, as a part of this note. */
 struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *record);
-/* json may be NULL. */
+/* json may be nullptr. */
 void raft_traffic_read_record(const struct raft_json *json, struct raft_traffic_record *record);
 
 #endif

@@ -79,7 +79,7 @@ static const char *skip(const char *at)
 
     if (at[0] == '/' && at[1] == '*') {
         const char *end = strstr(at + 2, "*/");
-        return end != NULL ? end + 2 : at + strlen(at);
+        return end != nullptr ? end + 2 : at + strlen(at);
     }
 
     if (*at == '"' || *at == '\'') {
@@ -96,7 +96,7 @@ static const char *read_statement(const char *at, struct statement *statement)
 {
     int brackets = 0; /* around the options of a field */
     *statement = (struct statement){.count = 0};
-    while (*at != 0 && (brackets > 0 || strchr(";{}", *at) == NULL)) {
+    while (*at != 0 && (brackets > 0 || strchr(";{}", *at) == nullptr)) {
         int bytes = *at == '-' ? 1 : 0; /* The value of an enum may be negative. */
         while (isalnum((unsigned char)at[bytes]) || at[bytes] == '_' || at[bytes] == '.') {
             bytes++;
@@ -166,7 +166,7 @@ static void add_field(struct raft_proto *proto, const struct proto_block *block,
         memcpy(field->type_name, statement->words[count - 3], sizeof field->type_name);
     }
 
-    field->number = strtoull(statement->words[count - 1], NULL, 0);
+    field->number = strtoull(statement->words[count - 1], nullptr, 0);
     field->oneof = block->kind == ONEOF ? proto->oneofs_count : 0;
     field->is_map = !type->is_enum && is_word(statement, 0, "map");
     field->is_repeated = field->is_map || is_word(statement, 0, "repeated");
@@ -279,11 +279,11 @@ static const struct raft_proto_type *find_type(const struct raft_proto *proto, c
         }
 
         if (bytes == 0) {
-            return has_full_name(&empty_type, full_name) ? &empty_type : NULL;
+            return has_full_name(&empty_type, full_name) ? &empty_type : nullptr;
         }
 
         const char *dot = memrchr(scope, '.', bytes);
-        bytes = dot != NULL ? (size_t)(dot - scope) : 0;
+        bytes = dot != nullptr ? (size_t)(dot - scope) : 0;
     }
 }
 
@@ -291,7 +291,7 @@ static const struct raft_proto_type *find_type(const struct raft_proto *proto, c
  * which is a good enough guess for a summary. */
 static const struct raft_proto_type *guess_type(const struct raft_proto *proto, const char *name)
 {
-    for (const char *at = name; at != NULL; at = strchr(at, '.')) {
+    for (const char *at = name; at != nullptr; at = strchr(at, '.')) {
         at += strspn(at, ".");
         for (size_t i = 0; i < proto->types_count; i++) {
             if (strcmp(proto->types[i].name, at) == 0) {
@@ -300,7 +300,7 @@ static const struct raft_proto_type *guess_type(const struct raft_proto *proto, 
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static void resolve(const struct raft_proto *proto, const char *scope,
@@ -316,7 +316,7 @@ static void resolve(const struct raft_proto *proto, const char *scope,
     }
 
     field->type = find_type(proto, scope, field->type_name);
-    if (field->type == NULL) {
+    if (field->type == nullptr) {
         field->kind = RAFT_PROTO_IMPORTED;
         field->type = guess_type(proto, field->type_name);
     } else if (field->type->is_enum) {
@@ -385,16 +385,16 @@ struct raft_proto *raft_proto_parse(const char *text)
 
 struct raft_proto *raft_proto_load(const char *path, char *why, size_t why_bytes)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     if (raft_input_read(path, FILE_BYTES_MAX, &text, &bytes, why, why_bytes) != RAFT_OK) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_proto *proto = raft_proto_parse(text);
     free(text);
 
-    if (proto == NULL) {
+    if (proto == nullptr) {
         raft_text_format(why, why_bytes,
                          "%s has no service with an rpc: expected the .proto file that defines the "
                          "calls between the nodes",
@@ -406,7 +406,7 @@ struct raft_proto *raft_proto_load(const char *path, char *why, size_t why_bytes
 
 void raft_proto_free(struct raft_proto **proto)
 {
-    if (*proto == NULL) {
+    if (*proto == nullptr) {
         return;
     }
 
@@ -416,23 +416,23 @@ void raft_proto_free(struct raft_proto **proto)
     free((*proto)->types);
     free((*proto)->methods);
     free(*proto);
-    *proto = NULL;
+    *proto = nullptr;
 }
 
 const struct raft_proto_method *raft_proto_find(const struct raft_proto *proto, const char *path)
 {
     const char *dot = strrchr(path, '.');
-    const char *name = dot != NULL ? dot + 1 : path + strspn(path, "/");
+    const char *name = dot != nullptr ? dot + 1 : path + strspn(path, "/");
     for (size_t i = 0; i < proto->methods_count; i++) {
         if (strcmp(proto->methods[i].path, name) == 0) {
             return &proto->methods[i];
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 const struct raft_proto_method *raft_proto_method_at(const struct raft_proto *proto, size_t i)
 {
-    return i < proto->methods_count ? &proto->methods[i] : NULL;
+    return i < proto->methods_count ? &proto->methods[i] : nullptr;
 }

@@ -30,7 +30,7 @@ enum raft_proto_kind {
 struct raft_proto_field {
     char name[RAFT_PROTO_NAME_BYTES];
     char type_name[RAFT_PROTO_NAME_BYTES];
-    const struct raft_proto_type *type; /* NULL = a scalar, or not known */
+    const struct raft_proto_type *type; /* nullptr = a scalar, or not known */
     enum raft_proto_kind kind;
     enum raft_proto_wire wire;
     unsigned bits;   /* of a number: 32 or 64 */
@@ -58,24 +58,24 @@ struct raft_proto_method {
 
 struct raft_proto;
 
-/* Returns NULL if the file cannot be read or has no rpc; `why` then names the file. */
+/* Returns nullptr if the file cannot be read or has no rpc; `why` then names the file. */
 struct raft_proto *raft_proto_load(const char *path, char *why, size_t why_bytes);
-/* Skips what it does not understand. Returns NULL if the text has no rpc. */
+/* Skips what it does not understand. Returns nullptr if the text has no rpc. */
 struct raft_proto *raft_proto_parse(const char *text);
-void raft_proto_free(struct raft_proto **proto); /* NULL is fine */
+void raft_proto_free(struct raft_proto **proto); /* nullptr is fine */
 
-/* path: "/package.Service/Method". The package is ignored. NULL: there is no such rpc. */
+/* path: "/package.Service/Method". The package is ignored. nullptr: there is no such rpc. */
 const struct raft_proto_method *raft_proto_find(const struct raft_proto *proto, const char *path);
 
-/* Returns the methods in the order of the file; NULL after the last one. */
+/* Returns the methods in the order of the file; nullptr after the last one. */
 const struct raft_proto_method *raft_proto_method_at(const struct raft_proto *proto, size_t i);
 
-/* Returns the field or enum value with this number, or NULL. type may be NULL. */
+/* Returns the field or enum value with this number, or nullptr. type may be nullptr. */
 const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_type *type,
                                                       uint64_t number);
 
 /* Adds a summary of a message to an object: texts are cut, and the messages in a list are only
- * counted. type may be NULL. False: the bytes are malformed. */
+ * counted. type may be nullptr. False: the bytes are malformed. */
 bool raft_proto_decode(const struct raft_proto_type *type, struct raft_span bytes,
                        struct raft_json *to);
 

@@ -13,13 +13,13 @@ enum { NESTING_MAX = 3 }; /* A deeper message stays a text. */
 const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_type *type,
                                                       uint64_t number)
 {
-    for (size_t i = 0; type != NULL && i < type->count; i++) {
+    for (size_t i = 0; type != nullptr && i < type->count; i++) {
         if (type->fields[i].number == number) {
             return &type->fields[i];
         }
     }
 
-    return NULL;
+    return nullptr;
 }
 
 static bool has_type(const struct raft_proto_field *field, const char *name)
@@ -31,7 +31,7 @@ static void add_number(struct raft_json *to, const char *key, const struct raft_
                        uint64_t number)
 {
     const struct raft_proto_field *constant = raft_proto_find_number(field->type, number);
-    if (constant != NULL) {
+    if (constant != nullptr) {
         raft_json_add_string(to, key, constant->name);
     } else if (has_type(field, "bool")) {
         raft_json_add_bool(to, key, number != 0);
@@ -47,10 +47,10 @@ static void add_number(struct raft_json *to, const char *key, const struct raft_
 /* A sender leaves out a field with its default value. */
 static void add_defaults(const struct raft_proto_type *type, struct raft_json *to)
 {
-    for (size_t i = 0; type != NULL && i < type->count; i++) {
+    for (size_t i = 0; type != nullptr && i < type->count; i++) {
         const struct raft_proto_field *field = &type->fields[i];
         bool is_integer =
-            strstr(field->type_name, "32") != NULL || strstr(field->type_name, "64") != NULL;
+            strstr(field->type_name, "32") != nullptr || strstr(field->type_name, "64") != nullptr;
         if (field->is_optional) {
             continue;
         }
@@ -59,8 +59,8 @@ static void add_defaults(const struct raft_proto_type *type, struct raft_json *t
             (void)raft_json_add_array(to, field->name);
         } else if (has_type(field, "string") || has_type(field, "bytes")) {
             raft_json_add_string(to, field->name, "");
-        } else if (field->type != NULL ? field->type->is_enum
-                                       : is_integer || has_type(field, "bool")) {
+        } else if (field->type != nullptr ? field->type->is_enum
+                                          : is_integer || has_type(field, "bool")) {
             add_number(to, field->name, field, 0);
         }
     }
@@ -71,7 +71,7 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
                        struct raft_json *object, int depth)
 {
     struct raft_reader reader;
-    struct raft_proto_field unnamed = {.type = NULL};
+    struct raft_proto_field unnamed = {.type = nullptr};
     raft_reader_init(&reader, bytes);
     add_defaults(type, object);
 
@@ -81,7 +81,7 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
                                          record.wire != RAFT_PROTO_GROUP_END);
 
         const struct raft_proto_field *field = raft_proto_find_number(type, record.field);
-        if (field == NULL) {
+        if (field == nullptr) {
             raft_text_format(unnamed.name, sizeof unnamed.name, "field%u", (unsigned)record.field);
             field = &unnamed;
         }
@@ -90,7 +90,7 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
         const char *key = field->name;
         if (raft_json_kind(raft_json_get(object, key)) == RAFT_JSON_ARRAY) {
             to = raft_json_get(object, key);
-            key = NULL;
+            key = nullptr;
         }
 
         if (record.wire != RAFT_PROTO_LENGTH) {
@@ -98,9 +98,10 @@ static bool add_fields(const struct raft_proto_type *type, struct raft_span byte
             continue;
         }
 
-        if (field->type == NULL || field->type->is_enum || field->is_map || depth == NESTING_MAX) {
+        if (field->type == nullptr || field->type->is_enum || field->is_map ||
+            depth == NESTING_MAX) {
             raft_traffic_add_text(to, key, record.content);
-        } else if (key == NULL) {
+        } else if (key == nullptr) {
             raft_json_add_null(to, key);
         } else if (!add_fields(field->type, record.content, raft_json_add_object(to, key),
                                depth + 1)) {

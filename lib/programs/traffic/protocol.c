@@ -14,14 +14,14 @@ static enum raft_traffic_transport find_transport(const struct raft_traffic_conn
     if (connection->is_etcd) {
         return RAFT_TRAFFIC_ETCD;
     }
-    if (flow->grpc != NULL) {
+    if (flow->grpc != nullptr) {
         return RAFT_TRAFFIC_GRPC;
     }
-    if (value == NULL) {
+    if (value == nullptr) {
         return RAFT_TRAFFIC_UNSEEN;
     }
 
-    if (flow->gob != NULL && value->part == RAFT_TRAFFIC_CALL) {
+    if (flow->gob != nullptr && value->part == RAFT_TRAFFIC_CALL) {
         return RAFT_TRAFFIC_NETRPC;
     }
     return flow->read == raft_traffic_read_http1 ? RAFT_TRAFFIC_HTTP : RAFT_TRAFFIC_OWN_FORMAT;
@@ -38,12 +38,12 @@ void raft_traffic_note_protocol(struct raft_traffic_protocol *protocol,
 
     protocol->transport = find_transport(connection, value);
     protocol->port_kind = port_kind;
-    if (protocol->transport != RAFT_TRAFFIC_NETRPC || value == NULL) {
+    if (protocol->transport != RAFT_TRAFFIC_NETRPC || value == nullptr) {
         return;
     }
 
     const char *dot = strrchr(value->path, '.');
     raft_text_format(protocol->service, sizeof protocol->service, "%.*s",
-                     dot != NULL ? (int)(dot - value->path) : 0, value->path);
+                     dot != nullptr ? (int)(dot - value->path) : 0, value->path);
     memcpy(protocol->tunnel, connection->tunnel, sizeof protocol->tunnel);
 }

@@ -25,8 +25,8 @@ struct raft_traffic_protocol {
     char service[RAFT_TRAFFIC_NAME_BYTES]; /* net/rpc: the name before the method's */
 };
 
-/* Takes a value that the opener of a connection has sent, or NULL for bytes that are not read. The
- * first one that shows a transport counts. */
+/* Takes a value that the opener of a connection has sent, or nullptr for bytes that are not read.
+ * The first one that shows a transport counts. */
 void raft_traffic_note_protocol(struct raft_traffic_protocol *protocol,
                                 const struct raft_traffic_connection *connection,
                                 const struct raft_traffic_value *value, uint32_t port_kind);

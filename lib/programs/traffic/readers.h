@@ -25,9 +25,10 @@ struct raft_traffic_scan {
 struct raft_traffic_flow {
     struct raft_traffic_connection *connection;
     enum raft_traffic_side side;
-    size_t (*read)(struct raft_traffic_flow *flow, struct raft_span bytes); /* NULL = not chosen */
-    struct raft_buffer input;                                               /* not used yet */
-    char first[24];                                                         /* for reports */
+    size_t (*read)(struct raft_traffic_flow *flow,
+                   struct raft_span bytes); /* nullptr = not chosen */
+    struct raft_buffer input;               /* not used yet */
+    char first[24];                         /* for reports */
     size_t first_bytes;
     uint64_t count;           /* of its messages */
     struct raft_json *header; /* of net/rpc, until its body comes */
@@ -65,24 +66,24 @@ void raft_traffic_add_header(struct raft_json *to, struct raft_span name, struct
 size_t raft_traffic_read_http1(struct raft_traffic_flow *flow, struct raft_span bytes);
 
 size_t raft_traffic_read_grpc(struct raft_traffic_flow *flow, struct raft_span bytes);
-void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc); /* NULL is fine */
+void raft_traffic_free_grpc(struct raft_traffic_grpc *grpc); /* nullptr is fine */
 
 bool raft_traffic_is_gob(struct raft_span first);
 size_t raft_traffic_read_gob(struct raft_traffic_flow *flow, struct raft_span bytes);
-void raft_traffic_free_gob(struct raft_gob_stream *gob); /* NULL is fine */
+void raft_traffic_free_gob(struct raft_gob_stream *gob); /* nullptr is fine */
 
 size_t raft_traffic_read_values(struct raft_traffic_flow *flow, struct raft_span bytes);
 
 bool raft_traffic_is_json(struct raft_span first);
 /* Returns whether the bytes have the whole object. It then ends at scan->offset. */
 bool raft_traffic_scan_json(struct raft_traffic_scan *scan, struct raft_span bytes);
-/* Returns NULL unless the bytes are one JSON object, or one string that contains it. */
+/* Returns nullptr unless the bytes are one JSON object, or one string that contains it. */
 struct raft_json *raft_traffic_decode_json(struct raft_span bytes);
 
 bool raft_traffic_is_msgpack(struct raft_span first);
 /* Returns whether the bytes have the whole value. It then ends at scan->offset. */
 bool raft_traffic_scan_msgpack(struct raft_traffic_scan *scan, struct raft_span bytes);
-/* Returns NULL unless the bytes are one map. */
+/* Returns nullptr unless the bytes are one map. */
 struct raft_json *raft_traffic_decode_msgpack(struct raft_span bytes);
 
 #endif

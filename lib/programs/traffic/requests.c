@@ -106,7 +106,7 @@ struct raft_traffic_request *raft_traffic_find_request(struct raft_traffic_reque
 {
     const struct raft_traffic_value *value = reading->value;
     raft_term term = raft_traffic_read(reading, RAFT_TRAFFIC_NO_TYPE).meaning.term;
-    struct raft_traffic_request *found = NULL;
+    struct raft_traffic_request *found = nullptr;
     for (uint64_t i = 1; i <= MIN(requests->count, RAFT_TRAFFIC_REQUESTS_MAX); i++) {
         struct raft_traffic_request *request =
             &requests->ring[(requests->count - i) % RAFT_TRAFFIC_REQUESTS_MAX];
@@ -126,7 +126,7 @@ struct raft_traffic_request *raft_traffic_find_request(struct raft_traffic_reque
             if (is_same_connection || value->side == RAFT_TRAFFIC_OPENER) {
                 return request;
             }
-            if (found == NULL && reading->layout->type != RAFT_TRAFFIC_NO_TYPE) {
+            if (found == nullptr && reading->layout->type != RAFT_TRAFFIC_NO_TYPE) {
                 found = request;
             }
         }
@@ -208,7 +208,7 @@ struct raft_traffic_request *raft_traffic_find_disguised(struct raft_traffic_req
                                                          raft_id self)
 {
     const struct raft_traffic_form form = raft_traffic_find_form(reading);
-    struct raft_traffic_request *found = NULL;
+    struct raft_traffic_request *found = nullptr;
 
     for (uint64_t i = 1; i <= MIN(requests->count, RAFT_TRAFFIC_REQUESTS_MAX); i++) {
         struct raft_traffic_request *request =
@@ -220,12 +220,12 @@ struct raft_traffic_request *raft_traffic_find_disguised(struct raft_traffic_req
         if (answers_by_direction(requests, request, reading, route)) {
             return request;
         }
-        if (found == NULL && answers_by_form(request, reading->layout, &form)) {
+        if (found == nullptr && answers_by_form(request, reading->layout, &form)) {
             found = request;
         }
     }
 
-    return found != NULL && !has_sent_form(requests, &form, self) ? found : NULL;
+    return found != nullptr && !has_sent_form(requests, &form, self) ? found : nullptr;
 }
 
 bool raft_traffic_may_cross(const struct raft_traffic_reading *reading,

@@ -43,13 +43,13 @@ struct raft_traffic_request *raft_traffic_add_request(struct raft_traffic_reques
                                                       struct raft_traffic_message *message);
 
 /* Returns the call of a return. Any other reply gets the newest open request that fits, if possible
- * one of its own connection. NULL: none fits. */
+ * one of its own connection. nullptr: none fits. */
 struct raft_traffic_request *raft_traffic_find_request(struct raft_traffic_requests *requests,
                                                        const struct raft_traffic_reading *reading,
                                                        struct raft_traffic_route route);
 
 /* For a value whose keys and type do not show a reply: returns the open request that it probably
- * answers all the same. NULL: it is no reply. `self` is the node that keeps these requests. */
+ * answers all the same. nullptr: it is no reply. `self` is the node that keeps these requests. */
 struct raft_traffic_request *raft_traffic_find_disguised(struct raft_traffic_requests *requests,
                                                          const struct raft_traffic_reading *reading,
                                                          struct raft_traffic_route route,

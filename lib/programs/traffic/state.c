@@ -120,10 +120,10 @@ struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_opt
 
 void raft_traffic_state_destroy(struct raft_traffic_state **state)
 {
-    if (*state != NULL) {
+    if (*state != nullptr) {
         raft_facts_destroy(&(*state)->facts);
         free(*state);
-        *state = NULL;
+        *state = nullptr;
     }
 }
 
@@ -347,10 +347,10 @@ static void mark_unsure_vote(struct raft_facts *facts, const struct raft_traffic
 
     if (common->meaning.type == RAFT_MESSAGE_VOTE) {
         common->unread_hash = request->may_be_pre ? 1 : 0;
-    } else if (common->meaning.type == RAFT_MESSAGE_VOTE_REPLY && is_sent && peer != NULL &&
+    } else if (common->meaning.type == RAFT_MESSAGE_VOTE_REPLY && is_sent && peer != nullptr &&
                !message->is_paired) {
         struct raft_program_request *kept = raft_program_requests_find(&peer->received, common);
-        if (kept != NULL) {
+        if (kept != nullptr) {
             kept->unread_hash = 1;
         }
     }
@@ -514,7 +514,7 @@ static void note_uncounted(struct raft_traffic_state *state,
     struct raft_program_rules *rules = &state->facts->rules;
     const struct raft_message *meaning = &message->meaning;
     bool is_sent = meaning->from == state->options.self;
-    bool is_unsure_yes = message->request != NULL && message->is_yes && !message->is_paired &&
+    bool is_unsure_yes = message->request != nullptr && message->is_yes && !message->is_paired &&
                          (meaning->type == RAFT_MESSAGE_VOTE_REPLY || meaning->term == 0 ||
                           meaning->term >= state->campaign);
 
@@ -582,18 +582,18 @@ static struct raft_traffic_message take_request(struct raft_traffic_state *state
     return message;
 }
 
-/* request: the one that it answers; NULL = none is open. */
+/* request: the one that it answers; nullptr = none is open. */
 static struct raft_traffic_message take_reply(struct raft_traffic_state *state,
                                               const struct raft_traffic_reading *reading,
                                               struct raft_traffic_route route,
                                               struct raft_traffic_request *request, raft_time now)
 {
     struct raft_traffic_message message = {.meaning = {.from = route.from}};
-    if (request != NULL) {
+    if (request != nullptr) {
         message = read_message(reading, raft_traffic_reply_type(request), route);
     }
 
-    if (request == NULL || message.meaning.type == 0) {
+    if (request == nullptr || message.meaning.type == 0) {
         note_uncounted(state, &message);
         return message;
     }
@@ -646,7 +646,7 @@ struct raft_traffic_message raft_traffic_state_take(struct raft_traffic_state *s
 
     struct raft_traffic_request *request =
         raft_traffic_find_disguised(requests, reading, route, state->options.self);
-    if (request != NULL) {
+    if (request != nullptr) {
         return take_disguised(state, reading, route, request, now);
     }
 

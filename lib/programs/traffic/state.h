@@ -28,7 +28,7 @@ struct raft_traffic_state;
 
 /* The observers get role, leader, term, commit, trace and message. options->broken is not used. */
 struct raft_traffic_state *raft_traffic_state_create(const struct raft_facts_options *options);
-void raft_traffic_state_destroy(struct raft_traffic_state **state); /* NULL is fine */
+void raft_traffic_state_destroy(struct raft_traffic_state **state); /* nullptr is fine */
 
 /* Takes a value that the node has sent or received. Returns its meaning; the type is 0 if it has
  * none, or does not count. */

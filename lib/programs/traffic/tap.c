@@ -6,7 +6,7 @@
 
 static bool is_alive(const struct raft_traffic_tap *tap)
 {
-    return tap->node->host != NULL && tap->life == tap->node->life;
+    return tap->node->host != nullptr && tap->life == tap->node->life;
 }
 
 void raft_traffic_tap_init(struct raft_traffic_tap *tap, const uint16_t *ports,
@@ -23,7 +23,7 @@ void raft_traffic_tap_init(struct raft_traffic_tap *tap, const uint16_t *ports,
 static void note_protocol(const struct raft_traffic_tap *tap,
                           const struct raft_traffic_value *value)
 {
-    if (tap->node->protocol != NULL) {
+    if (tap->node->protocol != nullptr) {
         raft_traffic_note_protocol(tap->node->protocol, tap->reader, value, tap->port_kind);
     }
 }
@@ -80,7 +80,7 @@ void raft_traffic_tap_take(void *context, const struct raft_traffic_value *value
         raft_traffic_note_greeting(&reading, &tap->greeting);
     }
 
-    if (node->state != NULL) {
+    if (node->state != nullptr) {
         take_message(tap, &reading);
     } else {
         node->host->take_early(tap, &reading);
@@ -94,8 +94,8 @@ static void skip_bytes(void *context, const char *why, bool is_final)
         return;
     }
 
-    note_protocol(tap, NULL);
-    if (tap->node->state != NULL) {
+    note_protocol(tap, nullptr);
+    if (tap->node->state != nullptr) {
         raft_traffic_miss(tap->node->state);
     }
     if (is_final && tap->has_messages && !tap->is_lost) {
@@ -120,7 +120,7 @@ void raft_traffic_tap_feed(struct raft_traffic_tap *tap, bool is_sent, struct ra
         return;
     }
 
-    if (tap->reader == NULL) {
+    if (tap->reader == nullptr) {
         const struct raft_traffic_sink sink = {raft_traffic_tap_take, skip_bytes, tap,
                                                tap->node->proto, take_error};
         tap->reader = raft_traffic_open(&sink);
@@ -133,7 +133,7 @@ void raft_traffic_tap_feed(struct raft_traffic_tap *tap, bool is_sent, struct ra
 
 void raft_traffic_tap_finish(struct raft_traffic_tap *tap)
 {
-    if (tap->reader != NULL) {
+    if (tap->reader != nullptr) {
         raft_traffic_close(&tap->reader);
     }
     if (tap->is_lost && is_alive(tap)) {
@@ -152,7 +152,7 @@ void raft_traffic_node_stop(struct raft_traffic_node *node)
 void raft_traffic_node_status(const struct raft_traffic_node *node, raft_time now,
                               struct raft_node_status *status)
 {
-    if (node->state != NULL && node->lost_taps == 0) {
+    if (node->state != nullptr && node->lost_taps == 0) {
         raft_traffic_status(node->state, now, status);
     }
 }

@@ -19,7 +19,7 @@ struct raft_traffic_host {
     /* Gets each value after the witness. The type of the message is 0 if it is none of Raft. */
     void (*take)(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading,
                  const struct raft_traffic_message *message);
-    /* Gets each value while the node has no state yet. NULL if it has one from the start. */
+    /* Gets each value while the node has no state yet. nullptr if it has one from the start. */
     void (*take_early)(struct raft_traffic_tap *tap, const struct raft_traffic_reading *reading);
     void (*skip)(struct raft_traffic_tap *tap, const char *why);
     bool (*has_two_leaders)(void *context); /* in one term, and that is proved */
@@ -29,13 +29,13 @@ struct raft_traffic_host {
 
 /* The host sets the members up to `witness`. */
 struct raft_traffic_node {
-    const struct raft_traffic_host *host; /* NULL = the node is down */
+    const struct raft_traffic_host *host; /* nullptr = the node is down */
     void *context;
     raft_id id;
     struct raft_program_names *names;
     struct raft_traffic_layouts *layouts;
-    const struct raft_proto *proto;         /* NULL = none */
-    struct raft_traffic_protocol *protocol; /* NULL = it is not noted */
+    const struct raft_proto *proto;         /* nullptr = none */
+    struct raft_traffic_protocol *protocol; /* nullptr = it is not noted */
     struct raft_traffic_state *state;
     struct raft_traffic_witness *witness;
     uint64_t life;      /* counts its stops */
@@ -51,10 +51,10 @@ struct raft_traffic_tap {
     uint16_t port;      /* the one that was dialled */
     uint32_t port_kind; /* as in raft_traffic_way */
     uint64_t life;
-    struct raft_traffic_connection *reader; /* NULL = no byte has passed yet */
+    struct raft_traffic_connection *reader; /* nullptr = no byte has passed yet */
     bool has_messages;                      /* of Raft */
     bool is_lost;                        /* it has had such messages, and cannot be read any more */
-    struct raft_traffic_marks *greeting; /* of a first message that is none of Raft; or NULL */
+    struct raft_traffic_marks *greeting; /* of a first message that is none of Raft; or nullptr */
 };
 
 /* ports: those that are assigned to the node that was dialled. */

@@ -49,7 +49,7 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
     const struct raft_span forms[] = {{digits, digits_count}, {big, count}, {little, count}};
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         void *found = memmem(prefix, bytes, forms[i].data, forms[i].bytes);
-        if (found != NULL) {
+        if (found != nullptr) {
             memset(found, 0, forms[i].bytes);
             return true;
         }
@@ -60,7 +60,7 @@ static bool erase_length(uint8_t *prefix, size_t bytes, size_t length)
 
 static bool is_separator(uint8_t byte)
 {
-    return byte == 0 || strchr(" \r\n[],", byte) != NULL;
+    return byte == 0 || strchr(" \r\n[],", byte) != nullptr;
 }
 
 static void make_path(const struct value_frame *frame, char path[RAFT_TRAFFIC_NAME_BYTES])
@@ -90,7 +90,7 @@ static void make_path(const struct value_frame *frame, char path[RAFT_TRAFFIC_NA
 static bool is_hashicorp(const struct value_frame *frame, const struct raft_json *body)
 {
     return !frame->is_json && frame->prefix.bytes > 0 &&
-           raft_json_get(body, "ProtocolVersion") != NULL;
+           raft_json_get(body, "ProtocolVersion") != nullptr;
 }
 
 /* hashicorp/raft writes one byte for the type before a request, and an error text before a reply.
@@ -142,7 +142,7 @@ static void emit_frame(struct raft_traffic_flow *flow, const struct value_frame 
         value.body = raft_traffic_decode_msgpack(frame->value);
     }
 
-    if (value.body == NULL) {
+    if (value.body == nullptr) {
         raft_traffic_stop(flow, frame->is_json ? "it has damaged JSON" : "it has damaged msgpack");
         return;
     }

@@ -96,7 +96,7 @@ raft_traffic_witness_create(const struct raft_traffic_witness_options *options)
 void raft_traffic_witness_destroy(struct raft_traffic_witness **witness)
 {
     free(*witness);
-    *witness = NULL;
+    *witness = nullptr;
 }
 
 void raft_traffic_witness_doubt_voters(struct raft_traffic_witness *witness)
@@ -139,7 +139,7 @@ static void publish(const struct raft_traffic_witness *witness,
 
 static void report(const struct raft_traffic_witness *witness, struct raft_traffic_finding *finding)
 {
-    if (finding->doubt == NULL && witness->record->group_doubt[0] != 0) {
+    if (finding->doubt == nullptr && witness->record->group_doubt[0] != 0) {
         finding->doubt = witness->record->group_doubt;
     }
 
@@ -158,7 +158,7 @@ static void find_marks(const struct raft_traffic_witness *witness, struct raft_t
     const struct raft_traffic_way *way = witness->way;
     char kind[16];
     marks->count = 0;
-    if (way->greeting != NULL) {
+    if (way->greeting != nullptr) {
         *marks = *way->greeting;
     }
 
@@ -467,7 +467,7 @@ static void compare_claims(struct raft_traffic_witness *witness,
     const struct raft_traffic_record *other = &witness->other;
     const struct raft_traffic_claim *rival = raft_traffic_find_claim(other, own->term);
     char doubt[RAFT_TRAFFIC_DOUBT_BYTES];
-    if (rival == NULL) {
+    if (rival == nullptr) {
         return;
     }
 
@@ -479,7 +479,7 @@ static void compare_claims(struct raft_traffic_witness *witness,
                      is_proved ? "n%u and n%u both lead term %llu"
                                : "n%u and n%u sent appends in term %llu",
                      other->node, witness->record->node, (ull)own->term);
-    finding.doubt = is_proved ? NULL : doubt;
+    finding.doubt = is_proved ? nullptr : doubt;
 
     /* A request for votes can be read, so one of them has sent none. */
     if (own->has_campaigned != rival->has_campaigned) {
@@ -512,7 +512,7 @@ static void compare_with_commit(struct raft_traffic_witness *witness,
         .rule = RULE(COMPLETE_LEADER),
         .term = term,
         .lines = {source->commit.line, campaign->line, quote(witness)},
-        .doubt = source->group_doubt[0] != 0 ? source->group_doubt : NULL};
+        .doubt = source->group_doubt[0] != 0 ? source->group_doubt : nullptr};
 
     if (!is_shorter) {
         raft_text_format(of_term, sizeof of_term, " in term %llu", (ull)campaign->last_term);
@@ -597,7 +597,7 @@ static void doubt_ignored_append(struct raft_traffic_witness *witness, raft_time
 
     /* An append of a term that the node has led is merely late. */
     if (meaning->term <= witness->doubted ||
-        raft_traffic_find_claim(witness->record, meaning->term) != NULL) {
+        raft_traffic_find_claim(witness->record, meaning->term) != nullptr) {
         return;
     }
 
@@ -813,7 +813,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
 const char *raft_traffic_explain_limit(enum raft_live_check check)
 {
     if (check == RAFT_LIVE_ELECTION || check == RAFT_LIVE_VOTES) {
-        return NULL;
+        return nullptr;
     }
     if (check == RAFT_LIVE_PROMISES) {
         return "the traffic showed no lost term or vote, but it does not reveal the stored log";

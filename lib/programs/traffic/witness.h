@@ -23,9 +23,9 @@ struct raft_traffic_finding {
     enum raft_program_rule rule;
     raft_term term;
     char text[160];
-    const char *lines[RAFT_TRAFFIC_LINES_MAX]; /* NULL follows the last one, if there is room */
+    const char *lines[RAFT_TRAFFIC_LINES_MAX]; /* nullptr follows the last one, if there is room */
     uint32_t clues;                            /* about its cause (rules/causes.h) */
-    const char *doubt; /* why the messages prove nothing after all; NULL = they do */
+    const char *doubt; /* why the messages prove nothing after all; nullptr = they do */
     char guess[256];   /* a further cause, if it rests on a key with an unusual name; "" = none */
 };
 
@@ -34,7 +34,8 @@ struct raft_traffic_way {
     uint16_t port;      /* that was dialled */
     uint32_t port_kind; /* which of the assigned ports of its node, from 1; 0 = none of them */
     raft_id port_owner;
-    const struct raft_traffic_marks *greeting; /* of the first message of its connection, or NULL */
+    const struct raft_traffic_marks
+        *greeting; /* of the first message of its connection, or nullptr */
 };
 
 struct raft_traffic_witness_options {
@@ -53,7 +54,7 @@ struct raft_traffic_witness;
 
 struct raft_traffic_witness *
 raft_traffic_witness_create(const struct raft_traffic_witness_options *options);
-void raft_traffic_witness_destroy(struct raft_traffic_witness **witness); /* NULL is fine */
+void raft_traffic_witness_destroy(struct raft_traffic_witness **witness); /* nullptr is fine */
 
 /* Says that not all nodes need be voters. A candidate's voters are then the nodes that it has
  * asked. */
@@ -65,7 +66,7 @@ void raft_traffic_witness_take(struct raft_traffic_witness *witness,
                                const struct raft_traffic_message *message,
                                const struct raft_traffic_way *way, raft_time now);
 
-/* Returns why the traffic cannot show that this check holds; NULL = it can. */
+/* Returns why the traffic cannot show that this check holds; nullptr = it can. */
 const char *raft_traffic_explain_limit(enum raft_live_check check);
 
 #endif

@@ -47,19 +47,19 @@ struct raft_audit *raft_audit_create(uint64_t voters, const raft_time *now)
 
 void raft_audit_destroy(struct raft_audit *audit)
 {
-    for (size_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (size_t i = 0; raft_check_list[i] != nullptr; i++) {
         struct raft_check_map *maps = audit->states[i]; /* A state begins with its maps. */
-        for (uint32_t k = 0; maps != NULL && k < raft_check_list[i]->maps; k++) {
+        for (uint32_t k = 0; maps != nullptr && k < raft_check_list[i]->maps; k++) {
             raft_check_map_finish(&maps[k]);
         }
-        if (maps != NULL && raft_check_list[i]->finish != NULL) {
+        if (maps != nullptr && raft_check_list[i]->finish != nullptr) {
             raft_check_list[i]->finish(audit->states[i]);
         }
         free(audit->states[i]);
     }
 
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        if (audit->nodes[i] != NULL) {
+        if (audit->nodes[i] != nullptr) {
             raft_chain_finish(&audit->nodes[i]->chain);
             raft_chain_finish(&audit->nodes[i]->disk.chain);
             raft_chain_finish(&audit->nodes[i]->lost.chain);
@@ -102,7 +102,7 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
         return;
     }
 
-    bool is_in_checker = audit->present != NULL;
+    bool is_in_checker = audit->present != nullptr;
     audit->broken = is_in_checker ? audit->present : &world;
     int used = snprintf(audit->failure, sizeof audit->failure, "[%9.3f] %s%s",
                         (double)*audit->now / 1000.0, is_in_checker ? audit->broken->name : "",
@@ -119,7 +119,7 @@ void raft_audit_fail(struct raft_audit *audit, const char *format, ...)
 struct raft_audit_node *raft_audit_node(struct raft_audit *audit, raft_id id)
 {
     ASSERT(id >= 1 && id <= RAFT_AUDIT_NODES_MAX);
-    if (audit->nodes[id - 1] == NULL) {
+    if (audit->nodes[id - 1] == nullptr) {
         audit->nodes[id - 1] = raft_calloc(1, sizeof *audit->nodes[0]);
         audit->nodes[id - 1]->id = id;
         if (audit->nodes_count < id) {
@@ -143,9 +143,9 @@ uint64_t raft_audit_holders(const struct raft_audit *audit, const struct raft_ch
     uint64_t set = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         const struct raft_audit_node *node = audit->nodes[i];
-        if (node != NULL && (raft_chain_agree(&node->disk.chain, chain, index) ||
-                             raft_chain_agree(&node->lost.chain, chain, index) ||
-                             raft_chain_agree(&node->wiped, chain, index))) {
+        if (node != nullptr && (raft_chain_agree(&node->disk.chain, chain, index) ||
+                                raft_chain_agree(&node->lost.chain, chain, index) ||
+                                raft_chain_agree(&node->wiped, chain, index))) {
             set |= UINT64_C(1) << i;
         }
     }
@@ -174,14 +174,14 @@ uint64_t raft_audit_name(const void *data, size_t bytes)
 /* Some checkers have a large state, so it is made at their first event. */
 static void run_checks(struct raft_audit *audit, const struct raft_check_event *event)
 {
-    for (uint32_t i = 0; raft_check_list[i] != NULL && audit->failure[0] == '\0'; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr && audit->failure[0] == '\0'; i++) {
         const struct raft_check *check = raft_check_list[i];
         bool is_off = (audit->without >> i & 1) != 0 || (audit->forged && !check->local);
-        if (check->on[event->kind] == NULL || is_off) {
+        if (check->on[event->kind] == nullptr || is_off) {
             continue;
         }
 
-        if (audit->states[i] == NULL) {
+        if (audit->states[i] == nullptr) {
             audit->states[i] = raft_calloc(1, check->bytes + 1); /* bytes may be 0 */
         }
 
@@ -190,7 +190,7 @@ static void run_checks(struct raft_audit *audit, const struct raft_check_event *
         check->on[event->kind](audit, event);
     }
 
-    audit->present = NULL;
+    audit->present = nullptr;
 }
 
 static void update(struct raft_audit *audit, const struct raft_check_event *event)
@@ -259,7 +259,7 @@ static void update_start(struct raft_audit_node *node, raft_index snapshot)
 {
     raft_chain_copy(&node->chain, &node->disk.chain, node->disk.chain.count);
     for (size_t i = 0; i < node->chain.count; i++) {
-        node->chain.entries[i].data = NULL; /* The payload was freed. */
+        node->chain.entries[i].data = nullptr; /* The payload was freed. */
     }
 
     node->term = node->disk.term;
@@ -315,7 +315,7 @@ static void update_durable(struct raft_audit *audit, struct raft_audit_node *nod
                            const struct raft_log_write *write)
 {
     struct raft_chain *chain = &node->disk.chain;
-    if (write->install != NULL) {
+    if (write->install != nullptr) {
         update_install(audit, chain, write->install->index, write->keep_suffix);
         node->disk.commit = write->install->index;
     }
@@ -355,7 +355,7 @@ static void update_loss(struct raft_audit *audit, struct raft_audit_node *node, 
     }
 
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        if (audit->nodes[i] != NULL && audit->nodes[i]->term > node->lost.term) {
+        if (audit->nodes[i] != nullptr && audit->nodes[i]->term > node->lost.term) {
             node->lost.term = audit->nodes[i]->term;
         }
     }
@@ -385,7 +385,7 @@ static uint64_t hash_written(const struct raft_audit_node *node, const struct ra
     const struct raft_chain *memory = &node->chain;
     const struct raft_chain *disk = &node->disk.chain;
     size_t before = disk->count;
-    if (node->up && entry->data != NULL && before < memory->count &&
+    if (node->up && entry->data != nullptr && before < memory->count &&
         raft_chain_agree(memory, disk, before) && memory->entries[before].data == entry->data &&
         memory->entries[before].term == entry->term) {
         return memory->entries[before].hash;

@@ -146,7 +146,7 @@ struct raft_check {
     enum raft_check_subject subject;
     size_t bytes;  /* of its state, which begins as zeros */
     uint32_t maps; /* its state begins with so many raft_check_map; the audit frees them */
-    void (*finish)(void *state); /* frees the rest of its state; NULL = nothing */
+    void (*finish)(void *state); /* frees the rest of its state; nullptr = nothing */
     bool local;                  /* also runs if messages are forged */
     raft_check_handler *on[RAFT_ON_COUNT];
 };
@@ -157,7 +157,7 @@ struct raft_audit {
     uint32_t without;     /* mask of checkers that do not run (places in the table) */
     bool forged;          /* messages are forged: only local checkers run */
     uint64_t states_max;  /* bounds a search for another order of the answers; 0 = the default */
-    struct raft_audit_node *nodes[RAFT_AUDIT_NODES_MAX]; /* by id - 1; NULL = unknown */
+    struct raft_audit_node *nodes[RAFT_AUDIT_NODES_MAX]; /* by id - 1; nullptr = unknown */
     uint32_t nodes_count;                                /* the highest known id */
     struct raft_check_config *configs; /* all that ever were, the first one at 0 */
     uint32_t configs_count;
@@ -165,10 +165,10 @@ struct raft_audit {
     struct raft_chain committed;
     raft_term *committed_in; /* by index - 1: term of the node that committed it first */
     size_t committed_in_capacity;
-    void *states[RAFT_CHECKS_MAX];    /* of the table's checkers; NULL = not made yet */
+    void *states[RAFT_CHECKS_MAX];    /* of the table's checkers; nullptr = not made yet */
     void *state;                      /* of the checker that runs */
-    const struct raft_check *present; /* the checker that runs; NULL = none */
-    const struct raft_check *broken;  /* the checker that failed; NULL = none */
+    const struct raft_check *present; /* the checker that runs; nullptr = none */
+    const struct raft_check *broken;  /* the checker that failed; nullptr = none */
     char failure[512];                /* what it found, empty = nothing */
     size_t finding; /* offset in failure of the text after the time and the name */
 };
@@ -237,7 +237,7 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
 /* Returns false if the payload of a CONFIG entry is damaged. */
 bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_config *config);
 
-/* check_table.c: all checkers, ended by NULL. */
+/* check_table.c: all checkers, ended by nullptr. */
 extern const struct raft_check *const raft_check_list[];
 
 /* Writes the names of checkers with - for blanks, joined by commas; "none" for mask 0. */

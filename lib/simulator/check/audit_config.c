@@ -72,14 +72,14 @@ bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, u
     for (uint32_t c = 0; c < audit->nodes_count; c++) {
         const struct raft_audit_node *candidate = audit->nodes[c];
         uint64_t granted = UINT64_C(1) << c; /* its own vote */
-        bool has_lost_entries = candidate != NULL && candidate->lost.chain.count > 0;
-        if (candidate == NULL || (candidates >> c & 1) == 0 || has_lost_entries) {
+        bool has_lost_entries = candidate != nullptr && candidate->lost.chain.count > 0;
+        if (candidate == nullptr || (candidates >> c & 1) == 0 || has_lost_entries) {
             continue;
         }
 
         const struct raft_chain *log = &candidate->disk.chain;
         for (uint32_t v = 0; v < audit->nodes_count; v++) {
-            bool votes = audit->nodes[v] != NULL && (voters >> v & 1) != 0 &&
+            bool votes = audit->nodes[v] != nullptr && (voters >> v & 1) != 0 &&
                          would_vote(audit->nodes[v], raft_chain_last(log));
             granted |= (uint64_t)votes << v;
         }

@@ -111,14 +111,14 @@ uint64_t *raft_check_map_at(struct raft_check_map *map, uint64_t a, uint64_t b)
 
 bool raft_check_map_find(const struct raft_check_map *map, uint64_t a, uint64_t b, uint64_t *value)
 {
-    const struct raft_check_slot *slot = NULL;
+    const struct raft_check_slot *slot = nullptr;
     if (a < map->places_count && map->places[a].a != 0 && map->places[a].b == b) {
         slot = &map->places[a];
     } else if (map->capacity > 0) {
         slot = find_hashed_slot(map, a, b);
     }
 
-    if (slot == NULL || slot->a == 0) {
+    if (slot == nullptr || slot->a == 0) {
         return false;
     }
 
@@ -132,7 +132,7 @@ static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t 
 {
     ASSERT(a != 0);
     struct raft_check_slot *slot = find_direct_slot(map, a, b);
-    if (slot == NULL) {
+    if (slot == nullptr) {
         /* The table stays at most half full, so a search always finds a free slot. */
         if (2 * (map->count + 1) > map->capacity) {
             grow(map);
@@ -150,17 +150,17 @@ static struct raft_check_slot *find_or_add(struct raft_check_map *map, uint64_t 
     return slot;
 }
 
-/* Returns NULL if the pair belongs in the hash table: a is large, or its slot has another b. */
+/* Returns nullptr if the pair belongs in the hash table: a is large, or its slot has another b. */
 static struct raft_check_slot *find_direct_slot(struct raft_check_map *map, uint64_t a, uint64_t b)
 {
     if (a >= DIRECT_SLOTS_MAX) {
-        return NULL;
+        return nullptr;
     }
 
     map->places =
         raft_array_reserve(map->places, &map->places_count, (size_t)a + 1, sizeof *map->places);
     struct raft_check_slot *place = &map->places[a];
-    return place->a == 0 || place->b == b ? place : NULL;
+    return place->a == 0 || place->b == b ? place : nullptr;
 }
 
 /* Returns the slot of the pair in the hash table, or the free slot where it belongs. */

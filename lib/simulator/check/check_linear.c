@@ -48,7 +48,7 @@ struct checked_op {
 };
 
 struct linear_state {
-    struct raft_history *history;  /* NULL = no call yet */
+    struct raft_history *history;  /* nullptr = no call yet */
     uint64_t moment;               /* logical clock: counts calls and answers */
     struct checked_op *operations; /* by number in the history */
     size_t operations_capacity;
@@ -139,7 +139,7 @@ static void on_call(struct raft_audit *audit, const struct raft_check_event *eve
         return;
     }
 
-    if (s->history == NULL) {
+    if (s->history == nullptr) {
         s->history = raft_history_create(&raft_history_register);
     }
 

@@ -27,7 +27,7 @@ static bool has_leader(const struct raft_audit *audit, uint64_t set)
     raft_term leader_term = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         const struct raft_audit_node *node = audit->nodes[i];
-        if (node == NULL || !node->up || (set >> i & 1) == 0) {
+        if (node == nullptr || !node->up || (set >> i & 1) == 0) {
             continue;
         }
 
@@ -45,7 +45,7 @@ static void judge_members(struct raft_audit *audit, uint64_t set)
 {
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
         const struct raft_audit_node *node = audit->nodes[i];
-        if (node == NULL || !node->up || node->role != RAFT_ROLE_LEADER || (set >> i & 1) == 0) {
+        if (node == nullptr || !node->up || node->role != RAFT_ROLE_LEADER || (set >> i & 1) == 0) {
             continue;
         }
 

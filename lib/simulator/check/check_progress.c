@@ -21,7 +21,7 @@ static uint64_t find_holders(const struct progress_state *state, const struct ra
 {
     uint64_t set = 0;
     for (uint32_t i = 0; i < audit->nodes_count; i++) {
-        bool has = state->acked[leader->id - 1][i] >= index && audit->nodes[i] != NULL &&
+        bool has = state->acked[leader->id - 1][i] >= index && audit->nodes[i] != nullptr &&
                    !raft_audit_is_outdated(leader, audit->nodes[i]);
         set |= (uint64_t)has << i;
     }

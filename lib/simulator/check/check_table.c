@@ -19,14 +19,14 @@ const struct raft_check *const raft_check_list[] = {
 #define X(name) &raft_check_##name,
     RAFT_CHECKS(X)
 #undef X
-        NULL,
+        nullptr,
 };
 
 void raft_check_text(uint32_t mask, char *text, size_t bytes)
 {
     char word[WORD_BYTES];
     (void)snprintf(text, bytes, "%s", mask == 0 ? "none" : "");
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         name_to_word(raft_check_list[i]->name, word);
         if ((mask >> i & 1) != 0) {
             raft_text_join(text, bytes, ",", "%s", word);
@@ -67,7 +67,7 @@ bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t me
 static uint32_t find_mask(const char *word)
 {
     char name[WORD_BYTES];
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         name_to_word(raft_check_list[i]->name, name);
         if (strcmp(word, name) == 0) {
             return UINT32_C(1) << i;
@@ -79,7 +79,7 @@ static uint32_t find_mask(const char *word)
 static void name_to_word(const char *name, char word[WORD_BYTES])
 {
     (void)snprintf(word, WORD_BYTES, "%s", name);
-    for (char *blank = strpbrk(word, " _"); blank != NULL; blank = strpbrk(blank, " _")) {
+    for (char *blank = strpbrk(word, " _"); blank != nullptr; blank = strpbrk(blank, " _")) {
         *blank = '-';
     }
 }

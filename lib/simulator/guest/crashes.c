@@ -31,7 +31,7 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
     struct raft_guest *guest = context;
     struct raft_random random;
     struct raft_disk_loss loss;
-    if (raft_sim_failure(guest->sim) != NULL) {
+    if (raft_sim_failure(guest->sim) != nullptr) {
         return;
     }
 
@@ -39,7 +39,7 @@ void raft_guest_cut_power(void *context, raft_id id, bool is_torn)
      * replay keeps the same ones. */
     uint64_t seed = raft_hash_u64(raft_hash_u64(RAFT_HASH_SEED, guest->sim->options.seed), id);
     raft_random_seed(&random, raft_hash_u64(seed, guest->list[id - 1].process->lives));
-    raft_virtual_cut(guest->cluster, id - 1, is_torn ? &random : NULL, &loss);
+    raft_virtual_cut(guest->cluster, id - 1, is_torn ? &random : nullptr, &loss);
 
     if (loss.unchecked_files > 0) {
         raft_text_format(guest->report.unchecked_files, sizeof guest->report.unchecked_files, "%s",
@@ -71,7 +71,7 @@ void raft_guest_plan_crash(void *context, raft_id id, const struct raft_sim_file
 {
     struct raft_guest *guest = context;
     struct raft_guest_crashes *crashes = &guest->list[id - 1].crashes;
-    if (crash == NULL) {
+    if (crash == nullptr) {
         crashes->calls = 0;
         return;
     }
@@ -114,7 +114,7 @@ void raft_guest_note_crash(void *context, raft_id id, char *text, size_t bytes)
     const struct raft_disk_moment moment = raft_virtual_moment(guest->cluster, id - 1);
     raft_disk_moment_text(&moment, text, bytes);
 
-    if (text[0] != '\0' && raft_sim_failure(guest->sim) == NULL) {
+    if (text[0] != '\0' && raft_sim_failure(guest->sim) == nullptr) {
         add_line(guest->report.crashes, id, text);
     }
 }
@@ -154,7 +154,7 @@ void raft_guest_note_error(struct raft_guest_node *node)
     struct raft_guest *guest = node->guest;
     raft_id id = node->adapter.id;
     const struct raft_disk_change *failed = raft_virtual_error(guest->cluster, id - 1);
-    if (failed == NULL) {
+    if (failed == nullptr) {
         return;
     }
 
@@ -164,7 +164,7 @@ void raft_guest_note_error(struct raft_guest_node *node)
     add_line(guest->report.failed_calls, id, text);
 
     const struct raft_sim_guest *hooks = guest->sim->guest;
-    if (hooks->call_failed != NULL) {
+    if (hooks->call_failed != nullptr) {
         hooks->call_failed(hooks->viewer, id, text);
     }
 

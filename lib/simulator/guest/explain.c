@@ -69,7 +69,7 @@ static void explain_answers(const struct raft_guest *guest, char *text, size_t b
 {
     const struct raft_sim *sim = guest->sim;
     const struct raft_sim_clues *seen = &sim->clues;
-    bool is_server = guest->server != NULL;
+    bool is_server = guest->server != nullptr;
     const struct raft_guest_fact facts[] = {
         /* A single node has no rival, however often it is elected. */
         {RAFT_ANSWER_ELECTION, sim->counts.elections > 1 && raft_sim_nodes(sim) > 1},
@@ -99,7 +99,7 @@ static void explain_rule(const struct raft_guest *guest, char *text, size_t byte
         raft_text_append(text, bytes, RAFT_RULES_IGNORED_ERROR "\n");
     }
 
-    if (guest->report.verdict.causes != NULL) {
+    if (guest->report.verdict.causes != nullptr) {
         raft_text_append(text, bytes, "%s", guest->report.verdict.causes);
     }
 }

@@ -185,7 +185,7 @@ void raft_guest_count_arrival(struct raft_guest_node *node, const struct raft_me
     }
     guest->report.idle_messages = MAX(guest->report.idle_messages, flood->count);
 
-    if (!guest->report.has_entry || raft_sim_failure(sim) != NULL) {
+    if (!guest->report.has_entry || raft_sim_failure(sim) != nullptr) {
         return; /* Without a known entry, progress cannot be seen. */
     }
 

@@ -56,8 +56,8 @@ static struct raft_guest *open_guest(const struct raft_virtual_program *program,
                                      struct raft_virtual_end *end)
 {
     struct raft_virtual *cluster = raft_virtual_open(program, end);
-    if (cluster == NULL) {
-        return NULL;
+    if (cluster == nullptr) {
+        return nullptr;
     }
 
     struct raft_guest *guest = raft_calloc(1, sizeof *guest);
@@ -79,8 +79,8 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                    struct raft_virtual_end *end)
 {
     struct raft_guest *guest = open_guest(program, &raft_guest_kind, names, end);
-    if (guest == NULL) {
-        return NULL;
+    if (guest == nullptr) {
+        return nullptr;
     }
 
     /* Some programs need the key "id" in messages, and some refuse it. So `init` is tried with the
@@ -98,8 +98,8 @@ struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
     const struct raft_guest_abilities *abilities = raft_guest_server_abilities(server);
     struct raft_guest *guest =
         open_guest(raft_guest_server_program(server), &raft_guest_server_kind, names, end);
-    if (guest == NULL) {
-        return NULL;
+    if (guest == nullptr) {
+        return nullptr;
     }
 
     guest->server = server;
@@ -107,7 +107,7 @@ struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
     guest->nodes.is_probed = abilities->source == RAFT_GUEST_PROBES;
     guest->nodes.lacks_requests = abilities->no_requests[0] != '\0';
     guest->nodes.lacks_reads = abilities->lacks_reads;
-    guest->nodes.voters = abilities->has_voters ? raft_guest_find_voters : NULL;
+    guest->nodes.voters = abilities->has_voters ? raft_guest_find_voters : nullptr;
     guest->nodes.no_snapshot = abilities->no_snapshot;
     guest->nodes.no_transfer = abilities->no_transfer;
     guest->nodes.has_stale_reads = abilities->has_stale_reads;
@@ -116,17 +116,17 @@ struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
 
 void raft_guest_close(struct raft_guest **guest)
 {
-    if (*guest != NULL) {
+    if (*guest != nullptr) {
         end_world(*guest);
         raft_virtual_close(&(*guest)->cluster);
         free(*guest);
-        *guest = NULL;
+        *guest = nullptr;
     }
 }
 
 const struct raft_sim_guest *raft_guest_nodes(const struct raft_guest *guest)
 {
-    return guest != NULL ? &guest->nodes : NULL;
+    return guest != nullptr ? &guest->nodes : nullptr;
 }
 
 void raft_guest_set_topology(struct raft_guest *guest, const struct raft_topology *topology)
@@ -142,7 +142,7 @@ const struct raft_guest_report *raft_guest_report(const struct raft_guest *guest
 bool raft_guest_unread(const struct raft_guest *guest, enum raft_live_check check, char *why,
                        size_t why_bytes)
 {
-    if (guest->servers != NULL && raft_guest_servers_doubt(guest, check)[0] != '\0') {
+    if (guest->servers != nullptr && raft_guest_servers_doubt(guest, check)[0] != '\0') {
         raft_text_format(why, why_bytes, "%s", raft_guest_servers_doubt(guest, check));
         return true;
     }
@@ -163,7 +163,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
     why[0] = 0;
 
     /* The last test writes its own reason. The others leave `why` empty. */
-    if (guest->live == NULL || check == RAFT_LIVE_SELF ||
+    if (guest->live == nullptr || check == RAFT_LIVE_SELF ||
         (check == RAFT_LIVE_STATE_MACHINE && guest->has_compared) ||
         raft_guest_unread(guest, check, why, why_bytes)) {
         return;
@@ -171,7 +171,7 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
 
     raft_live_result(guest->live, RAFT_LIVE_LOG_MATCHING, &result);
     const char *lack = "";
-    if (guest->servers != NULL && raft_guest_servers_limit(guest, check) != NULL) {
+    if (guest->servers != nullptr && raft_guest_servers_limit(guest, check) != nullptr) {
         lack = raft_guest_servers_limit(guest, check);
     } else if (!guest->report.has_leader) {
         lack = "no message was recognised as coming from a leader";
@@ -189,7 +189,8 @@ void raft_guest_unchecked(const struct raft_guest *guest, enum raft_live_check c
 
 bool raft_guest_is_silent(const struct raft_guest *guest)
 {
-    bool is_silent = guest != NULL && guest->list[1].guest != NULL; /* It needs a second node. */
+    bool is_silent =
+        guest != nullptr && guest->list[1].guest != nullptr; /* It needs a second node. */
     for (size_t i = 0; is_silent && i < RAFT_NODES_MAX; i++) {
         is_silent = !guest->list[i].adapter.has_sent;
     }
@@ -203,7 +204,7 @@ bool raft_guest_has_file(const struct raft_guest *guest)
 
 const char *raft_guest_denied(const struct raft_guest *guest)
 {
-    return guest != NULL ? raft_virtual_denied(guest->cluster) : "";
+    return guest != nullptr ? raft_virtual_denied(guest->cluster) : "";
 }
 
 void raft_guest_note_rule(struct raft_guest_node *node, enum raft_program_rule rule)
@@ -220,10 +221,10 @@ void raft_guest_note_rule(struct raft_guest_node *node, enum raft_program_rule r
 void raft_guest_stop(struct raft_guest *guest, enum raft_guest_stop stop, const char *check,
                      const char *text)
 {
-    if (raft_sim_failure(guest->sim) == NULL) {
+    if (raft_sim_failure(guest->sim) == nullptr) {
         guest->report.stop = stop;
         guest->sim->rule = guest->report.verdict.rule;
-        if (guest->sim->rule == NULL && stop == RAFT_GUEST_ENDED) {
+        if (guest->sim->rule == nullptr && stop == RAFT_GUEST_ENDED) {
             guest->sim->rule = "a node must not exit unexpectedly";
         }
 
@@ -245,7 +246,7 @@ static void add_notice(struct raft_adapter *adapter, const char *text, const cha
     struct raft_guest_report *report = &guest_of(adapter)->report;
     char safe[RAFT_GUEST_TEXT / 4];
     raft_text_escape((struct raft_span){text, strlen(text)}, safe, sizeof safe);
-    if (strstr(report->notices, safe) == NULL) {
+    if (strstr(report->notices, safe) == nullptr) {
         raft_text_append(report->notices, sizeof report->notices, "%s%s\n", safe, hint);
     }
 }
@@ -258,7 +259,7 @@ static void report_notice(struct raft_adapter *adapter, uint32_t kind, const cha
     }
 
     char *skipped = guest_of(adapter)->report.skipped;
-    if (kind == RAFT_ADAPTER_SKIPPED && strstr(skipped, text) == NULL) {
+    if (kind == RAFT_ADAPTER_SKIPPED && strstr(skipped, text) == nullptr) {
         raft_text_append(skipped, RAFT_GUEST_TEXT, "%s\n", text);
     }
 
@@ -275,13 +276,13 @@ static void note_unread_fields(struct raft_adapter *adapter,
 }
 
 /* Does nothing after has_forgotten: a wipe or an edit of a disk excuses a broken rule. `other` is a
- * further message for the proof, or NULL. */
+ * further message for the proof, or nullptr. */
 static void stop_with_verdict(struct raft_adapter *adapter,
                               const struct raft_program_verdict *verdict, raft_id id,
                               const char *text, const char *other)
 {
     struct raft_guest *guest = guest_of(adapter);
-    if (raft_sim_failure(guest->sim) == NULL && !guest->sim->has_forgotten) {
+    if (raft_sim_failure(guest->sim) == nullptr && !guest->sim->has_forgotten) {
         guest->report.verdict = raft_adapter_describe(adapter, verdict, id, text, other);
         raft_guest_note_rule(&guest->list[id - 1], verdict->rule);
         raft_guest_stop(guest, RAFT_GUEST_BROKEN,
@@ -293,7 +294,7 @@ static void stop_at_rule(void *context, const struct raft_program_verdict *verdi
                          const char *text)
 {
     struct raft_adapter *adapter = context;
-    stop_with_verdict(adapter, verdict, adapter->id, text, NULL);
+    stop_with_verdict(adapter, verdict, adapter->id, text, nullptr);
 }
 
 const struct raft_guest_lead *raft_guest_find_rival(struct raft_guest *guest,
@@ -303,7 +304,7 @@ const struct raft_guest_lead *raft_guest_find_rival(struct raft_guest *guest,
     struct raft_guest_lead *first = &guest->leads[lead->term % RAFT_GUEST_TERMS];
     if (first->term != lead->term || first->id == lead->id) {
         *first = *lead;
-        return NULL;
+        return nullptr;
     }
 
     raft_text_format(text, bytes, "n%u and n%u both lead term %llu", first->id, lead->id,
@@ -320,7 +321,7 @@ static void check_single_leader(struct raft_adapter *adapter, int64_t id)
     char text[128];
     const struct raft_guest_lead *first =
         raft_guest_find_rival(guest_of(adapter), &lead, text, sizeof text);
-    if (first != NULL) {
+    if (first != nullptr) {
         stop_with_verdict(adapter, VERDICT(ONE_LEADER, adapter->led, {adapter->id, id}),
                           adapter->id, text, first->line);
     }
@@ -427,7 +428,7 @@ static void begin_world(void *context, struct raft_sim *sim)
                                               .request_id = RAFT_ADAPTER_INIT_ID};
     }
 
-    if (guest->server != NULL) {
+    if (guest->server != nullptr) {
         raft_guest_servers_begin(guest);
     }
 }
@@ -442,7 +443,7 @@ static void add_proof(const struct raft_guest *guest, const struct raft_live_res
     for (uint64_t i = count > RAFT_GUEST_ENTRIES ? count - RAFT_GUEST_ENTRIES : 0; i < count; i++) {
         const struct raft_note_evidence *evidence = &guest->entries[i % RAFT_GUEST_ENTRIES];
         if (raft_live_is_about(result, evidence->index, evidence->term)) {
-            raft_json_add_string(messages, NULL, evidence->line);
+            raft_json_add_string(messages, nullptr, evidence->line);
         }
     }
 }
@@ -466,7 +467,7 @@ void raft_guest_judge(struct raft_guest *guest)
     /* A wipe or an edit of a disk (has_forgotten) excuses logs that differ. */
     for (size_t i = 0; !guest->sim->has_forgotten && i < sizeof checks / sizeof checks[0]; i++) {
         raft_live_result(guest->live, checks[i], &result);
-        if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == NULL) {
+        if (result.state == RAFT_LIVE_BROKEN && raft_sim_failure(guest->sim) == nullptr) {
             char causes[RAFT_GUEST_TEXT] = "";
             raft_live_add_causes(checks[i], raft_guest_has_restarted(guest), causes, sizeof causes);
             guest->report.verdict =
@@ -536,7 +537,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
     /* A client's read has the type "read". In an entry, this word suggests that reads go through
      * the log. */
     node->guest->report.has_logged_read |=
-        entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != NULL;
+        entry->bytes > 0 && memmem(entry->data, entry->bytes, "\"read\"", 6) != nullptr;
 
     compare_entry(node, entry, 0);
 }

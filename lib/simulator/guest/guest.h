@@ -31,7 +31,7 @@ enum { RAFT_GUEST_TEXT = 2048, RAFT_GUEST_FILES_TEXT = 200 };
 
 struct raft_guest;
 
-/* The program and the names must outlive the guest. NULL: *end says why. */
+/* The program and the names must outlive the guest. nullptr: *end says why. */
 struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
                                    const struct raft_program_names *names,
                                    struct raft_virtual_end *end);
@@ -39,12 +39,12 @@ struct raft_guest *raft_guest_open(const struct raft_virtual_program *program,
 struct raft_guest *raft_guest_open_server(struct raft_guest_server *server,
                                           const struct raft_program_names *names,
                                           struct raft_virtual_end *end);
-void raft_guest_close(struct raft_guest **guest); /* NULL is fine */
+void raft_guest_close(struct raft_guest **guest); /* nullptr is fine */
 
 /* A signal handler sets it. While it is set, each world stops after one turn, as OVERWORKED. */
 extern volatile sig_atomic_t raft_guest_is_interrupted;
 
-/* For raft_sim_host(). NULL gives NULL. */
+/* For raft_sim_host(). nullptr gives nullptr. */
 const struct raft_sim_guest *raft_guest_nodes(const struct raft_guest *guest);
 
 /* Gives each later world these normal links. The topology is borrowed. */
@@ -127,7 +127,8 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest);
  * stacks into the report. */
 void raft_guest_examine(struct raft_guest *guest, char *text, size_t bytes);
 
-/* Returns true if no node of the newest world has sent a message to another node. NULL: false. */
+/* Returns true if no node of the newest world has sent a message to another node. nullptr: false.
+ */
 bool raft_guest_is_silent(const struct raft_guest *guest);
 
 /* Has a node of the newest world written a file? */
@@ -140,7 +141,7 @@ bool raft_guest_awaits_setup(const struct raft_guest *guest, char *why, size_t w
 /* Returns whether the servers of the newest world have dialled peers that it lacks, and says so. */
 bool raft_guest_lacks_nodes(const struct raft_guest *guest, char *why, size_t why_bytes);
 
-/* As raft_virtual_denied(), for the newest world. NULL gives "". */
+/* As raft_virtual_denied(), for the newest world. nullptr gives "". */
 const char *raft_guest_denied(const struct raft_guest *guest);
 
 /* Returns whether a message of the newest world has turned off this check, and says why. */

@@ -121,14 +121,14 @@ struct raft_guest_flood {
 struct raft_guest {
     struct raft_sim_guest nodes;
     struct raft_virtual *cluster;
-    struct raft_guest_server *server; /* borrowed; NULL = the program is a stdio node */
+    struct raft_guest_server *server; /* borrowed; nullptr = the program is a stdio node */
     const struct raft_program_names *given;
     struct raft_guest_report report;
     bool has_ids; /* messages get the key "id" */
     /* Of the newest world: */
     uint64_t id; /* of the newest message */
     struct raft_sim *sim;
-    struct raft_guest_servers *servers; /* NULL without `server` */
+    struct raft_guest_servers *servers; /* nullptr without `server` */
     struct raft_check check;            /* that has stopped it */
     struct raft_program_names names;    /* with the learnt ones */
     struct raft_adapter_parsed parsed;
@@ -193,7 +193,7 @@ struct raft_sim_voters raft_guest_find_voters(void *context); /* for raft_sim_gu
 /* server/checks.c */
 /* Returns why this world has not made a check that its kind of server allows; "" = it has. */
 const char *raft_guest_servers_doubt(const struct raft_guest *guest, enum raft_live_check check);
-/* Returns why this kind of server does not allow a check; NULL = it does. */
+/* Returns why this kind of server does not allow a check; nullptr = it does. */
 const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_live_check check);
 raft_index raft_guest_servers_stored(const struct raft_guest *guest, raft_id leader, raft_id id);
 

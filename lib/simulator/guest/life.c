@@ -33,13 +33,14 @@ void raft_guest_print(struct raft_adapter *adapter, struct raft_span line)
 {
     struct raft_sim *sim = ((struct raft_guest_node *)adapter)->guest->sim;
     char text[SHOWN_BYTES];
-    if (line.bytes == 0 || (sim->guest->printed == NULL && !raft_sim_traces(sim, RAFT_SIM_WHY))) {
+    if (line.bytes == 0 ||
+        (sim->guest->printed == nullptr && !raft_sim_traces(sim, RAFT_SIM_WHY))) {
         return;
     }
 
     raft_text_escape(line, text, sizeof text);
     raft_sim_trace(sim, RAFT_SIM_WHY, adapter->id, "prints: %s", text);
-    if (sim->guest->printed != NULL) {
+    if (sim->guest->printed != nullptr) {
         sim->guest->printed(sim->guest->viewer, adapter->id, text);
     }
 }
@@ -63,7 +64,7 @@ static void explain_end(const struct raft_guest_node *node, const struct raft_vi
 {
     /* Python waits for its other threads, so its main thread may have failed in an earlier turn. */
     const char *errors = node->guest->errors;
-    if (node->main_error[0] != 0 && strstr(errors, RAFT_ADAPTER_THREAD_ERROR) != NULL) {
+    if (node->main_error[0] != 0 && strstr(errors, RAFT_ADAPTER_THREAD_ERROR) != nullptr) {
         errors = node->main_error;
     }
 
@@ -78,7 +79,7 @@ static void keep_trace(struct raft_guest_node *node)
     const char *start = raft_adapter_find_trace(errors);
     if (errors[0] == '\t') {
         raft_text_append(node->trace.text, sizeof node->trace.text, "%s", errors);
-    } else if (start != NULL) {
+    } else if (start != nullptr) {
         raft_text_format(node->trace.text, sizeof node->trace.text, "%s", start);
         node->trace.time = node->adapter.now;
     }
@@ -92,7 +93,7 @@ static void recall_trace(struct raft_guest_node *node)
     if (trace->text[0] == 0 || node->adapter.now > trace->time + TRACE_US) {
         return;
     }
-    if (errors[0] != '\t' && raft_adapter_find_trace(errors) != NULL) {
+    if (errors[0] != '\t' && raft_adapter_find_trace(errors) != nullptr) {
         return;
     }
 
@@ -107,7 +108,7 @@ void raft_guest_report_end(struct raft_guest_node *node, const struct raft_virtu
 {
     /* Only the first failure of a world is reported. */
     struct raft_guest *guest = node->guest;
-    if (raft_sim_failure(guest->sim) != NULL) {
+    if (raft_sim_failure(guest->sim) != nullptr) {
         return;
     }
 
@@ -140,7 +141,7 @@ static void read_output(struct raft_guest_node *node, raft_guest_take *take)
     guest->errors[0] = 0;
 
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
-        if (output.is_stderr && output.frame == NULL) {
+        if (output.is_stderr && output.frame == nullptr) {
             bool fits = used + output.line.bytes + 2 <= sizeof guest->errors;
             if (!fits) {
                 used = 0; /* Newer lines replace the older ones. */
@@ -156,7 +157,7 @@ static void read_output(struct raft_guest_node *node, raft_guest_take *take)
     keep_trace(node);
 
     const char *error = raft_adapter_main_error(guest->errors);
-    if (error != NULL) {
+    if (error != nullptr) {
         raft_text_format(node->main_error, sizeof node->main_error, "%.*s",
                          (int)strcspn(error, "\n"), error);
     }
@@ -168,7 +169,7 @@ uint32_t raft_guest_read_stacks(struct raft_guest_node *node)
     struct raft_virtual_output output;
     struct raft_virtual_stacks stacks = {.count = 0};
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
-        if (output.frame == NULL) {
+        if (output.frame == nullptr) {
             raft_virtual_stacks_read(&stacks, output.line.data);
         }
     }
@@ -219,7 +220,7 @@ void raft_guest_run_turn(struct raft_guest_node *node, struct raft_span line, ra
 
 bool raft_guest_can_run(const struct raft_guest_node *node)
 {
-    return !node->process->dead && raft_sim_failure(node->guest->sim) == NULL;
+    return !node->process->dead && raft_sim_failure(node->guest->sim) == nullptr;
 }
 
 raft_time raft_guest_find_due(const struct raft_guest_node *node)

@@ -97,9 +97,9 @@ static void pass_line(struct raft_guest_node *node)
     const char *end = memchr(line, '\n', node->waiting_bytes - node->waiting_from);
     struct raft_span plain = {line, (size_t)(end - line)};
 
-    char *text = node->guest->has_ids ? raft_program_add_id(plain, ++node->guest->id) : NULL;
+    char *text = node->guest->has_ids ? raft_program_add_id(plain, ++node->guest->id) : nullptr;
     node->waiting_from += plain.bytes + 1;
-    run_turn(node, text != NULL ? (struct raft_span){text, strlen(text)} : plain);
+    run_turn(node, text != nullptr ? (struct raft_span){text, strlen(text)} : plain);
     free(text);
 }
 

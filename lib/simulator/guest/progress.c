@@ -55,7 +55,7 @@ static void compare_states(const struct raft_guest *guest, char *text, size_t by
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         const struct raft_guest_node *node = &guest->list[i];
-        if (node->process->node != NULL && node->told.has_state) {
+        if (node->process->node != nullptr && node->told.has_state) {
             running[count++] = node;
             leaders += node->told.leads;
             has_one_term &= node->told.term == running[0]->told.term;
@@ -72,7 +72,7 @@ static void compare_states(const struct raft_guest *guest, char *text, size_t by
 
 raft_index raft_guest_stored(const struct raft_guest *guest, raft_id leader, raft_id id)
 {
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         return raft_guest_servers_stored(guest, leader, id);
     }
     return raft_facts_stored(guest->list[leader - 1].adapter.facts, id);
@@ -90,7 +90,7 @@ void raft_guest_progress(void *context, struct raft_sim_progress *progress)
         progress->has_acks |= progress->stored[i] != 0;
     }
 
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         raft_guest_servers_progress(guest, progress);
     }
     compare_states(guest, progress->disagreement, sizeof progress->disagreement);

@@ -28,7 +28,7 @@ static raft_time measure_silence(const struct raft_guest_node *node)
 {
     /* A single node has no peer to send to. */
     const struct raft_sim *sim = node->guest->sim;
-    if (node->process->node == NULL || raft_sim_process_is_stopped(node->process) ||
+    if (node->process->node == nullptr || raft_sim_process_is_stopped(node->process) ||
         raft_sim_nodes(sim) <= 1) {
         return 0;
     }
@@ -89,7 +89,7 @@ static raft_id find_behind(const struct raft_guest *guest, raft_id leader)
     raft_id behind = leader;
     raft_id refusing = 0;
     for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
-        if (id == leader || guest->list[id - 1].process->node == NULL) {
+        if (id == leader || guest->list[id - 1].process->node == nullptr) {
             continue;
         }
 
@@ -110,7 +110,8 @@ static bool needs_follower(const struct raft_guest *guest, raft_id leader)
 {
     uint32_t copies = 1;
     for (raft_id id = 1; id <= raft_sim_nodes(guest->sim); id++) {
-        if (id == leader || guest->list[id - 1].process->node == NULL || is_refusing(guest, id)) {
+        if (id == leader || guest->list[id - 1].process->node == nullptr ||
+            is_refusing(guest, id)) {
             continue;
         }
 
@@ -138,7 +139,7 @@ static bool has_node_without_role(const struct raft_guest *guest)
 {
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim) && guest->nodes.is_probed; i++) {
         struct raft_node_status status;
-        if (guest->list[i].process->node == NULL) {
+        if (guest->list[i].process->node == nullptr) {
             continue;
         }
 
@@ -198,7 +199,7 @@ static raft_id find_follower(const struct raft_guest *guest)
 /* etcd sends its snapshots over connections that are not decoded. */
 static bool may_have_snapshot(const struct raft_guest *guest, raft_id id)
 {
-    if (guest->server != NULL &&
+    if (guest->server != nullptr &&
         raft_guest_server_abilities(guest->server)->source == RAFT_GUEST_ETCD) {
         return true;
     }
@@ -266,7 +267,7 @@ static uint32_t find_run_facts(const struct raft_guest *guest, struct standstill
         {RAFT_STANDSTILL_DISK_ERROR, guest->report.disk_errors > 0},
         {RAFT_STANDSTILL_CUT_FIRST_START, has_cut_first_start(guest, standstill)},
         {RAFT_STANDSTILL_READ_BEFORE_COMMIT, sim->clues.has_unanswered_read && lacks_commit},
-        {RAFT_STANDSTILL_SERVER, guest->server != NULL},
+        {RAFT_STANDSTILL_SERVER, guest->server != nullptr},
         {RAFT_STANDSTILL_DIALS, guest->report.has_dialled},
         {RAFT_STANDSTILL_UNDECODED, guest->nodes.is_probed},
     };
@@ -282,12 +283,12 @@ void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, si
     if (follower != 0) {
         facts |= find_follower_facts(guest, follower);
     }
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         facts |= raft_guest_servers_find_facts(guest);
     }
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        if (guest->list[i].process->node != NULL) {
+        if (guest->list[i].process->node != nullptr) {
             facts |= find_election_facts(&guest->list[i]);
         }
     }
@@ -298,7 +299,7 @@ void raft_guest_standstill_causes(const struct raft_guest *guest, char *text, si
 struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
 {
     struct raft_json *messages = raft_json_array();
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         raft_guest_servers_add_evidence(guest, messages);
     }
 
@@ -308,7 +309,7 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
         return messages;
     }
 
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         raft_guest_servers_add_exchange(guest, follower, messages);
     }
     if (leader != 0) {
@@ -320,7 +321,7 @@ struct raft_json *raft_guest_exchange(const struct raft_guest *guest)
 /* Appends "n3 runs, last seen as leader in term 3, log up to 10, applied 8, silent for 12 s". */
 static void describe_node(const struct raft_guest_node *node, char *text, size_t bytes)
 {
-    if (node->process->node == NULL) {
+    if (node->process->node == nullptr) {
         raft_text_append(text, bytes, "n%u is down\n", node->adapter.id);
         return;
     }

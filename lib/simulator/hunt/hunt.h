@@ -97,7 +97,7 @@ struct raft_hunt_shrink {
 };
 
 /* Returns a story without its comments, trace and blank lines, and with this seed in its head. The
- * caller frees it. NULL: it does not begin with `nodes` and a further command. */
+ * caller frees it. nullptr: it does not begin with `nodes` and a further command. */
 char *raft_hunt_strip(const char *story, uint64_t seed);
 
 /* Returns a story with fewer and plainer steps that still fails; the caller frees it. */

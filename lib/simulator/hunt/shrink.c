@@ -67,7 +67,7 @@ static char *replace_lines(const char *story, uint32_t first, uint32_t count, co
 static void change_seed(char *story, uint32_t digit)
 {
     char *seed = strstr(story, " seed=");
-    if (seed == NULL) {
+    if (seed == nullptr) {
         return;
     }
 
@@ -244,7 +244,7 @@ static bool drop_option(struct shrinker *shrinker, uint32_t place)
 
     for (size_t i = 0; i < sizeof optional / sizeof optional[0]; i++) {
         const char *option = strstr(line, optional[i]);
-        if (option == NULL || option >= end) {
+        if (option == nullptr || option >= end) {
             continue;
         }
 
@@ -325,7 +325,7 @@ char *raft_hunt_shrink(struct raft_hunt_shrink *shrink, const char *story)
 static void write_head(FILE *out, const char *line, uint64_t seed)
 {
     const char *option = strstr(line, " seed=");
-    if (option == NULL) {
+    if (option == nullptr) {
         option = line + strlen(line);
     }
 
@@ -338,7 +338,7 @@ static char *find_command(char *line)
 {
     char *command = line + strspn(line, " \t");
     size_t bytes = *command == '[' || *command == '#' ? 0 : strlen(command);
-    while (bytes > 0 && strchr(" \t\r", command[bytes - 1]) != NULL) {
+    while (bytes > 0 && strchr(" \t\r", command[bytes - 1]) != nullptr) {
         bytes--;
     }
 
@@ -348,14 +348,14 @@ static char *find_command(char *line)
 
 char *raft_hunt_strip(const char *story, uint64_t seed)
 {
-    char *stripped = NULL;
+    char *stripped = nullptr;
     size_t bytes = 0;
     FILE *out = open_memstream(&stripped, &bytes);
-    ASSERT(out != NULL);
+    ASSERT(out != nullptr);
 
     char *copy = raft_strdup(story);
     uint32_t lines = 0;
-    for (char *rest = copy; rest != NULL;) {
+    for (char *rest = copy; rest != nullptr;) {
         const char *command = find_command(strsep(&rest, "\n"));
         if (*command == '\0') {
             continue;
@@ -373,7 +373,7 @@ char *raft_hunt_strip(const char *story, uint64_t seed)
     ASSERT(closed == 0);
     if (lines < HEAD_LINES || !raft_text_starts_with(stripped, "nodes ")) {
         free(stripped);
-        return NULL;
+        return nullptr;
     }
     return stripped;
 }

@@ -17,7 +17,7 @@ static bool can_play(const struct raft_hunt_plan *plan, const char *line)
         return true;
     }
     if (plan->lacks_reads) {
-        return strstr(line, " write") != NULL;
+        return strstr(line, " write") != nullptr;
     }
     return !plan->lacks_requests;
 }
@@ -44,7 +44,7 @@ void raft_hunt_step(struct story_writer *writer, const char *format, ...)
     va_end(arguments);
     ASSERT(bytes >= 0 && bytes < STEP_BYTES);
 
-    for (char *rest = text; rest != NULL;) {
+    for (char *rest = text; rest != nullptr;) {
         write_line(writer, strsep(&rest, "\n"));
     }
 }

@@ -254,14 +254,14 @@ char *raft_hunt_write_scenes(const struct raft_hunt_plan *plan, struct raft_hunt
 {
     ASSERT(plan->nodes >= 1 && plan->nodes <= RAFT_NODES_MAX);
 
-    char *story = NULL;
+    char *story = nullptr;
     size_t bytes = 0;
     struct story_writer writer = {.plan = plan,
                                   .out = open_memstream(&story, &bytes),
                                   .timeout_ms = (plan->election_timeout + 999) / 1000,
                                   .beat_ms = (plan->heartbeat + 999) / 1000,
                                   .scenes = scenes};
-    ASSERT(writer.out != NULL);
+    ASSERT(writer.out != nullptr);
     scenes->count = 0;
     raft_random_seed(&writer.random, plan->seed);
 

@@ -66,7 +66,7 @@ struct raft_player {
     bool has_hit;   /* after the last step a breakpoint freezes the cluster */
 
     /* The result of the first play: */
-    char *verdict; /* owned; NULL = it has not failed */
+    char *verdict; /* owned; nullptr = it has not failed */
     char checker[32];
     raft_time verdict_time;
     char unchecked[64]; /* raft_player_unchecked() */
@@ -81,7 +81,7 @@ struct raft_player {
     uint32_t shown_world;                        /* the cluster of the story that `nodes` shows */
     uint32_t slots;                              /* of the table that are in use */
     uint64_t start_ticks;                        /* when this process started, in clock ticks */
-    const struct raft_player_observer *observer; /* borrowed; NULL = none */
+    const struct raft_player_observer *observer; /* borrowed; nullptr = none */
 };
 
 /* script.c */
@@ -96,7 +96,7 @@ struct raft_player_script *raft_player_script(struct raft_player *player);
 
 /* table.c */
 void raft_player_table_begin(struct raft_player *player);
-/* Writes what the last step did; command = its text, or NULL. */
+/* Writes what the last step did; command = its text, or nullptr. */
 void raft_player_table_step(struct raft_player *player, const char *command);
 /* Writes a line that a program has printed as an event. */
 void raft_player_table_print(void *player, raft_id id, const char *text);

@@ -39,7 +39,7 @@ static void branch_here(struct raft_player *player);
 
 struct raft_player *raft_player_open(const char *story, char *message, size_t message_bytes)
 {
-    return raft_player_open_guest(story, NULL, message, message_bytes);
+    return raft_player_open_guest(story, nullptr, message, message_bytes);
 }
 
 struct raft_player *raft_player_open_guest(const char *story, const struct raft_sim_guest *guest,
@@ -59,7 +59,7 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
 
     /* A story that fails an expectation or a checker is still opened, unlike a malformed one. */
     bool has_failed =
-        first_play->is_unmet || (first_play->sim != NULL && raft_sim_failure(first_play->sim));
+        first_play->is_unmet || (first_play->sim != nullptr && raft_sim_failure(first_play->sim));
     if (!good) {
         raft_text_format(message, message_bytes, "%u: %s", first_play->line, first_play->why);
     }
@@ -70,19 +70,19 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
         char unmet[sizeof first_play->why + 64];
         (void)snprintf(unmet, sizeof unmet, "line %u of the story: %s", first_play->line,
                        first_play->why);
-        player->verdict = raft_strdup(failure != NULL ? failure + sim->audit->finding : unmet);
+        player->verdict = raft_strdup(failure != nullptr ? failure + sim->audit->finding : unmet);
         player->verdict_time = sim->elapsed;
         (void)snprintf(player->checker, sizeof player->checker, "%s",
-                       failure != NULL ? raft_sim_failure_check(sim) : "story");
+                       failure != nullptr ? raft_sim_failure_check(sim) : "story");
     }
 
     raft_text_format(player->unchecked, sizeof player->unchecked, "%s", first_play->unchecked);
     player->left_out |= first_play->options.without;
     player->scripts[0].end = first_play->events + player->scripts[0].count;
-    player->ends_in_trial = first_play->play != NULL;
+    player->ends_in_trial = first_play->play != nullptr;
     raft_story_finish(first_play);
 
-    if (guest != NULL) {
+    if (guest != nullptr) {
         player->guest = *guest;
         player->guest.printed = raft_player_table_print;
         player->guest.call_failed = raft_player_table_failed_call;
@@ -98,7 +98,7 @@ struct raft_player *raft_player_open_guest(const char *story, const struct raft_
 
 void raft_player_close(struct raft_player **player)
 {
-    if (*player == NULL) {
+    if (*player == nullptr) {
         return;
     }
 
@@ -110,7 +110,7 @@ void raft_player_close(struct raft_player **player)
 
     free((*player)->verdict);
     free(*player);
-    *player = NULL;
+    *player = nullptr;
 }
 
 uint64_t raft_player_position(const struct raft_player *player)
@@ -125,7 +125,7 @@ uint64_t raft_player_end(const struct raft_player *player)
 
 bool raft_player_is_trial(const struct raft_player *player)
 {
-    return player->story.play != NULL;
+    return player->story.play != nullptr;
 }
 
 const char *raft_player_unchecked(const struct raft_player *player)
@@ -140,7 +140,7 @@ uint32_t raft_player_left_out(const struct raft_player *player)
 
 raft_time raft_player_time(const struct raft_player *player)
 {
-    return player->story.sim != NULL ? player->story.sim->elapsed : 0;
+    return player->story.sim != nullptr ? player->story.sim->elapsed : 0;
 }
 
 uint32_t raft_player_clusters(const struct raft_player *player)
@@ -157,28 +157,29 @@ const char *raft_player_finding(const struct raft_player *player)
 {
     const char *failure = raft_player_failure(player);
     /* `finding` is the offset behind the time and the checker's name. */
-    return failure != NULL ? failure + player->story.sim->audit->finding : NULL;
+    return failure != nullptr ? failure + player->story.sim->audit->finding : nullptr;
 }
 
 const char *raft_player_verdict(const struct raft_player *player, const char **check,
                                 raft_time *time)
 {
     const char *finding = raft_player_finding(player);
-    *check = finding != NULL ? raft_sim_failure_check(player->story.sim) : player->checker;
-    *time = finding != NULL || player->verdict == NULL ? raft_player_time(player)
-                                                       : player->verdict_time;
-    return finding != NULL ? finding : player->verdict;
+    *check = finding != nullptr ? raft_sim_failure_check(player->story.sim) : player->checker;
+    *time = finding != nullptr || player->verdict == nullptr ? raft_player_time(player)
+                                                             : player->verdict_time;
+    return finding != nullptr ? finding : player->verdict;
 }
 
 raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message)
 {
     const struct raft_sim *sim = player->story.sim;
     const struct raft_sim_event *event;
-    for (size_t i = 0; sim != NULL && (event = raft_sim_queue_at(&sim->queue, i)) != NULL; i++) {
+    for (size_t i = 0; sim != nullptr && (event = raft_sim_queue_at(&sim->queue, i)) != nullptr;
+         i++) {
         const struct raft_message *queued = event->kind == RAFT_SIM_EVENT_DATAGRAM
                                                 ? raft_sim_packet_message(&event->datagram->header)
-                                                : NULL;
-        if (queued != NULL && raft_shm_is_same_message(queued, message)) {
+                                                : nullptr;
+        if (queued != nullptr && raft_shm_is_same_message(queued, message)) {
             return event->at;
         }
     }
@@ -187,18 +188,18 @@ raft_time raft_player_arrival(const struct raft_player *player, const struct raf
 
 const char *raft_player_failure(const struct raft_player *player)
 {
-    return player->story.sim != NULL ? raft_sim_failure(player->story.sim) : NULL;
+    return player->story.sim != nullptr ? raft_sim_failure(player->story.sim) : nullptr;
 }
 
 const struct raft_hit *raft_player_hit(const struct raft_player *player)
 {
-    return player->story.sim != NULL ? raft_sim_hit(player->story.sim) : NULL;
+    return player->story.sim != nullptr ? raft_sim_hit(player->story.sim) : nullptr;
 }
 
 void raft_player_wake(struct raft_player *player)
 {
     char message[200];
-    if (raft_player_hit(player) != NULL && player->position == raft_player_end(player)) {
+    if (raft_player_hit(player) != nullptr && player->position == raft_player_end(player)) {
         (void)raft_player_do(player, "thaw", message, sizeof message); /* Else it stays frozen. */
     }
 }
@@ -207,7 +208,7 @@ void raft_player_wake(struct raft_player *player)
 void raft_player_begin(struct raft_player *player)
 {
     (void)raft_player_go(player, 0);
-    while (next_command(player) != NULL && raft_player_next(player)) {
+    while (next_command(player) != nullptr && raft_player_next(player)) {
     }
 }
 
@@ -215,19 +216,20 @@ const char *raft_player_last_command(const struct raft_player *player)
 {
     const struct raft_player_script *script = &player->scripts[player->present];
     const struct raft_player_command *last =
-        player->next > 0 ? &script->commands[player->next - 1] : NULL;
-    return last != NULL && last->at + 1 == player->position ? last->text : NULL;
+        player->next > 0 ? &script->commands[player->next - 1] : nullptr;
+    return last != nullptr && last->at + 1 == player->position ? last->text : nullptr;
 }
 
 void raft_player_next_text(struct raft_player *player, char *text, size_t bytes)
 {
     const char *command = next_command(player);
     struct raft_story *story = &player->story;
-    if (command != NULL) {
+    if (command != nullptr) {
         (void)snprintf(text, bytes, "%s", command);
     } else if (raft_player_next_time(player) == UINT64_MAX) {
         (void)snprintf(text, bytes, "nothing");
-    } else if (story->play != NULL && raft_sim_play_due(story->play) < raft_sim_due(story->sim)) {
+    } else if (story->play != nullptr &&
+               raft_sim_play_due(story->play) < raft_sim_due(story->sim)) {
         (void)snprintf(text, bytes,
                        "the next phase of the run begins (healing, recovery or final checks)");
     } else {
@@ -235,24 +237,24 @@ void raft_player_next_text(struct raft_player *player, char *text, size_t bytes)
     }
 }
 
-/* Returns the command that is the next step; NULL = it is an event. */
+/* Returns the command that is the next step; nullptr = it is an event. */
 static const char *next_command(const struct raft_player *player)
 {
     const struct raft_player_script *script = &player->scripts[player->present];
     bool is_due =
         player->next < script->count && script->commands[player->next].at == player->position;
-    return is_due ? script->commands[player->next].text : NULL;
+    return is_due ? script->commands[player->next].text : nullptr;
 }
 
 raft_time raft_player_next_time(struct raft_player *player)
 {
     struct raft_story *story = &player->story;
-    if (next_command(player) != NULL) {
+    if (next_command(player) != nullptr) {
         return raft_player_script(player)->commands[player->next].time;
     }
 
     struct raft_sim *sim = raft_story_world(story);
-    raft_time due = story->play != NULL ? raft_sim_play_due(story->play) : raft_sim_due(sim);
+    raft_time due = story->play != nullptr ? raft_sim_play_due(story->play) : raft_sim_due(sim);
     return due == UINT64_MAX ? due : due - sim->options.start;
 }
 
@@ -364,7 +366,7 @@ const char *raft_player_comment(const struct raft_player *player)
             return text + 1 + strspn(text + 1, " ");
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_player_do(struct raft_player *player, const char *command, char *message,
@@ -376,9 +378,10 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
     struct raft_story *story = &player->story;
     uint64_t position = player->position;
     raft_time now = raft_player_time(player);
-    if (raft_player_failure(player) != NULL || player->scripts_count == RAFT_PLAYER_BRANCHES_MAX) {
+    if (raft_player_failure(player) != nullptr ||
+        player->scripts_count == RAFT_PLAYER_BRANCHES_MAX) {
         (void)snprintf(message, message_bytes, "%s",
-                       raft_player_failure(player) != NULL
+                       raft_player_failure(player) != nullptr
                            ? "a checker has failed: go back and change an earlier step"
                            : "there are too many branches: save one as a story and open it");
         return false;
@@ -396,7 +399,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
     raft_text_format(message, message_bytes, "%s", good ? story->warning : story->why);
 
     /* A command that makes a checker fail is kept, so that the user can look at the failure. */
-    if (!good && raft_player_failure(player) == NULL) {
+    if (!good && raft_player_failure(player) == nullptr) {
         begin_again(player); /* A part of it may have been done. */
         (void)raft_player_go(player, position);
         return false;
@@ -438,8 +441,8 @@ static void record_command(void *context, const char *line)
     }
 
     struct raft_player_command *last =
-        script->count > 0 ? &script->commands[script->count - 1] : NULL;
-    if (line[0] == '#' && last != NULL && last->at + 1 == at && last->text[0] == '#') {
+        script->count > 0 ? &script->commands[script->count - 1] : nullptr;
+    if (line[0] == '#' && last != nullptr && last->at + 1 == at && last->text[0] == '#') {
         size_t bytes = strlen(last->text) + strlen(line) + 1; /* One comment of several lines. */
         char *text = raft_malloc(bytes);
         (void)snprintf(text, bytes, "%s%s", last->text, line + 1);
@@ -448,7 +451,7 @@ static void record_command(void *context, const char *line)
         return;
     }
 
-    raft_player_script_push(script, at, sim != NULL ? sim->elapsed : 0, line);
+    raft_player_script_push(script, at, sim != nullptr ? sim->elapsed : 0, line);
 }
 
 /* Sets the player to position 0, with a new story that has no world yet. */
@@ -457,7 +460,7 @@ static void begin(struct raft_player *player)
     raft_story_init(&player->story);
     player->story.options.topics = 0;
     player->story.steps_left = UINT64_MAX;
-    player->story.guest = player->guest.maker.kind != NULL ? &player->guest : NULL;
+    player->story.guest = player->guest.maker.kind != nullptr ? &player->guest : nullptr;
     player->story.is_paced = true;
 
     player->position = 0;
@@ -483,7 +486,7 @@ bool raft_player_next(struct raft_player *player)
         return false;
     }
 
-    if (text != NULL) {
+    if (text != nullptr) {
         run_command(player, &script->commands[player->next++]);
     } else if (!raft_story_next(&player->story)) {
         return false;
@@ -516,29 +519,29 @@ bool raft_player_play(struct raft_player *player, uint64_t position,
 static void run_command(struct raft_player *player, struct raft_player_command *command)
 {
     struct raft_story *story = &player->story;
-    if (story->sim != NULL && command->time > story->sim->elapsed) {
+    if (story->sim != nullptr && command->time > story->sim->elapsed) {
         bool has_event = raft_story_step(story, story->sim->options.start + command->time);
         ASSERT(!has_event);
         command->waits = true;
     }
 
     bool good = raft_story_play_line(story, command->text, strlen(command->text));
-    ASSERT(good || raft_player_failure(player) != NULL); /* It has succeeded before. */
+    ASSERT(good || raft_player_failure(player) != nullptr); /* It has succeeded before. */
 }
 
-/* Counts a step, stores its marks and updates the status table. command: NULL for an event. */
+/* Counts a step, stores its marks and updates the status table. command: nullptr for an event. */
 static void end_step(struct raft_player *player, const char *command)
 {
     struct raft_player_script *script = raft_player_script(player);
     const struct raft_sim *sim = player->story.sim;
-    uint64_t elections = sim != NULL ? sim->counts.elections : 0;
-    uint64_t committed = sim != NULL ? sim->audit->committed.count : 0;
+    uint64_t elections = sim != nullptr ? sim->counts.elections : 0;
+    uint64_t committed = sim != nullptr ? sim->audit->committed.count : 0;
     uint32_t marks = elections > player->elections ? (uint32_t)RAFT_PLAYER_ELECTION : 0;
     if (committed > player->committed) {
         marks |= (uint32_t)RAFT_PLAYER_COMMIT;
     }
 
-    bool has_hit = raft_player_hit(player) != NULL;
+    bool has_hit = raft_player_hit(player) != nullptr;
     if (has_hit && !player->has_hit) {
         marks |= (uint32_t)RAFT_PLAYER_BREAK;
     }

@@ -24,15 +24,15 @@ enum { RAFT_PLAYER_BRANCHES_MAX = 256, RAFT_PLAYER_TEXT = 512, RAFT_PLAYER_RUNS 
 
 struct raft_player;
 
-/* Plays the story once to learn its steps, and goes back to the beginning. Returns NULL if a
+/* Plays the story once to learn its steps, and goes back to the beginning. Returns nullptr if a
  * command is wrong; message begins with the line number. If an expectation or a checker fails,
  * message says so, and the story can be played up to there; else message is empty. */
 struct raft_player *raft_player_open(const char *story, char *message, size_t message_bytes);
-/* The same with other nodes than our Raft; guest NULL = none. It must outlive the player. What the
- * nodes print becomes events of the type PROGRAM. */
+/* The same with other nodes than our Raft; guest nullptr = none. It must outlive the player. What
+ * the nodes print becomes events of the type PROGRAM. */
 struct raft_player *raft_player_open_guest(const char *story, const struct raft_sim_guest *guest,
                                            char *message, size_t message_bytes);
-void raft_player_close(struct raft_player **player); /* NULL is fine */
+void raft_player_close(struct raft_player **player); /* nullptr is fine */
 
 uint64_t raft_player_position(const struct raft_player *player);
 /* The furthest position that was reached in this branch. */
@@ -47,21 +47,21 @@ uint32_t raft_player_left_out(const struct raft_player *player);
 raft_time raft_player_time(const struct raft_player *player);
 /* The number of clusters that the story has ended before the present one. */
 uint32_t raft_player_clusters(const struct raft_player *player);
-/* NULL before the first command. */
+/* nullptr before the first command. */
 struct raft_sim *raft_player_world(struct raft_player *player);
-/* What a checker found at this position; NULL = nothing. */
+/* What a checker found at this position; nullptr = nothing. */
 const char *raft_player_failure(const struct raft_player *player);
 /* The same without the time and the checker's name. */
 const char *raft_player_finding(const struct raft_player *player);
 /* Returns raft_player_finding(), or else why the story failed when it was first played: `verify`
- * and `expect` are not played again. NULL = no failure. *check gets the name of the checker, or
+ * and `expect` are not played again. nullptr = no failure. *check gets the name of the checker, or
  * "story" for an expectation. */
 const char *raft_player_verdict(const struct raft_player *player, const char **check,
                                 raft_time *time);
 /* When a message arrives: UINT64_MAX = it is held, 0 = it is not on its way. */
 raft_time raft_player_arrival(const struct raft_player *player, const struct raft_message *message);
 
-/* The breakpoint's hit at which the cluster is frozen; NULL = none. */
+/* The breakpoint's hit at which the cluster is frozen; nullptr = none. */
 const struct raft_hit *raft_player_hit(const struct raft_player *player);
 /* Thaws a cluster that a breakpoint has frozen at the end of this branch. */
 void raft_player_wake(struct raft_player *player);
@@ -76,9 +76,9 @@ uint64_t raft_player_rewind(struct raft_player *player);
  */
 bool raft_player_play(struct raft_player *player, uint64_t position,
                       void (*after_step)(void *context), void *context);
-/* The command that was the last step; NULL = it was an event. */
+/* The command that was the last step; nullptr = it was an event. */
 const char *raft_player_last_command(const struct raft_player *player);
-/* The comment that describes this part of the story; NULL = there is none. */
+/* The comment that describes this part of the story; nullptr = there is none. */
 const char *raft_player_comment(const struct raft_player *player);
 /* Describes the next step: a command, or "n2 gets m17: append from n1: ..". */
 void raft_player_next_text(struct raft_player *player, char *text, size_t bytes);
@@ -115,7 +115,7 @@ bool raft_player_do(struct raft_player *player, const char *command, char *messa
 struct raft_player_branch {
     uint64_t from; /* the position up to which it is the same as the present branch */
     uint64_t end;
-    const char *next; /* the first command there that differs; NULL = none */
+    const char *next; /* the first command there that differs; nullptr = none */
 };
 uint32_t raft_player_branches(const struct raft_player *player, uint32_t *present);
 void raft_player_branch(const struct raft_player *player, uint32_t number,
@@ -138,7 +138,8 @@ struct raft_player_start {
     struct raft_run runs[RAFT_PLAYER_RUNS]; /* the newest ones of its log */
 };
 
-/* Gets what the nodes do in later steps, in the order in which it happens. A callback may be NULL.
+/* Gets what the nodes do in later steps, in the order in which it happens. A callback may be
+ * nullptr.
  */
 struct raft_player_observer {
     void *context;

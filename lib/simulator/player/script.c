@@ -83,7 +83,7 @@ void raft_player_branch(const struct raft_player *player, uint32_t number,
     size_t command;
     branch->from = find_fork(script, &player->scripts[player->present], &command);
     branch->end = script->end;
-    branch->next = command < script->count ? script->commands[command].text : NULL;
+    branch->next = command < script->count ? script->commands[command].text : nullptr;
 }
 
 /* Selects another branch. A player that has passed the fork of the two goes back to it first. */
@@ -143,7 +143,7 @@ bool raft_player_save(const struct raft_player *player, FILE *out)
     is_written = is_written && write_events(out, player->position - at);
 
     /* The hash lets the saved story check that it has reached the same state. */
-    if (player->story.sim != NULL && is_written) {
+    if (player->story.sim != nullptr && is_written) {
         is_written =
             fprintf(out, "expect hash=%016" PRIx64 "\n", raft_sim_hash(player->story.sim)) > 0;
     }

@@ -63,18 +63,18 @@ void raft_player_table_step(struct raft_player *player, const char *command)
     const struct raft_sim *sim = player->story.sim;
     if (player->is_quiet) {
         /* The commits of these steps are not seen, so a wait would seem to go on. */
-        for (uint32_t i = 0; sim != NULL && i < sim->options.nodes; i++) {
+        for (uint32_t i = 0; sim != nullptr && i < sim->options.nodes; i++) {
             player->nodes[i].stall.leads = false;
         }
         return;
     }
 
     set_clock(player);
-    if (command != NULL) {
+    if (command != nullptr) {
         write_command(player, command);
     }
 
-    if (sim != NULL) {
+    if (sim != nullptr) {
         write_process_changes(player);
         write_fault_changes(player);
         write_stalls(player);
@@ -85,7 +85,7 @@ void raft_player_table_step(struct raft_player *player, const char *command)
         add_event(player, raft_shm_event_of_hit(raft_player_hit(player)));
     }
 
-    if (raft_player_failure(player) != NULL) {
+    if (raft_player_failure(player) != nullptr) {
         struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         (void)snprintf(event.data.detail, sizeof event.data.detail, "%s: %s",
                        raft_sim_failure_check(sim), raft_player_finding(player));
@@ -118,18 +118,18 @@ const struct raft_shm *raft_player_table(struct raft_player *player, uint64_t *l
     set_clock(player);
     write_cluster(player);
 
-    for (uint32_t i = 0; sim != NULL && i < sim->options.nodes; i++) {
+    for (uint32_t i = 0; sim != nullptr && i < sim->options.nodes; i++) {
         write_service(player, &sim->processes[i]);
         write_node(player, &sim->processes[i]);
     }
 
-    uint32_t slots = sim != NULL ? sim->options.nodes : 0;
+    uint32_t slots = sim != nullptr ? sim->options.nodes : 0;
     for (uint32_t i = slots; i < player->slots; i++) {
         raft_shm_slot_clear(player->shm, i); /* of a former cluster of the story */
     }
     player->slots = slots;
 
-    if (sim != NULL) {
+    if (sim != nullptr) {
         raft_shm_faults_write(player->shm, &sim->faults);
         raft_shm_breaks_write(player->shm, &sim->breaks);
     }
@@ -140,7 +140,7 @@ const struct raft_shm *raft_player_table(struct raft_player *player, uint64_t *l
 static void set_clock(struct raft_player *player)
 {
     const struct raft_sim *sim = player->story.sim;
-    struct raft_shm_clock clock = {.epoch = 1, .base_virtual = sim != NULL ? sim->now : 0};
+    struct raft_shm_clock clock = {.epoch = 1, .base_virtual = sim != nullptr ? sim->now : 0};
     raft_shm_clock_write(player->shm, &clock);
 }
 
@@ -149,7 +149,7 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
 {
     struct raft_node_status status;
     const struct raft_chain *chain = &process->facts->chain;
-    if (player->observer == NULL || player->observer->start == NULL) {
+    if (player->observer == nullptr || player->observer->start == nullptr) {
         return;
     }
 
@@ -170,7 +170,7 @@ static void report_start(struct raft_player *player, const struct raft_sim_proce
     }
 
     player->observer->start(player->observer->context, &start);
-    if (player->observer->config != NULL) {
+    if (player->observer->config != nullptr) {
         player->observer->config(player->observer->context, process->id, status.core.config_index,
                                  &status.core.config);
     }
@@ -203,7 +203,7 @@ static void write_process_changes(struct raft_player *player)
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_sim_process *process = &sim->processes[i];
         struct raft_player_node *shown = &player->nodes[i];
-        bool is_up = process->node != NULL;
+        bool is_up = process->node != nullptr;
         bool has_started = is_up && process->lives != shown->lives;
         if (is_up != shown->is_up || process->paused != shown->is_paused || has_started) {
             struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROCESS, .node = process->id};
@@ -273,7 +273,7 @@ static void write_stalls(struct raft_player *player)
 
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct raft_sim_process *process = &sim->processes[i];
-        if (process->node == NULL || process->paused) {
+        if (process->node == nullptr || process->paused) {
             continue;
         }
 
@@ -293,7 +293,7 @@ static void note_role(void *context, enum raft_role from, enum raft_role to, raf
     shown->is_candidate = to == RAFT_ROLE_CANDIDATE;
     add_node_event(shown, event);
 
-    if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != NULL) {
+    if (to == RAFT_ROLE_CANDIDATE && shown->player->story.guest != nullptr) {
         /* A program reports no substates, and is seen as a candidate only after its pre-votes. */
         add_node_event(shown, raft_publish_substate(RAFT_SUBSTATE_VOTING, to, term));
     }
@@ -324,7 +324,7 @@ static void add_next_timer(struct raft_player *player, struct raft_shm_event *ti
     struct raft_sim *sim = player->story.sim;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         write_service(player, &sim->processes[i]);
-        if (sim->processes[i].node != NULL) {
+        if (sim->processes[i].node != nullptr) {
             write_node(player, &sim->processes[i]);
         }
     }
@@ -379,7 +379,7 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
 {
     const struct raft_player_node *shown = context;
     (void)applied;
-    if (shown->player->observer != NULL && shown->player->observer->commit != NULL) {
+    if (shown->player->observer != nullptr && shown->player->observer->commit != nullptr) {
         shown->player->observer->commit(shown->player->observer->context, shown->id, commit);
     }
 }
@@ -389,7 +389,8 @@ static void note_message(void *context, bool outgoing, const struct raft_message
     const struct raft_player_node *shown = context;
     /* A process that is killed within a step runs to the end of the step, but sends nothing. */
     bool is_unsent = outgoing && shown->player->story.sim->processes[shown->id - 1].dead;
-    if (!is_unsent && shown->player->observer != NULL && shown->player->observer->message != NULL) {
+    if (!is_unsent && shown->player->observer != nullptr &&
+        shown->player->observer->message != nullptr) {
         shown->player->observer->message(shown->player->observer->context, outgoing, message);
     }
 }
@@ -397,7 +398,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 static void note_appended(void *context, const struct raft_entry *entry)
 {
     const struct raft_player_node *shown = context;
-    if (shown->player->observer != NULL && shown->player->observer->appended != NULL) {
+    if (shown->player->observer != nullptr && shown->player->observer->appended != nullptr) {
         shown->player->observer->appended(shown->player->observer->context, shown->id, entry);
     }
 }
@@ -405,7 +406,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
 static void note_truncated(void *context, raft_index first)
 {
     const struct raft_player_node *shown = context;
-    if (shown->player->observer != NULL && shown->player->observer->truncated != NULL) {
+    if (shown->player->observer != nullptr && shown->player->observer->truncated != nullptr) {
         shown->player->observer->truncated(shown->player->observer->context, shown->id, first);
     }
 }
@@ -415,7 +416,7 @@ static void note_config(void *context, raft_index index, const struct raft_confi
 {
     const struct raft_player_node *shown = context;
     (void)committed;
-    if (shown->player->observer != NULL && shown->player->observer->config != NULL) {
+    if (shown->player->observer != nullptr && shown->player->observer->config != nullptr) {
         shown->player->observer->config(shown->player->observer->context, shown->id, index, config);
     }
 }
@@ -425,7 +426,7 @@ static void note_installed(void *context, const struct raft_snapshot *snapshot, 
 {
     const struct raft_player_node *shown = context;
     (void)digest;
-    if (shown->player->observer != NULL && shown->player->observer->installed != NULL) {
+    if (shown->player->observer != nullptr && shown->player->observer->installed != nullptr) {
         shown->player->observer->installed(shown->player->observer->context, shown->id, snapshot,
                                            keep_suffix);
     }
@@ -471,7 +472,7 @@ static void add_event(struct raft_player *player, struct raft_shm_event event)
 
         event.seq = raft_shm_event_write(
             player->shm, event.node == 0 ? RAFT_SHM_RING_SUPERVISOR : event.node - 1, &event);
-        if (player->observer != NULL && player->observer->event != NULL) {
+        if (player->observer != nullptr && player->observer->event != nullptr) {
             player->observer->event(player->observer->context, &event);
         }
     }
@@ -495,7 +496,8 @@ void raft_player_table_failed_call(void *player, raft_id id, const char *text)
 static void write_cluster(struct raft_player *player)
 {
     const struct raft_sim *sim = player->story.sim;
-    const struct raft_sim_options *options = sim != NULL ? &sim->options : &player->story.options;
+    const struct raft_sim_options *options =
+        sim != nullptr ? &sim->options : &player->story.options;
     struct raft_shm_cluster record = {.name = "sim",
                                       .cluster = 1,
                                       .seed = options->seed,
@@ -504,7 +506,7 @@ static void write_cluster(struct raft_player *player)
                                       .heartbeat_interval = options->heartbeat_interval,
                                       .app = "kv",
                                       .timing = "simulated"};
-    record.lacks = player->guest.maker.kind != NULL ? RAFT_CAN_SHOW_LOG : 0;
+    record.lacks = player->guest.maker.kind != nullptr ? RAFT_CAN_SHOW_LOG : 0;
     record.supervisor_start_ticks = player->start_ticks;
     raft_shm_cluster_write(player->shm, &record);
 }
@@ -513,7 +515,7 @@ static void write_cluster(struct raft_player *player)
  * pid of this process. */
 static void write_service(struct raft_player *player, const struct raft_sim_process *process)
 {
-    bool is_up = process->node != NULL;
+    bool is_up = process->node != nullptr;
     enum raft_shm_process state = RAFT_SHM_PROCESS_DOWN;
     if (process->paused) {
         state = RAFT_SHM_PROCESS_PAUSED;
@@ -543,7 +545,7 @@ static void write_service(struct raft_player *player, const struct raft_sim_proc
 static void write_node(struct raft_player *player, struct raft_sim_process *process)
 {
     struct raft_shm_node record = raft_story_record(process);
-    record.pid = process->node != NULL ? (uint32_t)getpid() : 0;
+    record.pid = process->node != nullptr ? (uint32_t)getpid() : 0;
     raft_shm_node_write(player->shm, process->id - 1, &record);
 }
 

@@ -29,10 +29,10 @@ void raft_search_note_interrupt(int number)
 struct raft_guest *raft_search_open_guest(const struct raft_search_subject *subject,
                                           struct raft_virtual_end *end)
 {
-    struct raft_guest *guest = subject->server != NULL
+    struct raft_guest *guest = subject->server != nullptr
                                    ? raft_guest_open_server(subject->server, &subject->names, end)
                                    : raft_guest_open(subject->program, &subject->names, end);
-    if (guest != NULL) {
+    if (guest != nullptr) {
         raft_guest_set_topology(guest, &subject->topology);
     }
     return guest;
@@ -48,12 +48,12 @@ static struct raft_story *begin_story(const struct raft_search_subject *subject,
     story.plans = subject->plans;
     story.seed_offset = subject->seed_offset;
 
-    if (out == NULL) {
+    if (out == nullptr) {
         story.options.topics = 0;
     }
-    if (out != NULL && subject->traces_messages) {
+    if (out != nullptr && subject->traces_messages) {
         story.options.topics |= RAFT_SIM_MESSAGES;
-    } else if (out != NULL) {
+    } else if (out != nullptr) {
         raft_search_limit_repeats(&story);
     }
 
@@ -72,8 +72,8 @@ static enum raft_search_verdict find_verdict(const struct raft_search_subject *s
     if (checked == RAFT_CHECK_LIVENESS) {
         return RAFT_SEARCH_NOT_LIVE;
     }
-    return subject->guest != NULL ? verdicts[raft_guest_report(subject->guest)->stop]
-                                  : RAFT_SEARCH_UNSAFE;
+    return subject->guest != nullptr ? verdicts[raft_guest_report(subject->guest)->stop]
+                                     : RAFT_SEARCH_UNSAFE;
 }
 
 /* Explains a program's finding while its nodes still run. */
@@ -148,7 +148,7 @@ static void doubt_restarts(const struct raft_search_subject *subject, const stru
                            struct raft_search_run *run)
 {
     const char *folder = raft_virtual_avoided_folder(subject->program);
-    if (folder == NULL || !subject->is_examined || !raft_search_is_finding(run->verdict)) {
+    if (folder == nullptr || !subject->is_examined || !raft_search_is_finding(run->verdict)) {
         return;
     }
 
@@ -192,7 +192,7 @@ static void read_failure(struct raft_search_subject *subject, const struct raft_
 
     /* The offset `finding` skips the time and the checker's name. */
     const char *sentence = raft_sim_failure(sim) + sim->audit->finding;
-    if (subject->guest == NULL) {
+    if (subject->guest == nullptr) {
         raft_text_append(run->text, sizeof run->text, "%s", sentence);
         return;
     }
@@ -258,14 +258,14 @@ static void end_story(struct raft_search_subject *subject, struct raft_story *st
 
     /* A story has no world until one of its commands needs one. */
     const struct raft_sim *sim = story->sim;
-    if (sim != NULL) {
+    if (sim != nullptr) {
         read_world(story, run);
     }
-    if (sim != NULL && subject->guest != NULL) {
+    if (sim != nullptr && subject->guest != nullptr) {
         read_guest(subject->guest, run);
     }
 
-    if (sim != NULL && raft_sim_failure(sim) != NULL) {
+    if (sim != nullptr && raft_sim_failure(sim) != nullptr) {
         read_failure(subject, sim, run);
     } else if (story->why[0] != '\0') {
         run->verdict = RAFT_SEARCH_FAILED;
@@ -285,10 +285,10 @@ void raft_search_play(struct raft_search_subject *subject, const char *story, FI
 
 static bool has_snapshot(const struct raft_search_subject *subject, const struct raft_sim *sim)
 {
-    if (subject->guest != NULL) {
+    if (subject->guest != nullptr) {
         return raft_guest_report(subject->guest)->situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0;
     }
-    return sim != NULL && sim->counts.snapshots > 0;
+    return sim != nullptr && sim->counts.snapshots > 0;
 }
 
 /* Writes the story of a plan to `all`, plays it, and adds its situations to the outcome. Returns
@@ -326,11 +326,11 @@ static char *play_seed(struct raft_search_subject *subject, const struct raft_hu
     struct raft_hunt_plan plan = raft_hunt_draw(given, seed);
     struct raft_hunt_outcome situations = {0};
     double begin = raft_search_clock();
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *all = open_memstream(&text, &bytes);
     bool goes_on = true;
-    ASSERT(all != NULL);
+    ASSERT(all != nullptr);
 
     for (uint64_t part = 0; goes_on && part < STORIES_PER_SEED_MAX; part++) {
         plan.seed = seed + (part << 40); /* far from the seeds of other runs */
@@ -365,7 +365,7 @@ char *raft_search_play_seed(struct raft_search_subject *subject, const struct ra
     if (raft_search_is_finding(run->verdict) && raft_virtual_skips_script(subject->program)) {
         free(story);
         raft_virtual_allow_skipping(subject->program, false);
-        story = play_seed(subject, plan, seed, NULL, run);
+        story = play_seed(subject, plan, seed, nullptr, run);
         raft_virtual_allow_skipping(subject->program, true);
     }
     return story;
@@ -376,7 +376,7 @@ char *raft_search_write_seed(struct raft_search_subject *subject, const struct r
 {
     struct raft_search_run unused;
     if (plan->duration != 0) {
-        return raft_search_play_seed(subject, plan, seed, NULL, &unused);
+        return raft_search_play_seed(subject, plan, seed, nullptr, &unused);
     }
 
     const struct raft_hunt_plan drawn = raft_hunt_draw(plan, seed);

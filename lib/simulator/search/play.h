@@ -18,9 +18,9 @@ struct raft_search_details {
 };
 
 struct raft_search_subject {
-    struct raft_virtual_program *program; /* NULL = our Raft */
-    struct raft_guest_server *server;     /* NULL unless `program` is a server, and then owns it */
-    struct raft_guest *guest;             /* of this process; NULL = our Raft */
+    struct raft_virtual_program *program; /* nullptr = our Raft */
+    struct raft_guest_server *server; /* nullptr unless `program` is a server, and then owns it */
+    struct raft_guest *guest;         /* of this process; nullptr = our Raft */
     struct raft_topology topology;
     struct raft_program_names names;
     bool is_lab; /* the program is a solution of MIT's lab */
@@ -32,7 +32,7 @@ struct raft_search_subject {
     struct raft_search_details details;
 };
 
-/* Gets what a search has to say while it works. Each function may be NULL. */
+/* Gets what a search has to say while it works. Each function may be nullptr. */
 struct raft_search_listener {
     void *context;
     void (*show_progress)(void *context, const char *text); /* "" = the phase is over */
@@ -45,23 +45,23 @@ struct raft_search_listener {
 static inline void raft_search_show_progress(const struct raft_search_listener *listener,
                                              const char *text)
 {
-    if (listener->show_progress != NULL) {
+    if (listener->show_progress != nullptr) {
         listener->show_progress(listener->context, text);
     }
 }
 
-/* Returns what the recipe of a socket server allows; NULL for other nodes. */
+/* Returns what the recipe of a socket server allows; nullptr for other nodes. */
 static inline const struct raft_guest_abilities *
 raft_search_abilities(const struct raft_search_subject *subject)
 {
-    return subject->server != NULL ? raft_guest_server_abilities(subject->server) : NULL;
+    return subject->server != nullptr ? raft_guest_server_abilities(subject->server) : nullptr;
 }
 
 /* Returns the part of the manual that says how the messages of the program are read. */
 static inline const char *raft_search_find_help(const struct raft_search_subject *subject)
 {
-    return subject->server != NULL ? "\"If no leader appears\" in raftctl help servers"
-                                   : "MESSAGES in raftctl help own-nodes";
+    return subject->server != nullptr ? "\"If no leader appears\" in raftctl help servers"
+                                      : "MESSAGES in raftctl help own-nodes";
 }
 
 double raft_search_clock(void); /* real time, in seconds */
@@ -69,10 +69,10 @@ double raft_search_clock(void); /* real time, in seconds */
 /* A signal handler that stops the present run: it sets raft_guest_is_interrupted. */
 void raft_search_note_interrupt(int number);
 
-/* Opens a guest for the program in this process. NULL: *end says why. */
+/* Opens a guest for the program in this process. nullptr: *end says why. */
 struct raft_guest *raft_search_open_guest(const struct raft_search_subject *subject,
                                           struct raft_virtual_end *end);
-/* Plays a story. out gets it with its trace; NULL = nothing does. */
+/* Plays a story. out gets it with its trace; nullptr = nothing does. */
 void raft_search_play(struct raft_search_subject *subject, const char *story, FILE *out,
                       struct raft_search_run *run);
 /* Plays the story of a seed and returns it; the caller frees it. */

@@ -27,10 +27,10 @@ static void play_within(struct raft_search_subject *subject, const char *story, 
 
     /* Adds 1 us, because a time of 0 would turn the timer off. */
     long us = 1 + (long)(seconds * 1e6);
-    sigaction(SIGALRM, &action, NULL);
-    setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, NULL);
+    sigaction(SIGALRM, &action, nullptr);
+    setitimer(ITIMER_REAL, &(struct itimerval){.it_value = {us / 1000000, us % 1000000}}, nullptr);
 
-    raft_search_play(subject, story, NULL, run);
+    raft_search_play(subject, story, nullptr, run);
     alarm(0);
     if (raft_guest_is_interrupted == SIGALRM) {
         raft_guest_is_interrupted = 0;
@@ -132,7 +132,7 @@ void raft_search_shrink(struct raft_search_shrinking *shrinking, const char *sto
     /* Only a worker has seen whether the start script varies in this story. */
     if (raft_virtual_has_script(subject->program)) {
         struct raft_search_run unused;
-        raft_search_play(subject, story, NULL, &unused);
+        raft_search_play(subject, story, nullptr, &unused);
     }
 
     raft_virtual_allow_skipping(subject->program, true);

@@ -33,7 +33,7 @@ __attribute__((format(printf, 2, 3))) static void warn(const struct surveyor *su
     raft_text_vformat(text, sizeof text, format, arguments);
     va_end(arguments);
 
-    if (listener->warn != NULL) {
+    if (listener->warn != nullptr) {
         listener->warn(listener->context, text);
     }
 }
@@ -41,7 +41,7 @@ __attribute__((format(printf, 2, 3))) static void warn(const struct surveyor *su
 void raft_search_tell_notices(const struct raft_search_subject *subject,
                               const struct raft_search_listener *listener)
 {
-    if (subject->guest == NULL || listener->note == NULL) {
+    if (subject->guest == nullptr || listener->note == nullptr) {
         return;
     }
 
@@ -63,7 +63,7 @@ static raft_time measure_timeout(const struct surveyor *surveyor)
     const struct raft_guest_report *report = raft_guest_report(surveyor->subject->guest);
     char story[256] = "";
     struct raft_search_run run;
-    if (surveyor->subject->server != NULL) {
+    if (surveyor->subject->server != nullptr) {
         raft_text_append(
             story, sizeof story,
             "nodes %u T=1s beat=250ms\nstart all\nfor $i in 1..%u\nverify\npartition isolate "
@@ -75,7 +75,7 @@ static raft_time measure_timeout(const struct surveyor *surveyor)
         raft_text_append(story, sizeof story, "for $i in 1..%u\nuntil campaign within=2s\nend\n",
                          SAMPLES * surveyor->plan->nodes);
     }
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
 
     raft_time half = report->silence_max / 2;
     raft_time timeout = report->silence_min > half ? report->silence_min : half;
@@ -86,14 +86,14 @@ static raft_time measure_timeout(const struct surveyor *surveyor)
     return timeout > least ? timeout : least;
 }
 
-/* Returns a hint about the first step from an election to an answer that the run did not show; NULL
- * = it showed all. A single node sends no message, so only its answer counts. */
+/* Returns a hint about the first step from an election to an answer that the run did not show;
+ * nullptr = it showed all. A single node sends no message, so only its answer counts. */
 static const char *find_missing_step(const struct surveyor *surveyor,
                                      const struct raft_search_run *run)
 {
     const struct raft_guest_report *report = raft_guest_report(surveyor->subject->guest);
     if (run->has_leader_answered && (surveyor->plan->nodes == 1 || report->has_commit)) {
-        return NULL;
+        return nullptr;
     }
 
     if (surveyor->plan->nodes == 1 || report->has_commit) {
@@ -126,8 +126,8 @@ static struct raft_search_run play_without_limits(const struct surveyor *surveyo
 
     raft_virtual_lift_limits(surveyor->subject->program, true);
     surveyor->subject->guest = raft_search_open_guest(surveyor->subject, &end);
-    if (surveyor->subject->guest != NULL) {
-        raft_search_play(surveyor->subject, story, NULL, &run);
+    if (surveyor->subject->guest != nullptr) {
+        raft_search_play(surveyor->subject, story, nullptr, &run);
     }
 
     raft_guest_close(&surveyor->subject->guest);
@@ -142,7 +142,7 @@ static void check_limits(const struct surveyor *surveyor, const char *story,
                          struct raft_search_run *run)
 {
     /* A server that stalls even with the real /proc and /sys did not stall for lack of a file. */
-    if (run->blames_denial && surveyor->subject->server != NULL) {
+    if (run->blames_denial && surveyor->subject->server != nullptr) {
         surveyor->subject->is_examined = true; /* for excuse_server() */
         const struct raft_search_run unlimited = play_without_limits(surveyor, story);
         surveyor->subject->is_examined = false;
@@ -219,7 +219,7 @@ static void explain_no_leader(const struct surveyor *surveyor, char *text, size_
 static void excuse_server(const struct surveyor *surveyor, struct raft_search_run *run)
 {
     char seen[sizeof run->text];
-    if (surveyor->subject->server == NULL || run->verdict != RAFT_SEARCH_NOT_LIVE) {
+    if (surveyor->subject->server == nullptr || run->verdict != RAFT_SEARCH_NOT_LIVE) {
         return;
     }
 
@@ -248,7 +248,7 @@ static void excuse_server(const struct surveyor *surveyor, struct raft_search_ru
  * is a wrong rule in its recipe, which the search would report as a lost write. */
 static void check_recipe(const struct surveyor *surveyor, struct raft_search_run *run)
 {
-    if (surveyor->subject->server == NULL || run->has_number) {
+    if (surveyor->subject->server == nullptr || run->has_number) {
         return;
     }
 
@@ -260,7 +260,7 @@ static void check_recipe(const struct surveyor *surveyor, struct raft_search_run
                          "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write key=new\n"
                          "run for 2s\nverify\n",
                          surveyor->plan->nodes);
-        raft_search_play(surveyor->subject, story, NULL, &proof);
+        raft_search_play(surveyor->subject, story, nullptr, &proof);
     } else if (!run->has_text) {
         return;
     }
@@ -290,17 +290,17 @@ static bool run_without_faults(const struct surveyor *surveyor, const char *stor
     /* The alarm interrupts a program that is too slow. */
     const struct sigaction action = {.sa_handler = raft_search_note_interrupt,
                                      .sa_flags = SA_RESTART};
-    sigaction(SIGALRM, &action, NULL);
+    sigaction(SIGALRM, &action, nullptr);
     alarm(surveyor->survey->seconds);
 
     /* A run that holds must repeat exactly. One that fails may only lack what virtual time
      * hides. */
-    surveyor->subject->is_examined = surveyor->subject->server != NULL; /* for excuse_server() */
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    surveyor->subject->is_examined = surveyor->subject->server != nullptr; /* for excuse_server() */
+    raft_search_play(surveyor->subject, story, nullptr, &run);
     surveyor->subject->is_examined = false;
     check_recipe(surveyor, &run);
     if (run.verdict == RAFT_SEARCH_HELD) {
-        raft_search_play(surveyor->subject, story, NULL, &again);
+        raft_search_play(surveyor->subject, story, nullptr, &again);
     } else {
         check_limits(surveyor, story, &run);
         again = run;
@@ -370,7 +370,7 @@ static bool run_without_faults(const struct surveyor *surveyor, const char *stor
 
 static bool exceeds_recipe(const struct surveyor *surveyor, uint32_t nodes)
 {
-    return surveyor->subject->server != NULL &&
+    return surveyor->subject->server != nullptr &&
            nodes > raft_search_abilities(surveyor->subject)->nodes_max;
 }
 
@@ -388,7 +388,7 @@ static bool works_with(const struct surveyor *surveyor, uint32_t nodes, char *wh
     char story[128] = "";
     raft_text_append(story, sizeof story, "nodes %u T=1s beat=250ms\nstart all\nverify all\n",
                      nodes);
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
     if (run.verdict == RAFT_SEARCH_HELD || run.verdict == RAFT_SEARCH_UNSAFE) {
         return true;
     }
@@ -438,7 +438,7 @@ static bool answers_cas(const struct surveyor *surveyor, const char *steps_befor
     raft_text_append(story, sizeof story,
                      "nodes %u T=1s beat=250ms\nstart all\nverify\n%sask leader? cas\nrun for 1s\n",
                      surveyor->plan->nodes, steps_before);
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
 
     if (run.verdict == RAFT_SEARCH_CRASHED) {
         raft_text_format(surveyor->survey->cas_crash, sizeof surveyor->survey->cas_crash, "%.*s",
@@ -464,7 +464,7 @@ static bool shows_messages(const struct surveyor *surveyor)
         "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write\nuntil confirm\nuntil "
         "commit\n",
         surveyor->plan->nodes);
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
     return run.misses == 0;
 }
 
@@ -477,7 +477,7 @@ static bool shows_writes(const struct surveyor *surveyor)
         story, sizeof story,
         "nodes %u T=1s beat=250ms\nstart all\nverify\nask leader? write\nuntil write\n",
         surveyor->plan->nodes);
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
     return run.misses == 0;
 }
 
@@ -490,14 +490,14 @@ static void try_restart(const struct surveyor *surveyor)
     raft_text_append(story, sizeof story,
                      "nodes %u T=1s beat=250ms\nstart all\nverify all\nrestart all\n",
                      surveyor->plan->nodes);
-    raft_search_play(surveyor->subject, story, NULL, &run);
+    raft_search_play(surveyor->subject, story, nullptr, &run);
 }
 
 static void try_abilities(const struct surveyor *surveyor)
 {
     const struct raft_guest_abilities *abilities = raft_search_abilities(surveyor->subject);
     bool may_have_cas =
-        abilities == NULL || (abilities->no_requests[0] == '\0' && abilities->no_cas[0] == '\0');
+        abilities == nullptr || (abilities->no_requests[0] == '\0' && abilities->no_cas[0] == '\0');
     surveyor->plan->has_cas = may_have_cas && knows_cas(surveyor);
     if (!surveyor->plan->has_cas && surveyor->survey->cas_crash[0] != '\0') {
         warn(surveyor, "searching without cas requests, because a run that includes them fails: %s",

@@ -25,7 +25,7 @@ struct raft_search_survey {
     bool lacks_absent;        /* no read has found a missing key */
     bool lacks_nodes;         /* the servers dial more peers than the plan has */
     bool refuses_votes;       /* each reply to a candidate was seen to refuse */
-    const char *missing_step; /* a hint at the first step of Raft that is missing; NULL = none */
+    const char *missing_step; /* a hint at the first step of Raft that is missing; nullptr = none */
 
     /* What the later runs have shown. */
     char without_four[300]; /* why no run has four nodes; "" = there is no such reason */

@@ -49,9 +49,9 @@ static void count_unchecked(struct raft_search_tally *tally, const struct raft_s
 static void add_skipped(struct raft_search_tally *tally, const struct raft_search_run *run)
 {
     const char *end;
-    for (const char *line = run->skipped; (end = strchr(line, '\n')) != NULL; line = end + 1) {
+    for (const char *line = run->skipped; (end = strchr(line, '\n')) != nullptr; line = end + 1) {
         size_t bytes = (size_t)(end + 1 - line);
-        if (memmem(tally->skipped, strlen(tally->skipped), line, bytes) == NULL) {
+        if (memmem(tally->skipped, strlen(tally->skipped), line, bytes) == nullptr) {
             raft_text_append(tally->skipped, sizeof tally->skipped, "%.*s", (int)bytes, line);
         }
     }

@@ -49,15 +49,15 @@ void raft_search_pin(size_t core)
     struct raft_search_run run = {.verdict = RAFT_SEARCH_FAILED};
     raft_search_pin(core);
 
-    if (workers->subject->program != NULL) { /* The inherited guest belongs to the parent. */
+    if (workers->subject->program != nullptr) { /* The inherited guest belongs to the parent. */
         workers->subject->guest = raft_search_open_guest(workers->subject, &end);
     }
 
-    bool is_open = workers->subject->program == NULL || workers->subject->guest != NULL;
+    bool is_open = workers->subject->program == nullptr || workers->subject->guest != nullptr;
     for (uint64_t i = workers->running; i < workers->job->count; i += workers->count) {
         if (is_open) {
             free(raft_search_play_seed(workers->subject, workers->plan, workers->job->first + i,
-                                       NULL, &run));
+                                       nullptr, &run));
         } else {
             raft_text_append(run.text, sizeof run.text, "%s", end.text);
         }
@@ -98,7 +98,7 @@ static bool start_workers(struct workers *workers)
     workers->count =
         (uint32_t)((uint64_t)CPU_COUNT(&cores) < most ? (uint64_t)CPU_COUNT(&cores) : most);
 
-    (void)fflush(NULL); /* Else a worker could print the buffered output again. */
+    (void)fflush(nullptr); /* Else a worker could print the buffered output again. */
     for (size_t core = 0; workers->running < workers->count; core++) {
         if (CPU_ISSET(core, &cores) && !start_worker(workers, core)) {
             return false;
@@ -133,7 +133,7 @@ static void count_run(struct workers *workers, uint32_t i, const struct raft_sea
     raft_search_count(workers->tally, run);
 
     const struct raft_search_listener *listener = &workers->job->listener;
-    if (listener->take_run != NULL) {
+    if (listener->take_run != nullptr) {
         listener->take_run(listener->context, run, workers->tally->groups_count > groups);
     }
 }
@@ -148,9 +148,10 @@ static void read_worker(struct workers *workers, uint32_t i)
         (void)close(workers->pipes[i].fd);
         workers->pipes[i].fd = -1;
         workers->running--;
-        run = (struct raft_search_run){
-            .seed = workers->job->first + next,
-            .verdict = workers->subject->guest != NULL ? RAFT_SEARCH_FAILED : RAFT_SEARCH_CRASHED};
+        run = (struct raft_search_run){.seed = workers->job->first + next,
+                                       .verdict = workers->subject->guest != nullptr
+                                                      ? RAFT_SEARCH_FAILED
+                                                      : RAFT_SEARCH_CRASHED};
         raft_text_append(run.text, sizeof run.text,
                          "a raftctl process exited while running seed %" PRIu64, run.seed);
     }
@@ -220,7 +221,7 @@ static void end_worker(struct workers *workers, uint32_t i)
     struct pollfd *results = &workers->pipes[i];
     struct raft_search_run run;
     (void)kill(workers->pids[i], SIGKILL); /* Its programs end with it. */
-    while (waitpid(workers->pids[i], NULL, 0) < 0 && errno == EINTR) {
+    while (waitpid(workers->pids[i], nullptr, 0) < 0 && errno == EINTR) {
     }
 
     while (!stops_at_finding(workers) && !is_over(workers, 0) && poll(results, 1, 0) > 0 &&
@@ -278,7 +279,7 @@ void raft_search_play_seeds(struct raft_search_subject *subject, const struct ra
     uint32_t started = workers.running;
     const struct sigaction action = {.sa_handler = raft_search_note_interrupt,
                                      .sa_flags = SA_RESTART};
-    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGINT, &action, nullptr);
     while (workers.running > 0 && !is_over(&workers, job->seconds)) {
         uint32_t next = find_next_worker(&workers, started);
         if (poll(&workers.pipes[next], 1, POLL_MS) > 0) {

@@ -26,7 +26,7 @@ static union raft_socket_address make_address(raft_id id)
 
 static void add_peer(struct raft_peers *peers, raft_id id)
 {
-    if (raft_peers_find(peers, id) == NULL) {
+    if (raft_peers_find(peers, id) == nullptr) {
         const union raft_socket_address address = make_address(id);
         struct raft_endpoint endpoint = {.id = id};
         raft_endpoint_write(&address, &endpoint);
@@ -66,7 +66,7 @@ static void add_listed_peers(struct raft_sim_addresses *addresses, raft_id liste
 
 void raft_sim_addresses_reload(struct raft_sim_process *process)
 {
-    if (process->addresses != NULL) {
+    if (process->addresses != nullptr) {
         add_listed_peers(process->addresses, process->listed);
     }
 }
@@ -91,7 +91,7 @@ struct raft_sim_addresses *raft_sim_addresses_create(struct raft_sim_process *pr
 
 bool raft_sim_addresses_has(struct raft_sim_process *process, raft_id to)
 {
-    return raft_peers_route(&process->addresses->peers, to) != NULL;
+    return raft_peers_route(&process->addresses->peers, to) != nullptr;
 }
 
 bool raft_sim_addresses_hear(struct raft_sim_process *process, raft_id from)

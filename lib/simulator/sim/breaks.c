@@ -39,17 +39,17 @@ uint64_t raft_sim_break(struct raft_sim *sim, const struct raft_sim_break *added
     struct raft_break breakpoint = {
         .nodes = added->nodes, .peers = added->peers, .skip = added->skip, .count = added->count};
     uint64_t number = 0;
-    const char *at = added->at != NULL ? added->at : "";
-    const char *then = added->then != NULL ? added->then : "freeze";
+    const char *at = added->at != nullptr ? added->at : "";
+    const char *then = added->then != nullptr ? added->then : "freeze";
 
     enum raft_error error = raft_break_read_point(&breakpoint, at, message, message_bytes);
     if (error == RAFT_OK) {
         error = raft_break_read_action(&breakpoint, then, message, message_bytes);
     }
-    if (error == RAFT_OK && added->type != NULL) {
+    if (error == RAFT_OK && added->type != nullptr) {
         error = raft_break_read_types(&breakpoint, added->type, message, message_bytes);
     }
-    if (error == RAFT_OK && added->when != NULL) {
+    if (error == RAFT_OK && added->when != nullptr) {
         error = raft_break_read_terms(&breakpoint, added->when, message, message_bytes);
     }
     if (error == RAFT_OK) {
@@ -78,7 +78,7 @@ uint32_t raft_sim_unbreak(struct raft_sim *sim, uint64_t number)
 
 const struct raft_hit *raft_sim_hit(const struct raft_sim *sim)
 {
-    return sim->has_hit ? &sim->hit : NULL;
+    return sim->has_hit ? &sim->hit : nullptr;
 }
 
 bool raft_sim_has_acted(const struct raft_sim *sim, uint64_t number)
@@ -102,7 +102,7 @@ static bool call_user_with_packet(void *context, const struct raft_hit *hit,
 {
     const struct raft_sim_process *process = context;
     bool is_message = packet->kind == RAFT_PACKET_MESSAGE;
-    return call_user(process->sim, hit, is_message ? &packet->message : NULL);
+    return call_user(process->sim, hit, is_message ? &packet->message : nullptr);
 }
 
 /* Traces a hit, and freezes or kills if the breakpoint says so. Calls the user's function, unless
@@ -113,7 +113,7 @@ static void handle_hit(void *context, const struct raft_hit *hit)
     struct raft_sim *sim = process->sim;
     raft_sim_plans_note_effect(sim->plans, sim->looks[find_place(sim, hit->id)].plan);
     if (hit->moment.type == 0) { /* no message */
-        (void)call_user(sim, hit, NULL);
+        (void)call_user(sim, hit, nullptr);
     }
 
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "b%llu %s: %s", (unsigned long long)hit->id,
@@ -133,7 +133,7 @@ static void handle_hit(void *context, const struct raft_hit *hit)
     } else if (hit->action == RAFT_BREAK_KILL) {
         process->killed = true;
         raft_sim_process_die(process);
-    } else if (hit->action == RAFT_BREAK_DROP && sim->dropped != NULL) {
+    } else if (hit->action == RAFT_BREAK_DROP && sim->dropped != nullptr) {
         sim->dropped(sim->dropped_context, hit);
     }
 }
@@ -150,7 +150,7 @@ static bool call_user(struct raft_sim *sim, const struct raft_hit *hit,
                       struct raft_message *message)
 {
     const struct raft_sim_looker *looker = &sim->looks[find_place(sim, hit->id)];
-    if (looker->look == NULL) {
+    if (looker->look == nullptr) {
         return true;
     }
 

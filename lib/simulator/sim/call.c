@@ -39,8 +39,8 @@ struct raft_sim_answer raft_sim_call(struct raft_sim *sim, raft_id id, struct ra
         id = raft_sim_leader(sim);
     }
 
-    struct raft_node *node = id != 0 ? raft_sim_node_for_request(sim, id) : NULL;
-    if (node == NULL) {
+    struct raft_node *node = id != 0 ? raft_sim_node_for_request(sim, id) : nullptr;
+    if (node == nullptr) {
         return (struct raft_sim_answer){.status = RAFT_REPLY_NO_LEADER};
     }
 
@@ -74,7 +74,7 @@ const struct raft_entry *raft_sim_entry(struct raft_sim *sim, raft_id id, raft_i
         sim->found_data = raft_malloc(bytes);
         error = raft_log_read(log, index, index, bytes, &sim->found, &count, sim->found_data);
     }
-    return error == RAFT_OK ? &sim->found : NULL;
+    return error == RAFT_OK ? &sim->found : nullptr;
 }
 
 void raft_sim_calls_finish(struct raft_sim *sim)
@@ -103,13 +103,13 @@ static void store_answer(void *context, enum raft_reply_status status, raft_inde
 /* Can an answer still come? */
 static bool is_open(const struct raft_sim_call *call)
 {
-    return !call->answered && call->process->node != NULL && call->process->lives == call->life;
+    return !call->answered && call->process->node != nullptr && call->process->lives == call->life;
 }
 
 static void free_calls(struct raft_sim *sim, bool open_too)
 {
     struct raft_sim_call **link = &sim->calls;
-    while (*link != NULL) {
+    while (*link != nullptr) {
         struct raft_sim_call *call = *link;
 
         if (open_too || !is_open(call)) {

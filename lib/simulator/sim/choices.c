@@ -17,13 +17,13 @@
 #include "base/text.h"
 
 struct raft_sim_choices {
-    struct raft_sim_recording *record; /* gets each choice; NULL = none */
+    struct raft_sim_recording *record; /* gets each choice; nullptr = none */
     /* From a seed: each stream's generator is made at its first choice. */
     uint64_t seed;
     struct raft_random randoms[RAFT_SIM_STREAMS_MAX];
     bool seeded[RAFT_SIM_STREAMS_MAX];
     /* From a recording: how many choices of each track are used. */
-    const struct raft_sim_recording *replay; /* NULL = from the seed */
+    const struct raft_sim_recording *replay; /* nullptr = from the seed */
     size_t used[RAFT_SIM_STREAMS_MAX];
 };
 
@@ -47,7 +47,7 @@ struct raft_sim_choices *raft_sim_choices_replay(const struct raft_sim_recording
 void raft_sim_choices_destroy(struct raft_sim_choices **choices)
 {
     free(*choices);
-    *choices = NULL;
+    *choices = nullptr;
 }
 
 void raft_sim_choices_record(struct raft_sim_choices *choices, struct raft_sim_recording *recording)
@@ -64,9 +64,9 @@ uint64_t raft_sim_choose(struct raft_sim_choices *choices, uint32_t stream, uint
 
     ASSERT(stream < RAFT_SIM_STREAMS_MAX);
     uint64_t value =
-        choices->replay != NULL ? replay(choices, stream, n) : draw(choices, stream, n);
+        choices->replay != nullptr ? replay(choices, stream, n) : draw(choices, stream, n);
 
-    if (choices->record != NULL) {
+    if (choices->record != nullptr) {
         raft_sim_recording_push(choices->record, stream, value);
     }
     return value;
@@ -144,10 +144,10 @@ void raft_sim_recording_copy(struct raft_sim_recording *to, const struct raft_si
     for (uint32_t i = 0; i < RAFT_SIM_STREAMS_MAX; i++) {
         struct raft_sim_track *track = &to->tracks[i];
         track->capacity = 0;
-        track->values = NULL;
+        track->values = nullptr;
         if (track->count > 0) {
             track->values =
-                raft_array_reserve(NULL, &track->capacity, track->count, sizeof *track->values);
+                raft_array_reserve(nullptr, &track->capacity, track->count, sizeof *track->values);
             memcpy(track->values, from->tracks[i].values, track->count * sizeof *track->values);
         }
     }
@@ -181,7 +181,7 @@ bool raft_sim_recording_read(struct raft_sim_recording *recording, const char *t
 
     raft_sim_recording_finish(recording);
     const char *why = read_title(recording, &at);
-    while (why == NULL) {
+    while (why == nullptr) {
         at += strspn(at, "\n");
 
         /* Another version draws other things, so only the seed and the note are read. */
@@ -228,7 +228,7 @@ static bool write_track(const struct raft_sim_track *track, uint32_t stream, FIL
     return status >= 0 && fputc('\n', out) == '\n';
 }
 
-/* Returns what is wrong with the first line, or NULL. */
+/* Returns what is wrong with the first line, or nullptr. */
 static const char *read_title(struct raft_sim_recording *recording, const char **text)
 {
     bool good = strncmp(*text, title, strlen(title)) == 0;
@@ -238,10 +238,10 @@ static const char *read_title(struct raft_sim_recording *recording, const char *
 
     good = good && raft_text_digits(text, &recording->version);
     good = good && (**text == '\n' || **text == '\0');
-    return good ? NULL : "this is not a choice log: it does not begin with raft-choices";
+    return good ? nullptr : "this is not a choice log: it does not begin with raft-choices";
 }
 
-/* Reads a line, or a track with its values; returns what is wrong, or NULL. */
+/* Reads a line, or a track with its values; returns what is wrong, or nullptr. */
 static const char *read_part(struct raft_sim_recording *recording, const char **text)
 {
     const char *line = *text;
@@ -249,13 +249,13 @@ static const char *read_part(struct raft_sim_recording *recording, const char **
     if (strncmp(line, "seed ", 5) == 0) {
         *text += 5;
         bool good = raft_text_digits(text, &recording->seed) && *text == line + length;
-        return good ? NULL : "seed requires a number";
+        return good ? nullptr : "seed requires a number";
     }
 
     if (strncmp(line, "note ", 5) == 0) {
         *text += length;
         (void)snprintf(recording->note, sizeof recording->note, "%.*s", length - 5, line + 5);
-        return NULL;
+        return nullptr;
     }
 
     if (strncmp(line, "track ", 6) == 0) {
@@ -266,7 +266,7 @@ static const char *read_part(struct raft_sim_recording *recording, const char **
     return "a line must begin with seed, note or track";
 }
 
-/* Reads "network.3 17" and the values on the next lines. Returns what is wrong, or NULL. */
+/* Reads "network.3 17" and the values on the next lines. Returns what is wrong, or nullptr. */
 static const char *read_track(struct raft_sim_recording *recording, const char **text)
 {
     uint32_t stream;
@@ -289,7 +289,7 @@ static const char *read_track(struct raft_sim_recording *recording, const char *
             return "a track ends early or contains an invalid value";
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Reads the name of a stream and the blank after it: "network.3 ". */
@@ -326,7 +326,7 @@ static bool read_value(struct raft_sim_recording *recording, uint32_t stream, co
         }
     }
 
-    if (strchr(" \n", **text) == NULL || times > *left) {
+    if (strchr(" \n", **text) == nullptr || times > *left) {
         return false;
     }
 

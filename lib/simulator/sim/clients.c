@@ -62,7 +62,7 @@ static raft_id pick_node(struct raft_sim *sim, uint32_t number);
 
 void raft_sim_start_workload(struct raft_sim *sim, const struct raft_sim_workload *workload)
 {
-    ASSERT(sim->clients == NULL);
+    ASSERT(sim->clients == nullptr);
     sim->workload = *workload;
     sim->clients = raft_calloc(workload->clients + 1, sizeof *sim->clients);
     for (uint32_t i = 0; i < workload->clients; i++) {
@@ -125,7 +125,7 @@ void raft_sim_client_wake(struct raft_sim *sim, uint32_t number, uint64_t turn)
 
     if (client->is_open && draw_misbehaviour(sim, client)) { /* It gives up. */
         sim->counts.unknown++;
-        end_operation(sim, client, RAFT_CHECK_UNKNOWN, NULL);
+        end_operation(sim, client, RAFT_CHECK_UNKNOWN, nullptr);
     }
 
     if (!client->is_open && sim->clients_rest) { /* Checks again later. */

@@ -31,7 +31,7 @@ raft_time raft_sim_clock_when(const struct raft_sim_clock *clock, raft_time loca
 void raft_sim_process_give_time(struct raft_sim_process *process)
 {
     process->has_old_time = false;
-    if (process->node != NULL && !process->paused) {
+    if (process->node != nullptr && !process->paused) {
         raft_node_advance(process->node, raft_sim_process_time(process));
     }
 }
@@ -68,7 +68,7 @@ void raft_sim_clock(struct raft_sim *sim, raft_id id, uint32_t rate_permille, in
 void raft_sim_pause(struct raft_sim *sim, raft_id id, bool frozen)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    if (process->node == NULL || process->paused) {
+    if (process->node == nullptr || process->paused) {
         return;
     }
 

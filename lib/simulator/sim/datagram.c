@@ -38,7 +38,7 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
 
         /* The entries are only borrowed, and the datagram outlives them. */
         if (packet->line.meaning.type == RAFT_MESSAGE_APPEND) {
-            datagram->header.line.meaning.append.entries = NULL;
+            datagram->header.line.meaning.append.entries = nullptr;
         }
     }
 
@@ -63,7 +63,7 @@ bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct r
 
     *packet = datagram->header;
     enum raft_error error = serializer->ops->decode(
-        serializer, body, packet, entries != NULL ? entries : shared, RAFT_PACKET_ENTRIES_MAX);
+        serializer, body, packet, entries != nullptr ? entries : shared, RAFT_PACKET_ENTRIES_MAX);
 
     /* Decoding has overwritten the meaning, which is not in the body. */
     if (packet->kind == RAFT_PACKET_LINE) {
@@ -75,7 +75,7 @@ bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct r
 const struct raft_message *raft_sim_packet_message(const struct raft_packet *packet)
 {
     if (packet->kind == RAFT_PACKET_LINE) {
-        return packet->line.meaning.type != 0 ? &packet->line.meaning : NULL;
+        return packet->line.meaning.type != 0 ? &packet->line.meaning : nullptr;
     }
-    return packet->kind == RAFT_PACKET_MESSAGE ? &packet->message : NULL;
+    return packet->kind == RAFT_PACKET_MESSAGE ? &packet->message : nullptr;
 }

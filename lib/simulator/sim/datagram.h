@@ -24,12 +24,13 @@ struct raft_sim_datagram *raft_sim_datagram_pack(const struct raft_packet *packe
 struct raft_sim_datagram *raft_sim_datagram_copy(const struct raft_sim_datagram *datagram);
 
 /* Returns false if the body does not decode. The packet borrows from the datagram and from entries,
- * which has room for RAFT_PACKET_ENTRIES_MAX; NULL = a shared array, valid until the next call. */
+ * which has room for RAFT_PACKET_ENTRIES_MAX; nullptr = a shared array, valid until the next call.
+ */
 bool raft_sim_datagram_unpack(const struct raft_sim_datagram *datagram, struct raft_packet *packet,
                               struct raft_entry *entries);
 
 /* Returns the Raft message in a packet, or the one that the line of a user's program stands for.
- * NULL = none. */
+ * nullptr = none. */
 const struct raft_message *raft_sim_packet_message(const struct raft_packet *packet);
 
 #endif

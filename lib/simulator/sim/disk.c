@@ -41,7 +41,7 @@ void raft_sim_disk_init(struct raft_sim_disk *disk, struct raft_sim *sim, raft_i
     disk->sim = sim;
     disk->id = id;
     disk->log = raft_log_memory_open(&identity);
-    ASSERT(disk->log != NULL);
+    ASSERT(disk->log != nullptr);
     disk->latency_min = sim->options.disk_min;
     disk->latency_max = sim->options.disk_max;
 
@@ -64,7 +64,7 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
 {
     struct raft_operation *operation = disk->operations.head;
     const struct raft_sim_process *process = raft_sim_process(disk->sim, disk->id);
-    if (operation == NULL || disk->held || process->paused) {
+    if (operation == nullptr || disk->held || process->paused) {
         return;
     }
 
@@ -91,7 +91,7 @@ void raft_sim_disk_due(struct raft_sim_disk *disk)
 void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay)
 {
     const struct raft_operation *operation = disk->operations.head;
-    for (; operation != NULL; operation = operation->next) {
+    for (; operation != nullptr; operation = operation->next) {
         raft_sim_schedule(disk->sim, disk->sim->now + delay, RAFT_SIM_EVENT_DISK, disk->id,
                           raft_sim_process(disk->sim, disk->id)->lives);
     }
@@ -100,7 +100,7 @@ void raft_sim_disk_wake(struct raft_sim_disk *disk, raft_time delay)
 void raft_sim_disk_crash(struct raft_sim_disk *disk, uint32_t finished)
 {
     struct raft_operation *operation;
-    while ((operation = raft_operation_pop(&disk->operations)) != NULL) {
+    while ((operation = raft_operation_pop(&disk->operations)) != nullptr) {
         /* Writes become durable in order, so none follows one that has failed. */
         if (finished > 0 && is_write(operation)) {
             bool is_done = run_operation(disk, operation) && operation->error == RAFT_OK;
@@ -170,11 +170,11 @@ void raft_sim_disk_one(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_disk *disk = &raft_sim_process(sim, id)->disk;
     bool held = disk->held;
-    if (raft_sim_node(sim, id) == NULL) {
+    if (raft_sim_node(sim, id) == nullptr) {
         return;
     }
 
-    if (sim->guest != NULL) {
+    if (sim->guest != nullptr) {
         disk->finishes++;
         return;
     }
@@ -260,7 +260,7 @@ static void overtake(struct raft_sim_disk *disk, struct raft_gate *gate)
     (void)raft_waiting_drop_replaced(&disk->operations);
 
     struct raft_operation *store = raft_waiting_take_store(&disk->operations);
-    if (store != NULL) {
+    if (store != nullptr) {
         if (store->error == RAFT_OK) {
             (void)run_operation(disk, store); /* A snapshot never waits. */
         }
@@ -269,10 +269,10 @@ static void overtake(struct raft_sim_disk *disk, struct raft_gate *gate)
     }
 
     struct raft_operation *term = raft_waiting_make_term(&disk->operations);
-    if (term != NULL && run_operation(disk, term)) {
+    if (term != nullptr && run_operation(disk, term)) {
         raft_waiting_note_term(&disk->operations, term);
         raft_operation_deliver(term, &disk->outcomes, gate);
-    } else if (term != NULL) {
+    } else if (term != nullptr) {
         raft_operation_free(term);
     }
 }
@@ -296,7 +296,7 @@ static enum raft_error finish_write(struct raft_sim_disk *disk, const struct raf
         raft_sim_process(disk->sim, disk->id)->file_writes = ++disk->sim->file_writes;
         raft_sim_report(raft_sim_process(disk->sim, disk->id),
                         &(struct raft_check_event){.kind = RAFT_ON_DURABLE, .write = write});
-        if (write->install != NULL) {
+        if (write->install != nullptr) {
             disk->snapshot = write->install->index;
         }
     } else if (error != RAFT_FULL) {

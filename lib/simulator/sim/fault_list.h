@@ -25,7 +25,8 @@ struct raft_fault_list {
 bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *message,
                           size_t message_bytes);
 
-/* Returns a fault that the list names, and that is in neither mask of `possible`; NULL = none. */
+/* Returns a fault that the list names, and that is in neither mask of `possible`; nullptr = none.
+ */
 const char *raft_fault_list_excess(const struct raft_fault_list *list,
                                    struct raft_fault_set possible);
 

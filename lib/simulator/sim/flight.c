@@ -36,7 +36,7 @@ bool raft_sim_flight_fate(struct raft_sim *sim, uint64_t number, enum raft_sim_f
 {
     size_t place = find_event(sim, number);
     struct raft_sim_event event;
-    if (raft_sim_failure(sim) != NULL || place == SIZE_MAX) {
+    if (raft_sim_failure(sim) != nullptr || place == SIZE_MAX) {
         return false;
     }
 
@@ -82,7 +82,7 @@ static void abridge_binary_value(struct raft_span command, struct raft_sim_fligh
     }
 
     struct raft_span value = words.arguments[1];
-    if (value.bytes > 0 && memchr(value.data, 0, value.bytes) != NULL) {
+    if (value.bytes > 0 && memchr(value.data, 0, value.bytes) != nullptr) {
         char key[RAFT_GATE_TEXT / 4];
         raft_text_escape(words.arguments[0], key, sizeof key);
         flight->text[flight->content_at] = '\0';
@@ -100,8 +100,8 @@ static void fill_flight(const struct raft_sim_datagram *datagram, raft_time at,
                                        .to = datagram->header.to,
                                        .at = at};
 
-    if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
-        flight->type = raft_sim_packet_message(&packet) != NULL ? raft_gate_type(&packet) : 0;
+    if (raft_sim_datagram_unpack(datagram, &packet, nullptr)) {
+        flight->type = raft_sim_packet_message(&packet) != nullptr ? raft_gate_type(&packet) : 0;
         if (packet.kind == RAFT_PACKET_MESSAGE || packet.kind == RAFT_PACKET_LINE) {
             flight->raft = packet.kind == RAFT_PACKET_LINE ? packet.line.meaning : packet.message;
         }
@@ -137,7 +137,7 @@ void raft_sim_due_text(struct raft_sim *sim, char *text, size_t bytes)
     }
 
     /* An event of the queue comes before a timer of the same time, as in raft_sim_step(). */
-    if (event != NULL && event->at <= due) {
+    if (event != nullptr && event->at <= due) {
         describe_event(event, text, bytes);
         return;
     }
@@ -190,7 +190,7 @@ static void describe_arrival(const struct raft_sim_datagram *datagram, char *tex
     char content[160] = "a damaged packet";
     char receiver[16] = "a client";
 
-    if (raft_sim_datagram_unpack(datagram, &packet, NULL)) {
+    if (raft_sim_datagram_unpack(datagram, &packet, nullptr)) {
         raft_wording_packet(&packet, false, content, sizeof content);
     }
     if (datagram->header.to != 0) {

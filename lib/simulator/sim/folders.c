@@ -96,7 +96,7 @@ void raft_sim_folders_applied(struct raft_sim *sim, const struct raft_entry *ent
 
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders, id);
-        raft_sim_process(sim, id)->voter_folder = voter != NULL ? voter->folder : 0;
+        raft_sim_process(sim, id)->voter_folder = voter != nullptr ? voter->folder : 0;
     }
 }
 
@@ -132,7 +132,7 @@ bool raft_sim_can_end_upgrade(struct raft_sim *sim, uint64_t set)
         bool is_voter = (member->flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
 
         /* A learner that is down does not hold the upgrade back. */
-        if (!is_voter && process->node == NULL) {
+        if (!is_voter && process->node == nullptr) {
             continue;
         }
 
@@ -210,7 +210,7 @@ void raft_sim_wipe(struct raft_sim *sim, raft_id id)
     raft_sim_crash(sim, id, 0);
 
     raft_sim_disk_finish(&process->disk);
-    process->disk = (struct raft_sim_disk){.log = NULL};
+    process->disk = (struct raft_sim_disk){.log = nullptr};
     raft_sim_disk_init(&process->disk, sim, id);
     process->unknown = 0;
 

@@ -57,11 +57,11 @@ bool raft_sim_status(struct raft_sim *sim, raft_id id, struct raft_node_status *
 
     /* A program is not given the time: it would use it after a pause, so the run would change. */
     const struct raft_node *node =
-        sim->guest != NULL ? raft_sim_process(sim, id)->node : raft_sim_node(sim, id);
-    if (node != NULL) {
+        sim->guest != nullptr ? raft_sim_process(sim, id)->node : raft_sim_node(sim, id);
+    if (node != nullptr) {
         raft_node_status(node, status);
     }
-    return node != NULL;
+    return node != nullptr;
 }
 
 void raft_sim_freeze(struct raft_sim *sim, raft_id id)
@@ -122,7 +122,7 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     struct raft_node *node = raft_sim_node(sim, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return "the node is down";
     }
 
@@ -141,11 +141,11 @@ const char *raft_sim_edit(struct raft_sim *sim, raft_id id, const struct raft_ed
     const char *refusal = raft_node_edit(node, edit);
 
     /* A refused edit has changed nothing, so the checkers go on. */
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         sim->audit->without = disabled_before;
     }
 
-    sim->has_forgotten |= !is_harmless && refusal == NULL;
+    sim->has_forgotten |= !is_harmless && refusal == nullptr;
     return refusal;
 }
 
@@ -183,7 +183,8 @@ static void update_gate(struct raft_sim_process *process)
 {
     struct raft_sim *sim = process->sim;
     bool closed = sim->is_frozen || process->is_frozen;
-    if (process->node == NULL || process->paused || closed == raft_gate_is_closed(process->gate)) {
+    if (process->node == nullptr || process->paused ||
+        closed == raft_gate_is_closed(process->gate)) {
         return;
     }
 
@@ -226,7 +227,7 @@ uint32_t raft_sim_timers(struct raft_sim *sim, raft_id id,
     struct raft_node *node = raft_sim_node(sim, id);
     struct raft_timers timers;
     uint32_t count = 0;
-    if (node == NULL) {
+    if (node == nullptr) {
         return 0;
     }
 
@@ -260,11 +261,11 @@ static bool set_paused(struct raft_sim *sim, raft_id id, const char *name, bool 
     struct raft_timers timers;
     uint32_t named = 0; /* one bit for each timer */
     for (uint32_t i = 0; i < RAFT_TIMER_COUNT; i++) {
-        bool is_named = name == NULL || strcmp(name, raft_timer_name((enum raft_timer)i)) == 0;
+        bool is_named = name == nullptr || strcmp(name, raft_timer_name((enum raft_timer)i)) == 0;
         named |= (uint32_t)is_named << i;
     }
 
-    if (node == NULL || named == 0) {
+    if (node == nullptr || named == 0) {
         return false;
     }
 

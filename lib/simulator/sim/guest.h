@@ -53,10 +53,11 @@ struct raft_sim_guest {
     /* Called with maker.context when a world begins. The previous world has ended by then. */
     void (*begin)(void *context, struct raft_sim *sim);
     void (*progress)(void *context, struct raft_sim_progress *progress); /* with maker.context */
-    /* The next five may be NULL. Takes from the disk of a node that is down what it has not synced.
+    /* The next five may be nullptr. Takes from the disk of a node that is down what it has not
+     * synced.
      */
     void (*cut_power)(void *context, raft_id id, bool is_torn);
-    /* Replaces the node's planned crash for this call. NULL cancels those for all calls. */
+    /* Replaces the node's planned crash for this call. nullptr cancels those for all calls. */
     void (*plan_crash)(void *context, raft_id id, const struct raft_sim_file_crash *crash);
     /* Called before each crash. Writes between which changes of files it comes, if it does. */
     void (*note_crash)(void *context, raft_id id, char *moment, size_t bytes);
@@ -67,13 +68,13 @@ struct raft_sim_guest {
     void (*plan_error)(void *context, raft_id id, enum raft_file_call call, uint64_t skip);
     /* If probes show a server's role, the observers of its node get no messages. Those of the
      * returned node get them instead, and it supports nothing but observing. The function and its
-     * result may be NULL. */
+     * result may be nullptr. */
     struct raft_node *(*messages)(void *context, raft_id id);
-    /* May be NULL: then all nodes vote. */
+    /* May be nullptr: then all nodes vote. */
     struct raft_sim_voters (*voters)(void *context);
-    /* Gets each line that a node prints for people, as printable text. May be NULL. */
+    /* Gets each line that a node prints for people, as printable text. May be nullptr. */
     void (*printed)(void *context, raft_id id, const char *text);
-    /* Gets a sentence about each write or sync that a story has made fail. May be NULL. */
+    /* Gets a sentence about each write or sync that a story has made fail. May be nullptr. */
     void (*call_failed)(void *context, raft_id id, const char *text);
     void *viewer; /* the context of these two */
     /* The nodes are socket servers. Their timers depend on the faults of the links, and they may
@@ -86,7 +87,7 @@ struct raft_sim_guest {
     /* For socket servers: why the recipe's step of this name cannot run; "" = it can. */
     const char *no_snapshot;
     const char *no_transfer;
-    const struct raft_topology *topology; /* of the cluster file; NULL = perfect links */
+    const struct raft_topology *topology; /* of the cluster file; nullptr = perfect links */
 };
 
 /* Call it before the first node starts. The guest must outlive the world. */

@@ -79,8 +79,8 @@ void raft_sim_demand(struct raft_sim *sim, uint64_t set)
     }
 
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
-        struct raft_node *node = (due.set >> (id - 1) & 1) != 0 ? raft_sim_node(sim, id) : NULL;
-        if (node != NULL && raft_node_wait(node).kind == RAFT_WAIT_VOTE) {
+        struct raft_node *node = (due.set >> (id - 1) & 1) != 0 ? raft_sim_node(sim, id) : nullptr;
+        if (node != nullptr && raft_node_wait(node).kind == RAFT_WAIT_VOTE) {
             raft_sim_fail(sim, &raft_check_liveness, "n%u still cannot vote after it was healed",
                           id);
         }

@@ -81,7 +81,7 @@ static const struct {
 
 bool raft_sim_fault_has_period(enum raft_sim_fault fault)
 {
-    return kinds[fault].act != NULL || kinds[fault].hit != NULL;
+    return kinds[fault].act != nullptr || kinds[fault].hit != nullptr;
 }
 
 /* Whether this kind of fault is injected periodically. LEADERS is not if leaders crash soon after
@@ -128,7 +128,7 @@ void raft_sim_inject_act(struct raft_sim *sim, enum raft_sim_fault fault, uint64
         return;
     }
 
-    if (kinds[fault].act != NULL) {
+    if (kinds[fault].act != nullptr) {
         kinds[fault].act(sim);
     } else {
         kinds[fault].hit(sim, raft_sim_inject_target(sim, fault));
@@ -240,7 +240,7 @@ void raft_sim_inject_repair_disk(struct raft_sim *sim, raft_id id)
 
 static void crash_if_up(struct raft_sim *sim, raft_id id)
 {
-    if (raft_sim_node(sim, id) != NULL) {
+    if (raft_sim_node(sim, id) != nullptr) {
         raft_sim_inject_crash(sim, id);
     }
 }
@@ -287,7 +287,7 @@ static void hit_freeze(struct raft_sim *sim, raft_id id)
 void raft_sim_inject_pause(struct raft_sim *sim, enum raft_sim_fault fault, raft_id id,
                            raft_time duration)
 {
-    if (raft_sim_awake(sim, id) == NULL) {
+    if (raft_sim_awake(sim, id) == nullptr) {
         return;
     }
 
@@ -337,7 +337,7 @@ static void hit_full(struct raft_sim *sim, raft_id id)
 /* The next write of a running node fails. */
 static void hit_io(struct raft_sim *sim, raft_id id)
 {
-    raft_sim_process(sim, id)->disk.broken = raft_sim_node(sim, id) != NULL;
+    raft_sim_process(sim, id)->disk.broken = raft_sim_node(sim, id) != nullptr;
 }
 
 /* The next read finds the damage, and the node is lost. */
@@ -382,7 +382,7 @@ static void hit_decay(struct raft_sim *sim, raft_id id)
         return;
     }
 
-    if (process->node != NULL) {
+    if (process->node != nullptr) {
         raft_sim_inject_crash(sim, id);
     }
 
@@ -412,7 +412,7 @@ static void hit_snapshot(struct raft_sim *sim, raft_id id)
     uint64_t most = UINT64_C(1) << raft_sim_below(sim, stream, 8);
     uint32_t keep = (uint32_t)raft_sim_below(sim, stream, most);
     raft_index index;
-    if (raft_sim_awake(sim, id) != NULL &&
+    if (raft_sim_awake(sim, id) != nullptr &&
         raft_node_snapshot(raft_sim_node(sim, id), keep, &index) == RAFT_OK) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, id, "takes a snapshot of %llu and keeps %u entries",
                        (unsigned long long)index, keep);

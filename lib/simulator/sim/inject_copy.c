@@ -59,7 +59,7 @@ void raft_sim_copy_put_back(struct raft_sim_process *process, const struct raft_
 /* Restarts many nodes on exact copies, if all members can vote and a quorum has its data. */
 static void move_folders(struct raft_sim *sim)
 {
-    struct raft_sim_copy exact = {.log = NULL};
+    struct raft_sim_copy exact = {.log = nullptr};
     /* A disk that is not registered is either emptied or a copy. Bit id - 1 stands for a node. */
     uint64_t emptied_disks = raft_sim_unregistered(sim);
     for (raft_id id = 1; id <= sim->started_max; id++) {
@@ -99,7 +99,7 @@ void raft_sim_inject_copy(struct raft_sim *sim, raft_id id)
         return;
     }
 
-    if (process->copy.log == NULL) {
+    if (process->copy.log == nullptr) {
         raft_sim_copy_take(process, &process->copy);
     } else if (raft_sim_inject_may_lose(sim, id)) {
         raft_sim_inject_crash(sim, id);
@@ -118,5 +118,5 @@ void raft_sim_copy_finish(struct raft_sim_copy *copy)
 {
     raft_log_close(&copy->log);
     raft_chain_finish(&copy->facts.chain);
-    *copy = (struct raft_sim_copy){.log = NULL};
+    *copy = (struct raft_sim_copy){.log = nullptr};
 }

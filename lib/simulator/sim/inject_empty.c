@@ -61,7 +61,7 @@ static bool has_running_empty_founder(struct raft_sim *sim)
 {
     uint64_t empty = raft_sim_without_founding(sim);
     for (raft_id id = 1; id <= sim->options.voters; id++) {
-        if ((empty >> (id - 1) & 1) != 0 && raft_sim_node(sim, id) != NULL) {
+        if ((empty >> (id - 1) & 1) != 0 && raft_sim_node(sim, id) != nullptr) {
             return true;
         }
     }

@@ -36,7 +36,7 @@ void raft_sim_inject_partition(struct raft_sim *sim)
     draw_shape(sim, &spec);
 
     (void)raft_faults_expire(&sim->faults, sim->now); /* makes room in the list */
-    if (raft_partition_rows(&spec, fault.row, NULL, 0) != RAFT_OK) {
+    if (raft_partition_rows(&spec, fault.row, nullptr, 0) != RAFT_OK) {
         return; /* The cluster is too small for this shape. */
     }
 

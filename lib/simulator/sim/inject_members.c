@@ -30,7 +30,7 @@ static void request_change(struct raft_sim *sim, enum act act)
 {
     struct raft_node_status status;
     raft_id leader = raft_sim_leader(sim);
-    if (leader == 0 || raft_sim_awake(sim, leader) == NULL) {
+    if (leader == 0 || raft_sim_awake(sim, leader) == nullptr) {
         return;
     }
 
@@ -285,7 +285,7 @@ void raft_sim_inject_split_step(struct raft_sim *sim, uint64_t epoch)
 {
     struct raft_node_status status;
     raft_id leader = (raft_id)(epoch - RAFT_SIM_SINGLE_FAULT);
-    if (raft_sim_awake(sim, leader) == NULL) {
+    if (raft_sim_awake(sim, leader) == nullptr) {
         return;
     }
 
@@ -310,7 +310,7 @@ static raft_id draw_running(struct raft_sim *sim, const struct raft_config *conf
     uint32_t count = 0;
     for (raft_id id = 1; id <= sim->started_max; id++) {
         bool votes = (raft_config_flags(config, id) & RAFT_MEMBER_VOTER) != 0;
-        if (votes == of_voters && raft_sim_node(sim, id) != NULL) {
+        if (votes == of_voters && raft_sim_node(sim, id) != nullptr) {
             ids[count++] = id;
         }
     }

@@ -137,7 +137,7 @@ static void restart_other(struct raft_sim *sim, raft_id leader)
     raft_id id = (raft_id)(1 + raft_sim_below(sim, takeover_stream(), sim->started_max));
     raft_time downtime =
         raft_sim_draw(sim, takeover_stream(), 1, sim->options.election_timeout / 8);
-    if (id == leader || raft_sim_node(sim, id) == NULL) {
+    if (id == leader || raft_sim_node(sim, id) == nullptr) {
         return;
     }
 

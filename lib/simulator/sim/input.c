@@ -26,7 +26,7 @@ bool raft_sim_await_input(struct raft_sim *sim, raft_id id)
 
     while (find_next_input(sim, id, ~timers, &input) == 0) {
         /* After a failure no event runs any more. */
-        if (raft_sim_queue_next(&sim->queue) > until || raft_sim_failure(sim) != NULL) {
+        if (raft_sim_queue_next(&sim->queue) > until || raft_sim_failure(sim) != nullptr) {
             return false;
         }
         (void)raft_sim_step(sim, until);
@@ -39,7 +39,7 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
     char line[RAFT_HIT_TEXT + 40];
     struct raft_gate_message input;
 
-    if (!sim->is_frozen || raft_sim_failure(sim) != NULL) {
+    if (!sim->is_frozen || raft_sim_failure(sim) != nullptr) {
         return 0;
     }
 
@@ -52,7 +52,7 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
 
     describe(chosen, &input, line, sizeof line);
     raft_sim_trace(sim, RAFT_SIM_WORLD, 0, "step: %s", line);
-    if (text != NULL) {
+    if (text != nullptr) {
         (void)snprintf(text, text_bytes, "%s", line);
     }
 
@@ -62,7 +62,7 @@ raft_id raft_sim_input(struct raft_sim *sim, raft_id id, char *text, size_t text
         set_clocks_forward(sim, input.due);
     }
 
-    if (raft_sim_node(sim, chosen) != NULL) { /* It may have crashed meanwhile. */
+    if (raft_sim_node(sim, chosen) != nullptr) { /* It may have crashed meanwhile. */
         (void)raft_gate_pass(raft_sim_process(sim, chosen)->gate, input.id, RAFT_GATE_DELIVER);
     }
 
@@ -88,7 +88,7 @@ static void finish_writes(struct raft_sim *sim, raft_time until)
 static bool is_writing(const struct raft_sim_process *process)
 {
     const struct raft_sim_disk *disk = &process->disk;
-    return process->node != NULL && !process->paused && disk->operations.head != NULL &&
+    return process->node != nullptr && !process->paused && disk->operations.head != nullptr &&
            !disk->held && !disk->full;
 }
 
@@ -101,7 +101,7 @@ static raft_id find_next_input(struct raft_sim *sim, raft_id id, uint32_t kinds,
     for (raft_id i = 1; i <= sim->options.nodes; i++) {
         struct raft_sim_process *process = raft_sim_process(sim, i);
         struct raft_gate_message next;
-        if ((id != RAFT_SIM_ALL && id != i) || process->node == NULL || process->paused ||
+        if ((id != RAFT_SIM_ALL && id != i) || process->node == nullptr || process->paused ||
             !raft_gate_next(process->gate, kinds, &next)) {
             continue;
         }

@@ -36,7 +36,7 @@ struct raft_sim_call;
 
 /* The user's callback of a breakpoint, and the number of its hits. */
 struct raft_sim_looker {
-    raft_sim_look look; /* may be NULL */
+    raft_sim_look look; /* may be nullptr */
     void *context;
     uint64_t hits;
     raft_sim_plan_id plan; /* if its action is a fault */
@@ -44,11 +44,11 @@ struct raft_sim_looker {
 
 struct raft_sim {
     struct raft_sim_options options;    /* voters is not 0 */
-    const struct raft_sim_guest *guest; /* NULL = the nodes are our Raft */
+    const struct raft_sim_guest *guest; /* nullptr = the nodes are our Raft */
     struct raft_sim_guest_options guest_options;
-    const char *rule; /* the rule that a guest has broken, as a sentence; may be NULL */
+    const char *rule; /* the rule that a guest has broken, as a sentence; may be nullptr */
     struct raft_sim_clues clues;
-    struct raft_sim_plans *plans; /* borrowed; may be NULL */
+    struct raft_sim_plans *plans; /* borrowed; may be nullptr */
     uint64_t deliveries;          /* of packets to nodes; see `delivery` of a process */
     uint64_t file_writes;         /* of all nodes; see the same field of a process */
     struct raft_limits limits;
@@ -88,7 +88,7 @@ struct raft_sim {
     bool is_frozen;                                /* all nodes */
     bool has_hit;                                  /* a breakpoint has frozen the cluster */
     struct raft_hit hit;                           /* of that breakpoint */
-    void (*dropped)(void *context, const struct raft_hit *hit); /* gets each drop; may be NULL */
+    void (*dropped)(void *context, const struct raft_hit *hit); /* gets each drop; may be nullptr */
     void *dropped_context;
     uint64_t *acted; /* owned: ids of the breakpoints that have acted since the last thaw */
     size_t acted_count;
@@ -165,7 +165,7 @@ void raft_sim_inject_elected(struct raft_sim *sim, raft_id id);
 void raft_sim_inject_crash(struct raft_sim *sim, raft_id id);
 
 /* process.c */
-/* Returns an up node that is not paused, or NULL. */
+/* Returns an up node that is not paused, or nullptr. */
 struct raft_node *raft_sim_awake(struct raft_sim *sim, raft_id id);
 /* Like raft_sim_awake(), but also returns a frozen node, which then processes one request. */
 struct raft_node *raft_sim_node_for_request(struct raft_sim *sim, raft_id id);

@@ -23,7 +23,7 @@ void raft_sim_read_by_lease(struct raft_sim *sim)
     sim->has_new_commit = false;
     for (raft_id id = 1; newest != 0 && id <= sim->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
-        if (raft_sim_awake(sim, id) == NULL || process->facts->role != RAFT_ROLE_LEADER ||
+        if (raft_sim_awake(sim, id) == nullptr || process->facts->role != RAFT_ROLE_LEADER ||
             process->facts->term >= raft_sim_process(sim, newest)->facts->term) {
             continue;
         }

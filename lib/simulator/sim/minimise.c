@@ -57,7 +57,7 @@ static uint64_t count_nonzero_choices(const struct raft_sim_recording *recording
 void raft_sim_minimise_run(struct raft_sim_minimise *minimise, struct raft_sim_recording *recording)
 {
     struct raft_sim_recording other = {0};
-    bool searches_twice = minimise->fails == NULL;
+    bool searches_twice = minimise->fails == nullptr;
 
     struct work first = {.minimise = minimise, .best = recording, .size = UINT64_MAX};
     first.runs_max = searches_twice ? minimise->runs_max / 2 : minimise->runs_max;
@@ -114,7 +114,7 @@ static bool run_candidate(struct work *work)
     struct raft_sim_minimise *minimise = work->minimise;
     minimise->runs++;
 
-    if (minimise->fails != NULL) {
+    if (minimise->fails != nullptr) {
         if (!minimise->fails(minimise->context, &work->candidate)) {
             return false;
         }

@@ -22,7 +22,7 @@ struct raft_sim_minimise {
     struct raft_sim_trial trial; /* what failed; replay and record are ignored */
     char checker[40];            /* that must still fail */
     uint64_t runs_max;           /* limit on the number of trials */
-    /* Returns true if a candidate still fails. NULL: the minimiser runs the trial. */
+    /* Returns true if a candidate still fails. nullptr: the minimiser runs the trial. */
     bool (*fails)(void *context, const struct raft_sim_recording *recording);
     void *context;
     /* Results. */

@@ -58,7 +58,7 @@ void raft_sim_network_send(void *context, const struct raft_packet *packet,
 {
     struct raft_sim_process *process = context;
     if (can_send(process, packet)) {
-        raft_sim_network_post(process->sim, packet, address != NULL ? address : &no_address, 0);
+        raft_sim_network_post(process->sim, packet, address != nullptr ? address : &no_address, 0);
     }
 }
 
@@ -130,7 +130,7 @@ void raft_sim_network_arrive(struct raft_sim *sim, struct raft_sim_datagram *dat
             process->inbox[process->inbox_count++] = datagram;
             return;
         }
-    } else if (raft_sim_node(sim, packet.to) != NULL &&
+    } else if (raft_sim_node(sim, packet.to) != nullptr &&
                raft_sim_addresses_hear(raft_sim_process(sim, packet.to), packet.from)) {
         raft_sim_process(sim, packet.to)->delivery = ++sim->deliveries;
         raft_comms_memory_deliver(raft_sim_process(sim, packet.to)->wire, &packet,
@@ -246,7 +246,7 @@ static struct raft_sim_link *find_link(struct raft_sim *sim, raft_id from, raft_
 static unsigned type_of(const struct raft_sim_datagram *datagram)
 {
     const struct raft_message *message = raft_sim_packet_message(&datagram->header);
-    return message != NULL ? message->type : 0;
+    return message != nullptr ? message->type : 0;
 }
 
 static uint32_t stream_of(const struct raft_sim_datagram *datagram)
@@ -280,8 +280,8 @@ static void trace_datagram(struct raft_sim *sim, raft_id id, const char *verb,
                            const struct raft_sim_datagram *datagram)
 {
     struct raft_packet packet;
-    if (raft_sim_datagram_unpack(datagram, &packet, NULL) &&
-        raft_sim_packet_message(&packet) != NULL) {
+    if (raft_sim_datagram_unpack(datagram, &packet, nullptr) &&
+        raft_sim_packet_message(&packet) != nullptr) {
         raft_sim_trace_message(sim, id, verb, false, raft_sim_packet_message(&packet));
     }
 }
@@ -372,7 +372,7 @@ static void replay_old(struct raft_sim *sim, const struct raft_sim_datagram *dat
     uint64_t place = raft_sim_below(sim, stream_of(datagram), RAFT_SIM_ARCHIVE);
     struct raft_sim_datagram *old = sim->archive[place];
     sim->archive[place] = raft_sim_datagram_copy(datagram);
-    if (old != NULL) {
+    if (old != nullptr) {
         push_datagram(sim, old, sim->now + draw_delay(sim, old));
     }
 }

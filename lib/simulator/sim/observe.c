@@ -18,7 +18,7 @@ void raft_sim_report(struct raft_sim_process *process, struct raft_check_event *
 /* Returns the end of a trace line. The state of a user's program (sim->guest) is only inferred. */
 static const char *name_source(const struct raft_sim *sim)
 {
-    if (sim->guest == NULL) {
+    if (sim->guest == nullptr) {
         return "";
     }
     return sim->guest->is_probed ? ", according to the probes" : ", according to the messages";
@@ -33,9 +33,9 @@ static void on_role(void *context, enum raft_role from, enum raft_role to, raft_
 
     /* A probe may show neither the former role nor the term. */
     const struct raft_sim_guest *guest = process->sim->guest;
-    bool is_probed = guest != NULL && guest->is_probed;
+    bool is_probed = guest != nullptr && guest->is_probed;
     const char *former = is_probed && from == to ? "unknown" : raft_role_name(from);
-    if (term == 0 && guest != NULL && (is_probed || process->sim->options.nodes == 1)) {
+    if (term == 0 && guest != nullptr && (is_probed || process->sim->options.nodes == 1)) {
         raft_sim_trace(process->sim, RAFT_SIM_ROLES, process->id, "%s -> %s%s", former,
                        raft_role_name(to), is_probed ? name_source(process->sim) : "");
     } else {
@@ -65,7 +65,7 @@ static void on_substate(void *context, enum raft_substate substate)
 static void on_leader(void *context, raft_id leader, raft_term term)
 {
     struct raft_sim_process *process = context;
-    if (term == 0 && leader == 0 && process->sim->guest != NULL) {
+    if (term == 0 && leader == 0 && process->sim->guest != nullptr) {
         return; /* The term of a restarted program is not known. */
     }
 
@@ -94,7 +94,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     raft_index before = process->facts->commit;
     bool leads = process->facts->role == RAFT_ROLE_LEADER;
 
-    if (commit > before && process->sim->guest != NULL) {
+    if (commit > before && process->sim->guest != nullptr) {
         raft_sim_trace(process->sim, RAFT_SIM_COMMITS, process->id, "commit %llu -> %llu%s",
                        (ull)before, (ull)commit, name_source(process->sim));
     } else if (commit > before) {
@@ -103,7 +103,7 @@ static void on_commit(void *context, raft_index commit, raft_index applied)
     }
 
     /* A leader's first messages, and any late probe, may show what its predecessor committed. */
-    bool is_probed = process->sim->guest != NULL && process->sim->guest->is_probed;
+    bool is_probed = process->sim->guest != nullptr && process->sim->guest->is_probed;
     if (commit > before && leads && !is_probed && process->sim->now > process->role_changed) {
         process->has_committed = true;
     }
@@ -158,9 +158,9 @@ static void on_trace(void *context, enum raft_trace_code code, raft_id peer, uin
 
     if (raft_sim_traces(process->sim, RAFT_SIM_WHY)) {
         raft_node_trace_text(code, peer, a, b, text, sizeof text);
-        bool is_inferred =
-            process->sim->guest != NULL && (code == RAFT_TRACE_TRUNCATED ||
-                                            code == RAFT_TRACE_COMMITTED || code == RAFT_TRACE_WON);
+        bool is_inferred = process->sim->guest != nullptr &&
+                           (code == RAFT_TRACE_TRUNCATED || code == RAFT_TRACE_COMMITTED ||
+                            code == RAFT_TRACE_WON);
         raft_sim_trace(process->sim, RAFT_SIM_WHY, process->id, "%s%s", text,
                        is_inferred ? name_source(process->sim) : "");
     }
@@ -200,7 +200,7 @@ static void on_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_sim_process *process = context;
     const struct raft_chain *chain = &process->facts->chain;
-    if (process->sim->guest != NULL) {
+    if (process->sim->guest != nullptr) {
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "has entry %llu of term %llu%s",
                        (ull)entry->index, (ull)entry->term, name_source(process->sim));
     } else {
@@ -217,7 +217,7 @@ static void on_appended(void *context, const struct raft_entry *entry)
 static void on_truncated(void *context, raft_index first)
 {
     struct raft_sim_process *process = context;
-    if (process->sim->guest == NULL) { /* A user's program may still have them. */
+    if (process->sim->guest == nullptr) { /* A user's program may still have them. */
         raft_sim_trace(process->sim, RAFT_SIM_LOGS, process->id, "removes %llu..%llu", (ull)first,
                        (ull)process->facts->chain.count);
     }

@@ -16,7 +16,7 @@ static const struct {
 
 raft_sim_plan_id raft_sim_plans_add(struct raft_sim_plans *plans, enum raft_sim_plan_kind kind)
 {
-    if (plans == NULL) {
+    if (plans == nullptr) {
         return 0;
     }
 
@@ -44,7 +44,7 @@ void raft_sim_plans_note_effect(struct raft_sim_plans *plans, raft_sim_plan_id i
 
 void raft_sim_plans_cancel(struct raft_sim_plans *plans)
 {
-    for (size_t i = 0; plans != NULL && i < plans->count; i++) {
+    for (size_t i = 0; plans != nullptr && i < plans->count; i++) {
         struct raft_sim_plan *plan = &plans->list[i];
         if (plan->kind == RAFT_SIM_PLAN_CRASH || plan->kind == RAFT_SIM_PLAN_DISK_ERROR) {
             plan->is_cancelled |= plan->is_pending;
@@ -54,7 +54,7 @@ void raft_sim_plans_cancel(struct raft_sim_plans *plans)
 
 void raft_sim_plans_expire(struct raft_sim_plans *plans)
 {
-    for (size_t i = 0; plans != NULL && i < plans->count; i++) {
+    for (size_t i = 0; plans != nullptr && i < plans->count; i++) {
         plans->list[i].is_pending = false;
     }
 }

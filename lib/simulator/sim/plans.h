@@ -46,7 +46,7 @@ struct raft_sim_plans {
     size_t capacity;
 };
 
-/* These accept NULL for a run whose plans nobody reads. */
+/* These accept nullptr for a run whose plans nobody reads. */
 
 /* Notes that the present step plans a fault. */
 raft_sim_plan_id raft_sim_plans_add(struct raft_sim_plans *plans, enum raft_sim_plan_kind kind);

@@ -97,13 +97,13 @@ struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial)
 
 void raft_sim_play_destroy(struct raft_sim_play **play)
 {
-    if (*play == NULL) {
+    if (*play == nullptr) {
         return;
     }
     raft_sim_destroy(&(*play)->sim);
     raft_sim_choices_destroy(&(*play)->choices);
     free(*play);
-    *play = NULL;
+    *play = nullptr;
 }
 
 bool raft_sim_play_step(struct raft_sim_play *play, raft_time until)
@@ -115,7 +115,7 @@ bool raft_sim_play_step(struct raft_sim_play *play, raft_time until)
         }
 
         bool has_stopped = raft_sim_now(play->sim) < next; /* at a breakpoint */
-        if (raft_sim_failure(play->sim) != NULL || has_stopped || next < play->until) {
+        if (raft_sim_failure(play->sim) != nullptr || has_stopped || next < play->until) {
             return false;
         }
 
@@ -128,7 +128,7 @@ bool raft_sim_play_step(struct raft_sim_play *play, raft_time until)
 
 raft_time raft_sim_play_due(struct raft_sim_play *play)
 {
-    if (play->phase == PHASE_OVER || raft_sim_failure(play->sim) != NULL) {
+    if (play->phase == PHASE_OVER || raft_sim_failure(play->sim) != nullptr) {
         return UINT64_MAX;
     }
     raft_time due = raft_sim_due(play->sim);
@@ -147,11 +147,11 @@ const struct raft_sim_swarm *raft_sim_play_swarm(const struct raft_sim_play *pla
 
 static struct raft_sim_choices *make_choices(const struct raft_sim_trial *trial)
 {
-    struct raft_sim_choices *choices = trial->replay != NULL
+    struct raft_sim_choices *choices = trial->replay != nullptr
                                            ? raft_sim_choices_replay(trial->replay)
                                            : raft_sim_choices_seed(trial->seed);
 
-    if (trial->record != NULL) {
+    if (trial->record != nullptr) {
         raft_sim_recording_finish(trial->record);
         trial->record->seed = trial->seed;
         raft_sim_trial_note(trial, trial->record->note, sizeof trial->record->note);
@@ -177,7 +177,7 @@ static bool has_member_faults(const struct raft_sim_swarm *swarm)
 static void upgrade_healed(struct raft_sim *sim, uint64_t set)
 {
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
-        if ((set >> (id - 1) & 1) != 0 && raft_sim_process(sim, id)->node != NULL) {
+        if ((set >> (id - 1) & 1) != 0 && raft_sim_process(sim, id)->node != nullptr) {
             raft_sim_stop_old_version(sim, id);
             raft_sim_start(sim, id);
         }
@@ -232,7 +232,7 @@ static raft_time find_extended_timer(struct raft_sim *sim, uint64_t set)
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
         struct raft_node_status status;
-        if ((set >> (id - 1) & 1) == 0 || process->node == NULL) {
+        if ((set >> (id - 1) & 1) == 0 || process->node == nullptr) {
             continue;
         }
 
@@ -283,7 +283,7 @@ static bool check_settled(struct raft_sim_play *play)
     }
 
     raft_time delay = now > play->end ? now - play->end : 0;
-    if (raft_sim_failure(sim) != NULL || play->is_last) {
+    if (raft_sim_failure(sim) != nullptr || play->is_last) {
         play->phase = PHASE_OVER;
     } else {
         heal(play, find_nodes_with_disk(sim), play->start + play->trial.time + delay);

@@ -13,7 +13,7 @@ struct raft_sim_play;
 /* Draws the world and starts its nodes. Copies the trial, but borrows trial->replay and
  * trial->record. */
 struct raft_sim_play *raft_sim_play_create(const struct raft_sim_trial *trial);
-void raft_sim_play_destroy(struct raft_sim_play **play); /* NULL is fine */
+void raft_sim_play_destroy(struct raft_sim_play **play); /* nullptr is fine */
 
 /* Runs the next event that is due by `until`: an event of the world, or an action of the trial such
  * as healing a quorum. If there is none, advances the time to `until` and returns false. Also

@@ -28,7 +28,7 @@ static void trace_answer(void *context, enum raft_reply_status status, raft_inde
 void raft_sim_start(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
-    if (process->node != NULL || process->gone) {
+    if (process->node != nullptr || process->gone) {
         return;
     }
 
@@ -75,20 +75,20 @@ static void destroy_ports(struct raft_sim_process *process)
     raft_comms_destroy(&process->comms);
     raft_app_destroy(&process->app.inner);
     free(process->addresses);
-    process->addresses = NULL;
+    process->addresses = nullptr;
 }
 
 uint64_t raft_sim_process_digest(const struct raft_sim_process *process, uint64_t digest)
 {
     const struct raft_app *app = process->app.inner;
-    bool is_test_app = process->sim->options.app != NULL;
+    bool is_test_app = process->sim->options.app != nullptr;
     return is_test_app && app->ops->digest(app) == 0 ? 0 : digest;
 }
 
 uint64_t raft_sim_events(const struct raft_sim_process *process)
 {
     struct raft_node_status status;
-    if (process->node == NULL) {
+    if (process->node == nullptr) {
         return 0;
     }
 
@@ -100,12 +100,12 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     ASSERT(!sim->is_looking);
-    if (process->node == NULL) {
+    if (process->node == nullptr) {
         return;
     }
 
     char moment[360] = "";
-    if (sim->guest != NULL && sim->guest->note_crash != NULL) {
+    if (sim->guest != nullptr && sim->guest->note_crash != nullptr) {
         sim->guest->note_crash(sim->guest->maker.context, id, moment, sizeof moment);
     }
 
@@ -114,7 +114,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     sim->counts.crashes++;
 
     /* What a program has never shown stays unknown while it is down. */
-    if (sim->guest != NULL) {
+    if (sim->guest != nullptr) {
         struct raft_node_status status;
         raft_node_status(process->node, &status);
         process->unknown = status.unknown;
@@ -125,7 +125,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
     raft_comms_stop(process->comms); /* A dead process sends nothing more. */
     raft_node_destroy(&process->node);
     destroy_ports(process);
-    process->wire = NULL;
+    process->wire = nullptr;
 
     raft_sim_report(process, &(struct raft_check_event){.kind = RAFT_ON_CRASH});
 
@@ -145,7 +145,7 @@ void raft_sim_crash(struct raft_sim *sim, raft_id id, uint32_t finished)
 
 void raft_sim_crash_in(struct raft_sim *sim, raft_id id, uint32_t nth)
 {
-    if (raft_sim_node(sim, id) != NULL) {
+    if (raft_sim_node(sim, id) != nullptr) {
         raft_sim_process(sim, id)->crash_in = nth;
     }
 }
@@ -176,7 +176,7 @@ void raft_sim_process_die(struct raft_sim_process *process)
 
 bool raft_sim_process_is_stopped(const struct raft_sim_process *process)
 {
-    return process->paused || (process->gate != NULL && raft_gate_is_closed(process->gate));
+    return process->paused || (process->gate != nullptr && raft_gate_is_closed(process->gate));
 }
 
 bool raft_sim_kill_failed(struct raft_sim *sim)
@@ -184,7 +184,7 @@ bool raft_sim_kill_failed(struct raft_sim *sim)
     bool has_any = false;
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         struct raft_sim_process *process = raft_sim_process(sim, id);
-        if (process->node == NULL || !process->disk.has_failed) {
+        if (process->node == nullptr || !process->disk.has_failed) {
             continue;
         }
 
@@ -204,7 +204,7 @@ void raft_sim_remove_dead(struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         if (raft_sim_process(sim, id)->killed) {
             raft_sim_crash(sim, id, 0);
-            if (sim->guest != NULL && sim->guest->finish_crash != NULL) {
+            if (sim->guest != nullptr && sim->guest->finish_crash != nullptr) {
                 sim->guest->finish_crash(sim->guest->maker.context, id);
             }
         } else if (raft_sim_process(sim, id)->dead) {
@@ -225,7 +225,7 @@ void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     struct raft_check_event event = {.kind = RAFT_ON_LOSS, .index = first};
-    ASSERT(process->node == NULL && first > process->disk.snapshot);
+    ASSERT(process->node == nullptr && first > process->disk.snapshot);
     raft_log_memory_lose(process->disk.log, first - 1);
     raft_sim_trace(sim, RAFT_SIM_WORLD, id, "has a disk that loses the entries from %llu on",
                    (unsigned long long)first);
@@ -234,15 +234,16 @@ void raft_sim_lose_entries(struct raft_sim *sim, raft_id id, raft_index first)
 
 struct raft_node *raft_sim_awake(struct raft_sim *sim, raft_id id)
 {
-    return raft_sim_process_is_stopped(raft_sim_process(sim, id)) ? NULL : raft_sim_node(sim, id);
+    return raft_sim_process_is_stopped(raft_sim_process(sim, id)) ? nullptr
+                                                                  : raft_sim_node(sim, id);
 }
 
 struct raft_node *raft_sim_node_for_request(struct raft_sim *sim, raft_id id)
 {
     struct raft_sim_process *process = raft_sim_process(sim, id);
     struct raft_node *node = raft_sim_node(sim, id);
-    if (node == NULL || process->paused) {
-        return NULL;
+    if (node == nullptr || process->paused) {
+        return nullptr;
     }
 
     raft_gate_allow(process->gate);
@@ -276,7 +277,7 @@ uint64_t raft_sim_repairing(const struct raft_sim *sim)
     uint64_t set = 0;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct raft_audit_node *facts = sim->processes[i].facts;
-        set |= (uint64_t)(facts != NULL && facts->lost.chain.count > 0) << i;
+        set |= (uint64_t)(facts != nullptr && facts->lost.chain.count > 0) << i;
     }
     return set;
 }
@@ -292,7 +293,7 @@ raft_id raft_sim_leader(struct raft_sim *sim)
     raft_term term = 0;
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         const struct raft_sim_process *process = &sim->processes[i];
-        if (process->node != NULL && process->facts->role == RAFT_ROLE_LEADER &&
+        if (process->node != nullptr && process->facts->role == RAFT_ROLE_LEADER &&
             process->facts->term >= term) {
             leader = process->id;
             term = process->facts->term;
@@ -311,7 +312,7 @@ uint32_t raft_sim_log_part(struct raft_sim *sim, raft_id id, raft_index first, r
 {
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     const struct raft_chain *chain =
-        process->node != NULL ? &process->facts->chain : &process->facts->disk.chain;
+        process->node != nullptr ? &process->facts->chain : &process->facts->disk.chain;
     uint32_t count = 0;
     for (; count < terms_max && first - 1 + count < chain->count; count++) {
         terms[count] = chain->entries[first - 1 + count].term;
@@ -380,7 +381,7 @@ void raft_sim_timeout(struct raft_sim *sim, raft_id id, raft_time timeout)
 void raft_sim_campaign(struct raft_sim *sim, raft_id id)
 {
     struct raft_node *node = raft_sim_node_for_request(sim, id);
-    if (node != NULL) {
+    if (node != nullptr) {
         raft_node_campaign(node);
     }
 }
@@ -389,7 +390,7 @@ enum raft_refusal raft_sim_transfer(struct raft_sim *sim, raft_id id, raft_id to
 {
     raft_id chosen = 0;
     struct raft_node *node = raft_sim_node_for_request(sim, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return RAFT_REFUSAL_NOT_LEADER;
     }
 
@@ -404,7 +405,7 @@ enum raft_refusal raft_sim_transfer(struct raft_sim *sim, raft_id id, raft_id to
 enum raft_refusal raft_sim_change(struct raft_sim *sim, raft_id id,
                                   const struct raft_config *config)
 {
-    return raft_sim_change_places(sim, id, config, NULL);
+    return raft_sim_change_places(sim, id, config, nullptr);
 }
 
 enum raft_refusal raft_sim_change_places(struct raft_sim *sim, raft_id id,
@@ -419,11 +420,11 @@ enum raft_refusal raft_sim_request_change(struct raft_sim *sim, raft_id id,
                                           const struct raft_change_request *request)
 {
     struct raft_node *node = raft_sim_node_for_request(sim, id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return RAFT_REFUSAL_NOT_LEADER;
     }
 
-    enum raft_refusal refusal = raft_node_request_change(node, request, NULL);
+    enum raft_refusal refusal = raft_node_request_change(node, request, nullptr);
     if (refusal != RAFT_REFUSAL_NONE) {
         raft_sim_trace(sim, RAFT_SIM_ANSWERS, id, "change refused: %s", raft_refusal_text(refusal));
     }
@@ -439,7 +440,7 @@ void raft_sim_propose(struct raft_sim *sim, raft_id id, const char *value)
     ASSERT(count > 0);
 
     struct raft_node *node = raft_sim_node_for_request(sim, id);
-    if (node != NULL) {
+    if (node != nullptr) {
         raft_node_submit(node, (struct raft_span){bytes, count}, trace_answer,
                          raft_sim_process(sim, id));
     }
@@ -463,7 +464,7 @@ static void build_node(struct raft_sim_process *process)
         .limits = process->sim->limits,
         .incarnation = process->lives,
         .seed = from->seed + process->facts->wipes, /* A new disk counts its starts anew. */
-        .entropy = process->draws_timeouts ? NULL : get_entropy,
+        .entropy = process->draws_timeouts ? nullptr : get_entropy,
         .entropy_context = process,
         .clock = raft_sim_process_time,
         .clock_context = process,
@@ -496,8 +497,8 @@ static void build_node(struct raft_sim_process *process)
                               &(struct raft_comms_fault_host){.topology = &process->sim->topology});
 
     struct raft_app *app =
-        from->app != NULL ? from->app(from->app_context, process->id) : raft_app_kv_create();
-    process->app = raft_watched_app(app, NULL, NULL);
+        from->app != nullptr ? from->app(from->app_context, process->id) : raft_app_kv_create();
+    process->app = raft_watched_app(app, nullptr, nullptr);
 
     struct raft_node_ports ports = {
         .log = process->disk.log,

@@ -25,7 +25,7 @@ struct raft_sim_clock {
 
 /* A copy of a node's disk, and what the audit knew of that disk then. */
 struct raft_sim_copy {
-    struct raft_log *log; /* owned; NULL = no copy was taken */
+    struct raft_log *log; /* owned; nullptr = no copy was taken */
     raft_index snapshot;
     struct raft_audit_disk facts;
 };
@@ -34,7 +34,7 @@ struct raft_sim_process {
     struct raft_sim *sim;
     raft_id id;
     struct raft_node_maker maker; /* of its node, at each start */
-    struct raft_node *node;       /* NULL = down */
+    struct raft_node *node;       /* nullptr = down */
     struct raft_comms *wire;      /* memory comms, inside comms */
     struct raft_comms *comms;
     struct raft_sim_addresses *addresses; /* of the nodes that it knows in this life */

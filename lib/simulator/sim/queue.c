@@ -53,7 +53,7 @@ raft_time raft_sim_queue_next(const struct raft_sim_queue *queue)
 const struct raft_sim_event *raft_sim_queue_at(const struct raft_sim_queue *queue, size_t after)
 {
     if (after >= queue->count) {
-        return NULL;
+        return nullptr;
     }
 
     return &queue->events[place_of(&queue->keys[queue->count - 1 - after])];
@@ -92,7 +92,7 @@ static void grow(struct raft_sim_queue *queue)
     queue->keys = realloc(queue->keys, queue->capacity * sizeof *queue->keys);
     queue->events = realloc(queue->events, queue->capacity * sizeof *queue->events);
     queue->places = realloc(queue->places, queue->capacity * sizeof *queue->places);
-    ASSERT(queue->keys != NULL && queue->events != NULL && queue->places != NULL);
+    ASSERT(queue->keys != nullptr && queue->events != nullptr && queue->places != nullptr);
 
     for (size_t i = former; i < queue->capacity; i++) {
         queue->places[i] = (uint32_t)i;

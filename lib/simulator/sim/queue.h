@@ -51,7 +51,7 @@ struct raft_sim_queue {
 void raft_sim_queue_push(struct raft_sim_queue *queue, const struct raft_sim_event *event);
 bool raft_sim_queue_pop(struct raft_sim_queue *queue, raft_time until,
                         struct raft_sim_event *event);
-/* The event that is due after `after` others; NULL = there are not so many. */
+/* The event that is due after `after` others; nullptr = there are not so many. */
 const struct raft_sim_event *raft_sim_queue_at(const struct raft_sim_queue *queue, size_t after);
 /* Removes the event that raft_sim_queue_at() returns for `after`, and copies it to `event`. */
 void raft_sim_queue_take(struct raft_sim_queue *queue, size_t after, struct raft_sim_event *event);

@@ -21,7 +21,7 @@ void raft_sim_past(struct raft_sim *sim, raft_id id, const struct raft_log_state
                                    .entries = entries,
                                    .count = count};
 
-    ASSERT(raft_sim_node(sim, id) == NULL && disk->operations.head == NULL);
+    ASSERT(raft_sim_node(sim, id) == nullptr && disk->operations.head == nullptr);
     for (uint32_t i = 0; i < count; i++) {
         entries[i] = (struct raft_entry){.index = i + 1, .term = terms[i], .type = RAFT_ENTRY_NOOP};
     }
@@ -40,7 +40,7 @@ void raft_sim_force(struct raft_sim *sim, raft_id id, enum raft_role role,
     process->given = role;
     process->given_peers_count = count;
     process->given_peers = realloc(process->given_peers, (count + 1) * sizeof *peers);
-    ASSERT(process->given_peers != NULL);
+    ASSERT(process->given_peers != nullptr);
     if (count > 0) {
         memcpy(process->given_peers, peers, count * sizeof *peers);
     }

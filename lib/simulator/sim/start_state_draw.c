@@ -48,7 +48,7 @@ static void draw_log(struct raft_sim *sim, struct raft_start_state *state)
     uint64_t count = 2 + raft_sim_below(sim, stream, ENTRIES_MAX - 1);
     ASSERT(count > 0 && count <= ENTRIES_MAX);
     for (uint64_t i = 0; i < count; i++) {
-        bool added = raft_start_append(state, terms[i], NULL, 0);
+        bool added = raft_start_append(state, terms[i], nullptr, 0);
         ASSERT(added);
     }
 

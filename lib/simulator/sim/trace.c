@@ -15,7 +15,7 @@ static bool is_heartbeat(const struct raft_message *message);
 
 bool raft_sim_traces(const struct raft_sim *sim, enum raft_sim_topic topic)
 {
-    return sim->options.line != NULL && (sim->options.topics & topic) != 0;
+    return sim->options.line != nullptr && (sim->options.topics & topic) != 0;
 }
 
 void raft_sim_trace(struct raft_sim *sim, enum raft_sim_topic topic, raft_id id, const char *format,
@@ -54,7 +54,7 @@ void raft_sim_trace_message(struct raft_sim *sim, raft_id id, const char *verb, 
         return;
     }
 
-    bool is_request_vote = sim->guest != NULL && message->type == RAFT_MESSAGE_VOTE;
+    bool is_request_vote = sim->guest != nullptr && message->type == RAFT_MESSAGE_VOTE;
     const char *type = is_request_vote ? "request_vote" : raft_message_type_name(message->type);
     raft_gate_message_text(message, text, sizeof text);
     raft_sim_trace(sim, RAFT_SIM_MESSAGES, id, "%s %s %s n%u: %s", verb, type,

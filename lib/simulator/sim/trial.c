@@ -73,7 +73,7 @@ bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *
         (void)snprintf(word, sizeof word, "%.*s", (int)length, note);
         char *value = strchr(word, '=');
 
-        if (value == NULL) {
+        if (value == nullptr) {
             (void)snprintf(message, message_bytes,
                            "the note line contains a word without \"=\": %.60s", word);
             return false;
@@ -159,7 +159,7 @@ void raft_sim_trial_judge(const struct raft_sim *sim, struct raft_sim_result *re
 {
     const char *failure = raft_sim_failure(sim);
     const char *check = raft_sim_failure_check(sim);
-    if (failure == NULL) {
+    if (failure == nullptr) {
         return;
     }
 

@@ -34,8 +34,8 @@ struct raft_sim_trial {
     bool churn;                              /* members change in every world */
     uint32_t without;                        /* mask of checkers that are left out */
     raft_time stop;                          /* ends the trial early; 0 = no limit */
-    const struct raft_sim_recording *replay; /* choices instead of the seed's; NULL = none */
-    struct raft_sim_recording *record;       /* gets every choice; NULL = none */
+    const struct raft_sim_recording *replay; /* choices instead of the seed's; nullptr = none */
+    struct raft_sim_recording *record;       /* gets every choice; nullptr = none */
     uint32_t topics;                         /* mask of the trace topics that `line` gets */
     void (*line)(void *context, const char *text);
     void *line_context;

@@ -177,7 +177,7 @@ const char *raft_fault_list_excess(const struct raft_fault_list *list,
     if (excess.simulated != 0) {
         return raft_sim_fault_name((enum raft_sim_fault)__builtin_ctzll(excess.simulated));
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size_t message_bytes)
@@ -187,7 +187,7 @@ bool raft_sim_faults_parse(const char *text, uint64_t *mask, char *message, size
     const char *excess = raft_fault_list_excess(&list, (struct raft_fault_set){0, all_faults});
     *mask = list.chosen.simulated;
 
-    if (is_list && excess != NULL) {
+    if (is_list && excess != nullptr) {
         (void)snprintf(message, message_bytes,
                        "the simulator cannot inject the fault %s here (raftctl help sim-faults "
                        "lists its faults)",

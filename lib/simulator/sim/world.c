@@ -48,11 +48,11 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
 
     struct raft_sim *sim = raft_calloc(1, sizeof *sim);
     sim->options = *options;
-    sim->limits = options->limits != NULL ? *options->limits : raft_limits_default();
+    sim->limits = options->limits != nullptr ? *options->limits : raft_limits_default();
     sim->hash = RAFT_HASH_SEED;
     sim->now = options->start;
     sim->choices =
-        options->choices != NULL ? options->choices : raft_sim_choices_seed(options->seed);
+        options->choices != nullptr ? options->choices : raft_sim_choices_seed(options->seed);
 
     raft_faults_init(&sim->faults);
     init_link_quality(sim);
@@ -86,7 +86,7 @@ struct raft_sim *raft_sim_create(const struct raft_sim_options *options)
 void raft_sim_host(struct raft_sim *sim, const struct raft_sim_guest *guest)
 {
     sim->guest = guest;
-    if (guest->topology != NULL) {
+    if (guest->topology != nullptr) {
         sim->topology = *guest->topology;
     }
 
@@ -117,12 +117,12 @@ void raft_sim_destroy(struct raft_sim **sim)
 {
     struct raft_sim *old = *sim;
     struct raft_sim_event event;
-    *sim = NULL;
-    if (old == NULL) {
+    *sim = nullptr;
+    if (old == nullptr) {
         return;
     }
 
-    old->options.line = NULL; /* Destroying the world is not traced. */
+    old->options.line = nullptr; /* Destroying the world is not traced. */
     for (uint32_t i = 0; i < old->options.nodes; i++) {
         raft_sim_crash(old, i + 1, 0);
         raft_sim_disk_finish(&old->processes[i].disk);
@@ -141,7 +141,7 @@ void raft_sim_destroy(struct raft_sim **sim)
     raft_audit_destroy(old->audit);
 
     /* Choices from the options belong to the caller. */
-    if (old->options.choices == NULL) {
+    if (old->options.choices == nullptr) {
         raft_sim_choices_destroy(&old->choices);
     }
     raft_sim_queue_finish(&old->queue);
@@ -158,7 +158,7 @@ void raft_sim_fail(struct raft_sim *sim, const struct raft_check *checker, const
     char text[sizeof sim->audit->failure];
 
     /* The options may leave this checker out (--without). */
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         if (raft_check_list[i] == checker && (sim->options.without >> i & 1) != 0) {
             return;
         }
@@ -194,12 +194,12 @@ uint64_t raft_sim_hash(const struct raft_sim *sim)
 
 const char *raft_sim_failure(const struct raft_sim *sim)
 {
-    return sim->audit->failure[0] != '\0' ? sim->audit->failure : NULL;
+    return sim->audit->failure[0] != '\0' ? sim->audit->failure : nullptr;
 }
 
 const char *raft_sim_failure_check(const struct raft_sim *sim)
 {
-    return sim->audit->broken != NULL ? sim->audit->broken->name : NULL;
+    return sim->audit->broken != nullptr ? sim->audit->broken->name : nullptr;
 }
 
 void raft_sim_run(struct raft_sim *sim, raft_time until)
@@ -213,7 +213,7 @@ void raft_sim_run(struct raft_sim *sim, raft_time until)
 bool raft_sim_step(struct raft_sim *sim, raft_time until)
 {
     ASSERT(!sim->is_looking);
-    if (raft_sim_failure(sim) != NULL || sim->must_stop) {
+    if (raft_sim_failure(sim) != nullptr || sim->must_stop) {
         sim->must_stop = false;
         return false;
     }
@@ -252,7 +252,7 @@ raft_time raft_sim_due(struct raft_sim *sim)
     raft_time next = raft_sim_queue_next(&sim->queue);
     (void)find_due_node(sim, &due); /* Only the time matters. */
 
-    if (raft_sim_failure(sim) != NULL) {
+    if (raft_sim_failure(sim) != nullptr) {
         return UINT64_MAX;
     }
     return next < due ? next : due;
@@ -370,7 +370,7 @@ static raft_id find_due_node(struct raft_sim *sim, raft_time *at)
 static void update_due(struct raft_sim_process *process)
 {
     process->due = UINT64_MAX;
-    if (process->node != NULL && !raft_sim_process_is_stopped(process)) {
+    if (process->node != nullptr && !raft_sim_process_is_stopped(process)) {
         process->due = raft_sim_clock_when(&process->clock, raft_node_deadline(process->node), 0);
         raft_time delayed =
             process->sim->has_breaks ? raft_gate_run(process->gate) : (raft_time)UINT64_MAX;
@@ -478,6 +478,6 @@ static bool is_stuck(struct raft_sim *sim)
                         STORM_PACKETS_MAX);
     }
 
-    sim->audit->present = NULL;
-    return raft_sim_failure(sim) != NULL;
+    sim->audit->present = nullptr;
+    return raft_sim_failure(sim) != nullptr;
 }

@@ -108,7 +108,8 @@ void raft_story_warn(struct raft_story *story, const char *format, ...)
     va_end(arguments);
 
     /* Silent without a copy or a player, and in `raftctl run`, which would read it as output. */
-    if ((story->out != NULL || story->command != NULL) && getenv("RAFTCTL_IN_RUN") == NULL) {
+    if ((story->out != nullptr || story->command != nullptr) &&
+        getenv("RAFTCTL_IN_RUN") == nullptr) {
         (void)fprintf(stderr, "warning: line %u: ", story->line);
         raft_text_print(stderr, story->warning);
         (void)fputc('\n', stderr);
@@ -117,16 +118,16 @@ void raft_story_warn(struct raft_story *story, const char *format, ...)
 
 struct raft_sim *raft_story_world(struct raft_story *story)
 {
-    if (story->sim != NULL) {
+    if (story->sim != nullptr) {
         return story->sim;
     }
 
     story->sim = raft_sim_create(&story->options);
     story->sim->plans = story->plans;
-    if (story->topology != NULL) {
+    if (story->topology != nullptr) {
         story->sim->topology = *story->topology;
     }
-    if (story->guest != NULL) {
+    if (story->guest != nullptr) {
         story->sim->guest_options = story->guest_options;
         raft_sim_host(story->sim, story->guest);
     }
@@ -168,7 +169,7 @@ bool raft_story_step(struct raft_story *story, raft_time until)
     raft_story_serve_readers(story);
     raft_story_note_leader(story);
     bool ran =
-        story->play != NULL ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
+        story->play != nullptr ? raft_sim_play_step(story->play, until) : raft_sim_step(sim, until);
 
     if (ran) {
         story->events++;
@@ -180,7 +181,7 @@ bool raft_story_next(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
     for (;;) {
-        raft_time due = story->play != NULL ? raft_sim_play_due(story->play) : raft_sim_due(sim);
+        raft_time due = story->play != nullptr ? raft_sim_play_due(story->play) : raft_sim_due(sim);
         if (due == UINT64_MAX || story->why[0] != '\0') {
             return false;
         }
@@ -201,19 +202,19 @@ void raft_story_run_due(struct raft_story *story)
 void raft_story_end_world(struct raft_story *story)
 {
     /* A trial owns its world, and destroys it. */
-    if (story->play != NULL) {
+    if (story->play != nullptr) {
         raft_sim_play_destroy(&story->play);
-        story->sim = NULL;
+        story->sim = nullptr;
     }
     raft_sim_destroy(&story->sim);
     raft_story_asks_finish(story);
     raft_sim_plans_expire(story->plans);
     story->worlds++;
 
-    if (story->choices != NULL) {
+    if (story->choices != nullptr) {
         raft_sim_recording_finish(story->choices);
         free(story->choices);
-        story->choices = NULL;
+        story->choices = nullptr;
     }
 
     reset_options(story);
@@ -263,7 +264,7 @@ static bool play_next_line(struct raft_story *story, const char **text)
  * pipe or a log often ends on a terminal too. */
 void raft_story_copy(const struct raft_story *story, const char *line, size_t bytes)
 {
-    if (story->out != NULL) {
+    if (story->out != nullptr) {
         raft_text_print_bytes(story->out, (struct raft_span){line, bytes});
         (void)fputc('\n', story->out);
     }
@@ -271,7 +272,7 @@ void raft_story_copy(const struct raft_story *story, const char *line, size_t by
 
 void raft_story_end_command(struct raft_story *story)
 {
-    if (story->guest == NULL || story->sim == NULL) {
+    if (story->guest == nullptr || story->sim == nullptr) {
         return;
     }
 
@@ -290,7 +291,7 @@ void raft_story_end_command(struct raft_story *story)
 bool raft_story_play_line(struct raft_story *story, const char *line, size_t bytes)
 {
     /* A player shows the comments too, so it gets the line before they are skipped. */
-    if (bytes > 0 && story->command != NULL) {
+    if (bytes > 0 && story->command != nullptr) {
         char text[RAFT_STORY_LINE_MAX];
         (void)snprintf(text, sizeof text, "%.*s", (int)bytes, line);
         story->command(story->player, text);
@@ -305,10 +306,10 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     }
 
     /* A breakpoint and the substates that were seen count for one command only. */
-    if (story->sim != NULL) {
+    if (story->sim != nullptr) {
         story->sim->must_stop = false; /* Goes on after an earlier breakpoint. */
     }
-    for (uint32_t i = 0; story->sim != NULL && i < story->options.nodes; i++) {
+    for (uint32_t i = 0; story->sim != nullptr && i < story->options.nodes; i++) {
         story->sim->processes[i].seen = 0; /* the substates since the last command */
     }
 
@@ -317,10 +318,10 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     }
 
     /* The world of `seed` or `replay` does not come from raft_story_world(). */
-    if (story->sim != NULL) {
+    if (story->sim != nullptr) {
         story->sim->plans = story->plans;
     }
-    if (story->plans != NULL) {
+    if (story->plans != nullptr) {
         story->plans->line = story->line;
     }
 
@@ -329,7 +330,7 @@ bool raft_story_play_line(struct raft_story *story, const char *line, size_t byt
     }
 
     raft_story_end_command(story);
-    if (story->sim != NULL && raft_sim_failure(story->sim) != NULL) {
+    if (story->sim != nullptr && raft_sim_failure(story->sim) != nullptr) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }
     return story->why[0] == '\0';

@@ -38,12 +38,12 @@ struct raft_story_readers {
 };
 
 struct raft_story {
-    struct raft_sim *sim;                 /* NULL until a command needs it */
-    struct raft_sim_play *play;           /* of `seed` and `replay`: owns sim; else NULL */
+    struct raft_sim *sim;                 /* nullptr until a command needs it */
+    struct raft_sim_play *play;           /* of `seed` and `replay`: owns sim; else nullptr */
     struct raft_sim_recording *choices;   /* of `replay`; owned */
-    const struct raft_topology *topology; /* for built-in nodes; NULL = perfect links */
-    const struct raft_sim_guest *guest;   /* the nodes of its worlds; NULL = our Raft */
-    struct raft_sim_plans *plans;         /* gets the planned faults; may be NULL */
+    const struct raft_topology *topology; /* for built-in nodes; nullptr = perfect links */
+    const struct raft_sim_guest *guest;   /* the nodes of its worlds; nullptr = our Raft */
+    struct raft_sim_plans *plans;         /* gets the planned faults; may be nullptr */
     struct raft_sim_options options;
     struct raft_sim_guest_options guest_options;
     struct raft_limits limits;
@@ -53,7 +53,7 @@ struct raft_story {
     bool knows_pre_vote;  /* .. and keeps them from winning with pre-vote: elect=prevote */
     uint32_t misses;      /* how often `until` or `elect` has not reached its goal */
     bool described;       /* the command `nodes` ran */
-    FILE *out;            /* gets the copy of the story; NULL = nothing */
+    FILE *out;            /* gets the copy of the story; nullptr = nothing */
     unsigned line;
     unsigned commands;       /* lines with words */
     uint64_t steps_left;     /* until the story is too long */
@@ -73,7 +73,7 @@ struct raft_story {
     raft_time leader_since;
     struct raft_leadership hit;   /* the leader that a fault has hit last, for `new-leader` */
     raft_id sender;               /* the node whose action the last `until` has found */
-    struct raft_story_asks *asks; /* of `ask`; owned; NULL = none yet */
+    struct raft_story_asks *asks; /* of `ask`; owned; nullptr = none yet */
     struct raft_story_readers readers;
     bool is_too_long;   /* the error: it has too many events or requests */
     bool is_unmet;      /* the error: a condition does not hold */
@@ -286,7 +286,7 @@ bool raft_story_terms(struct raft_story *story, const char *word, raft_term *ter
                       uint32_t terms_max, uint32_t *count);
 /* Returns the place of the first word with a =, or words_count. */
 unsigned raft_story_first_option(const struct raft_story *story);
-/* Returns the value of the word KEY=value, or NULL. */
+/* Returns the value of the word KEY=value, or nullptr. */
 const char *raft_story_value(const struct raft_story *story, const char *key);
 /* These read KEY=7, KEY=5ms and KEY=3^2 (index and term). Without such a word, the value stays. */
 bool raft_story_number_option(struct raft_story *story, const char *key, uint64_t *number);

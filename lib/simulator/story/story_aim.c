@@ -31,7 +31,7 @@ raft_time raft_story_round_trip(const struct raft_story *story)
 static void note_miss(struct raft_story *story, const char *event)
 {
     story->misses++;
-    if (story->guest != NULL && raft_sim_failure(story->sim) == NULL) {
+    if (story->guest != nullptr && raft_sim_failure(story->sim) == nullptr) {
         raft_sim_trace(story->sim, RAFT_SIM_WORLD, 0, "until %s has timed out", event);
     }
 }
@@ -74,7 +74,7 @@ bool raft_story_until(struct raft_story *story)
     }
 
     const char *node = raft_story_value(story, "node");
-    if (is_answer && node != NULL) {
+    if (is_answer && node != nullptr) {
         return raft_story_fail(story,
                                "until answer waits for the latest write at any node; omit node=");
     }
@@ -83,7 +83,7 @@ bool raft_story_until(struct raft_story *story)
     }
 
     raft_id who = 0;
-    if (node != NULL && !raft_story_node(story, node, &who)) {
+    if (node != nullptr && !raft_story_node(story, node, &who)) {
         return false;
     }
 
@@ -110,7 +110,7 @@ bool raft_story_clock(struct raft_story *story)
     raft_time jump;
 
     /* These options belong to the command of the same name, which is for real clusters. */
-    if (story->words_count > 3 || strchr(story->words[2], '=') != NULL) {
+    if (story->words_count > 3 || strchr(story->words[2], '=') != nullptr) {
         return raft_story_fail(story, "%s",
                                raft_fault_refusal(RAFT_FAULT_CLOCK, RAFT_FAULT_IN_SIM));
     }
@@ -141,7 +141,7 @@ bool raft_story_do(struct raft_story *story, const char *format, ...)
     va_end(arguments);
 
     /* No further command is played after a checker has failed. */
-    if (raft_sim_failure(story->sim) != NULL) {
+    if (raft_sim_failure(story->sim) != nullptr) {
         return raft_story_fail(story, "%s", raft_sim_failure(story->sim));
     }
     return story->why[0] == '\0' && raft_story_play_line(story, line, strlen(line));

@@ -79,7 +79,7 @@ bool raft_story_ask(struct raft_story *story)
     enum raft_kv_op op = RAFT_KV_CAS;
     raft_story_set set;
     const char *word = raft_story_value(story, "key");
-    bool is_new = is_write && word != NULL && strcmp(word, "new") == 0;
+    bool is_new = is_write && word != nullptr && strcmp(word, "new") == 0;
     uint64_t key = 1;
     uint64_t count = 1;
 
@@ -98,17 +98,17 @@ bool raft_story_ask(struct raft_story *story)
     }
 
     /* The story may have been written for a recipe that has requests. */
-    if (story->guest != NULL && story->guest->lacks_requests) {
+    if (story->guest != nullptr && story->guest->lacks_requests) {
         raft_story_warn(story, "ask is skipped: that needs a recipe with put");
         return true;
     }
-    if (story->guest != NULL && story->guest->lacks_reads && !is_write) {
+    if (story->guest != nullptr && story->guest->lacks_reads && !is_write) {
         raft_story_warn(story, "ask read and ask cas are skipped: they need a recipe with get");
         return true;
     }
 
     /* A key of key=new may be read, but not written again. */
-    unsigned new_keys = is_read && story->asks != NULL ? story->asks->new_keys : 0;
+    unsigned new_keys = is_read && story->asks != nullptr ? story->asks->new_keys : 0;
     if (key < 1 || key > RAFT_STORY_KEYS + new_keys) {
         return raft_story_fail(story, "key must be 1..%u", RAFT_STORY_KEYS + new_keys);
     }
@@ -133,7 +133,7 @@ bool raft_story_ask(struct raft_story *story)
 void raft_story_interject_read(struct raft_story *story, raft_id id, unsigned key)
 {
     /* A player repeats the read as a command. */
-    if (story->command != NULL) {
+    if (story->command != nullptr) {
         char line[RAFT_STORY_LINE_MAX];
         raft_text_format(line, sizeof line, "ask n%u read key=%u", id, key);
         story->command(story->player, line);
@@ -148,7 +148,7 @@ void raft_story_interject_read(struct raft_story *story, raft_id id, unsigned ke
 
 struct raft_story_asked *raft_story_asked(struct raft_story *story)
 {
-    if (story->asks == NULL) {
+    if (story->asks == nullptr) {
         story->asks = raft_calloc(1, sizeof *story->asks);
         story->asks->history = raft_history_create(&raft_history_register);
     }
@@ -157,11 +157,11 @@ struct raft_story_asked *raft_story_asked(struct raft_story *story)
 
 void raft_story_asks_finish(struct raft_story *story)
 {
-    if (story->asks != NULL) {
+    if (story->asks != nullptr) {
         raft_history_destroy(&story->asks->history);
         raft_acked_finish(&story->asks->asked.acked);
         free(story->asks);
-        story->asks = NULL;
+        story->asks = nullptr;
     }
 }
 
@@ -241,12 +241,12 @@ static void send_request(struct raft_story *story, raft_id id, enum raft_kv_op o
                                                .action = RAFT_HISTORY_GET,
                                                .argument = request->is_read ? 0 : request->number,
                                                .expected = request->expected};
-    if (!request->is_read && node != NULL) {
+    if (!request->is_read && node != nullptr) {
         operation.action = request->expected != 0 ? RAFT_HISTORY_CAS : RAFT_HISTORY_PUT;
     }
 
     (void)raft_history_add(asks->history, &operation); /* It returns request->number - 1. */
-    if (node != NULL) {
+    if (node != nullptr) {
         submit(node, request);
     }
 }
@@ -273,7 +273,7 @@ bool raft_story_leads(struct raft_sim *sim, raft_id id)
     /* A user's program (guest) may step down unseen, so it leads only while it sends appends. */
     raft_time recent = 2 * (sim->options.election_timeout + sim->options.heartbeat_interval);
     return process->facts->role == RAFT_ROLE_LEADER &&
-           (sim->guest == NULL || sim->now - process->appended <= recent);
+           (sim->guest == nullptr || sim->now - process->appended <= recent);
 }
 
 /* Counts an error reply, and keeps its text unless that would hide the present leader's error. */
@@ -355,7 +355,7 @@ static void record_result(struct asked_request *request, const struct raft_kv_re
 static bool may_be_stale(const struct asked_request *request)
 {
     const struct raft_sim_guest *guest = request->process->sim->guest;
-    return request->is_read && guest != NULL && guest->has_stale_reads;
+    return request->is_read && guest != nullptr && guest->has_stale_reads;
 }
 
 /* Fails the run if a read lacks the one write of its key, which was confirmed before. */
@@ -462,7 +462,7 @@ static void note_reply(const struct asked_request *request, const struct answer 
 {
     struct raft_story_asked *asked = &request->asks->asked;
     const struct raft_sim_process *process = request->process;
-    if (answer->outcome != OUTCOME_DONE && process->sim->guest != NULL) {
+    if (answer->outcome != OUTCOME_DONE && process->sim->guest != nullptr) {
         count_error(&asked->errors[request->is_read], process, answer->error);
     }
 
@@ -519,7 +519,7 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
     }
 
     /* The causes of the first failure are named later. */
-    if (answer.outcome == OUTCOME_DONE && request->is_read && raft_sim_failure(sim) == NULL) {
+    if (answer.outcome == OUTCOME_DONE && request->is_read && raft_sim_failure(sim) == nullptr) {
         note_read(request, &answer);
     }
 
@@ -546,7 +546,7 @@ static void on_answer(void *context, enum raft_reply_status status, raft_index i
 static void begin_phrase(const struct asked_request *request, const struct asked_request *before,
                          const char *verb, char *text, size_t bytes)
 {
-    raft_text_append(text, bytes, "%s n%u %s ", before != NULL ? "; then" : "",
+    raft_text_append(text, bytes, "%s n%u %s ", before != nullptr ? "; then" : "",
                      request->process->id, verb);
     describe(request, text, bytes);
 }
@@ -571,7 +571,7 @@ static void describe_conflict(const struct raft_story_asks *asks,
 {
     uint32_t unlisted = raft_history_unlisted(report);
     uint32_t listed = report->conflict_count - unlisted;
-    const struct asked_request *before = NULL;
+    const struct asked_request *before = nullptr;
 
     for (uint64_t moment = 1; moment <= asks->moment; moment++) {
         for (uint32_t i = 0; i < listed; i++) {
@@ -590,23 +590,24 @@ static void describe_conflict(const struct raft_story_asks *asks,
     raft_text_append_more(text, bytes, "; ", unlisted);
 }
 
-/* Returns the write whose value the read has seen, if a node has refused that write; else NULL. */
+/* Returns the write whose value the read has seen, if a node has refused that write; else nullptr.
+ */
 static const struct asked_request *find_refused_write(const struct asked_request *read)
 {
     /* The value of a write is its number. A wrong node may return any value. */
     uint64_t value = find_operation(read)->result;
     if (value == 0 || value > read->asks->asked.count) {
-        return NULL;
+        return nullptr;
     }
 
     const struct asked_request *write = &read->asks->requests[value - 1];
     if (write->is_read || write->key != read->key) {
-        return NULL;
+        return nullptr;
     }
 
     /* In the history, a write is a GET if it was refused, or if no node got it. */
     bool is_refused = write->answer != 0 && find_operation(write)->action == RAFT_HISTORY_GET;
-    return is_refused ? write : NULL;
+    return is_refused ? write : nullptr;
 }
 
 /* Fails the run if the answers for the key are not linearizable; not if the search gives up. */
@@ -630,7 +631,7 @@ static void check_key(const struct asked_request *read)
 
     /* The history has no such write, so the conflict does not show where the value came from. */
     const struct asked_request *write = find_refused_write(read);
-    if (write != NULL) {
+    if (write != nullptr) {
         sim->clues.has_read_refused = true;
         raft_text_append(text, sizeof text,
                          "; but n%u had refused the write of %u at %" PRIu64 " ms",

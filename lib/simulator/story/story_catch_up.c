@@ -31,12 +31,12 @@ struct catch_up {
 
 static void read_progress(struct raft_sim *sim, struct raft_sim_progress *progress)
 {
-    *progress = (struct raft_sim_progress){.has_reports = sim->guest == NULL};
-    if (sim->guest != NULL) {
+    *progress = (struct raft_sim_progress){.has_reports = sim->guest == nullptr};
+    if (sim->guest != nullptr) {
         sim->guest->progress(sim->guest->maker.context, progress);
     }
 
-    for (raft_id id = 1; sim->guest == NULL && id <= raft_sim_nodes(sim); id++) {
+    for (raft_id id = 1; sim->guest == nullptr && id <= raft_sim_nodes(sim); id++) {
         progress->applied[id - 1] = raft_sim_process(sim, id)->facts->applied;
     }
 }
@@ -45,7 +45,7 @@ static bool is_running_member(struct raft_sim *sim, raft_id id)
 {
     const struct raft_check_config *config =
         raft_audit_config(sim->audit, &sim->audit->committed, UINT64_MAX);
-    return raft_sim_process(sim, id)->node != NULL &&
+    return raft_sim_process(sim, id)->node != nullptr &&
            ((config->voters | config->learners) >> (id - 1) & 1) != 0;
 }
 
@@ -101,7 +101,7 @@ static bool has_all_arrived(struct raft_sim *sim, const struct catch_up *state)
 /* A node that does not vote may have been removed, and then no leader sends it entries. */
 static bool may_be_removed(const struct raft_sim *sim, raft_id id)
 {
-    if (sim->guest == NULL || sim->guest->voters == NULL) {
+    if (sim->guest == nullptr || sim->guest->voters == nullptr) {
         return false;
     }
     return (sim->guest->voters(sim->guest->maker.context).certain >> (id - 1) & 1) == 0;
@@ -177,7 +177,7 @@ static bool demand_progress(struct raft_story *story, raft_time time, bool by_pr
         state.target = MAX(state.target, index);
     }
 
-    for (uint32_t i = 0; state.target > 0 && raft_sim_failure(sim) == NULL; i++) {
+    for (uint32_t i = 0; state.target > 0 && raft_sim_failure(sim) == nullptr; i++) {
         raft_time next = sim->now + pause + (i < quick_writes ? 0 : US_PER_S);
         while (!has_caught_up(sim, &state) && raft_story_step(story, next)) {
         }
@@ -224,13 +224,13 @@ void raft_story_catch_up(struct raft_story *story, raft_time time)
         await_digests(story);
     }
 
-    if (raft_sim_failure(story->sim) != NULL) {
+    if (raft_sim_failure(story->sim) != nullptr) {
         return;
     }
 
     if (is_seen) {
         raft_story_asked(story)->catch_ups++;
-    } else if (story->guest != NULL && story->options.nodes > 1 && story->why[0] == '\0') {
+    } else if (story->guest != nullptr && story->options.nodes > 1 && story->why[0] == '\0') {
         raft_story_warn(story, "cannot check that the nodes catch up: neither messages nor probes "
                                "show that each of them has the last entry");
     }

@@ -60,7 +60,8 @@ static bool is_claim(const char *word)
             return true;
         }
     }
-    return strchr(word, '=') != NULL && strpbrk(word, "<>") == NULL && strstr(word, "!=") == NULL;
+    return strchr(word, '=') != nullptr && strpbrk(word, "<>") == nullptr &&
+           strstr(word, "!=") == nullptr;
 }
 
 /* True if a claim about a node begins at this word. In "leader down n2", down begins a new
@@ -115,7 +116,7 @@ static void judge_converged(struct raft_sim *sim, struct raft_story_judgement *r
     struct raft_node_status status;
 
     /* Only a program (guest) has unknown fields, and they matter only if all voters are up. */
-    bool are_up = sim->guest != NULL && sim->options.voters > 1; /* One voter always agrees. */
+    bool are_up = sim->guest != nullptr && sim->options.voters > 1; /* One voter always agrees. */
     for (raft_id id = 1; are_up && id <= sim->options.voters; id++) {
         are_up = raft_sim_status(sim, id, &status);
         result->is_unknown = are_up && (result->is_unknown || (status.unknown & needs) != 0);
@@ -180,7 +181,7 @@ static bool is_unknown(const struct claim *claim)
                  {"seen=", RAFT_KNOWN_ALL}};
     if (!claim->is_up && strncmp(claim->word, "log=", 4) != 0) {
         /* A node that is down has no role, leader or substate. Its other values cannot be read. */
-        return strchr(claim->word, '=') != NULL && strncmp(claim->word, "leader=", 7) != 0 &&
+        return strchr(claim->word, '=') != nullptr && strncmp(claim->word, "leader=", 7) != 0 &&
                strncmp(claim->word, "substate=", 9) != 0;
     }
 
@@ -246,7 +247,7 @@ static bool judge_nodes(struct raft_story *story, unsigned first, unsigned end,
         }
     }
     if (lacks_leader) { /* A program may have a leader that its messages do not show yet. */
-        *result = (struct raft_story_judgement){.is_unknown = story->guest != NULL,
+        *result = (struct raft_story_judgement){.is_unknown = story->guest != nullptr,
                                                 .text = "there is no leader"};
     }
     return true;
@@ -272,7 +273,7 @@ static bool judge_counts(struct raft_story *story, const char *word,
         return false;
     }
 
-    result->holds = strchr(word, '<') != NULL ? actual <= wanted : actual >= wanted;
+    result->holds = strchr(word, '<') != nullptr ? actual <= wanted : actual >= wanted;
     raft_text_format(result->text, sizeof result->text, "not true: %s (%llu)", word,
                      (unsigned long long)actual);
     return true;
@@ -290,7 +291,7 @@ static bool judge_claim(struct raft_story *story, struct claim *claim)
         return judge_log(story, claim, claim->word + 4);
     }
 
-    if (equals == NULL) {
+    if (equals == nullptr) {
         judge_name(claim, claim->word, raft_role_name(claim->status->core.role));
     } else if (!judge_value(story, claim, equals + 1)) {
         return false;
@@ -422,7 +423,7 @@ static bool judge_substate(struct raft_story *story, struct claim *claim, const 
     for (int i = 0; i < RAFT_SUBSTATE_COUNT; i++) {
         if (strcmp(value, raft_substate_name((enum raft_substate)i)) == 0) {
             claim->holds = (mask >> i & 1) != 0;
-            claim->is_hidden = story->guest != NULL && !raft_condition_can_infer((uint64_t)i);
+            claim->is_hidden = story->guest != nullptr && !raft_condition_can_infer((uint64_t)i);
             return true;
         }
     }

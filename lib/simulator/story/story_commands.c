@@ -162,7 +162,7 @@ static const char loss_commands[] = "drop lose hold break freeze network";
 
 static bool is_supported(const struct raft_story *story, const char *name)
 {
-    if (story->guest == NULL) {
+    if (story->guest == nullptr) {
         return true;
     }
     if (raft_story_begins(name, step_commands)) {
@@ -191,8 +191,9 @@ bool raft_story_execute(struct raft_story *story)
         }
 
         /* A node "forgets" if it loses durable data. Raft promises no safety after that. */
-        bool had_forgotten = story->sim != NULL && story->sim->has_forgotten;
-        bool is_fault = story->sim != NULL && raft_story_begins(commands[i].name, fault_commands);
+        bool had_forgotten = story->sim != nullptr && story->sim->has_forgotten;
+        bool is_fault =
+            story->sim != nullptr && raft_story_begins(commands[i].name, fault_commands);
 
         /* `new-leader` must know which leader the fault has hit, so look before and after it. */
         if (is_fault) {
@@ -205,12 +206,12 @@ bool raft_story_execute(struct raft_story *story)
             raft_story_note_fault(story);
         }
 
-        if (story->sim != NULL &&
+        if (story->sim != nullptr &&
             (is_fault || raft_story_begins(commands[i].name, loss_commands))) {
             story->sim->clues.has_fault = true;
         }
 
-        if (!had_forgotten && story->sim != NULL && story->sim->has_forgotten) {
+        if (!had_forgotten && story->sim != nullptr && story->sim->has_forgotten) {
             (void)snprintf(story->unchecked, sizeof story->unchecked,
                            "safety was not checked after %s: a lost write would pass",
                            commands[i].name);
@@ -358,7 +359,7 @@ static bool run_trace(struct raft_story *story)
 
     /* The options keep the topics for a world that does not exist yet. */
     story->options.topics = mask;
-    if (story->sim != NULL) {
+    if (story->sim != nullptr) {
         raft_sim_topics(story->sim, mask);
     }
     return true;

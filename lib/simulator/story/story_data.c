@@ -60,7 +60,7 @@ static bool read_stale(struct raft_story *story, struct raft_sim_process *proces
 {
     static uint8_t result[RAFT_APP_RESULT_BYTES_MAX];
     const struct raft_app *app = process->app.inner;
-    if (story->guest != NULL) {
+    if (story->guest != nullptr) {
         return raft_story_fail(story, "--stale works only with built-in nodes, not with a program");
     }
 
@@ -79,10 +79,10 @@ bool raft_story_kv_command(struct raft_story *story)
     struct raft_kv_command command = {.op = RAFT_KV_GET, .key = span_of(words[1])};
     raft_id id;
 
-    if (at == NULL) {
+    if (at == nullptr) {
         at = raft_story_value(story, "via");
     }
-    if (!raft_story_node(story, at != NULL ? at : "leader", &id)) {
+    if (!raft_story_node(story, at != nullptr ? at : "leader", &id)) {
         return false;
     }
 
@@ -102,7 +102,7 @@ bool raft_story_kv_command(struct raft_story *story)
     if (encoded.bytes == 0) {
         return raft_story_fail(story, "a key must be 1 to %d bytes long", RAFT_KV_KEY_BYTES_MAX);
     }
-    if (node == NULL) {
+    if (node == nullptr) {
         return raft_story_fail(story, "n%u is down or paused", id);
     }
 
@@ -125,20 +125,20 @@ static bool request_snapshot(struct raft_story *story, raft_id id)
     if (story->guest->no_snapshot[0] != '\0') {
         return raft_story_fail(story, "%s; see raftctl help recipes", story->guest->no_snapshot);
     }
-    if (raft_story_value(story, "keep") != NULL) {
+    if (raft_story_value(story, "keep") != nullptr) {
         return raft_story_fail(story, "keep= works only with built-in nodes");
     }
 
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
     raft_index index;
-    return node == NULL || raft_node_snapshot(node, 0, &index) == RAFT_OK;
+    return node == nullptr || raft_node_snapshot(node, 0, &index) == RAFT_OK;
 }
 
 static bool take_snapshot(struct raft_story *story, raft_id id, uint64_t keep)
 {
     raft_index index;
     struct raft_node *node = raft_sim_node_for_request(raft_story_world(story), id);
-    if (node == NULL) {
+    if (node == nullptr) {
         return raft_story_fail(story, "n%u is down or paused", id);
     }
 
@@ -158,7 +158,8 @@ bool raft_story_snapshot(struct raft_story *story)
 
     for (; set != 0; set &= set - 1) {
         raft_id id = 1 + (raft_id)__builtin_ctzll(set);
-        if (story->guest != NULL ? !request_snapshot(story, id) : !take_snapshot(story, id, keep)) {
+        if (story->guest != nullptr ? !request_snapshot(story, id)
+                                    : !take_snapshot(story, id, keep)) {
             return false;
         }
     }

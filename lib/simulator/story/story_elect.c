@@ -56,7 +56,7 @@ static raft_story_set candidate_as_set(const struct election *election)
 static bool is_open(const struct election *election)
 {
     return !election->is_won && election->story->why[0] == '\0' &&
-           find_candidate(election)->node != NULL;
+           find_candidate(election)->node != nullptr;
 }
 
 /* Appends ",n2,n3". */
@@ -189,7 +189,7 @@ static raft_story_set find_loyal_voters(const struct election *election)
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         bool is_voter = (election->voters >> (id - 1) & 1) != 0;
         bool has_adopted = has_real_campaign && election->watchers.list[id - 1].answered >= term;
-        if (is_voter && raft_sim_process(story->sim, id)->node != NULL && !has_adopted &&
+        if (is_voter && raft_sim_process(story->sim, id)->node != nullptr && !has_adopted &&
             !has_asked(election, id)) {
             loyal |= UINT64_C(1) << (id - 1);
         }
@@ -244,7 +244,7 @@ static raft_story_set find_running_voters(const struct election *election)
 {
     raft_story_set running = 0;
     for (raft_id id = 1; id <= election->story->options.nodes; id++) {
-        if (raft_sim_process(election->story->sim, id)->node != NULL) {
+        if (raft_sim_process(election->story->sim, id)->node != nullptr) {
             running |= UINT64_C(1) << (id - 1);
         }
     }
@@ -394,7 +394,7 @@ static bool has_missed_reader(const struct election *election)
 {
     const struct raft_story *story = election->story;
     const struct raft_story_reader *reader = &story->readers.list[election->candidate - 1];
-    if (story->guest == NULL || !story->guest->is_probed) {
+    if (story->guest == nullptr || !story->guest->is_probed) {
         return false;
     }
     return reader->line == story->line && reader->has_skipped;
@@ -408,7 +408,7 @@ bool raft_story_elect(struct raft_story *story)
     struct election election = {.story = story};
 
     if (!raft_story_node(story, story->words[1], &election.candidate) ||
-        !raft_story_nodes(story, word != NULL ? word : "all", &election.voters)) {
+        !raft_story_nodes(story, word != nullptr ? word : "all", &election.voters)) {
         return false;
     }
 
@@ -430,7 +430,7 @@ bool raft_story_elect(struct raft_story *story)
     if (!election.is_won || has_missed_reader(&election)) {
         story->misses++;
     }
-    if (!election.is_won && story->moves_voters && raft_sim_failure(sim) == NULL) {
+    if (!election.is_won && story->moves_voters && raft_sim_failure(sim) == nullptr) {
         raft_sim_trace(sim, RAFT_SIM_WORLD, election.candidate, "has not won the election");
     }
     return story->why[0] == '\0';

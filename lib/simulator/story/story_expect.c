@@ -31,8 +31,8 @@ static int measure_converged(int argc, const char *const *argv)
  * in "not leader term=9", term=9 is no claim about the leader. Warns if that splits a claim. */
 static bool is_combined_as_in_wait(struct raft_story *story, int argc, const char *const *argv)
 {
-    struct raft_condition *condition = NULL;
-    struct raft_condition *claims = NULL;
+    struct raft_condition *condition = nullptr;
+    struct raft_condition *claims = nullptr;
     char unused[TEXT_BYTES];
     bool is_combined = false;
     bool is_valid =
@@ -103,7 +103,7 @@ static bool update_term(const struct expectation *expectation, struct raft_condi
     }
 
     /* After a restart, an append that was still on its way can commit old entries once more. */
-    if (term->is_relative && !term->seen && story->guest == NULL && !story->sim->has_forgotten) {
+    if (term->is_relative && !term->seen && story->guest == nullptr && !story->sim->has_forgotten) {
         raft_index committed = story->sim->audit->committed.count;
         term->base = committed > view.commit ? committed : view.commit;
         term->seen = true;
@@ -173,7 +173,7 @@ static bool fail_unmet(const struct expectation *expectation, const char *before
     }
 
     FILE *file = fmemopen(text, sizeof text, "w");
-    ASSERT(file != NULL);
+    ASSERT(file != nullptr);
     fprintf(file, "%s%s", term->negated ? " not" : "", term->text[0] != '\0' ? " " : "");
     fputs(term->text, file);
     for (int i = term->first; i < term->end; i++) {
@@ -207,13 +207,13 @@ static bool advance(const struct expectation *expectation, raft_time until)
     }
 
     const struct raft_hit *hit = raft_sim_hit(story->sim);
-    if (hit != NULL) {
+    if (hit != nullptr) {
         (void)snprintf(before, sizeof before, "stopped at b%llu: ", (unsigned long long)hit->id);
     }
     return fail_unmet(expectation, before);
 }
 
-/* Judges the condition in the words [first, end). If `until` is not NULL, runs the world until
+/* Judges the condition in the words [first, end). If `until` is not nullptr, runs the world until
  * the condition holds, but not beyond that time. */
 static bool require_condition(struct raft_story *story, unsigned first, unsigned end,
                               const raft_time *until)
@@ -222,8 +222,8 @@ static bool require_condition(struct raft_story *story, unsigned first, unsigned
     char message[TEXT_BYTES];
     bool good = parse(&expectation, end) && evaluate(&expectation);
     while (good && !expectation.holds) {
-        good = until != NULL ? advance(&expectation, *until) && evaluate(&expectation)
-                             : fail_unmet(&expectation, "");
+        good = until != nullptr ? advance(&expectation, *until) && evaluate(&expectation)
+                                : fail_unmet(&expectation, "");
     }
 
     if (good && raft_condition_lacks_node(expectation.condition, &view, message, sizeof message)) {
@@ -253,7 +253,7 @@ void raft_story_note_fault(struct raft_story *story)
 
     /* The leader is down, or has stepped down. */
     if (raft_sim_process(story->sim, leader.id)->facts->role != RAFT_ROLE_LEADER ||
-        raft_sim_node(story->sim, leader.id) == NULL) {
+        raft_sim_node(story->sim, leader.id) == nullptr) {
         story->hit = leader;
         return;
     }
@@ -274,7 +274,7 @@ bool raft_story_expect(struct raft_story *story)
         }
     }
 
-    return require_condition(story, 1, story->words_count, NULL);
+    return require_condition(story, 1, story->words_count, nullptr);
 }
 
 bool raft_story_run_until(struct raft_story *story)

@@ -30,8 +30,8 @@ static bool check_commas(struct raft_story *story, const struct raft_fault *faul
         const char *word = story->words[i];
         const char *next = story->words[i + 1];
         const char *comma = strrchr(word, ',');
-        bool splits_link = (strpbrk(word, signs) == NULL) != (strpbrk(next, signs) == NULL);
-        if (comma != NULL && comma[1] == '\0' && (has_groups || splits_link)) {
+        bool splits_link = (strpbrk(word, signs) == nullptr) != (strpbrk(next, signs) == nullptr);
+        if (comma != nullptr && comma[1] == '\0' && (has_groups || splits_link)) {
             return raft_story_fail(story, "a list of nodes cannot contain spaces: write %s%s", word,
                                    next);
         }
@@ -41,7 +41,7 @@ static bool check_commas(struct raft_story *story, const struct raft_fault *faul
 
 enum raft_fault_place raft_story_place(const struct raft_story *story)
 {
-    return story->guest != NULL ? RAFT_FAULT_IN_SIM_PROGRAMS : RAFT_FAULT_IN_SIM_NODES;
+    return story->guest != nullptr ? RAFT_FAULT_IN_SIM_PROGRAMS : RAFT_FAULT_IN_SIM_NODES;
 }
 
 static bool find_slots(void *story, const char *target, uint64_t *slots)
@@ -60,7 +60,7 @@ static bool read_duration(struct raft_story *story, raft_time *duration)
 {
     const char *word = raft_story_value(story, "for");
     *duration = 0;
-    if (word == NULL) {
+    if (word == nullptr) {
         return true;
     }
 
@@ -135,7 +135,7 @@ static bool add_fault(struct raft_story *story, struct raft_fault *fault)
         fault->target[0] = '\0';
     }
     for (unsigned i = first; has_links && i < story->words_count; i++) {
-        if (strchr(story->words[i], '=') == NULL) {
+        if (strchr(story->words[i], '=') == nullptr) {
             raft_text_join(fault->target, sizeof fault->target, " ", "%s", story->words[i]);
         }
     }
@@ -256,7 +256,7 @@ static bool control_disks(struct raft_story *story, const char *action)
     raft_story_set set;
     raft_time latency;
 
-    if (refusal != NULL && strcmp(action, "space") == 0) {
+    if (refusal != nullptr && strcmp(action, "space") == 0) {
         return raft_story_fail(story, "%s", refusal);
     }
 
@@ -299,13 +299,13 @@ static bool plan_errors(struct raft_story *story, const char *action)
     raft_story_set set;
     uint64_t skip = 0;
 
-    if (guest == NULL || guest->plan_error == NULL) {
+    if (guest == nullptr || guest->plan_error == nullptr) {
         return raft_story_fail(story, "--next works only with a program: a built-in node exits on "
                                       "a disk error, so kill comes closest");
     }
 
-    bool is_write = word != NULL && strcmp(word, "write") == 0;
-    bool is_sync = word != NULL && strcmp(word, "sync") == 0;
+    bool is_write = word != nullptr && strcmp(word, "write") == 0;
+    bool is_sync = word != nullptr && strcmp(word, "sync") == 0;
     if (raft_fault_kind_named(action) != RAFT_FAULT_FAIL || first < 3 || !(is_write || is_sync)) {
         return raft_story_fail(story, "usage: %s", ERROR_USAGE);
     }
@@ -353,12 +353,12 @@ bool raft_story_disk(struct raft_story *story)
 
     /* The action is the last word before the options, as in "disk n1 n2 release". */
     const char *action = story->words[raft_story_first_option(story) - 1];
-    if (raft_story_value(story, "next") != NULL || raft_story_value(story, "skip") != NULL) {
+    if (raft_story_value(story, "next") != nullptr || raft_story_value(story, "skip") != nullptr) {
         return plan_errors(story, action);
     }
 
     bool is_latency = raft_duration_read(action, 0, &latency);
-    if (raft_story_has(story, "once=1") && (!is_latency || story->guest == NULL)) {
+    if (raft_story_has(story, "once=1") && (!is_latency || story->guest == nullptr)) {
         return raft_story_fail(story, "--once needs a program and a latency: disk n1 50ms --once");
     }
 
@@ -427,7 +427,7 @@ static bool warn_of_held_disks(struct raft_story *story, raft_story_set nodes)
 static bool heal_words(struct raft_story *story, struct raft_faults *faults, unsigned end)
 {
     raft_story_set nodes = 0;
-    const char *first_nodes = NULL; /* for the message */
+    const char *first_nodes = nullptr; /* for the message */
     for (unsigned i = 1; i < end; i++) {
         const char *word = story->words[i];
         raft_story_set set = 0;
@@ -443,13 +443,13 @@ static bool heal_words(struct raft_story *story, struct raft_faults *faults, uns
         }
 
         nodes |= set;
-        if (first_nodes == NULL && !is_fault) {
+        if (first_nodes == nullptr && !is_fault) {
             first_nodes = word;
         }
     }
 
     bool has_held_disk = warn_of_held_disks(story, end == 1 ? all_nodes(story) : nodes);
-    if (first_nodes == NULL || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk) {
+    if (first_nodes == nullptr || raft_faults_heal(faults, 0, nodes) > 0 || has_held_disk) {
         return true;
     }
 

@@ -83,7 +83,7 @@ static bool is_decodable(const struct raft_packet *packet)
 {
     struct raft_packet decoded;
     struct raft_sim_datagram *datagram = raft_sim_datagram_pack(packet, &(struct raft_address){0});
-    bool good = raft_sim_datagram_unpack(datagram, &decoded, NULL);
+    bool good = raft_sim_datagram_unpack(datagram, &decoded, nullptr);
     free(datagram);
     return good;
 }
@@ -294,7 +294,7 @@ static bool read_body(struct raft_story *story, struct raft_message *message,
         return true;
     case RAFT_MESSAGE_SNAPSHOT: /* It announces one byte, which no node has. */
         message->snapshot.bytes = 1;
-        return (raft_story_value(story, "last") != NULL ||
+        return (raft_story_value(story, "last") != nullptr ||
                 raft_story_fail(story, "a snapshot message requires last=INDEX^TERM")) &&
                raft_story_position_option(story, "last", &message->snapshot.index,
                                           &message->snapshot.term);
@@ -308,7 +308,7 @@ static bool read_append(struct raft_story *story, struct raft_append *append,
     raft_term terms[ENTRIES_MAX];
     const char *list = raft_story_value(story, "entries");
     if (!raft_story_position_option(story, "prev", &append->prev_index, &append->prev_term) ||
-        (list != NULL && !raft_story_terms(story, list, terms, ENTRIES_MAX, &append->count))) {
+        (list != nullptr && !raft_story_terms(story, list, terms, ENTRIES_MAX, &append->count))) {
         return false;
     }
 

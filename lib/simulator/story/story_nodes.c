@@ -45,7 +45,8 @@ static enum raft_fault_kind read_crash_kind(const struct raft_story *story)
 
 static bool is_planned(const struct raft_story *story)
 {
-    return raft_story_value(story, "before") != NULL || raft_story_value(story, "skip") != NULL;
+    return raft_story_value(story, "before") != nullptr ||
+           raft_story_value(story, "skip") != nullptr;
 }
 
 /* "restart n1 --before write --skip 2" */
@@ -56,12 +57,12 @@ static bool plan_crashes(struct raft_story *story, raft_story_set set)
     struct raft_sim_file_crash crash = {.kind = read_crash_kind(story),
                                         .restarts = strcmp(story->words[0], "restart") == 0};
 
-    if (guest == NULL || guest->plan_crash == NULL) {
+    if (guest == nullptr || guest->plan_crash == nullptr) {
         return raft_story_fail(
             story, "--before works only with a program; for built-in nodes, use keep=K");
     }
 
-    for (enum raft_file_call call = RAFT_FILE_OPEN; word != NULL && call < RAFT_FILE_CALL_END;
+    for (enum raft_file_call call = RAFT_FILE_OPEN; word != nullptr && call < RAFT_FILE_CALL_END;
          call++) {
         if (strcmp(word, raft_file_call_word(call)) == 0) {
             crash.before = call;
@@ -88,13 +89,13 @@ static bool plan_crashes(struct raft_story *story, raft_story_set set)
 void raft_story_cancel_crashes(struct raft_story *story)
 {
     const struct raft_sim_guest *guest = story->guest;
-    if (guest == NULL || guest->plan_crash == NULL) {
+    if (guest == nullptr || guest->plan_crash == nullptr) {
         return;
     }
 
     raft_sim_plans_cancel(story->plans);
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        guest->plan_crash(guest->maker.context, id, NULL);
+        guest->plan_crash(guest->maker.context, id, nullptr);
         guest->plan_error(guest->maker.context, id, RAFT_FILE_NO_CALL, 0);
     }
 }
@@ -143,12 +144,12 @@ bool raft_story_restart(struct raft_story *story)
     }
 
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        bool is_up = raft_sim_node(raft_story_world(story), id) != NULL;
+        bool is_up = raft_sim_node(raft_story_world(story), id) != nullptr;
         any_down = any_down || ((set >> (id - 1) & 1) != 0 && !is_up);
     }
 
     /* Without keep= or --power the nodes stop cleanly, and finish their writes. */
-    bool is_killed = raft_story_value(story, "keep") != NULL;
+    bool is_killed = raft_story_value(story, "keep") != nullptr;
     bool cuts_power = read_crash_kind(story) != RAFT_FAULT_CRASH;
     if (!any_down && !is_killed && !cuts_power) {
         apply_to_set(story, set, stop_node);
@@ -178,7 +179,7 @@ static bool read_kept_writes(struct raft_story *story, uint32_t *kept)
     *kept = (uint32_t)MIN(keep, UINT32_MAX);
 
     const char *signal = raft_story_value(story, "signal");
-    if (signal == NULL) {
+    if (signal == nullptr) {
         return true;
     }
 
@@ -202,7 +203,8 @@ static bool check_fault_options(struct raft_story *story)
 {
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         const char *refusal = raft_fault_refusal(kind, raft_story_place(story));
-        if (refusal != NULL && raft_story_value(story, raft_fault_row(kind)->names[0]) != NULL) {
+        if (refusal != nullptr &&
+            raft_story_value(story, raft_fault_row(kind)->names[0]) != nullptr) {
             return raft_story_fail(story, "%s", refusal);
         }
     }
@@ -218,7 +220,7 @@ static void cut_power(struct raft_story *story, raft_id id, enum raft_fault_kind
 
     /* Only a program has files. Our Raft loses its unfinished writes at each crash. */
     const struct raft_sim_guest *guest = story->guest;
-    if (guest != NULL && guest->cut_power != NULL) {
+    if (guest != nullptr && guest->cut_power != nullptr) {
         guest->cut_power(guest->maker.context, id, kind == RAFT_FAULT_TORN);
     }
 }
@@ -292,15 +294,15 @@ bool raft_story_transfer(struct raft_story *story)
     const char *to = raft_story_value(story, "to");
     raft_id from_id = 0;
     raft_id to_id = 0;
-    if ((named >= 1 && from != NULL) || (named >= 2 && to != NULL) || named > 2) {
+    if ((named >= 1 && from != nullptr) || (named >= 2 && to != nullptr) || named > 2) {
         return raft_story_fail(story, "usage: transfer [n1 [n2]] [node=n1] [to=n2]");
     }
 
-    if (story->guest != NULL && story->guest->no_transfer[0] != '\0') {
+    if (story->guest != nullptr && story->guest->no_transfer[0] != '\0') {
         return raft_story_fail(story, "%s; see raftctl help recipes", story->guest->no_transfer);
     }
 
-    if (from == NULL) {
+    if (from == nullptr) {
         from = "leader";
     }
     if (named >= 1) {
@@ -311,12 +313,12 @@ bool raft_story_transfer(struct raft_story *story)
     }
 
     if (!raft_story_node(story, from, &from_id) ||
-        (to != NULL && !raft_story_node(story, to, &to_id))) {
+        (to != nullptr && !raft_story_node(story, to, &to_id))) {
         return false;
     }
 
     /* "transfer n1" for a node that does not lead names the new leader. */
-    if (named == 1 && to == NULL &&
+    if (named == 1 && to == nullptr &&
         raft_sim_process(sim, from_id)->facts->role != RAFT_ROLE_LEADER) {
         to_id = from_id;
         from_id = raft_sim_leader(sim);
@@ -336,7 +338,7 @@ static bool add_members(struct raft_story *story, const char *key, uint32_t flag
 {
     raft_story_set set = 0;
     const char *word = raft_story_value(story, key);
-    if (word != NULL && !raft_story_nodes(story, word, &set)) {
+    if (word != nullptr && !raft_story_nodes(story, word, &set)) {
         return false;
     }
 

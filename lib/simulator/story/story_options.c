@@ -74,7 +74,7 @@ static bool is_option(const char *word)
 /* The signal of `kill -9 n3` and `kill -TERM n3` is an option without a name. */
 static bool is_signal(const char *options, const char *word)
 {
-    return strstr(options, "signal=") != NULL && word[0] == '-' &&
+    return strstr(options, "signal=") != nullptr && word[0] == '-' &&
            (isdigit((unsigned char)word[1]) || isupper((unsigned char)word[1]));
 }
 
@@ -97,18 +97,18 @@ static bool add_option(struct raft_story *story, const struct option *option, co
 static bool read_option(struct raft_story *story, const struct option *option, unsigned *at)
 {
     const char *word = story->words[*at];
-    /* The n of "-n3", or the = of "--count=3"; NULL = the word has no value. */
-    const char *before_value = word[2] != '\0' ? word + 1 : NULL;
+    /* The n of "-n3", or the = of "--count=3"; nullptr = the word has no value. */
+    const char *before_value = word[2] != '\0' ? word + 1 : nullptr;
     if (word[1] == '-') {
         before_value = strchr(word, '=');
     }
 
     if (!takes_value(option)) {
-        return before_value == NULL ? add_option(story, option, "")
-                                    : raft_story_fail(story, "%s takes no value", word);
+        return before_value == nullptr ? add_option(story, option, "")
+                                       : raft_story_fail(story, "%s takes no value", word);
     }
 
-    if (before_value != NULL) {
+    if (before_value != nullptr) {
         return add_option(story, option, before_value + 1);
     }
     return *at + 1 < story->words_count ? add_option(story, option, story->words[++*at])

@@ -18,7 +18,7 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
 static bool step_all(struct raft_story *story, raft_id id, uint64_t count)
 {
     for (; count > 0 && raft_sim_await_input(story->sim, id); count--) {
-        if (raft_sim_input(story->sim, id, NULL, 0) == 0) {
+        if (raft_sim_input(story->sim, id, nullptr, 0) == 0) {
             break;
         }
     }
@@ -33,7 +33,7 @@ static bool step_until(struct raft_story *story, raft_id id, uint64_t count, con
     /* Testing the condition replaces story->words, and `word` points into them. */
     raft_text_format(condition, sizeof condition, "%s", word);
     for (uint64_t steps = 0; raft_story_test(story, condition, &holds) && !holds; steps++) {
-        if (steps == count || raft_sim_input(story->sim, id, NULL, 0) == 0) {
+        if (steps == count || raft_sim_input(story->sim, id, nullptr, 0) == 0) {
             story->is_unmet = true;
             return raft_story_fail(story, "the condition is not true after %llu steps: %s",
                                    (unsigned long long)steps, condition);
@@ -51,17 +51,17 @@ bool raft_story_step_command(struct raft_story *story)
     bool is_all = raft_story_has(story, "all=1");
     uint64_t count = 1;
 
-    if (is_all && until != NULL) {
+    if (is_all && until != nullptr) {
         return raft_story_fail(story, "step takes --all or --until, not both");
     }
 
     if (is_all) {
         count = STEPS_MAX;
-    } else if (until != NULL) {
+    } else if (until != nullptr) {
         count = STEPS_UNTIL_DEFAULT;
     }
 
-    bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == NULL;
+    bool has_node = story->words_count > 1 && strchr(story->words[1], '=') == nullptr;
     for (unsigned i = 2; i < raft_story_first_option(story); i++) {
         raft_story_warn(story, "%s is ignored: step takes one node at most", story->words[i]);
     }
@@ -80,12 +80,12 @@ bool raft_story_step_command(struct raft_story *story)
     if (is_all) {
         return step_all(story, id, count);
     }
-    if (until != NULL) {
+    if (until != nullptr) {
         return step_until(story, id, count, until);
     }
 
     for (; count > 0; count--) {
-        if (raft_sim_input(sim, id, NULL, 0) == 0) {
+        if (raft_sim_input(sim, id, nullptr, 0) == 0) {
             return raft_story_fail(story, "no input is left");
         }
     }
@@ -116,8 +116,8 @@ static bool add_break(struct raft_story *story)
     };
 
     added.count = raft_story_has(story, "once=1") ? 1 : 0;
-    if ((nodes != NULL && !raft_story_nodes(story, nodes, &added.nodes)) ||
-        (peers != NULL && !raft_story_nodes(story, peers, &added.peers)) ||
+    if ((nodes != nullptr && !raft_story_nodes(story, nodes, &added.nodes)) ||
+        (peers != nullptr && !raft_story_nodes(story, peers, &added.peers)) ||
         !raft_story_number_option(story, "skip", &added.skip) ||
         !raft_story_number_option(story, "count", &added.count)) {
         return false;
@@ -149,22 +149,24 @@ bool raft_story_poke(struct raft_story *story)
 {
     static raft_term terms[TERMS_MAX];
     const char *vote = raft_story_value(story, "vote");
-    struct raft_edit edit = {.has_vote = vote != NULL};
+    struct raft_edit edit = {.has_vote = vote != nullptr};
     raft_id id;
 
     if (!raft_story_node(story, story->words[1], &id) ||
         !raft_story_number_option(story, "term", &edit.term) ||
-        (vote != NULL && strcmp(vote, "none") != 0 && !raft_story_node(story, vote, &edit.vote)) ||
+        (vote != nullptr && strcmp(vote, "none") != 0 &&
+         !raft_story_node(story, vote, &edit.vote)) ||
         !read_log(story, id, &edit, terms)) {
         return false;
     }
 
-    if (edit.term == 0 && raft_story_value(story, "term") != NULL) {
+    if (edit.term == 0 && raft_story_value(story, "term") != nullptr) {
         raft_story_warn(story, "term=0 is ignored: the term must be at least 1");
     }
 
     const char *refusal = raft_sim_edit(raft_story_world(story), id, &edit);
-    return refusal == NULL || raft_story_fail(story, "n%u cannot have this state: %s", id, refusal);
+    return refusal == nullptr ||
+           raft_story_fail(story, "n%u cannot have this state: %s", id, refusal);
 }
 
 /* "decay n1 4": the disk loses the entries from 4 on, and the node will know it. */
@@ -179,7 +181,7 @@ bool raft_story_decay(struct raft_story *story)
     }
 
     const struct raft_sim_process *process = raft_sim_process(sim, id);
-    if (process->node != NULL) {
+    if (process->node != nullptr) {
         return raft_story_fail(story, "n%u is running; use \"kill n%u\" first", id, id);
     }
 
@@ -204,13 +206,13 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
     raft_term existing_term;
     uint64_t first = 1;
     uint32_t count = 0;
-    if (value == NULL) {
+    if (value == nullptr) {
         return true;
     }
 
     /* A number before a colon is the first index. */
     const char *colon = strchr(value, ':');
-    if (colon != NULL) {
+    if (colon != nullptr) {
         if (!raft_text_digits(&list, &first) || list != colon || first == 0) {
             return raft_story_fail(story, "invalid log \"%s\"", value);
         }
@@ -250,7 +252,7 @@ static bool read_log(struct raft_story *story, raft_id id, struct raft_edit *edi
 bool raft_story_timer(struct raft_story *story)
 {
     struct raft_sim *sim = raft_story_world(story);
-    const char *name = strcmp(story->words[2], "all") == 0 ? NULL : story->words[2];
+    const char *name = strcmp(story->words[2], "all") == 0 ? nullptr : story->words[2];
     bool is_pause = strcmp(story->words[3], "pause") == 0;
     raft_id id;
 

@@ -36,7 +36,7 @@ bool raft_story_readers(struct raft_story *story)
     }
 
     /* The story may have been written for a recipe that has reads. */
-    if (story->guest != NULL && (story->guest->lacks_requests || story->guest->lacks_reads)) {
+    if (story->guest != nullptr && (story->guest->lacks_requests || story->guest->lacks_reads)) {
         raft_story_warn(story, "readers is skipped: that needs a recipe with put and get");
         return true;
     }
@@ -85,7 +85,7 @@ static void serve_reader(struct raft_story *story, raft_id id)
 void raft_story_serve_readers(struct raft_story *story)
 {
     /* A read would continue a world that a breakpoint or a checker has stopped. */
-    if (story->sim->must_stop || raft_sim_failure(story->sim) != NULL) {
+    if (story->sim->must_stop || raft_sim_failure(story->sim) != nullptr) {
         return;
     }
 

@@ -79,14 +79,14 @@ static bool read_state(struct raft_story *story, struct given_state *given)
 {
     const char *log = raft_story_value(story, "log");
     const char *vote = raft_story_value(story, "vote");
-    if (log != NULL && !raft_story_terms(story, log, given->terms, TERMS_MAX, &given->count)) {
+    if (log != nullptr && !raft_story_terms(story, log, given->terms, TERMS_MAX, &given->count)) {
         return false;
     }
 
     /* The term is by default that of the last entry. */
     given->state.term = given->count > 0 ? given->terms[given->count - 1] : 0;
     return raft_story_number_option(story, "term", &given->state.term) &&
-           (vote == NULL || raft_story_node(story, vote, &given->state.vote)) &&
+           (vote == nullptr || raft_story_node(story, vote, &given->state.vote)) &&
            raft_story_number_option(story, "commit", &given->state.commit);
 }
 
@@ -108,9 +108,9 @@ static bool read_role(struct raft_story *story, raft_story_set set, struct given
 {
     const char *role = raft_story_value(story, "role");
     raft_id self = 1 + (raft_id)__builtin_ctzll(set);
-    if (role == NULL) {
-        return (raft_story_value(story, "next") == NULL &&
-                raft_story_value(story, "match") == NULL) ||
+    if (role == nullptr) {
+        return (raft_story_value(story, "next") == nullptr &&
+                raft_story_value(story, "match") == nullptr) ||
                raft_story_fail(story, "next and match apply only to a leader: add role=leader");
     }
 
@@ -153,17 +153,17 @@ static bool read_peers(struct raft_story *story, const char *key, struct given_s
     char text[RAFT_STORY_LINE_MAX];
     char *rest = text;
     const char *value = raft_story_value(story, key);
-    if (value == NULL) {
+    if (value == nullptr) {
         return true;
     }
 
     (void)snprintf(text, sizeof text, "%s", value);
-    while (rest != NULL) {
+    while (rest != nullptr) {
         char *word = strsep(&rest, ",");
         char *colon = strchr(word, ':');
         uint64_t index;
         raft_id id;
-        if (colon == NULL) {
+        if (colon == nullptr) {
             return raft_story_fail(story, "expected node:index, got %s", word);
         }
 

@@ -25,7 +25,7 @@ enum {
 
 static bool has_sockets(const struct raft_story *story)
 {
-    return story->guest != NULL && story->guest->has_sockets;
+    return story->guest != nullptr && story->guest->has_sockets;
 }
 
 /* Is a majority of the voters with this flag in the set? True if no member has the flag. */
@@ -49,11 +49,11 @@ static bool has_majority(struct raft_sim *sim)
     const struct raft_config *config = &status.core.config;
     raft_story_set running = 0;
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
-        bool runs = raft_sim_process(sim, id)->node != NULL && !raft_sim_is_frozen(sim, id);
+        bool runs = raft_sim_process(sim, id)->node != nullptr && !raft_sim_is_frozen(sim, id);
         running |= (raft_story_set)runs << (id - 1);
     }
 
-    if (sim->guest != NULL && sim->guest->voters != NULL) {
+    if (sim->guest != nullptr && sim->guest->voters != nullptr) {
         const struct raft_sim_voters voters = sim->guest->voters(sim->guest->maker.context);
         return (uint32_t)__builtin_popcountll(voters.certain & running) > voters.count / 2;
     }
@@ -77,7 +77,7 @@ static bool has_majority(struct raft_sim *sim)
  */
 static bool end_slow_disks(struct raft_story *story)
 {
-    for (raft_id id = 1; story->guest != NULL && id <= story->options.nodes; id++) {
+    for (raft_id id = 1; story->guest != nullptr && id <= story->options.nodes; id++) {
         const struct raft_sim_disk *disk = &raft_sim_process(story->sim, id)->disk;
         if (disk->held && !raft_story_do(story, "disk n%u release", id)) {
             return false;
@@ -115,7 +115,7 @@ static bool end_faults(struct raft_story *story)
                 restart_failed_nodes(story);
 
     for (raft_id id = 1; id <= story->options.nodes; id++) {
-        if (raft_sim_process(sim, id)->node != NULL) {
+        if (raft_sim_process(sim, id)->node != nullptr) {
             up++;
         }
         has_frozen |= raft_sim_is_frozen(sim, id);
@@ -147,7 +147,7 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
 {
     raft_id last = raft_sim_leader(sim);
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
-        if (raft_sim_process(sim, id)->node != NULL && raft_story_leads(sim, id)) {
+        if (raft_sim_process(sim, id)->node != nullptr && raft_story_leads(sim, id)) {
             name_leader(sim, id, text, bytes);
             return;
         }
@@ -156,7 +156,7 @@ static void describe_leader(struct raft_sim *sim, char *text, size_t bytes)
     raft_text_append(text, bytes, "and no leader is seen");
 
     /* A probe shows roles, and no appends. */
-    if (last != 0 && (sim->guest == NULL || !sim->guest->is_probed)) {
+    if (last != 0 && (sim->guest == nullptr || !sim->guest->is_probed)) {
         raft_text_append(text, bytes, " (n%u last sent append_entries %.1f s ago)", last,
                          (double)(sim->now - raft_sim_process(sim, last)->appended) / 1e6);
     }
@@ -177,7 +177,7 @@ static bool has_faulty_link(const struct raft_sim *sim)
     return false;
 }
 
-/* Names the first fault that verify has left in force on a running node; NULL = none. */
+/* Names the first fault that verify has left in force on a running node; nullptr = none. */
 static const char *find_fault(struct raft_sim *sim)
 {
     if (has_faulty_link(sim)) {
@@ -187,7 +187,7 @@ static const char *find_fault(struct raft_sim *sim)
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
         struct raft_timers timers = {.paused = 0};
-        if (process->node != NULL && sim->guest == NULL) {
+        if (process->node != nullptr && sim->guest == nullptr) {
             raft_node_timers(process->node, &timers);
         }
 
@@ -199,17 +199,17 @@ static const char *find_fault(struct raft_sim *sim)
         }
     }
 
-    return sim->options.loss_permille != 0 ? "with loss= in force" : NULL;
+    return sim->options.loss_permille != 0 ? "with loss= in force" : nullptr;
 }
 
 static const char *describe_faults(struct raft_sim *sim)
 {
-    if (find_fault(sim) != NULL) {
+    if (find_fault(sim) != nullptr) {
         return find_fault(sim);
     }
 
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
-        if (raft_sim_node(sim, id) == NULL) {
+        if (raft_sim_node(sim, id) == nullptr) {
             return "with a minority down and no other fault";
         }
     }
@@ -353,7 +353,7 @@ static void read_new_keys(struct raft_story *story)
 
         for (size_t i = 0; i < count; i++) {
             const struct raft_acked_write *write = raft_acked_next(&asked->acked);
-            if (write == NULL ||
+            if (write == nullptr ||
                 !raft_story_do(story, "ask n%u read key=%" PRIu64, id, write->key)) {
                 return;
             }
@@ -390,16 +390,16 @@ static void read_missed_keys(struct raft_story *story, raft_time time)
  * show no term, so the term alone cannot rule out a former leader that is frozen. */
 static raft_id find_active_leader(struct raft_sim *sim)
 {
-    const struct raft_sim_process *leader = NULL;
+    const struct raft_sim_process *leader = nullptr;
     for (raft_id id = 1; id <= raft_sim_nodes(sim); id++) {
         const struct raft_sim_process *process = raft_sim_process(sim, id);
-        bool is_active = process->node != NULL && process->facts->role == RAFT_ROLE_LEADER &&
+        bool is_active = process->node != nullptr && process->facts->role == RAFT_ROLE_LEADER &&
                          raft_story_leads(sim, id);
-        if (is_active && (leader == NULL || process->facts->term >= leader->facts->term)) {
+        if (is_active && (leader == nullptr || process->facts->term >= leader->facts->term)) {
             leader = process;
         }
     }
-    return leader != NULL ? leader->id : 0;
+    return leader != nullptr ? leader->id : 0;
 }
 
 /* Without reads, the nodes must show one leader that still sends appends after an election
@@ -416,16 +416,16 @@ static void demand_leader(struct raft_story *story, raft_time time)
         raft_id present = find_active_leader(sim);
 
         /* Silence does not end a leadership: the heartbeats may be rarer than the story assumes. */
-        if (present == 0 && leader != 0 && raft_sim_node(sim, leader) != NULL &&
+        if (present == 0 && leader != 0 && raft_sim_node(sim, leader) != nullptr &&
             raft_sim_process(sim, leader)->facts->role == RAFT_ROLE_LEADER) {
             present = leader;
         }
 
         const struct raft_sim_process *process =
-            present != 0 ? raft_sim_process(sim, present) : NULL;
-        if (process == NULL || present != leader || process->facts->term != term) {
+            present != 0 ? raft_sim_process(sim, present) : nullptr;
+        if (process == nullptr || present != leader || process->facts->term != term) {
             leader = present;
-            term = process != NULL ? process->facts->term : 0;
+            term = process != nullptr ? process->facts->term : 0;
             since = sim->now;
         } else if (process->appended >= since + story->options.election_timeout) {
             return;
@@ -472,7 +472,7 @@ static bool demand_reads(struct raft_story *story, raft_time time)
 static void check_catching_up(struct raft_story *story, raft_time time)
 {
     /* In these cases a correct node may stay behind. */
-    if (find_fault(story->sim) != NULL || story->sim->has_forgotten) {
+    if (find_fault(story->sim) != nullptr || story->sim->has_forgotten) {
         raft_story_warn(
             story,
             "cannot check that the nodes catch up: a fault is still active, or data was lost");
@@ -489,7 +489,7 @@ static void verify_without_reads(struct raft_story *story, bool is_all, raft_tim
         demand_leader(story, time);
     }
 
-    if (raft_sim_failure(story->sim) != NULL || story->why[0] != '\0') {
+    if (raft_sim_failure(story->sim) != nullptr || story->why[0] != '\0') {
         return;
     }
 
@@ -513,12 +513,12 @@ static void verify(struct raft_story *story, bool is_all)
         return;
     }
 
-    if (story->guest != NULL && story->guest->lacks_requests) {
+    if (story->guest != nullptr && story->guest->lacks_requests) {
         demand_leader(story, time);
         return;
     }
 
-    if (story->guest != NULL && story->guest->lacks_reads) {
+    if (story->guest != nullptr && story->guest->lacks_reads) {
         verify_without_reads(story, is_all, time);
         return;
     }
@@ -528,7 +528,7 @@ static void verify(struct raft_story *story, bool is_all)
     }
 
     /* A program must also write key 1 and read it. With `all`, each node must reach this write. */
-    if (is_all || story->guest != NULL) {
+    if (is_all || story->guest != nullptr) {
         if (!demand_success(story, false, 1, time) || !demand_success(story, true, 1, time)) {
             return;
         }

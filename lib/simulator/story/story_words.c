@@ -75,7 +75,7 @@ static uint64_t find_word(const void *context, enum raft_target_word word)
     /* In a story, nodes without a vote count as followers too. */
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(story->sim, id);
-        if (process->node != NULL && !process->paused &&
+        if (process->node != nullptr && !process->paused &&
             process->facts->role == RAFT_ROLE_FOLLOWER) {
             set |= UINT64_C(1) << (id - 1);
         }
@@ -147,7 +147,7 @@ bool raft_story_link(struct raft_story *story, const char *word, raft_story_set 
                      raft_story_set *to, bool *both)
 {
     struct raft_link_lists sides;
-    if (strpbrk(word, ":>-") == NULL || !raft_link_lists_read(&sides, word)) {
+    if (strpbrk(word, ":>-") == nullptr || !raft_link_lists_read(&sides, word)) {
         return raft_story_fail(
             story, "invalid link \"%s\": expected n1:n2 (one way) or n1-n2 (both ways)", word);
     }
@@ -172,10 +172,10 @@ bool raft_story_position_option(struct raft_story *story, const char *key, raft_
 {
     const char *word = raft_story_value(story, key);
     const char *end = word;
-    if (word != NULL && (!raft_text_digits(&end, index) || *end != '^')) {
+    if (word != nullptr && (!raft_text_digits(&end, index) || *end != '^')) {
         return raft_story_fail(story, "expected index^term, got %s", word);
     }
-    return word == NULL || raft_story_number(story, end + 1, term);
+    return word == nullptr || raft_story_number(story, end + 1, term);
 }
 
 bool raft_story_terms(struct raft_story *story, const char *word, raft_term *terms,
@@ -213,7 +213,7 @@ bool raft_story_terms(struct raft_story *story, const char *word, raft_term *ter
 unsigned raft_story_first_option(const struct raft_story *story)
 {
     unsigned i = 0;
-    while (i < story->words_count && strchr(story->words[i], '=') == NULL) {
+    while (i < story->words_count && strchr(story->words[i], '=') == nullptr) {
         i++;
     }
     return i;
@@ -227,19 +227,19 @@ const char *raft_story_value(const struct raft_story *story, const char *key)
             return story->words[i] + bytes + 1;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_story_number_option(struct raft_story *story, const char *key, uint64_t *number)
 {
     const char *word = raft_story_value(story, key);
-    return word == NULL || raft_story_number(story, word, number);
+    return word == nullptr || raft_story_number(story, word, number);
 }
 
 bool raft_story_duration_option(struct raft_story *story, const char *key, raft_time *duration)
 {
     const char *word = raft_story_value(story, key);
-    return word == NULL || raft_story_duration(story, word, duration);
+    return word == nullptr || raft_story_duration(story, word, duration);
 }
 
 bool raft_story_has(const struct raft_story *story, const char *word)

@@ -67,7 +67,7 @@ static struct raft_shm_node make_record_from_disk(const struct raft_sim_process 
 
 struct raft_shm_node raft_story_record(struct raft_sim_process *process)
 {
-    if (process->node == NULL) {
+    if (process->node == nullptr) {
         struct raft_shm_node stored = make_record_from_disk(process);
         fill_stored_members(&stored, process);
         return stored;
@@ -105,16 +105,18 @@ void raft_story_correct_view(struct raft_sim *sim, struct raft_view *view)
 static void read_node(struct raft_sim_process *process, struct raft_view_node *node)
 {
     enum raft_shm_process up = process->paused ? RAFT_SHM_PROCESS_PAUSED : RAFT_SHM_PROCESS_UP;
-    *node = (struct raft_view_node){.id = process->id,
-                                    .slot = process->id - 1,
-                                    .process = process->node == NULL ? RAFT_SHM_PROCESS_DOWN : up,
-                                    .has_record = true,
-                                    .frozen = raft_sim_is_frozen(process->sim, process->id),
-                                    .service = {.incarnation = process->lives},
-                                    .node = raft_story_record(process)};
+    *node =
+        (struct raft_view_node){.id = process->id,
+                                .slot = process->id - 1,
+                                .process = process->node == nullptr ? RAFT_SHM_PROCESS_DOWN : up,
+                                .has_record = true,
+                                .frozen = raft_sim_is_frozen(process->sim, process->id),
+                                .service = {.incarnation = process->lives},
+                                .node = raft_story_record(process)};
     node->parked = node->frozen && node->process == RAFT_SHM_PROCESS_UP;
 
-    if (process->node != NULL && raft_node_is_unregistered(process->node)) { /* It has no vote. */
+    if (process->node != nullptr &&
+        raft_node_is_unregistered(process->node)) { /* It has no vote. */
         enum raft_wait_kind kind = raft_node_wait(process->node).kind;
         uint64_t wait_flag = kind == RAFT_WAIT_COPY || kind == RAFT_WAIT_ABSENT
                                  ? RAFT_SHM_WAITS_AS_COPY
@@ -130,7 +132,7 @@ void raft_story_view(struct raft_sim *sim, struct raft_view *view)
     view->now = sim->now;
     view->frozen = raft_sim_is_frozen(sim, RAFT_SIM_ALL);
     view->cluster.election_timeout = sim->options.election_timeout;
-    view->cluster.lacks = sim->guest != NULL ? RAFT_CAN_REPORT | RAFT_CAN_SHOW_LOG : 0;
+    view->cluster.lacks = sim->guest != nullptr ? RAFT_CAN_REPORT | RAFT_CAN_SHOW_LOG : 0;
 
     view->nodes_count = sim->options.nodes;
     for (uint32_t i = 0; i < view->nodes_count; i++) {

@@ -64,8 +64,8 @@ static void on_committed(void *context, raft_index from, raft_index to)
  */
 static struct raft_node *find_messages(const struct raft_story *story, raft_id id)
 {
-    if (!story->moves_voters || story->guest == NULL || story->guest->messages == NULL) {
-        return NULL;
+    if (!story->moves_voters || story->guest == nullptr || story->guest->messages == nullptr) {
+        return nullptr;
     }
     return story->guest->messages(story->guest->maker.context, id);
 }
@@ -75,7 +75,7 @@ void raft_story_watch(struct raft_story *story, struct raft_story_watchers *watc
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         const struct raft_sim_process *process = raft_sim_process(story->sim, id);
         struct raft_story_watcher *watcher = &watchers->list[id - 1];
-        if (process->node == NULL || watcher->life == process->lives) {
+        if (process->node == nullptr || watcher->life == process->lives) {
             continue;
         }
 
@@ -88,7 +88,7 @@ void raft_story_watch(struct raft_story *story, struct raft_story_watchers *watc
         raft_node_observe(process->node, &watcher->observer);
 
         struct raft_node *messages = find_messages(story, id);
-        if (messages != NULL) {
+        if (messages != nullptr) {
             watcher->listener = watcher->observer;
             raft_node_observe(messages, &watcher->listener);
         }
@@ -99,12 +99,12 @@ void raft_story_unwatch(struct raft_story *story, struct raft_story_watchers *wa
 {
     for (raft_id id = 1; id <= story->options.nodes; id++) {
         struct raft_node *node = raft_sim_process(story->sim, id)->node;
-        if (node != NULL) {
+        if (node != nullptr) {
             raft_node_unobserve(node, &watchers->list[id - 1].observer);
         }
 
         struct raft_node *messages = find_messages(story, id);
-        if (messages != NULL) {
+        if (messages != nullptr) {
             raft_node_unobserve(messages, &watchers->list[id - 1].listener);
         }
     }

@@ -50,7 +50,7 @@ static inline bool raft_story_has_seen(const struct raft_story_watchers *watcher
 {
     const struct raft_story_watcher *watcher = &watchers->list[id - 1];
     if (event == RAFT_STORY_WRITE) {
-        return watcher->process != NULL && watcher->process->file_writes != watcher->writes;
+        return watcher->process != nullptr && watcher->process->file_writes != watcher->writes;
     }
     return (watcher->seen >> event & 1) != 0;
 }

@@ -39,14 +39,14 @@ static char *read_text(int memory, uint64_t at)
 
 static char **read_list(int memory, uint64_t at)
 {
-    char **list = NULL;
+    char **list = nullptr;
     size_t room = 0;
     for (size_t i = 0;; i++) {
         uint64_t text = 0;
         bool is_read = pread(memory, &text, sizeof text, (off_t)(at + i * sizeof text)) > 0;
         list = (char **)raft_array_reserve((void *)list, &room, i + 1, sizeof *list);
         if (!is_read || text == 0 || i == TEXTS_MAX) {
-            list[i] = NULL;
+            list[i] = nullptr;
             return list;
         }
 
@@ -67,7 +67,7 @@ static void find_file(pid_t thread, const char *name, char path[PATH_MAX])
     }
 
     struct stat about;
-    if (realpath(whole, path) == NULL || stat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
+    if (realpath(whole, path) == nullptr || stat(path, &about) != 0 || !S_ISREG(about.st_mode)) {
         path[0] = 0;
     }
 }
@@ -75,7 +75,7 @@ static void find_file(pid_t thread, const char *name, char path[PATH_MAX])
 static void prepend(char ***list, const char *text)
 {
     size_t count = 0;
-    while ((*list)[count] != NULL) {
+    while ((*list)[count] != nullptr) {
         count++;
     }
 
@@ -108,7 +108,7 @@ static bool add_interpreter(struct raft_arguments *arguments, const char *name)
     char *script = raft_strdup(name); /* The name may be argv[0] itself. */
     free(arguments->argv[0]);
     arguments->argv[0] = script;
-    if (option != NULL) {
+    if (option != nullptr) {
         prepend(&arguments->argv, option + strspn(option, " \t"));
     }
     prepend(&arguments->argv, interpreter);
@@ -118,7 +118,7 @@ static bool add_interpreter(struct raft_arguments *arguments, const char *name)
 void raft_arguments_read(struct raft_arguments *arguments, const struct raft_sockets_call *call)
 {
     char path[64];
-    *arguments = (struct raft_arguments){.argv = NULL};
+    *arguments = (struct raft_arguments){.argv = nullptr};
     raft_text_format(path, sizeof path, "/proc/%d/mem", call->thread);
     int memory = open(path, O_RDONLY | O_CLOEXEC);
     if (memory < 0) {
@@ -133,7 +133,7 @@ void raft_arguments_read(struct raft_arguments *arguments, const struct raft_soc
     const char *name = file;
     for (int i = 0; i <= INTERPRETERS_MAX; i++) {
         find_file(call->thread, name, arguments->path);
-        if (arguments->argv[0] == NULL || !add_interpreter(arguments, name)) {
+        if (arguments->argv[0] == nullptr || !add_interpreter(arguments, name)) {
             break;
         }
         name = arguments->argv[0];

@@ -15,7 +15,7 @@
 /* A script with a #! line has the file and the arguments that the kernel gives its interpreter. */
 struct raft_arguments {
     char path[PATH_MAX]; /* of the executable, without links; "" = there is no such file */
-    char **argv;         /* NULL = the process could not be read */
+    char **argv;         /* nullptr = the process could not be read */
     char **environment;
 };
 

@@ -19,7 +19,7 @@
 static size_t count_texts(char *const *list)
 {
     size_t count = 0;
-    while (list[count] != NULL) {
+    while (list[count] != nullptr) {
         count++;
     }
     return count;
@@ -41,7 +41,7 @@ char **raft_command_copy_list(char *const *list)
 
 void raft_command_free_list(char **list)
 {
-    for (char **text = list; text != NULL && *text != NULL; text++) {
+    for (char **text = list; text != nullptr && *text != nullptr; text++) {
         free(*text);
     }
     free((void *)list);
@@ -52,7 +52,7 @@ char *raft_command_replace_text(const char *text, const char *old, const char *n
     size_t room = strlen(text) + strlen(text) / strlen(old) * strlen(new) + 1;
     char *result = raft_calloc(room, 1);
     char *to = result;
-    for (const char *found; (found = strstr(text, old)) != NULL; text = found + strlen(old)) {
+    for (const char *found; (found = strstr(text, old)) != nullptr; text = found + strlen(old)) {
         to = mempcpy(to, text, (size_t)(found - text));
         to = mempcpy(to, new, strlen(new));
     }
@@ -64,7 +64,7 @@ char *raft_command_replace_text(const char *text, const char *old, const char *n
 char **raft_command_replace(char *const *list, const char *old, const char *new)
 {
     char **copy = (char **)raft_calloc(count_texts(list) + 1, sizeof *copy);
-    for (size_t i = 0; list[i] != NULL; i++) {
+    for (size_t i = 0; list[i] != nullptr; i++) {
         copy[i] = raft_command_replace_text(list[i], old, new);
     }
     return copy;
@@ -88,7 +88,7 @@ char **raft_command_environment(char *const *from, const char *folder)
 {
     char **list = (char **)raft_calloc(count_texts(from) + 3, sizeof *list);
     char **to = list;
-    for (; *from != NULL; from++) {
+    for (; *from != nullptr; from++) {
         if (!is_dropped(*from)) {
             *to++ = raft_strdup(*from);
         }
@@ -100,13 +100,13 @@ char **raft_command_environment(char *const *from, const char *folder)
     return list;
 }
 
-/* Returns the words with absolute paths for the files of a folder. NULL: end->text says why. */
+/* Returns the words with absolute paths for the files of a folder. nullptr: end->text says why. */
 static char **settle_words(char *const *argv, const char *folder, struct raft_virtual_end *end)
 {
-    const struct raft_words_rules rules = {.value = NULL};
+    const struct raft_words_rules rules = {.value = nullptr};
     struct raft_words words = {.count = 0};
     char line[RAFT_SPEC_PROGRAM_BYTES];
-    char **list = NULL;
+    char **list = nullptr;
 
     if (raft_spec_program_make(argv, count_texts(argv), folder, line, end->text,
                                sizeof end->text) == RAFT_OK &&
@@ -125,14 +125,14 @@ bool raft_command_set(struct raft_command *command, char *const *argv, char *con
     if (count == 0) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "no program was specified");
     }
-    if (count > RAFT_WORDS_MAX && folder == NULL) {
+    if (count > RAFT_WORDS_MAX && folder == nullptr) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "the command has more than %d words",
                                  RAFT_WORDS_MAX);
     }
 
     *end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM};
-    char **words = folder != NULL ? settle_words(argv, folder, end) : copy_list(argv, count);
-    if (words == NULL) {
+    char **words = folder != nullptr ? settle_words(argv, folder, end) : copy_list(argv, count);
+    if (words == nullptr) {
         return false;
     }
 
@@ -157,14 +157,14 @@ void raft_command_find_executable(struct raft_command *command)
     const char *name = command->argv[0];
     char path[PATH_MAX];
     (void)snprintf(path, sizeof path, "%s", name);
-    for (const char *at = strchr(name, '/') == NULL ? getenv("PATH") : NULL;
-         at != NULL && *at != 0;) {
+    for (const char *at = strchr(name, '/') == nullptr ? getenv("PATH") : nullptr;
+         at != nullptr && *at != 0;) {
         size_t bytes = strcspn(at, ":");
         (void)snprintf(path, sizeof path, "%.*s/%s", (int)bytes, at, name);
-        at = access(path, X_OK) == 0 ? NULL : at + bytes + (at[bytes] == ':');
+        at = access(path, X_OK) == 0 ? nullptr : at + bytes + (at[bytes] == ':');
     }
 
-    if (realpath(path, command->path) == NULL) {
+    if (realpath(path, command->path) == nullptr) {
         command->path[0] = 0;
     }
 }
@@ -178,7 +178,7 @@ bool raft_command_write_files(const struct raft_command *command, const char *fo
         raft_file_make_parents(path, 0700);
     }
 
-    for (char *const *file = command->files; file != NULL && *file != NULL; file += 2) {
+    for (char *const *file = command->files; file != nullptr && *file != nullptr; file += 2) {
         raft_text_format(path, sizeof path, "%s/%s", folder, file[0]);
         if (access(path, F_OK) == 0) {
             continue;
@@ -212,11 +212,11 @@ static void free_command(struct raft_command *command)
 
 void raft_command_destroy(struct raft_command **command)
 {
-    for (struct raft_command *choice; (choice = (*command)->choices) != NULL;
+    for (struct raft_command *choice; (choice = (*command)->choices) != nullptr;
          free_command(choice)) {
         (*command)->choices = choice->next;
     }
 
     free_command(*command);
-    *command = NULL;
+    *command = nullptr;
 }

@@ -30,7 +30,7 @@ bool raft_execs_init(struct raft_execs *execs, const char *parent, const char *s
     char scratch[PATH_MAX];
     *execs = (struct raft_execs){.count = 0};
     raft_text_format(scratch, sizeof scratch, "%s/start-XXXXXX", parent);
-    if (mkdtemp(scratch) == NULL || realpath(scratch, execs->scratch) == NULL) {
+    if (mkdtemp(scratch) == nullptr || realpath(scratch, execs->scratch) == nullptr) {
         return false;
     }
 
@@ -176,7 +176,7 @@ static uint64_t hash_word(const struct raft_execs *execs, uint64_t hash, const c
 
     /* A temporary file has another name each time, as with `go run`. Its text counts instead. */
     const char *temporary = strstr(text, execs->scratch);
-    if (temporary != NULL) {
+    if (temporary != nullptr) {
         char content[WORD_BYTES] = "";
         struct stat about;
         if (stat(temporary, &about) == 0 && S_ISREG(about.st_mode)) {
@@ -195,18 +195,18 @@ static uint64_t hash_command(struct raft_execs *execs, const struct raft_exec *e
 {
     /* A command that cannot be read equals no other. */
     const struct raft_arguments *arguments = &exec->arguments;
-    if (arguments->argv == NULL) {
+    if (arguments->argv == nullptr) {
         return exec->call.id;
     }
 
     uint64_t hash = hash_word(execs, RAFT_HASH_SEED, exec->working);
     hash = hash_word(execs, hash, arguments->path);
-    for (char **word = arguments->argv; *word != NULL; word++) {
+    for (char **word = arguments->argv; *word != nullptr; word++) {
         hash = hash_word(execs, hash, *word);
     }
 
     /* The order of the variables does not matter. */
-    for (char **variable = arguments->environment; *variable != NULL; variable++) {
+    for (char **variable = arguments->environment; *variable != nullptr; variable++) {
         hash += hash_word(execs, RAFT_HASH_SEED, *variable);
     }
 
@@ -232,13 +232,13 @@ struct raft_exec *raft_execs_find(const struct raft_execs *execs, pid_t thread)
             return &execs->list[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 void raft_execs_hold(struct raft_execs *execs, const struct raft_sockets_call *call)
 {
     struct raft_exec *exec = raft_execs_find(execs, call->thread);
-    if (exec != NULL) {
+    if (exec != nullptr) {
         free(exec->input.data);
         raft_arguments_finish(&exec->arguments);
     } else {
@@ -263,7 +263,7 @@ static bool record(struct raft_execs *execs, struct raft_exec *exec)
 
     char path[64];
     raft_text_format(path, sizeof path, "/proc/%d/cwd", exec->call.thread);
-    if (realpath(path, exec->working) == NULL) {
+    if (realpath(path, exec->working) == nullptr) {
         exec->working[0] = 0;
     }
 

@@ -52,7 +52,7 @@ void raft_execs_hold(struct raft_execs *execs, const struct raft_sockets_call *c
 /* `passed_ms` is how long the caller has waited since its last call. */
 void raft_execs_release(struct raft_execs *execs, int calls, uint32_t passed_ms);
 
-/* Returns the record of this thread's process, or NULL. */
+/* Returns the record of this thread's process, or nullptr. */
 struct raft_exec *raft_execs_find(const struct raft_execs *execs, pid_t thread);
 /* Writes the path of a copy, or "" for the number 0. */
 void raft_execs_name_copy(const struct raft_execs *execs, uint32_t copy, char path[PATH_MAX]);

@@ -24,7 +24,7 @@ static int start_remover(struct raft_virtual_folder *folder)
 {
     char *argv[] = {"sh", "-c",
                     "trap '' HUP INT TERM; read -r line; chmod -R u+rwx \"$0\"; rm -rf \"$0\"",
-                    folder->path, NULL};
+                    folder->path, nullptr};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     int ends[2];
@@ -41,7 +41,7 @@ static int start_remover(struct raft_virtual_folder *folder)
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
 
     int error = posix_spawn(&folder->remover, "/bin/sh", &actions, &attributes, argv,
-                            (char *[]){"PATH=/usr/bin:/bin", NULL});
+                            (char *[]){"PATH=/usr/bin:/bin", nullptr});
     posix_spawnattr_destroy(&attributes);
     posix_spawn_file_actions_destroy(&actions);
 
@@ -59,7 +59,7 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
     const char *parent = getenv("TMPDIR");
     if (in_memory && access("/dev/shm", W_OK) == 0) {
         parent = "/dev/shm";
-    } else if (parent == NULL || parent[0] != '/' || strlen(parent) > sizeof folder->path / 2) {
+    } else if (parent == nullptr || parent[0] != '/' || strlen(parent) > sizeof folder->path / 2) {
         parent = "/tmp";
     }
 
@@ -95,7 +95,7 @@ void raft_virtual_remove_folder(struct raft_virtual_folder *folder)
         /* If the folder is still there, the remover stays: it also restores missing permissions. */
         if (rmdir(folder->path) == 0 || errno == ENOENT) {
             kill(folder->remover, SIGKILL);
-            while (waitpid(folder->remover, NULL, 0) < 0 && errno == EINTR) {
+            while (waitpid(folder->remover, nullptr, 0) < 0 && errno == EINTR) {
             }
         }
     }

@@ -31,8 +31,8 @@ static int compare_names(const FTSENT **one, const FTSENT **other)
 static FTS *begin_walk(const char *folder)
 {
     FTS *walk =
-        fts_open((char *[]){(char *)folder, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, compare_names);
-    ASSERT(walk != NULL);
+        fts_open((char *[]){(char *)folder, nullptr}, FTS_PHYSICAL | FTS_NOCHDIR, compare_names);
+    ASSERT(walk != nullptr);
     return walk;
 }
 
@@ -44,7 +44,7 @@ static bool is_copied(const FTSENT *entry)
 static void remove_surplus(struct raft_mirror *mirror)
 {
     FTS *walk = begin_walk(mirror->to);
-    for (FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
+    for (FTSENT *entry; (entry = fts_read(walk)) != nullptr;) {
         char source[PATH_MAX];
         struct stat about;
         raft_text_format(source, sizeof source, "%s%s", mirror->from,
@@ -78,7 +78,7 @@ static bool copy_file(struct raft_mirror *mirror, const FTSENT *entry, const cha
     char *content = raft_malloc(room);
     size_t bytes = raft_file_read(entry->fts_path, content, room);
 
-    if (mirror->old_name != NULL && strlen(content) == bytes) {
+    if (mirror->old_name != nullptr && strlen(content) == bytes) {
         char *renamed = raft_command_replace_text(content, mirror->old_name, mirror->new_name);
         free(content);
         content = renamed;
@@ -147,7 +147,7 @@ bool raft_mirror_copy(struct raft_mirror *mirror)
 
     bool is_done = true;
     FTS *walk = begin_walk(mirror->from);
-    for (FTSENT *entry; is_done && (entry = fts_read(walk)) != NULL;) {
+    for (FTSENT *entry; is_done && (entry = fts_read(walk)) != nullptr;) {
         is_done = !is_copied(entry) || copy_entry(mirror, entry);
     }
 
@@ -163,7 +163,7 @@ struct raft_mirror_state raft_mirror_read_state(const char *folder)
     char *content = raft_malloc(HASHED_BYTES);
     FTS *walk = begin_walk(folder);
 
-    for (FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
+    for (FTSENT *entry; (entry = fts_read(walk)) != nullptr;) {
         if (!is_copied(entry)) {
             continue;
         }

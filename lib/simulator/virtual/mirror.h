@@ -11,7 +11,7 @@ struct raft_mirror {
     const char *from;
     const char *to;
     /* A configuration file may name the folder, so text files get new_name in place of old_name. */
-    const char *old_name; /* NULL = nothing is replaced */
+    const char *old_name; /* nullptr = nothing is replaced */
     const char *new_name;
     bool has_changed; /* the result: `to` was different */
 };

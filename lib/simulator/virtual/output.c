@@ -15,7 +15,7 @@ void raft_output_begin_life(struct raft_output_reader *reader, uint64_t first_co
 {
     reader->partial_lines[0].bytes = reader->partial_lines[1].bytes = 0;
     reader->next_connection = first_connection;
-    raft_output_begin_turn(reader, (struct raft_span){NULL, 0});
+    raft_output_begin_turn(reader, (struct raft_span){nullptr, 0});
 }
 
 void raft_output_begin_turn(struct raft_output_reader *reader, struct raft_span bytes)
@@ -157,8 +157,8 @@ static bool collect_line(struct raft_output_reader *reader, bool is_stderr)
     struct raft_virtual_partial_line *partial = &reader->partial_lines[is_stderr];
     const char *from = reader->left.data;
     const char *line_end = memchr(from, '\n', reader->write.bytes);
-    uint32_t bytes = line_end != NULL ? (uint32_t)(line_end - from) : reader->write.bytes;
-    uint32_t taken = line_end != NULL ? bytes + 1 : bytes;
+    uint32_t bytes = line_end != nullptr ? (uint32_t)(line_end - from) : reader->write.bytes;
+    uint32_t taken = line_end != nullptr ? bytes + 1 : bytes;
 
     partial->text =
         raft_array_reserve(partial->text, &partial->capacity, partial->bytes + bytes + 1, 1);
@@ -168,7 +168,7 @@ static bool collect_line(struct raft_output_reader *reader, bool is_stderr)
     reader->write.bytes -= taken;
 
     /* A line without an end is cut, so that it cannot use up the memory. */
-    return line_end != NULL || partial->bytes >= RAFT_CHANNEL_INPUT;
+    return line_end != nullptr || partial->bytes >= RAFT_CHANNEL_INPUT;
 }
 
 bool raft_output_next(struct raft_output_reader *reader, struct raft_virtual_output *output)

@@ -63,12 +63,12 @@ struct raft_virtual_program {
     bool leaves_folder;     /* commands run in their `working`, even outside the node's folder */
     char working[PATH_MAX]; /* the folder of all nodes; "" = each has its own */
     struct raft_project_links links;
-    const struct raft_virtual_watcher *watcher; /* may be NULL */
+    const struct raft_virtual_watcher *watcher; /* may be nullptr */
     struct raft_virtual_folder folder; /* of a wrapper, which may have built the program there */
 };
 
 struct raft_template {
-    struct raft_channel *channel; /* NULL: it is not started */
+    struct raft_channel *channel; /* nullptr: it is not started */
     pid_t pid;                    /* 0: it has ended */
     int64_t now;                  /* its clock */
 };
@@ -86,7 +86,7 @@ bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory
 void raft_virtual_empty_folder(const char *path);
 void raft_virtual_remove_folder(struct raft_virtual_folder *folder);
 
-/* command.c. A list is an array of texts that ends with NULL. */
+/* command.c. A list is an array of texts that ends with nullptr. */
 char **raft_command_copy_list(char *const *list);
 void raft_command_free_list(char **list);
 /* Returns a copy of a list in which each `old` is replaced by `new`. */
@@ -118,7 +118,7 @@ bool raft_command_has_stored(const struct raft_command *command, const char *fol
 bool raft_wrapper_find_node(const struct raft_virtual_program *program,
                             struct raft_command *command, struct raft_virtual_end *end);
 /* Returns the server's command, which is added to script->choices if it is new. Sets
- * execs->server_copy. NULL: *end says why. */
+ * execs->server_copy. nullptr: *end says why. */
 struct raft_execs;
 struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program *program,
                                               struct raft_command *script, struct raft_execs *execs,
@@ -127,7 +127,7 @@ struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program 
 /* script.c. Runs a server's start script for a new node. False: *end says why. */
 bool raft_script_prepare(const struct raft_virtual_program *program, struct raft_command *script,
                          struct raft_virtual_end *end);
-/* Changes a node's folder as the script would, and returns its command. NULL: *end says why. */
+/* Changes a node's folder as the script would, and returns its command. nullptr: *end says why. */
 const struct raft_command *raft_script_choose(const struct raft_virtual_program *program,
                                               struct raft_command *script, const char *folder,
                                               bool is_restart, struct raft_virtual_end *end);

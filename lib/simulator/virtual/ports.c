@@ -40,12 +40,12 @@ static bool receives(const struct raft_virtual_port *port, const struct raft_fra
 bool raft_virtual_ports_is_ambiguous(const struct raft_virtual_ports *ports,
                                      const struct raft_frame *frame)
 {
-    const struct raft_virtual_port *found = NULL;
+    const struct raft_virtual_port *found = nullptr;
     for (const struct raft_virtual_port *p = ports->list; p < ports->list + ports->count; p++) {
         if (!receives(p, frame)) {
             continue;
         }
-        if (found != NULL && found->node != p->node) {
+        if (found != nullptr && found->node != p->node) {
             return true;
         }
         found = p;

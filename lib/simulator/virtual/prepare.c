@@ -31,8 +31,8 @@ static bool file_contains(const char *path, const char *text)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     size_t bytes = fd < 0 ? 0 : (size_t)lseek(fd, 0, SEEK_END);
-    void *file = mmap(NULL, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
-    bool has = file != MAP_FAILED && memmem(file, bytes, text, strlen(text)) != NULL;
+    void *file = mmap(nullptr, bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+    bool has = file != MAP_FAILED && memmem(file, bytes, text, strlen(text)) != nullptr;
     if (file != MAP_FAILED) {
         munmap(file, bytes);
     }
@@ -60,14 +60,14 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
     struct raft_virtual_output output;
     struct raft_virtual_stacks stacks = {.count = 0};
     char tail[2 * TAIL_BYTES + 2] = "";
-    if (cluster == NULL) {
+    if (cluster == nullptr) {
         return false;
     }
 
     raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
     for (uint64_t limit = program->is_server ? SILENT_NS : TRY_NS;;) {
         while (raft_virtual_read(cluster, 0, &output)) {
-            if (output.frame != NULL) {
+            if (output.frame != nullptr) {
                 limit = MIN(limit, output.time + TRY_NS);
                 continue;
             }
@@ -124,14 +124,14 @@ static void blame_limits(struct raft_virtual_program *program, struct raft_virtu
 /* raftshim is at the given path, or else beside our own executable. */
 static void find_shim(struct raft_virtual_program *program, const char *given)
 {
-    if (given != NULL) {
+    if (given != nullptr) {
         raft_text_append(program->shim, PATH_MAX, "%s", given);
         return;
     }
 
     char self[PATH_MAX] = "";
-    const char *slash = raft_process_program(self, sizeof self) ? strrchr(self, '/') : NULL;
-    int folder_bytes = slash != NULL ? (int)(slash - self) : 0;
+    const char *slash = raft_process_program(self, sizeof self) ? strrchr(self, '/') : nullptr;
+    int folder_bytes = slash != nullptr ? (int)(slash - self) : 0;
     raft_text_append(program->shim, PATH_MAX, "%.*s/raftshim", folder_bytes, self);
 }
 
@@ -141,7 +141,7 @@ static bool set_working_folder(struct raft_virtual_program *program, const char 
     /* With "/." realpath() fails for what is no folder. */
     char folder[PATH_MAX];
     (void)snprintf(folder, sizeof folder, "%s/.", given);
-    if (realpath(folder, program->working) == NULL) {
+    if (realpath(folder, program->working) == nullptr) {
         return raft_virtual_fail(end, RAFT_VIRTUAL_NO_PROGRAM, "cannot use %s: %s", given,
                                  strerror(errno));
     }
@@ -168,8 +168,8 @@ static bool append_command(struct raft_virtual_program *program,
 
     raft_command_set_files(command, given);
     if (!raft_command_set(command, given->argv,
-                          given->environment != NULL ? given->environment : environ,
-                          program->is_server ? NULL : ".", end)) {
+                          given->environment != nullptr ? given->environment : environ,
+                          program->is_server ? nullptr : ".", end)) {
         return false;
     }
 
@@ -233,13 +233,13 @@ static bool prepare(struct raft_virtual_program *program,
 
     find_shim(program, options->shim);
 
-    const struct raft_virtual_command stdio = {options->argv, options->environment, NULL, 0};
-    program->is_server = options->server != NULL;
+    const struct raft_virtual_command stdio = {options->argv, options->environment, nullptr, 0};
+    program->is_server = options->server != nullptr;
     if (!append_command(program, program->is_server ? options->server : &stdio, end)) {
         return false;
     }
 
-    if (options->folder != NULL && !set_working_folder(program, options->folder, end)) {
+    if (options->folder != nullptr && !set_working_folder(program, options->folder, end)) {
         return false;
     }
 
@@ -258,7 +258,7 @@ struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_opti
         options->calls_max != 0 ? (int64_t)(options->calls_max & INT64_MAX) : CALLS_MAX;
     program->spin_ms = options->spin_ms != 0 ? options->spin_ms : SPIN_MS;
     program->watcher = options->watcher;
-    if (options->links != NULL) {
+    if (options->links != nullptr) {
         program->links = *options->links;
     }
 
@@ -293,13 +293,13 @@ void raft_virtual_lift_limits(struct raft_virtual_program *program, bool is_lift
 
 void raft_virtual_release(struct raft_virtual_program **program)
 {
-    if (*program != NULL) {
+    if (*program != nullptr) {
         raft_virtual_remove_folder(&(*program)->folder);
         for (size_t i = 0; i < (*program)->commands_count; i++) {
             raft_command_destroy(&(*program)->commands[i]);
         }
         free((void *)(*program)->commands);
         free(*program);
-        *program = NULL;
+        *program = nullptr;
     }
 }

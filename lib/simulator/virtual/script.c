@@ -25,20 +25,20 @@ static bool fail_to_copy(struct raft_virtual_end *end, int error)
 }
 
 /* Runs the script on a copy of `folder`. Returns the command that it starts, which is one of
- * script->choices. NULL: *end says why. Call raft_execs_finish() in any case. */
+ * script->choices. nullptr: *end says why. Call raft_execs_finish() in any case. */
 static struct raft_command *run_script(const struct raft_virtual_program *program,
                                        struct raft_command *script, const char *folder,
                                        struct raft_execs *execs, struct raft_virtual_end *end)
 {
     if (!raft_execs_init(execs, program->folder.path, folder)) {
         fail_to_copy(end, errno);
-        return NULL;
+        return nullptr;
     }
 
     struct raft_command *chosen = raft_wrapper_find_server(program, script, execs, end);
     if (execs->error != 0) {
         fail_to_copy(end, execs->error);
-        return NULL;
+        return nullptr;
     }
     return chosen;
 }
@@ -56,7 +56,7 @@ bool raft_script_prepare(const struct raft_virtual_program *program, struct raft
 
     char folder[PATH_MAX];
     raft_text_format(folder, sizeof folder, "%s/node-XXXXXX", program->folder.path);
-    if (mkdtemp(folder) == NULL) {
+    if (mkdtemp(folder) == nullptr) {
         return fail_to_copy(end, errno);
     }
     if (!raft_command_write_files(script, folder, end) ||
@@ -65,7 +65,7 @@ bool raft_script_prepare(const struct raft_virtual_program *program, struct raft
     }
 
     struct raft_execs execs;
-    bool is_found = run_script(program, script, folder, &execs, end) != NULL;
+    bool is_found = run_script(program, script, folder, &execs, end) != nullptr;
     raft_execs_name_copy(&execs, execs.server_copy, script->first_files);
     raft_execs_finish(&execs);
     return is_found;
@@ -74,7 +74,7 @@ bool raft_script_prepare(const struct raft_virtual_program *program, struct raft
 static size_t count_choices(const struct raft_command *script)
 {
     size_t count = 0;
-    for (const struct raft_command *choice = script->choices; choice != NULL;
+    for (const struct raft_command *choice = script->choices; choice != nullptr;
          choice = choice->next) {
         count++;
     }
@@ -103,7 +103,7 @@ static const struct raft_command *restart(const struct raft_virtual_program *pro
                           "node\nkeep dates, counters and random numbers out of the server's "
                           "arguments and environment",
                           CHOICES_MAX);
-        return NULL;
+        return nullptr;
     }
 
     struct raft_execs execs;
@@ -112,11 +112,11 @@ static const struct raft_command *restart(const struct raft_virtual_program *pro
     char files[PATH_MAX];
     struct raft_mirror mirror = {.from = files, .to = folder};
     raft_execs_name_copy(&execs, execs.server_copy, files);
-    if (chosen == NULL) {
+    if (chosen == nullptr) {
         refuse_restart(end);
     } else if (files[0] != 0 && !raft_mirror_copy(&mirror)) {
         fail_to_copy(end, errno);
-        chosen = NULL;
+        chosen = nullptr;
     }
     script->varies |= chosen != script->choices || mirror.has_changed;
 
@@ -142,19 +142,19 @@ const struct raft_command *raft_script_choose(const struct raft_virtual_program 
     if (script->first_files[0] != 0 &&
         !raft_mirror_copy(&(struct raft_mirror){.from = script->first_files, .to = folder})) {
         fail_to_copy(end, errno);
-        return NULL;
+        return nullptr;
     }
     return script->choices;
 }
 
 bool raft_virtual_has_script(const struct raft_virtual_program *program)
 {
-    return program != NULL && program->commands[0]->choices != NULL;
+    return program != nullptr && program->commands[0]->choices != nullptr;
 }
 
 void raft_virtual_allow_skipping(struct raft_virtual_program *program, bool is_allowed)
 {
-    if (program != NULL) {
+    if (program != nullptr) {
         program->may_skip_script = is_allowed;
     }
 }
@@ -171,8 +171,8 @@ bool raft_virtual_skips_script(const struct raft_virtual_program *program)
 /* TMPDIR is set for every program. */
 static bool names_node_folder(char *const *list)
 {
-    for (; *list != NULL; list++) {
-        if (strstr(*list, RAFT_VIRTUAL_FOLDER) != NULL &&
+    for (; *list != nullptr; list++) {
+        if (strstr(*list, RAFT_VIRTUAL_FOLDER) != nullptr &&
             !raft_text_starts_with(*list, "TMPDIR=")) {
             return true;
         }
@@ -183,13 +183,13 @@ static bool names_node_folder(char *const *list)
 const char *raft_virtual_avoided_folder(const struct raft_virtual_program *program)
 {
     if (!raft_virtual_has_script(program) || program->leaves_folder) {
-        return NULL;
+        return nullptr;
     }
 
     /* A server that is told its folder does not depend on where it runs. */
     const struct raft_command *command = program->commands[0]->choices;
     if (names_node_folder(command->argv) || names_node_folder(command->environment)) {
-        return NULL;
+        return nullptr;
     }
-    return command->working[0] == '/' ? command->working : NULL;
+    return command->working[0] == '/' ? command->working : nullptr;
 }

@@ -13,7 +13,7 @@ enum { FRAMES_MAX = 3, WORD_BYTES = 300 };
 static const char *after_last(const char *text, char separator)
 {
     const char *found = strrchr(text, separator);
-    return found != NULL ? found + 1 : text;
+    return found != nullptr ? found + 1 : text;
 }
 
 static void close_stack(struct raft_virtual_stacks *stacks)
@@ -50,7 +50,7 @@ static void read_go_frame(struct raft_virtual_stack *stack, char *function, cons
     const char *file = after_last(line, '/');
     char *arguments = strrchr(function, '(');
 
-    if (arguments == NULL ||
+    if (arguments == nullptr ||
         raft_program_matches("*/raftctl/lab/* */raftctl/main.go* */labrpc/*", line) ||
         raft_program_matches(
             "created?by* runtime[./]* internal/* sync[./]* time.* syscall.* os[./]* "
@@ -62,7 +62,7 @@ static void read_go_frame(struct raft_virtual_stack *stack, char *function, cons
     *arguments = '\0';
     const char *name = strchr(after_last(after_last(function, '/'), ')'), '.');
     raft_text_append(place, sizeof place, "%.*s", (int)strcspn(file, " "), file);
-    add_frame(stack, name != NULL ? name + 1 : function, place);
+    add_frame(stack, name != nullptr ? name + 1 : function, place);
 }
 
 void raft_virtual_stacks_read(struct raft_virtual_stacks *stacks, const char *line)
@@ -86,10 +86,10 @@ void raft_virtual_stacks_read(struct raft_virtual_stacks *stacks, const char *li
         if (!raft_program_matches("*/lib*/python3* <frozen*", place)) {
             add_frame(stack, function, place);
         }
-    } else if (line[0] == '\t' && strstr(line, ".go:") != NULL) {
+    } else if (line[0] == '\t' && strstr(line, ".go:") != nullptr) {
         read_go_frame(stack, stacks->previous, line + 1);
     } else if (sscanf(line, "\tat %299[^(](%299[^)]", function, place) == 2 &&
-               strchr(place, ':') != NULL &&
+               strchr(place, ':') != nullptr &&
                !raft_program_matches("java.* jdk.* sun.* com.sun.*", function)) {
         add_frame(stack, after_last(function, '.'), place);
     }

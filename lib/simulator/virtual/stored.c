@@ -33,7 +33,7 @@ static bool has_content(const char *path, size_t bytes, const char *content)
 
 static bool is_from_recipe(const char *path, size_t bytes)
 {
-    for (char *const *file = walk.command->files; file != NULL && *file != NULL; file += 2) {
+    for (char *const *file = walk.command->files; file != nullptr && *file != nullptr; file += 2) {
         char given[PATH_MAX];
         raft_text_format(given, sizeof given, "%.*s/%s", (int)walk.folder_bytes, path, file[0]);
         if (raft_file_is_same(given, path)) {

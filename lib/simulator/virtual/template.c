@@ -56,7 +56,7 @@ static int spawn(struct raft_template *template, const struct raft_virtual_progr
     char *argv[RAFT_WORDS_MAX + 3] = {"raftshim", (char *)command->path};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
-    for (size_t i = 0; command->argv[i] != NULL; i++) {
+    for (size_t i = 0; command->argv[i] != nullptr; i++) {
         argv[i + 2] = command->argv[i];
     }
 
@@ -99,7 +99,7 @@ bool raft_template_start(struct raft_template *template, const struct raft_virtu
     struct raft_channel *channel = MAP_FAILED;
     int memory = memfd_create("raftshim", MFD_CLOEXEC);
     if (memory >= 0 && ftruncate(memory, sizeof *channel) == 0) {
-        channel = mmap(NULL, sizeof *channel, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
+        channel = mmap(nullptr, sizeof *channel, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
     }
     int error = errno;
 
@@ -134,7 +134,7 @@ bool raft_template_start(struct raft_template *template, const struct raft_virtu
 void raft_template_wake(_Atomic uint32_t *counter)
 {
     ++*counter;
-    syscall(SYS_futex, counter, FUTEX_WAKE, 1, NULL, NULL, 0);
+    syscall(SYS_futex, counter, FUTEX_WAKE, 1, nullptr, nullptr, 0);
 }
 
 /* Fills *end from the channel. If the shim has stored no cause, the program was killed. After an
@@ -270,7 +270,7 @@ void raft_template_kill(struct raft_template *template)
 {
     if (template->pid != 0) {
         kill(-template->pid, SIGKILL);
-        while (waitpid(template->pid, NULL, 0) < 0 && errno == EINTR) {
+        while (waitpid(template->pid, nullptr, 0) < 0 && errno == EINTR) {
         }
     }
     template->pid = 0;
@@ -285,7 +285,7 @@ static void quit_spinning(struct raft_channel *channel, pid_t group, uint32_t re
     /* The program can overwrite channel->pid, so the process must be in the template's group. */
     for (int i = 0; i < 2 && channel->replies == replies && pid > 0 && getpgid(pid) == group; i++) {
         kill(pid, SIGQUIT);
-        syscall(SYS_futex, &channel->replies, FUTEX_WAIT, replies, &patience, NULL, 0);
+        syscall(SYS_futex, &channel->replies, FUTEX_WAIT, replies, &patience, nullptr, 0);
     }
 }
 
@@ -298,12 +298,13 @@ bool raft_template_await(struct raft_template *template, const struct raft_virtu
     struct raft_channel *channel = template->channel;
     struct raft_template_progress progress = {.pid = 0};
     while (channel->replies == replies && (replies & RAFT_CHANNEL_ENDED) == 0) {
-        if (syscall(SYS_futex, &channel->replies, FUTEX_WAIT, replies, &interval, NULL, 0) == 0 ||
+        if (syscall(SYS_futex, &channel->replies, FUTEX_WAIT, replies, &interval, nullptr, 0) ==
+                0 ||
             errno == EAGAIN) {
             continue;
         }
 
-        if (waitpid(template->pid, NULL, WNOHANG) != 0) { /* The template has ended. */
+        if (waitpid(template->pid, nullptr, WNOHANG) != 0) { /* The template has ended. */
             template->pid = 0;
             channel->replies |= RAFT_CHANNEL_ENDED;
         } else if (!makes_progress(channel, program->spin_ms, &progress, end)) {
@@ -325,8 +326,8 @@ bool raft_template_await(struct raft_template *template, const struct raft_virtu
 void raft_template_end(struct raft_template *template)
 {
     raft_template_kill(template);
-    if (template->channel != NULL) {
+    if (template->channel != nullptr) {
         munmap(template->channel, sizeof *template->channel);
     }
-    template->channel = NULL;
+    template->channel = nullptr;
 }

@@ -57,7 +57,7 @@ struct raft_virtual_errors {
 
 struct raft_virtual_node {
     struct raft_virtual_templates *templates;
-    struct raft_template *template;   /* of its last life; NULL: none */
+    struct raft_template *template;   /* of its last life; nullptr: none */
     const struct raft_command *given; /* for its last life; it may be a start script */
     bool is_up;
     bool is_stopped; /* its last turn ended before all its threads waited */
@@ -86,7 +86,7 @@ struct raft_virtual {
     struct raft_virtual_folder folder;
     int64_t opened;     /* the real date of raft_virtual_open(), in s */
     int64_t calls_left; /* system calls that all nodes together may still make in this run */
-    char denied[sizeof((struct raft_channel *)NULL)->denied];
+    char denied[sizeof((struct raft_channel *)nullptr)->denied];
     bool has_disk_fault; /* a slow disk or an error, at any time of this run */
     bool has_synced;
     struct raft_virtual_ports ports;
@@ -109,7 +109,7 @@ struct raft_virtual *raft_virtual_open(const struct raft_virtual_program *progra
 
 static void end_templates(struct raft_virtual_node *node)
 {
-    for (struct raft_virtual_templates *set; (set = node->templates) != NULL; free(set)) {
+    for (struct raft_virtual_templates *set; (set = node->templates) != nullptr; free(set)) {
         node->templates = set->next;
         for (int slot = 0; slot <= SHARED_SLOT; slot++) {
             raft_template_end(&set->slots[slot]);
@@ -119,7 +119,7 @@ static void end_templates(struct raft_virtual_node *node)
 
 void raft_virtual_close(struct raft_virtual **cluster)
 {
-    if (*cluster == NULL) {
+    if (*cluster == nullptr) {
         return;
     }
 
@@ -136,7 +136,7 @@ void raft_virtual_close(struct raft_virtual **cluster)
 
     raft_virtual_remove_folder(&(*cluster)->folder);
     free(*cluster);
-    *cluster = NULL;
+    *cluster = nullptr;
 }
 
 void raft_virtual_reset(struct raft_virtual *cluster)
@@ -175,19 +175,19 @@ static struct raft_virtual_templates *find_templates(struct raft_virtual_node *n
                                                      const struct raft_command *command)
 {
     struct raft_virtual_templates **at = &node->templates;
-    while (*at != NULL && (*at)->command != command) {
+    while (*at != nullptr && (*at)->command != command) {
         at = &(*at)->next;
     }
 
-    if (*at == NULL) {
+    if (*at == nullptr) {
         *at = raft_calloc(1, sizeof **at);
         (*at)->command = command;
     }
     return *at;
 }
 
-/* Gives the node's folder the files for its next life, and returns the command of that life. NULL:
- * *end says why. */
+/* Gives the node's folder the files for its next life, and returns the command of that life.
+ * nullptr: *end says why. */
 static const struct raft_command *prepare_folder(const struct raft_virtual_program *program,
                                                  struct raft_virtual_node *node,
                                                  const struct raft_virtual_life *life,
@@ -197,23 +197,23 @@ static const struct raft_command *prepare_folder(const struct raft_virtual_progr
         node->has_folder || (mkdir(path, 0700) == 0 && raft_disk_open(&node->disk, path));
     if (!node->has_folder) {
         raft_virtual_fail(end, RAFT_VIRTUAL_SYSTEM, "cannot create %s: %s", path, strerror(errno));
-        return NULL;
+        return nullptr;
     }
 
     struct raft_command *given = program->commands[life->command];
     node->given = given;
     if (!raft_command_write_files(given, path, end) ||
         !raft_virtual_make_links(program, path, end)) {
-        return NULL;
+        return nullptr;
     }
-    if (given->choices == NULL) {
+    if (given->choices == nullptr) {
         return given;
     }
 
     const struct raft_command *chosen =
         raft_script_choose(program, given, path, node->has_started, end);
     node->has_started = true;
-    return chosen != NULL && raft_command_write_files(chosen, path, end) ? chosen : NULL;
+    return chosen != nullptr && raft_command_write_files(chosen, path, end) ? chosen : nullptr;
 }
 
 /* Chooses the template of the node's next life, and starts it if needed. False: that has failed. */
@@ -239,7 +239,7 @@ static bool choose_template(struct raft_virtual *cluster, uint32_t index,
     struct raft_virtual_templates *set = find_templates(node, command);
     struct raft_template *template = &set->slots[number < SHARED_SLOT ? number : SHARED_SLOT];
     node->template = template;
-    if (command == NULL) {
+    if (command == nullptr) {
         node->end = end;
         return false;
     }
@@ -281,7 +281,7 @@ bool raft_virtual_start(struct raft_virtual *cluster, uint32_t index,
     raft_output_begin_life(&node->output, cluster->program->is_server ? first_connection : 0);
 
     if (!node->is_up) {
-        if (channel != NULL) { /* The output of a failed start may say why. */
+        if (channel != nullptr) { /* The output of a failed start may say why. */
             begin_reading(node);
         }
         raft_template_kill(node->template);
@@ -366,7 +366,7 @@ static bool give_turn(struct raft_virtual *cluster, struct raft_virtual_node *no
     channel->failed.call = RAFT_FILE_NO_CALL;
 
     const struct raft_virtual_watcher *watcher = cluster->program->watcher;
-    bool is_watched = watcher != NULL && watcher->note != NULL;
+    bool is_watched = watcher != nullptr && watcher->note != nullptr;
     channel->notes_paths = is_watched;
     channel->paths_bytes = 0;
 
@@ -583,7 +583,7 @@ const struct raft_disk_change *raft_virtual_error(const struct raft_virtual *clu
                                                   uint32_t index)
 {
     const struct raft_disk_change *failed = &cluster->nodes[index].errors.failed;
-    return failed->call != RAFT_FILE_NO_CALL ? failed : NULL;
+    return failed->call != RAFT_FILE_NO_CALL ? failed : nullptr;
 }
 
 bool raft_virtual_has_unread_input(const struct raft_virtual *cluster, uint32_t index)

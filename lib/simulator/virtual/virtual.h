@@ -82,13 +82,13 @@ struct raft_virtual_file {
 /* How one node of a server starts, in a cluster of one size. All of it is copied. */
 struct raft_virtual_command {
     char *const *argv;        /* final: the node's folder is RAFT_VIRTUAL_FOLDER */
-    char *const *environment; /* NULL: that of this process */
+    char *const *environment; /* nullptr: that of this process */
     const struct raft_virtual_file *files;
     size_t files_count;
 };
 
 /* Gets the paths in a node's folder that the node looks for in vain, or tries to write. They are
- * relative to the folder. The owner may set `note` to NULL at any time. */
+ * relative to the folder. The owner may set `note` to nullptr at any time. */
 struct raft_virtual_watcher {
     void (*note)(void *context, const char *path, bool is_write);
     void *context;
@@ -97,15 +97,15 @@ struct raft_virtual_watcher {
 struct raft_project_links;
 
 struct raft_virtual_options {
-    /* Not NULL: the program is a server, and this is its command 0, in place of the `argv` and
+    /* Not nullptr: the program is a server, and this is its command 0, in place of the `argv` and
      * `environment` below. */
     const struct raft_virtual_command *server;
-    const char *shim;         /* the path of raftshim; NULL: beside this program */
+    const char *shim;         /* the path of raftshim; nullptr: beside this program */
     char *const *argv;        /* words that name files of the current folder become absolute */
-    char *const *environment; /* NULL: that of this process */
-    const char *folder;       /* the working folder of all nodes; NULL: each has its own */
-    const struct raft_project_links *links;     /* for each node's folder; copied; may be NULL */
-    const struct raft_virtual_watcher *watcher; /* must outlive the program; may be NULL */
+    char *const *environment; /* nullptr: that of this process */
+    const char *folder;       /* the working folder of all nodes; nullptr: each has its own */
+    const struct raft_project_links *links;     /* for each node's folder; copied; may be nullptr */
+    const struct raft_virtual_watcher *watcher; /* must outlive the program; may be nullptr */
     uint64_t calls_max; /* system calls of all nodes in one run; 0: 3 million */
     uint32_t spin_ms;   /* processor time without a system call; 0: 5 s */
 };
@@ -114,7 +114,7 @@ struct raft_virtual_program; /* the real command; forks of this process may use 
 struct raft_virtual;         /* templates, lives and folders of one cluster, for one process */
 
 /* Tests the machine and finds the real program. A script, a version manager, `go run` or npm is
- * run once in real time for this. NULL: *end says why. */
+ * run once in real time for this. nullptr: *end says why. */
 struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_options *options,
                                                   struct raft_virtual_end *end);
 /* Adds a command to a server, and sets *number for raft_virtual_life. If command 0 is a wrapper,
@@ -130,15 +130,15 @@ void raft_virtual_lift_limits(struct raft_virtual_program *program, bool is_lift
 
 /* A server's start script runs again in real time for each restart, which is slow. If skipping is
  * allowed, restarts repeat the first command instead, unless the script was already seen to do
- * something else. A failure of such a run proves nothing. These functions accept NULL. */
+ * something else. A failure of such a run proves nothing. These functions accept nullptr. */
 bool raft_virtual_has_script(const struct raft_virtual_program *program);
 void raft_virtual_allow_skipping(struct raft_virtual_program *program, bool is_allowed);
 bool raft_virtual_skips_script(const struct raft_virtual_program *program);
 /* Returns the outside directory that the script enters, if the server stores its files in the
- * node's folder instead; else NULL. The script would look for these files in vain. */
+ * node's folder instead; else nullptr. The script would look for these files in vain. */
 const char *raft_virtual_avoided_folder(const struct raft_virtual_program *program);
 
-/* The program must outlive the cluster. NULL: *end says why. */
+/* The program must outlive the cluster. nullptr: *end says why. */
 struct raft_virtual *raft_virtual_open(const struct raft_virtual_program *program,
                                        struct raft_virtual_end *end);
 void raft_virtual_close(struct raft_virtual **cluster);
@@ -197,8 +197,8 @@ struct raft_virtual_output {
     bool is_stderr;
     uint64_t time;         /* of the write that ended the line */
     struct raft_span line; /* without the line end; a NUL follows. Valid until the next read. */
-    /* Not NULL: `line` is the data of this frame, without a NUL. The frame is well formed, and an
-     * OPEN has a new id. The caller must check that any other fits a connection of this node. */
+    /* Not nullptr: `line` is the data of this frame, without a NUL. The frame is well formed, and
+     * an OPEN has a new id. The caller must check that any other fits a connection of this node. */
     const struct raft_frame *frame;
 };
 
@@ -224,7 +224,7 @@ uint64_t raft_virtual_accesses(const struct raft_virtual *cluster, uint32_t node
  * that it syncs what it reads, all that is left in its folder at that start counts as synced. */
 void raft_virtual_plan_error(struct raft_virtual *cluster, uint32_t node, enum raft_file_call call,
                              uint64_t skip);
-/* Returns the call that has failed in the node's last turn; NULL = none. */
+/* Returns the call that has failed in the node's last turn; nullptr = none. */
 const struct raft_disk_change *raft_virtual_error(const struct raft_virtual *cluster,
                                                   uint32_t node);
 

@@ -51,11 +51,11 @@ struct wrapper {
     struct process_usage busiest; /* at its last page fault */
     uint32_t port_ms;             /* for how long the reader has had a port open */
     /* Only for a server: */
-    struct raft_execs *execs; /* NULL: the program is a stdio node */
+    struct raft_execs *execs; /* nullptr: the program is a stdio node */
     struct raft_command *script;
     int calls;                  /* delivers its stopped calls */
     pid_t server;               /* the thread that opens a port; 0: none yet */
-    struct raft_command *known; /* the one of script->choices that it has run; NULL: none yet */
+    struct raft_command *known; /* the one of script->choices that it has run; nullptr: none yet */
 };
 
 static bool has_same_file(pid_t pid, int fd, int ours)
@@ -78,7 +78,7 @@ static size_t list_family(pid_t first, pid_t pids[FAMILY_MAX])
         char children[1024];
         (void)snprintf(path, sizeof path, "/proc/%d/task", pids[i]);
         DIR *threads = opendir(path);
-        for (const char *name; (name = raft_file_next(&threads)) != NULL;) {
+        for (const char *name; (name = raft_file_next(&threads)) != nullptr;) {
             (void)snprintf(path, sizeof path, "/proc/%d/task/%s/children", pids[i], name);
             char *at = raft_file_read(path, children, sizeof children) > 0 ? children : "";
             while (count < FAMILY_MAX && (pids[count] = (pid_t)strtol(at, &at, 10)) > 0) {
@@ -110,8 +110,8 @@ static struct process_usage read_usage(pid_t pid)
     char text[1024];
     (void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
 
-    char *at = raft_file_read(path, text, sizeof text) > 0 ? strrchr(text, ')') : NULL;
-    if (at != NULL) {
+    char *at = raft_file_read(path, text, sizeof text) > 0 ? strrchr(text, ')') : nullptr;
+    if (at != nullptr) {
         at += strlen(") S");
         for (int i = PARENT; i <= SYSTEM_TICKS; i++) {
             fields[i] = strtoull(at, &at, 10);
@@ -175,15 +175,15 @@ static void rename_folder(char ***list, const char *node_folder)
     *list = renamed;
 }
 
-/* Returns the arguments with which a server has started; NULL = they are not known. They are not
+/* Returns the arguments with which a server has started; nullptr = they are not known. They are not
  * those of its executable if its last execve() has failed, or has run a binfmt_misc handler. */
 static const struct raft_arguments *find_arguments(const struct wrapper *wrapper, pid_t pid,
                                                    const char *executable)
 {
     const struct raft_exec *exec =
-        wrapper->execs != NULL ? raft_execs_find(wrapper->execs, pid) : NULL;
-    if (exec == NULL || !raft_file_is_same(exec->arguments.path, executable)) {
-        return NULL;
+        wrapper->execs != nullptr ? raft_execs_find(wrapper->execs, pid) : nullptr;
+    if (exec == nullptr || !raft_file_is_same(exec->arguments.path, executable)) {
+        return nullptr;
     }
     return &exec->arguments;
 }
@@ -197,22 +197,23 @@ static bool copy_command_of(struct raft_command *command, pid_t pid, const char 
     (void)snprintf(path, sizeof path, "/proc/%d/exe", pid);
 
     const struct raft_arguments *given = find_arguments(wrapper, pid, path);
-    char **argv = given != NULL ? raft_command_copy_list(given->argv) : read_list(pid, "cmdline");
+    char **argv =
+        given != nullptr ? raft_command_copy_list(given->argv) : read_list(pid, "cmdline");
     char **environment =
-        given != NULL ? raft_command_copy_list(given->environment) : read_list(pid, "environ");
+        given != nullptr ? raft_command_copy_list(given->environment) : read_list(pid, "environ");
 
-    bool is_taken = argv[0] != NULL && realpath(path, command->path) != NULL;
+    bool is_taken = argv[0] != nullptr && realpath(path, command->path) != nullptr;
     if (!is_taken) {
         raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_CHILDREN,
                           "the command starts other processes, and none of them %s",
-                          wrapper->execs != NULL ? "can be read in /proc"
-                                                 : "has both stdin and stdout");
-    } else if (strchr(argv[0], '/') == NULL) { /* It was found in another PATH than ours. */
+                          wrapper->execs != nullptr ? "can be read in /proc"
+                                                    : "has both stdin and stdout");
+    } else if (strchr(argv[0], '/') == nullptr) { /* It was found in another PATH than ours. */
         free(argv[0]);
         argv[0] = raft_strdup(command->path);
     }
 
-    if (wrapper->execs != NULL) {
+    if (wrapper->execs != nullptr) {
         rename_folder(&argv, wrapper->execs->node_folder);
         rename_folder(&environment, wrapper->execs->node_folder);
     }
@@ -278,7 +279,7 @@ static void release_execs(struct wrapper *wrapper, int calls, uint32_t passed_ms
     struct raft_execs *execs = wrapper->execs;
     raft_execs_release(execs, calls, passed_ms);
 
-    for (struct raft_command *choice = wrapper->script->choices; choice != NULL;
+    for (struct raft_command *choice = wrapper->script->choices; choice != nullptr;
          choice = choice->next) {
         for (size_t i = 0; i < execs->count; i++) {
             if (!execs->list[i].is_held && execs->list[i].hash == choice->hash) {
@@ -291,7 +292,7 @@ static void release_execs(struct wrapper *wrapper, int calls, uint32_t passed_ms
 
 static bool has_found_server(const struct wrapper *wrapper)
 {
-    return wrapper->server != 0 || wrapper->known != NULL;
+    return wrapper->server != 0 || wrapper->known != nullptr;
 }
 
 static void serve_calls(void *context, int calls)
@@ -312,7 +313,7 @@ static void serve_calls(void *context, int calls)
 
 static bool has_shown_itself(struct wrapper *wrapper, uint32_t passed_ms)
 {
-    if (wrapper->execs == NULL) {
+    if (wrapper->execs == nullptr) {
         int unread = 1;
         return ioctl(wrapper->options.input, FIONREAD, &unread) == 0 && unread == 0;
     }
@@ -340,7 +341,7 @@ static bool explain_early_end(const struct wrapper *wrapper, int code, int signa
 {
     raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_NO_PROGRAM, "the program ended %s %d before it %s",
                       signal != 0 ? "by signal" : "with exit code", signal != 0 ? signal : code,
-                      wrapper->execs != NULL ? "opened a port" : "received any input");
+                      wrapper->execs != nullptr ? "opened a port" : "received any input");
     append_tail(wrapper, wrapper->options.errors);
     return false;
 }
@@ -358,7 +359,7 @@ static bool await_program(struct wrapper *wrapper)
     /* Gives up after SLEEP_MS in which all its processes only slept, or after BUILD_MS in all. */
     for (uint32_t slept_ms = 0, ms = 0, passed_ms = 0; slept_ms < SLEEP_MS && ms < BUILD_MS;
          ms += POLL_MS) {
-        if (wrapper->known == NULL && raft_program_has_ended(wrapper->running, &code, &signal)) {
+        if (wrapper->known == nullptr && raft_program_has_ended(wrapper->running, &code, &signal)) {
             return explain_early_end(wrapper, code, signal);
         }
 
@@ -373,7 +374,7 @@ static bool await_program(struct wrapper *wrapper)
         }
 
         /* A socket server that was taken for a stdio node never reads. Virtual time says why. */
-        if (ms % USAGE_MS == 0 && wrapper->execs == NULL && is_serving(wrapper, first)) {
+        if (ms % USAGE_MS == 0 && wrapper->execs == nullptr && is_serving(wrapper, first)) {
             return true;
         }
 
@@ -383,7 +384,7 @@ static bool await_program(struct wrapper *wrapper)
 
     /* Its last output may be a prompt. */
     raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_BLOCKS, "the program does not %s",
-                      wrapper->execs != NULL ? "open a port" : "read its stdin");
+                      wrapper->execs != nullptr ? "open a port" : "read its stdin");
     append_tail(wrapper, wrapper->options.output);
     append_tail(wrapper, wrapper->options.errors);
     return false;
@@ -394,7 +395,7 @@ static void start_wrapper(void *context)
     struct wrapper *wrapper = context;
     if (raft_program_start(&wrapper->options, &wrapper->running, wrapper->end->text,
                            sizeof wrapper->end->text) != RAFT_OK) {
-        wrapper->running = NULL;
+        wrapper->running = nullptr;
     }
 }
 
@@ -403,7 +404,8 @@ static void start_wrapper(void *context)
 static bool init_wrapper(struct wrapper *wrapper, const struct raft_command *command,
                          const char *folder, const char *temporary)
 {
-    const char *shown = wrapper->execs != NULL ? wrapper->execs->node_folder : RAFT_VIRTUAL_FOLDER;
+    const char *shown =
+        wrapper->execs != nullptr ? wrapper->execs->node_folder : RAFT_VIRTUAL_FOLDER;
     char **renamed = raft_command_replace(command->environment, RAFT_VIRTUAL_FOLDER, shown);
     int input[2] = {-1, -1};
     bool has_input = pipe2(input, O_CLOEXEC) == 0;
@@ -444,7 +446,7 @@ static bool find_node_in(const struct raft_virtual_program *program, struct raft
         start_wrapper(&wrapper);
     }
 
-    bool is_found = wrapper.running != NULL && await_program(&wrapper) &&
+    bool is_found = wrapper.running != nullptr && await_program(&wrapper) &&
                     copy_command_of_reader(command, &wrapper);
     finish_wrapper(&wrapper);
     return is_found;
@@ -473,7 +475,7 @@ static bool copy_server(struct raft_command *command, const struct wrapper *wrap
 {
     struct raft_execs *execs = wrapper->execs;
     struct raft_exec *exec = raft_execs_find(execs, wrapper->server);
-    if (exec == NULL) { /* It is a fork. */
+    if (exec == nullptr) { /* It is a fork. */
         return raft_virtual_fail(wrapper->end, RAFT_VIRTUAL_CHILDREN,
                                  "the program starts another process");
     }
@@ -486,7 +488,7 @@ static bool copy_server(struct raft_command *command, const struct wrapper *wrap
     execs->server_copy = exec->copy;
     command->hash = exec->hash;
     command->input = exec->input;
-    exec->input.data = NULL;
+    exec->input.data = nullptr;
 
     char *working = raft_command_replace_text(exec->working, execs->node_folder, ".");
     raft_text_format(command->working, sizeof command->working, "%s", working);
@@ -494,13 +496,14 @@ static bool copy_server(struct raft_command *command, const struct wrapper *wrap
 
     /* The server may run elsewhere (see prepare.c), so paths to outside files become absolute. */
     bool is_outside = command->working[0] == '/';
-    return copy_command_of(command, wrapper->server, is_outside ? command->working : NULL, wrapper);
+    return copy_command_of(command, wrapper->server, is_outside ? command->working : nullptr,
+                           wrapper);
 }
 
 static struct raft_command *add_choice(const struct wrapper *wrapper)
 {
     struct raft_command **last = &wrapper->script->choices;
-    while (*last != NULL) {
+    while (*last != nullptr) {
         last = &(*last)->next;
     }
 
@@ -526,9 +529,9 @@ struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program 
                                                   sizeof end->text);
     }
 
-    struct raft_command *chosen = NULL;
-    if (wrapper.running != NULL && wrapper.calls >= 0 && await_program(&wrapper)) {
-        chosen = wrapper.known != NULL ? wrapper.known : add_choice(&wrapper);
+    struct raft_command *chosen = nullptr;
+    if (wrapper.running != nullptr && wrapper.calls >= 0 && await_program(&wrapper)) {
+        chosen = wrapper.known != nullptr ? wrapper.known : add_choice(&wrapper);
     }
 
     finish_wrapper(&wrapper);

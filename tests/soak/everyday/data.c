@@ -28,7 +28,7 @@ static struct raft_span make_value(uint64_t value)
 {
     size_t bytes = value & ((1U << LENGTH_BITS) - 1);
     uint8_t *data = malloc(bytes + NUMBER_BYTES); /* Value 0 has no bytes, but a number. */
-    ASSERT(data != NULL);
+    ASSERT(data != nullptr);
     memset(data, (uint8_t)(value >> LENGTH_BITS), bytes);
     (void)raft_bytes_put(data, value, NUMBER_BYTES);
     return (struct raft_span){data, bytes};
@@ -198,5 +198,5 @@ const struct data_app *data_find_app(const char *name)
             return &apps[i];
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -28,7 +28,7 @@ struct data_app {
     bool (*decode)(struct raft_history_operation *operation, struct raft_span result);
 };
 
-/* Returns NULL if there is no such app. */
+/* Returns nullptr if there is no such app. */
 const struct data_app *data_find_app(const char *name);
 
 /* Returns a number that was not used before, for a value with so many bytes. */

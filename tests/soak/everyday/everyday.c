@@ -127,7 +127,7 @@ static void *make_changes(void *context)
             atomic_fetch_add(&client->test->left, 1);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* After its next change, a client's command of unknown outcome can take effect no more. */
@@ -135,7 +135,7 @@ static void *settle(void *context)
 {
     while (!change(context)) {
     }
-    return NULL;
+    return nullptr;
 }
 
 static void *read_objects(void *context)
@@ -159,7 +159,7 @@ static void *read_objects(void *context)
             pthread_mutex_unlock(&test->lock);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void run_all(struct test *test, void *(*work)(void *), int64_t count)
@@ -167,11 +167,11 @@ static void run_all(struct test *test, void *(*work)(void *), int64_t count)
     atomic_store(&test->left, count);
     for (uint32_t i = 0; i < CLIENTS; i++) {
         struct client *client = &test->clients[i];
-        int error = pthread_create(&client->thread, NULL, work, client);
+        int error = pthread_create(&client->thread, nullptr, work, client);
         ASSERT(error == 0);
     }
     for (uint32_t i = 0; i < CLIENTS; i++) {
-        (void)pthread_join(test->clients[i].thread, NULL); /* It is joinable. */
+        (void)pthread_join(test->clients[i].thread, nullptr); /* It is joinable. */
     }
 }
 
@@ -310,29 +310,29 @@ int main(int argc, char **argv)
 {
     static struct test test = {.lock = PTHREAD_MUTEX_INITIALIZER, .time = 1};
     char line[256];
-    test.app = argc == 4 ? data_find_app(argv[2]) : NULL;
-    if (test.app == NULL) {
+    test.app = argc == 4 ? data_find_app(argv[2]) : nullptr;
+    if (test.app == nullptr) {
         (void)fprintf(stderr, "usage: everyday CLUSTER.JSON kv|queue|bank SEED\n");
         return 2;
     }
     test.history = raft_history_create(test.app->model);
     test.clients = calloc(CLIENTS, sizeof *test.clients);
-    ASSERT(test.clients != NULL);
+    ASSERT(test.clients != nullptr);
     for (uint64_t i = 0; i < CLIENTS; i++) {
         struct client *client = &test.clients[i];
         *client = (struct client){.test = &test, .number = i, .link = load_open_client(argv[1])};
-        raft_random_seed(&client->random, strtoull(argv[3], NULL, 10) + i);
-        if (client->link == NULL) {
+        raft_random_seed(&client->random, strtoull(argv[3], nullptr, 10) + i);
+        if (client->link == nullptr) {
             return EXIT_FAILURE;
         }
     }
     if (test.app->model == &raft_history_queue) {
         create_topics(&test);
     }
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     (void)printf("ok: %d clients\n", CLIENTS);
     bool is_good = true;
-    while (is_good && fgets(line, sizeof line, stdin) != NULL) {
+    while (is_good && fgets(line, sizeof line, stdin) != nullptr) {
         is_good = obey(&test, line);
     }
     for (uint32_t i = 0; i < CLIENTS; i++) {

@@ -25,9 +25,10 @@ static const struct machine *machine;
 __attribute__((constructor)) static void map_machine(void)
 {
     const char *path = getenv("EVERYDAY_MACHINE");
-    int fd = path != NULL ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    void *place = fd >= 0 ? mmap(NULL, sizeof *machine, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
-    machine = place != MAP_FAILED ? place : NULL;
+    int fd = path != nullptr ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    void *place =
+        fd >= 0 ? mmap(nullptr, sizeof *machine, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
+    machine = place != MAP_FAILED ? place : nullptr;
     if (fd >= 0) {
         close(fd);
     }
@@ -37,15 +38,15 @@ int clock_gettime(clockid_t id, struct timespec *now)
 {
     int result = (int)syscall(SYS_clock_gettime, id, now);
     bool is_wall = id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE;
-    now->tv_sec += is_wall && machine != NULL ? machine->clock_s : 0;
+    now->tv_sec += is_wall && machine != nullptr ? machine->clock_s : 0;
     return result;
 }
 
 static void wait_for_disk(void)
 {
-    for (int64_t ms = 0; machine != NULL && machine->pid == getpid() && ms < machine->sync_ms;
+    for (int64_t ms = 0; machine != nullptr && machine->pid == getpid() && ms < machine->sync_ms;
          ms += 10) {
-        (void)poll(NULL, 0, 10);
+        (void)poll(nullptr, 0, 10);
     }
 }
 

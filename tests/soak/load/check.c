@@ -31,9 +31,9 @@ static void refuse(const struct check *check, const char *why)
 
 static uint64_t read_number(const struct check *check, const char *word)
 {
-    char *end = NULL;
-    uint64_t value = word != NULL ? strtoull(word, &end, 10) : 0;
-    if (word == NULL || end == word || *end != '\0') {
+    char *end = nullptr;
+    uint64_t value = word != nullptr ? strtoull(word, &end, 10) : 0;
+    if (word == nullptr || end == word || *end != '\0') {
         refuse(check, "a number is missing");
     }
     return value;
@@ -82,14 +82,14 @@ static void finish(struct check *check, struct raft_history_operation *pending, 
 
 static void take_line(struct check *check, char *line)
 {
-    char *words[WORDS_MAX] = {NULL};
+    char *words[WORDS_MAX] = {nullptr};
     check->line++;
     line[strcspn(line, "\n")] = '\0';
-    for (uint32_t i = 0; i < WORDS_MAX && line != NULL; i++) {
+    for (uint32_t i = 0; i < WORDS_MAX && line != nullptr; i++) {
         words[i] = strsep(&line, " ");
     }
     uint64_t client = read_number(check, words[0]);
-    if (client >= CLIENTS_MAX || words[1] == NULL) {
+    if (client >= CLIENTS_MAX || words[1] == nullptr) {
         refuse(check, "this is not a history of the queue");
     }
     struct raft_history_operation *pending = &check->pending[client];
@@ -124,7 +124,7 @@ static uint32_t count_twice(struct raft_history *history)
     uint64_t *values = calloc(all + 1, sizeof *values);
     uint32_t count = 0;
     uint32_t twice = 0;
-    if (values == NULL) {
+    if (values == nullptr) {
         return UINT32_MAX;
     }
     for (uint32_t i = 0; i < all; i++) {
@@ -160,13 +160,13 @@ int main(int argc, char **argv)
 {
     static struct check check;
     char line[256];
-    FILE *file = argc == 2 ? fopen(argv[1], "r") : NULL;
-    if (file == NULL) {
+    FILE *file = argc == 2 ? fopen(argv[1], "r") : nullptr;
+    if (file == nullptr) {
         fprintf(stderr, "usage: check_history FILE (it must be readable)\n");
         return 2;
     }
     check.history = raft_history_create(&raft_history_queue);
-    while (fgets(line, sizeof line, file) != NULL) {
+    while (fgets(line, sizeof line, file) != nullptr) {
         take_line(&check, line);
     }
     (void)fclose(file);

@@ -66,7 +66,7 @@ static void follow(struct client *client, uint16_t leader)
             return;
         }
     }
-    (void)poll(NULL, 0, PAUSE_MS);
+    (void)poll(nullptr, 0, PAUSE_MS);
     turn_to(client, client->node + 1);
 }
 
@@ -88,7 +88,7 @@ static enum record_outcome send_until_known(struct client *client, const struct 
 {
     char *text = malloc(REQUEST_BYTES);
     enum record_outcome outcome = RECORD_UNKNOWN;
-    bool is_done = text == NULL;
+    bool is_done = text == nullptr;
     size_t bytes = is_done ? 0 : write_request(client, command, text);
     for (uint32_t i = 0; i < ATTEMPTS_MAX && !is_done; i++) {
         *answer = (struct link_answer){.reason = ""};
@@ -124,7 +124,7 @@ enum record_outcome client_push(struct client *client, uint32_t topic)
     struct command command = {.method = "PUT", .path = "/message"};
     char *x = calloc(1, (size_t)padding + 1);
     enum record_outcome outcome = RECORD_UNKNOWN;
-    if (x == NULL) {
+    if (x == nullptr) {
         return RECORD_UNKNOWN;
     }
     memset(x, 'x', (size_t)padding);
@@ -157,7 +157,7 @@ enum record_outcome client_pop(struct client *client, uint32_t topic)
     if (outcome == RECORD_OK && answer.code == 404) {
         outcome = RECORD_EMPTY;
     } else if (outcome == RECORD_OK && begins(answer.body, before)) {
-        value = strtoull(answer.body + strlen(before), NULL, 10);
+        value = strtoull(answer.body + strlen(before), nullptr, 10);
     }
     client->popped += outcome == RECORD_OK;
     client->empty += outcome == RECORD_EMPTY;

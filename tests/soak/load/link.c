@@ -44,23 +44,23 @@ static bool send_all(const struct link *link, const char *request, size_t bytes)
     return true;
 }
 
-/* Returns the value of a header line, up to the end of the line, or NULL. */
+/* Returns the value of a header line, up to the end of the line, or nullptr. */
 static const char *find_header(const char *head, const char *name)
 {
     const char *line = strstr(head, name);
-    return line != NULL ? line + strlen(name) : NULL;
+    return line != nullptr ? line + strlen(name) : nullptr;
 }
 
 static uint64_t read_number(const char *text)
 {
-    return text != NULL ? strtoull(text, NULL, 10) : 0;
+    return text != nullptr ? strtoull(text, nullptr, 10) : 0;
 }
 
 /* Whether the answer is complete. If so, *body is its body. */
 static bool is_whole(const struct link *link, const char **body)
 {
     const char *end = strstr(link->buffer, "\r\n\r\n");
-    if (end == NULL) {
+    if (end == nullptr) {
         return false;
     }
     *body = end + 4;
@@ -87,9 +87,9 @@ static bool receive(struct link *link, const char **body)
 /* Returns the port of http://127.0.0.1:PORT. */
 static uint16_t read_port(const char *url)
 {
-    const char *colon = url != NULL ? strstr(url, "://") : NULL;
-    colon = colon != NULL ? strchr(colon + 3, ':') : NULL;
-    return colon != NULL ? (uint16_t)strtoul(colon + 1, NULL, 10) : 0;
+    const char *colon = url != nullptr ? strstr(url, "://") : nullptr;
+    colon = colon != nullptr ? strchr(colon + 3, ':') : nullptr;
+    return colon != nullptr ? (uint16_t)strtoul(colon + 1, nullptr, 10) : 0;
 }
 
 static void read_answer(struct link *link, const char *body, struct link_answer *answer)
@@ -101,10 +101,10 @@ static void read_answer(struct link *link, const char *body, struct link_answer 
         .code = (int)read_number(strchr(link->buffer, ' ')),
         .index = read_number(find_header(link->buffer, "\r\nX-Raft-Index: ")),
         .leader = read_port(find_header(link->buffer, "\r\nX-Raft-Leader: ")),
-        .reason = reason != NULL ? reason + strlen("\r\nX-Raft-Reason: ") : "",
+        .reason = reason != nullptr ? reason + strlen("\r\nX-Raft-Reason: ") : "",
         .body = body,
     };
-    if (reason != NULL) {
+    if (reason != nullptr) {
         reason[2 + strcspn(reason + 2, "\r")] = '\0';
     }
 }
@@ -120,7 +120,7 @@ enum link_result link_ask(struct link *link, const char *request, size_t bytes,
         link_close(link);
         return LINK_BROKEN;
     }
-    bool closes = strstr(link->buffer, "\r\nConnection: close") != NULL;
+    bool closes = strstr(link->buffer, "\r\nConnection: close") != nullptr;
     read_answer(link, body, answer);
     if (closes) {
         link_close(link);

@@ -37,7 +37,7 @@ struct load {
     uint32_t commands;
     uint32_t seconds;  /* 0 = no time limit */
     uint64_t end_us;   /* end of the time limit */
-    const char *until; /* NULL = does not depend on a file */
+    const char *until; /* nullptr = does not depend on a file */
     const char *history;
     uint32_t gap_ms;
     bool keeps;
@@ -65,7 +65,7 @@ static void note_time(struct worker *worker, uint64_t microseconds)
     if (worker->count == worker->capacity) {
         uint32_t capacity = worker->capacity > 0 ? 2 * worker->capacity : 1024;
         uint32_t *times = reallocarray(worker->times, capacity, sizeof *times);
-        if (times == NULL) {
+        if (times == nullptr) {
             return;
         }
         worker->times = times;
@@ -76,11 +76,11 @@ static void note_time(struct worker *worker, uint64_t microseconds)
 
 static bool goes_on(const struct load *load, uint32_t done)
 {
-    if (load->seconds == 0 && load->until == NULL) {
+    if (load->seconds == 0 && load->until == nullptr) {
         return done < load->commands;
     }
     return (load->seconds > 0 && read_clock_us() < load->end_us) ||
-           (load->until != NULL && access(load->until, F_OK) == 0);
+           (load->until != nullptr && access(load->until, F_OK) == 0);
 }
 
 static void *run_worker(void *context)
@@ -97,10 +97,10 @@ static void *run_worker(void *context)
         }
         note_time(worker, read_clock_us() - start);
         if (worker->load->gap_ms > 0) {
-            (void)poll(NULL, 0, (int)worker->load->gap_ms);
+            (void)poll(nullptr, 0, (int)worker->load->gap_ms);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Pops until each topic is empty: an acknowledged message that does not appear is lost. */
@@ -161,7 +161,7 @@ static void print_sums(const struct client *sum, const struct worker *workers, u
 static void tell_end(const struct load *load)
 {
     for (uint64_t now; (now = read_clock_us()) < load->end_us;) {
-        (void)poll(NULL, 0, (int)((load->end_us - now) / 1000) + 1);
+        (void)poll(nullptr, 0, (int)((load->end_us - now) / 1000) + 1);
     }
     printf("the %" PRIu32 " seconds are over\n", load->seconds);
     (void)fflush(stdout);
@@ -176,7 +176,7 @@ static uint64_t run_workers(struct load *load, struct worker *workers)
         workers[i].load = load;
         client_init(&workers[i].client, &load->options, i + 1);
         workers[i].client.is_plain = load->are_plain;
-        if (pthread_create(&workers[i].thread, NULL, run_worker, &workers[i]) != 0) {
+        if (pthread_create(&workers[i].thread, nullptr, run_worker, &workers[i]) != 0) {
             fprintf(stderr, "load_queue: could not start more than %" PRIu32 " threads\n", i);
             exit(1);
         }
@@ -185,7 +185,7 @@ static uint64_t run_workers(struct load *load, struct worker *workers)
         tell_end(load);
     }
     for (uint32_t i = 0; i < load->clients; i++) {
-        (void)pthread_join(workers[i].thread, NULL);
+        (void)pthread_join(workers[i].thread, nullptr);
     }
     return read_clock_us() - start;
 }
@@ -204,7 +204,7 @@ static int run(struct load *load)
 {
     struct client first;
     struct worker *workers = calloc(load->clients, sizeof *workers);
-    if (workers == NULL) {
+    if (workers == nullptr) {
         return 1;
     }
     client_init(&first, &load->options, 0);
@@ -311,7 +311,7 @@ int main(int argc, char **argv)
         return 2;
     }
     load.options.record = record_open(load.history);
-    if (load.options.record == NULL) {
+    if (load.options.record == nullptr) {
         perror(load.history);
         return 1;
     }

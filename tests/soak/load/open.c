@@ -14,7 +14,7 @@ struct raft_client *load_open_client(const char *path)
     static struct raft_endpoint endpoints[RAFT_NODES_MAX];
     struct raft_client_options options = {
         .endpoints = endpoints, .seq = 1, .serializer = raft_serializer_msgpack()};
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     char message[256] = "";
     char file[512];
     struct raft_keys keys;

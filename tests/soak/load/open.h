@@ -5,7 +5,7 @@
 #include "client/client.h"
 
 /* Opens a client with a new identity for the cluster that this cluster.json describes. The key is
- * in the same folder. Returns NULL after a message on stderr. */
+ * in the same folder. Returns nullptr after a message on stderr. */
 struct raft_client *load_open_client(const char *path);
 
 #endif

@@ -13,12 +13,12 @@ struct record {
 struct record *record_open(const char *path)
 {
     struct record *record = calloc(1, sizeof *record);
-    if (record != NULL) {
-        record->file = fopen(path != NULL ? path : "/dev/null", "w");
+    if (record != nullptr) {
+        record->file = fopen(path != nullptr ? path : "/dev/null", "w");
     }
-    if (record == NULL || record->file == NULL) {
+    if (record == nullptr || record->file == nullptr) {
         free(record);
-        return NULL;
+        return nullptr;
     }
     return record;
 }
@@ -28,7 +28,7 @@ bool record_close(struct record **record)
     bool is_whole = ferror((*record)->file) == 0;
     is_whole = fclose((*record)->file) == 0 && is_whole;
     free(*record);
-    *record = NULL;
+    *record = nullptr;
     return is_whole;
 }
 

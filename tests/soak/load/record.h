@@ -22,7 +22,7 @@ struct record;
 
 enum record_outcome { RECORD_OK, RECORD_EMPTY, RECORD_FAIL, RECORD_UNKNOWN };
 
-/* Returns NULL if the file cannot be written. path NULL = no file. */
+/* Returns nullptr if the file cannot be written. path nullptr = no file. */
 struct record *record_open(const char *path);
 /* Returns false after a write error. */
 bool record_close(struct record **record);

@@ -37,12 +37,12 @@ static void put(struct raft_client *client, char *line)
 int main(int argc, char **argv)
 {
     char line[256];
-    struct raft_client *client = argc == 2 ? load_open_client(argv[1]) : NULL;
-    if (client == NULL) {
+    struct raft_client *client = argc == 2 ? load_open_client(argv[1]) : nullptr;
+    if (client == nullptr) {
         return EXIT_FAILURE;
     }
-    while (fgets(line, sizeof line, stdin) != NULL) {
-        if (strchr(line, ' ') == NULL) {
+    while (fgets(line, sizeof line, stdin) != nullptr) {
+        if (strchr(line, ' ') == nullptr) {
             (void)fprintf(stderr, "steady: expected a key and a value\n");
             raft_client_close(&client);
             return EXIT_FAILURE;

@@ -65,7 +65,7 @@ void automatic_write(const struct tokens *tokens, size_t n, FILE *out, FILE *tol
     last = &tokens->list[edit.end - 1];
     fwrite(tokens->source, 1, (size_t)(first->start - tokens->source), out);
     fputs(edit.text, out);
-    if (edit.after != NULL) { /* The tokens remain, between the two texts. */
+    if (edit.after != nullptr) { /* The tokens remain, between the two texts. */
         fwrite(first->start, 1, (size_t)(last->start + last->bytes - first->start), out);
         fputs(edit.after, out);
     }
@@ -90,7 +90,7 @@ static void tell(const struct tokens *tokens, const struct edit *edit, FILE *tol
     write_blanks_once(begin + strspn(begin, " "), first->start, told);
     fputc('[', told);
     write_blanks_once(first->start, behind, told);
-    if (edit->after != NULL) {
+    if (edit->after != nullptr) {
         fputs(" -> negated", told);
     } else {
         fprintf(told, " -> %s", *edit->text == ';' ? "deleted" : edit->text);
@@ -141,15 +141,15 @@ static size_t list_edits(const struct tokens *tokens, size_t place, struct edit 
             ((*token->start == '-' || *token->start == '+') && !is_binary(tokens, place))) {
             continue;
         }
-        for (size_t j = 0; j < 3 && swaps[i].others[j] != NULL; j++) {
-            edits[count++] = (struct edit){place, place + 1, swaps[i].others[j], NULL};
+        for (size_t j = 0; j < 3 && swaps[i].others[j] != nullptr; j++) {
+            edits[count++] = (struct edit){place, place + 1, swaps[i].others[j], nullptr};
         }
     }
     if (token_is(token, "if") && token_is(token + 1, "(")) {
         edits[count++] = (struct edit){place + 1, find_closing(tokens, place + 1) + 1, "(!", ")"};
     }
     if (end > place) {
-        edits[count++] = (struct edit){place, end, ";", NULL};
+        edits[count++] = (struct edit){place, end, ";", nullptr};
     }
     return count;
 }
@@ -176,10 +176,10 @@ static size_t skip_assert(const struct tokens *tokens, size_t place)
 /* Returns the place after an expression statement that begins here, else place itself. */
 static size_t find_statement(const struct tokens *tokens, size_t place)
 {
-    const struct token *before = place > 0 ? &tokens->list[place - 1] : NULL;
+    const struct token *before = place > 0 ? &tokens->list[place - 1] : nullptr;
     size_t end = place;
 
-    if (before == NULL || before->function == 0 || tokens->list[place].kind != TOKEN_NAME ||
+    if (before == nullptr || before->function == 0 || tokens->list[place].kind != TOKEN_NAME ||
         !(token_is(before, ";") || token_is(before, "{") || token_is(before, "}")) ||
         begins_declaration(tokens, place)) {
         return place;

@@ -32,11 +32,11 @@ void catalogue_read(struct catalogue *catalogue, const char *path)
     char where[256];
     unsigned number = 0;
 
-    *catalogue = (struct catalogue){.list = NULL};
-    while (line != NULL && *line != '\0') {
+    *catalogue = (struct catalogue){.list = nullptr};
+    while (line != nullptr && *line != '\0') {
         char *end = strchr(line, '\n');
 
-        if (end != NULL) {
+        if (end != nullptr) {
             *end++ = '\0';
         }
         snprintf(where, sizeof where, "%s:%u", path, ++number);
@@ -54,7 +54,7 @@ void catalogue_read(struct catalogue *catalogue, const char *path)
 void catalogue_free(struct catalogue *catalogue)
 {
     free(catalogue->list);
-    *catalogue = (struct catalogue){.list = NULL};
+    *catalogue = (struct catalogue){.list = nullptr};
 }
 
 const struct mutant *catalogue_find(const struct catalogue *catalogue, const char *id)
@@ -71,17 +71,17 @@ const struct mutant *catalogue_find(const struct catalogue *catalogue, const cha
 char *read_whole(const char *path)
 {
     FILE *file = fopen(path, "r");
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     size_t more = 1;
 
-    if (file == NULL) {
+    if (file == nullptr) {
         perror(path);
         exit(1);
     }
     while (more > 0) {
         text = realloc(text, bytes + 65536 + 1);
-        if (text == NULL) {
+        if (text == nullptr) {
             abort();
         }
         more = fread(text + bytes, 1, 65536, file);
@@ -110,7 +110,7 @@ static void begin_mutant(struct catalogue *catalogue, char *line, const char *wh
     size_t id = strcspn(line, " ");
 
     catalogue->list = realloc(catalogue->list, (catalogue->count + 1) * sizeof *catalogue->list);
-    if (catalogue->list == NULL) {
+    if (catalogue->list == nullptr) {
         abort();
     }
     mutant = &catalogue->list[catalogue->count++];
@@ -160,7 +160,7 @@ static void split_function(struct mutant *mutant)
 {
     char *in = strstr(mutant->file, " in ");
 
-    if (in != NULL) {
+    if (in != nullptr) {
         snprintf(mutant->function, sizeof mutant->function, "%s", in + 4);
         *in = '\0';
     }

@@ -104,7 +104,7 @@ static int check(int argc, char **argv)
     catalogue_read(&catalogue, argv[0]);
     for (size_t i = 0; i < catalogue.count; i++) {
         const struct mutant *mutant = &catalogue.list[i];
-        const char *function = mutant->function[0] == '\0' ? NULL : mutant->function;
+        const char *function = mutant->function[0] == '\0' ? nullptr : mutant->function;
         struct tokens tokens;
         struct tokens piece;
         size_t site;
@@ -160,14 +160,14 @@ static int apply(int argc, char **argv)
 static int draw(int argc, char **argv)
 {
     struct raft_random random;
-    size_t left = strtoul(argv[1], NULL, 10);
+    size_t left = strtoul(argv[1], nullptr, 10);
     size_t total = 0;
     size_t *counts = calloc((size_t)argc, sizeof *counts);
 
-    if (counts == NULL) {
+    if (counts == nullptr) {
         return 1;
     }
-    raft_random_seed(&random, strtoull(argv[0], NULL, 10));
+    raft_random_seed(&random, strtoull(argv[0], nullptr, 10));
     for (int i = 2; i < argc; i++) {
         struct tokens tokens;
 
@@ -195,7 +195,7 @@ static int automatic(int argc, char **argv)
 
     (void)argc;
     read_source(&tokens, ".", argv[0]);
-    automatic_write(&tokens, strtoul(argv[1], NULL, 10), stdout, stderr);
+    automatic_write(&tokens, strtoul(argv[1], nullptr, 10), stdout, stderr);
     tokens_free(&tokens);
     return 0;
 }
@@ -213,9 +213,9 @@ static size_t find_site(const struct mutant *mutant, const struct tokens *tokens
 {
     char *before = strdup(mutant->before);
 
-    if (before == NULL) {
+    if (before == nullptr) {
         abort();
     }
     tokens_make(piece, before);
-    return tokens_find(tokens, piece, mutant->function[0] == '\0' ? NULL : mutant->function, 0);
+    return tokens_find(tokens, piece, mutant->function[0] == '\0' ? nullptr : mutant->function, 0);
 }

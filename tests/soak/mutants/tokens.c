@@ -28,7 +28,7 @@ void tokens_make(struct tokens *tokens, char *source)
         token.bytes = measure(at, &token.kind);
         if (tokens->count % 256 == 0) {
             tokens->list = realloc(tokens->list, (tokens->count + 256) * sizeof *tokens->list);
-            if (tokens->list == NULL) {
+            if (tokens->list == nullptr) {
                 abort();
             }
         }
@@ -42,7 +42,7 @@ void tokens_free(struct tokens *tokens)
 {
     free(tokens->list);
     free(tokens->source);
-    *tokens = (struct tokens){.source = NULL};
+    *tokens = (struct tokens){.source = nullptr};
 }
 
 bool token_is(const struct token *token, const char *text)
@@ -61,7 +61,7 @@ size_t tokens_find(const struct tokens *tokens, const struct tokens *piece, cons
     for (size_t i = from; i + piece->count <= tokens->count; i++) {
         size_t same = 0;
 
-        if (function != NULL &&
+        if (function != nullptr &&
             (tokens->list[i].function == 0 ||
              !token_is(&tokens->list[tokens->list[i].function - 1], function))) {
             continue;
@@ -84,7 +84,7 @@ static const char *skip_blanks(const char *at, const char *source)
         } else if (at[0] == '/' && at[1] == '*') {
             const char *end = strstr(at, "*/");
 
-            at = end == NULL ? at + strlen(at) : end + 2;
+            at = end == nullptr ? at + strlen(at) : end + 2;
         } else if (at[0] == '#' && (at == source || at[-1] == '\n')) {
             at = skip_line(at);
         } else {

@@ -32,7 +32,7 @@ bool token_is(const struct token *token, const char *text);
 bool token_same(const struct token *one, const struct token *other);
 
 /* Finds a piece of code at or after a position; returns tokens->count if there is none. function
- * NULL = in any function. */
+ * nullptr = in any function. */
 size_t tokens_find(const struct tokens *tokens, const struct tokens *piece, const char *function,
                    size_t from);
 

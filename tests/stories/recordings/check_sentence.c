@@ -30,7 +30,7 @@ static const char *check_logs(uint32_t way, const struct raft_terms *voter,
     REQUIRE(way != RAFT_LOGS_LOWER_TERM || own < other);
     REQUIRE(way != RAFT_LOGS_LOWER_TERM_LONGER || (own < other && is_longer));
     REQUIRE(way != RAFT_LOGS_HIGHER_TERM || own > other);
-    return NULL;
+    return nullptr;
 }
 
 /* Sentence and reason are made from the first fact, and must be true of each node of the step. */
@@ -50,10 +50,10 @@ static const char *check_election(const struct raft_scene *scene, const struct r
         REQUIRE(fact->way == 0 || (node->vote == fact->way && node->term == fact->term));
     } else if (fact->kind == RAFT_FACT_ANSWER) {
         REQUIRE(fact->number != 0 || fact->is_pre || node->vote == fact->peer);
-        return fact->way == 0 ? NULL
+        return fact->way == 0 ? nullptr
                               : check_logs(fact->way, &node->log, &find(scene, fact->peer)->log);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_other(const struct raft_scene *scene, const struct raft_fact *fact,
@@ -82,8 +82,8 @@ static const char *check_other(const struct raft_scene *scene, const struct raft
         REQUIRE(node->is_frozen == (fact->number != 0));
     }
     REQUIRE(node->role != RAFT_SCENE_LEADER ||
-            strstr(tell->why.text, "heard from a leader") == NULL);
-    REQUIRE(strstr(tell->text, "down and start") == NULL || node->role == RAFT_SCENE_FOLLOWER);
+            strstr(tell->why.text, "heard from a leader") == nullptr);
+    REQUIRE(strstr(tell->text, "down and start") == nullptr || node->role == RAFT_SCENE_FOLLOWER);
     return check_election(scene, fact, node);
 }
 
@@ -133,7 +133,7 @@ static const char *check_claim(const struct raft_scene *scene, const struct raft
             REQUIRE(node->role != RAFT_SCENE_LEADER || node->side != actor->side);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A step is told a little later, so the world may have committed more since. */
@@ -146,7 +146,7 @@ static const char *check_commit(const struct raft_fact *fact, const struct raft_
     REQUIRE(why->claim != RAFT_CLAIM_COMMITTED || is_committed);
     REQUIRE(why->claim != RAFT_CLAIM_UNCOMMITTED || fact->kind != RAFT_FACT_DELETE ||
             !is_committed);
-    return NULL;
+    return nullptr;
 }
 
 /* The time without a heartbeat does not include the time in which the node led. Clocks drift. */
@@ -165,7 +165,7 @@ static const char *check_silence(const struct raft_recording *recording)
     }
     REQUIRE(fact->kind != RAFT_FACT_ASK || left[fact->node] == 0 ||
             fact->number <= (ms - left[fact->node] + 1) * 3 / 2);
-    return NULL;
+    return nullptr;
 }
 
 bool check_sentence(const struct raft_recording *recording, const struct raft_describe *tell,
@@ -174,22 +174,22 @@ bool check_sentence(const struct raft_recording *recording, const struct raft_de
     const struct raft_scene *scene = &recording->past;
     const struct raft_fact *first = &recording->facts.list[0];
     const char *wrong = check_claim(scene, first, &tell->why);
-    if (wrong == NULL) {
+    if (wrong == nullptr) {
         wrong = check_silence(recording);
     }
-    if (wrong == NULL && world != NULL) {
+    if (wrong == nullptr && world != nullptr) {
         wrong = check_commit(first, &tell->why, world);
     }
-    for (uint32_t i = 0; i < recording->facts.count && wrong == NULL && first->node != 0; i++) {
+    for (uint32_t i = 0; i < recording->facts.count && wrong == nullptr && first->node != 0; i++) {
         wrong = check_other(scene, first, find(scene, recording->facts.list[i].node), tell);
     }
     kinds_seen |= 1U << first->kind;
     claims_seen |= 1U << tell->why.claim;
-    if (wrong != NULL) {
+    if (wrong != nullptr) {
         fprintf(stderr, "step %zu: %s %s\n  fails: %s\n", recording->steps, tell->text,
                 tell->why.text, wrong);
     }
-    return wrong == NULL;
+    return wrong == nullptr;
 }
 
 bool check_sentence_saw_all(void)

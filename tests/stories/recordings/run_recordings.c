@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "record/report.h"
 #include "sim/internal.h"
 #include "simulate/record_sim.h"
 #include "stories/recordings/check_sentence.h"
@@ -94,7 +95,7 @@ static bool compare(struct raft_player *player, const struct raft_recording *rec
     const struct raft_sim *world = raft_player_world(player);
     const struct raft_scene *scene = raft_recording_present(recording);
     bool is_same = true;
-    for (uint32_t i = 0; world != NULL && i < scene->count; i++) {
+    for (uint32_t i = 0; world != nullptr && i < scene->count; i++) {
         const struct raft_scene_node *told = &scene->nodes[i];
         const struct raft_sim_process *process = &world->processes[told->id - 1];
         const struct raft_scene_node *first = &scene->nodes[0];
@@ -105,7 +106,7 @@ static bool compare(struct raft_player *player, const struct raft_recording *rec
             is_same = report(player, told->id, "an id above", told->id, world->options.nodes);
         } else if (told->is_frozen != raft_sim_is_frozen(world, told->id)) {
             is_same = report(player, told->id, "frozen", told->is_frozen, !told->is_frozen);
-        } else if (process->node != NULL) {
+        } else if (process->node != nullptr) {
             is_same &= compare_node(player, told, process);
         } else if (told->role != RAFT_SCENE_DOWN) {
             is_same = report(player, told->id, "role", told->role, RAFT_SCENE_DOWN);
@@ -123,7 +124,7 @@ static void write_steps(const struct raft_recording *recording, char *text)
     for (size_t i = 0; i < count && i < STEPS_COMPARED && used < TEXT_BYTES; i++) {
         read_step(recording, i, &say, &why);
         used += (size_t)snprintf(text + used, TEXT_BYTES - used, "%zu. %s\n", i + 1, say);
-        if (why != NULL && used < TEXT_BYTES) {
+        if (why != nullptr && used < TEXT_BYTES) {
             used += (size_t)snprintf(text + used, TEXT_BYTES - used, "   %s\n", why);
         }
     }
@@ -139,7 +140,7 @@ static void watch(const struct raft_recording *recording, const struct raft_desc
 {
     bool is_same_world = raft_player_clusters(sim.player) == sim.cluster;
     is_true &=
-        check_sentence(recording, tell, is_same_world ? raft_player_world(sim.player) : NULL);
+        check_sentence(recording, tell, is_same_world ? raft_player_world(sim.player) : nullptr);
 }
 
 /* Plays to the end; writes the steps. Returns whether all of it was right. */
@@ -149,7 +150,7 @@ static bool record(struct raft_player *player, bool is_random, char *text)
     struct raft_view *view = calloc(1, sizeof *view);
     uint64_t life;
     uint64_t end = raft_player_end(player);
-    bool is_right = view != NULL;
+    bool is_right = view != nullptr;
     is_true = true;
     (void)raft_player_go(player, 0);
     record_sim_begin(&sim, player);
@@ -186,7 +187,7 @@ static char *read_file(const char *path)
 {
     char *text = calloc(1, TEXT_BYTES);
     FILE *file = fopen(path, "re");
-    if (file != NULL && text != NULL) {
+    if (file != nullptr && text != nullptr) {
         size_t bytes = fread(text, 1, TEXT_BYTES - 1, file);
         text[bytes] = '\0';
         fclose(file);
@@ -200,12 +201,12 @@ static bool run_story(const char *path, const char *expected_path)
     char *story = read_file(path);
     char *text = calloc(1, TEXT_BYTES);
     struct raft_player *player = raft_player_open(story, message, sizeof message);
-    bool is_right = player != NULL && record(player, false, text);
+    bool is_right = player != nullptr && record(player, false, text);
     raft_player_close(&player);
-    if (expected_path != NULL && getenv("UPDATE") != NULL) {
+    if (expected_path != nullptr && getenv("UPDATE") != nullptr) {
         FILE *file = fopen(expected_path, "we");
-        is_right = file != NULL && fputs(text, file) >= 0 && fclose(file) == 0 && is_right;
-    } else if (expected_path != NULL) {
+        is_right = file != nullptr && fputs(text, file) >= 0 && fclose(file) == 0 && is_right;
+    } else if (expected_path != nullptr) {
         char *expected = read_file(expected_path);
         if (strcmp(text, expected) != 0) {
             fprintf(stderr, "%s has other sentences (UPDATE=1 writes them):\n%s", expected_path,
@@ -231,9 +232,9 @@ static void add_command(struct raft_random *random, const char **states, unsigne
         {"kill", "restart"}, {"pause", "resume"}, {"freeze", "thaw"}};
     unsigned id = 1 + (unsigned)raft_random_below(random, nodes);
     uint64_t choice = raft_random_below(random, 12);
-    if (states[id] != NULL) {
+    if (states[id] != nullptr) {
         raft_text_append(story, TEXT_BYTES, "%s n%u\n", states[id], id);
-        states[id] = NULL;
+        states[id] = nullptr;
     } else if (choice < 3) {
         raft_text_append(story, TEXT_BYTES, "%s n%u\n", faults[choice][0], id);
         states[id] = faults[choice][1];
@@ -248,7 +249,7 @@ static void add_command(struct raft_random *random, const char **states, unsigne
         raft_text_append(story, TEXT_BYTES, choice == 6 ? "heal\n" : "campaign n%u\n", id);
     }
     for (unsigned i = 1; i <= nodes; i++) {
-        if (states[i] == NULL) {
+        if (states[i] == nullptr) {
             raft_text_append(story, TEXT_BYTES, "propose n%u v\n", i);
         }
     }
@@ -260,7 +261,7 @@ static bool run_random(const char *story)
     char message[512] = "";
     char *text = calloc(1, TEXT_BYTES);
     struct raft_player *player = raft_player_open(story, message, sizeof message);
-    bool is_right = player != NULL && message[0] == '\0' && record(player, true, text);
+    bool is_right = player != nullptr && message[0] == '\0' && record(player, true, text);
     raft_player_close(&player);
     if (!is_right) {
         fprintf(stderr, "%sfailed: %s\n", story, message);
@@ -272,7 +273,7 @@ static bool run_random(const char *story)
 static bool run_seed(uint64_t seed)
 {
     static char story[TEXT_BYTES];
-    const char *states[6] = {NULL};
+    const char *states[6] = {nullptr};
     struct raft_random random;
     unsigned nodes = 3 + (unsigned)(seed % 3);
     (void)snprintf(story, sizeof story,
@@ -293,11 +294,11 @@ int main(int argc, char **argv)
 {
     bool is_right = argc > 2;
     if (argc > 2 && strcmp(argv[1], "seed") == 0) {
-        return run_seed(strtoull(argv[2], NULL, 10)) ? 0 : 1;
+        return run_seed(strtoull(argv[2], nullptr, 10)) ? 0 : 1;
     }
     if (argc > 3 && strcmp(argv[1], "seeds") == 0) {
-        uint64_t first = strtoull(argv[2], NULL, 10);
-        uint64_t count = strtoull(argv[3], NULL, 10);
+        uint64_t first = strtoull(argv[2], nullptr, 10);
+        uint64_t count = strtoull(argv[3], nullptr, 10);
         for (uint64_t i = 0; i < count; i++) {
             is_right &= run_seed(first + i);
         }

@@ -48,7 +48,7 @@ static inline const char *quote(const char *text)
 {
     static char json[2048];
     raft_text_format(json, sizeof json, "%s", text);
-    for (char *at = json; (at = strchr(at, '\'')) != NULL;) {
+    for (char *at = json; (at = strchr(at, '\'')) != nullptr;) {
         *at = '"';
     }
     return json;
@@ -64,7 +64,7 @@ static inline void expect_note(enum raft_shm_note_kind kind, uint64_t number, co
 {
     char text[RAFT_SHM_NOTE_BYTES] = "";
     (void)raft_shm_note_read(parts.shm, kind, number, text);
-    if (strstr(text, quote(part)) == NULL) {
+    if (strstr(text, quote(part)) == nullptr) {
         fail_msg("%s is not in %s", part, text);
     }
 }
@@ -87,7 +87,7 @@ static inline void write_in_home(const char *name, const char *mode, const char 
     char path[400];
     raft_text_format(path, sizeof path, "%s/%s", home, name);
     FILE *file = fopen(path, mode);
-    assert_true(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    assert_true(file != nullptr && fputs(text, file) >= 0 && fclose(file) == 0);
 }
 
 static inline bool has_file(const char *name)
@@ -131,7 +131,7 @@ static inline int run_each_alone(const struct CMUnitTest *tests, size_t count)
         temp_folder(home);
         pid_t child = fork();
         if (child == 0) {
-            exit(cmocka_run_group_tests(one, NULL, NULL));
+            exit(cmocka_run_group_tests(one, nullptr, nullptr));
         }
         failed += child < 0 || waitpid(child, &status, 0) != child || status != 0;
         failed += remove_tree(home) != 0;

@@ -50,7 +50,7 @@ static inline void carry(void *context, const struct raft_packet *packet,
 {
     struct raft_comms **to = context;
     (void)address;
-    raft_comms_memory_deliver(*to, packet, NULL);
+    raft_comms_memory_deliver(*to, packet, nullptr);
 }
 
 static inline uint16_t find_free_port(enum wire wire)
@@ -80,7 +80,7 @@ static inline enum raft_error open_sockets_once(struct fixture *fixture, char *m
             .endpoints = endpoints,
             .endpoints_count = 2,
             .serializer = raft_serializer_msgpack(),
-            .key = fixture->has_key ? key : NULL,
+            .key = fixture->has_key ? key : nullptr,
         };
         error = fixture->wire == WIRE_TCP
                     ? raft_comms_tcp_open(&options, &fixture->comms[i], message, bytes)
@@ -188,7 +188,7 @@ static inline void receive(void *context, const struct raft_packet *packet,
         const uint8_t *data = entry->data;
         inbox->entry_bytes = data[0] == 1 && data[entry->bytes - 1] == 2 ? entry->bytes : 0;
     }
-    inbox->from = from == NULL ? (struct raft_address){.bytes = 0} : *from;
+    inbox->from = from == nullptr ? (struct raft_address){.bytes = 0} : *from;
 }
 
 static inline void start(struct fixture *fixture, int place)
@@ -205,7 +205,7 @@ static inline void send_vote(struct fixture *fixture, raft_id from, raft_id to, 
     packet.message.to = to;
     packet.message.id = 9;
     packet.message.term = term;
-    raft_comms_send(fixture->comms[from - 1], &packet, NULL);
+    raft_comms_send(fixture->comms[from - 1], &packet, nullptr);
     fixture->sent[from - 1]++;
 }
 
@@ -269,7 +269,7 @@ static inline void exchange(struct fixture *fixture)
     }
 }
 
-#define ON(wire, test) {#test " (" #wire ")", test, setup_##wire, teardown, NULL}
+#define ON(wire, test) {#test " (" #wire ")", test, setup_##wire, teardown, nullptr}
 #define ALL(test)                                                                                  \
     ON(memory, test), ON(fault, test), ON(udp, test), ON(tcp, test), ON(udp_key, test),            \
         ON(tcp_key, test)

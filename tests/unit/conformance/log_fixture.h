@@ -38,10 +38,10 @@ static inline void open_fixture(struct fixture *fixture)
 {
     struct raft_log_lmdb_options options = {.directory = fixture->directory, .identity = owner};
     char message[256] = "";
-    if (fixture->is_memory && fixture->log == NULL) {
+    if (fixture->is_memory && fixture->log == nullptr) {
         fixture->log = raft_log_memory_open(&owner);
         assert_non_null(fixture->log);
-        if (fixture->json != NULL) {
+        if (fixture->json != nullptr) {
             fixture->log = raft_log_codec_create(fixture->log, fixture->json);
         }
     } else if (!fixture->is_memory) {
@@ -162,11 +162,11 @@ static inline void check_entry(struct fixture *fixture, raft_index index, raft_t
 }
 
 #define BOTH(test)                                                                                 \
-    {#test " (memory)", test, setup_memory, teardown, NULL},                                       \
-        {#test " (json in memory)", test, setup_codec, teardown, NULL},                            \
-        {#test " (journal)", test, setup_journal, teardown, NULL},                                 \
+    {#test " (memory)", test, setup_memory, teardown, nullptr},                                    \
+        {#test " (json in memory)", test, setup_codec, teardown, nullptr},                         \
+        {#test " (journal)", test, setup_journal, teardown, nullptr},                              \
     {                                                                                              \
-        #test " (lmdb)", test, setup_lmdb, teardown, NULL                                          \
+        #test " (lmdb)", test, setup_lmdb, teardown, nullptr                                       \
     }
 
 #endif

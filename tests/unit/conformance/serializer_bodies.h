@@ -74,7 +74,7 @@ static inline bool is_json(const uint8_t *body, size_t bytes)
     char message[128];
     size_t used = 0;
     int digits = 0;
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     for (size_t i = 0; i < bytes; i++) {
         digits = body[i] >= '0' && body[i] <= '9' ? digits + 1 : 0;
         if (digits <= 18) {
@@ -115,7 +115,7 @@ static inline int teardown_json(void **state)
 {
     (void)state;
     raft_serializer_json_destroy(&json);
-    raft_serializer_json_destroy(&json); /* NULL is allowed */
+    raft_serializer_json_destroy(&json); /* nullptr is allowed */
     return 0;
 }
 

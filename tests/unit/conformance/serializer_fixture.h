@@ -31,7 +31,7 @@ static inline void make_snapshot_sample(int kind, struct raft_packet *packet)
         packet->chunk = (struct raft_chunk){90000, 7, 1ULL << 40, UINT64_MAX, {"a\0b", 3}, false};
     } else {
         packet->kind = RAFT_PACKET_CHUNK;
-        packet->chunk = (struct raft_chunk){1, 7, 0, 0, {NULL, 0}, false};
+        packet->chunk = (struct raft_chunk){1, 7, 0, 0, {nullptr, 0}, false};
     }
 }
 
@@ -53,9 +53,10 @@ static inline void make_reply_sample(int kind, struct raft_packet *packet)
         packet->reply =
             (struct raft_reply){{9, 8}, 3, RAFT_REPLY_UNKNOWN, UINT32_MAX, 5, 6, {"done", 4}};
     } else if (kind == 10) {
-        packet->reply = (struct raft_reply){{9, 8}, 3, RAFT_REPLY_EXPIRED, 2, 70000, 6, {NULL, 0}};
+        packet->reply =
+            (struct raft_reply){{9, 8}, 3, RAFT_REPLY_EXPIRED, 2, 70000, 6, {nullptr, 0}};
     } else {
-        packet->reply = (struct raft_reply){{9, 8}, 0, RAFT_REPLY_OK, 0, 0, 0, {NULL, 0}};
+        packet->reply = (struct raft_reply){{9, 8}, 0, RAFT_REPLY_OK, 0, 0, 0, {nullptr, 0}};
     }
 }
 
@@ -106,7 +107,7 @@ static inline struct raft_packet make_sample(int kind)
     case 4: /* a heartbeat, with the largest numbers */
         message->type = RAFT_MESSAGE_APPEND;
         message->term = 1ULL << 62;
-        message->append = (struct raft_append){1ULL << 62, 1ULL << 62, 1ULL << 62, 0, NULL};
+        message->append = (struct raft_append){1ULL << 62, 1ULL << 62, 1ULL << 62, 0, nullptr};
         break;
     case 5:
         message->type = RAFT_MESSAGE_APPEND_REPLY;

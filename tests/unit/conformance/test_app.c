@@ -96,7 +96,7 @@ static struct raft_app *create_app(const struct adapter *adapter)
         return app;
     }
     size_t place = 0;
-    while (watched[place].outer != NULL) {
+    while (watched[place].outer != nullptr) {
         assert_true(++place < WATCHED_MAX);
     }
     watched[place].inner = app;
@@ -110,7 +110,7 @@ static void destroy_app(struct raft_app *app)
     for (size_t i = 0; i < WATCHED_MAX; i++) {
         if (watched[i].outer == app) {
             raft_app_destroy(&watched[i].inner);
-            watched[i].outer = NULL;
+            watched[i].outer = nullptr;
         }
     }
     raft_app_destroy(&app);
@@ -484,7 +484,7 @@ static int run_suite(const struct adapter *adapter)
         cmocka_unit_test_prestate(malformed_commands_have_the_same_effect_everywhere, each),
     };
     (void)snprintf(name, sizeof name, "app: %s%s", adapter->name, is_watched ? ", watched" : "");
-    return cmocka_run_group_tests_name(name, tests, NULL, NULL);
+    return cmocka_run_group_tests_name(name, tests, nullptr, nullptr);
 }
 
 int main(void)
@@ -493,8 +493,9 @@ int main(void)
         cmocka_unit_test(every_app_is_tested),
         cmocka_unit_test(a_command_belongs_to_one_app),
     };
-    int failed = cmocka_run_group_tests_name("apps", tests, NULL, NULL);
-    struct raft_server_errors *errors = raft_errors_create(NULL, 1, &(struct raft_server_lines){0});
+    int failed = cmocka_run_group_tests_name("apps", tests, nullptr, nullptr);
+    struct raft_server_errors *errors =
+        raft_errors_create(nullptr, 1, &(struct raft_server_lines){0});
     raft_watchdog_init(&watchdog, &(struct raft_server_patience){0}, errors);
     for (size_t i = 0; i < sizeof adapters / sizeof adapters[0]; i++) {
         is_watched = false;

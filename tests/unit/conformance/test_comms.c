@@ -44,7 +44,7 @@ static void a_large_packet_arrives(void **state)
     start(fixture, 1);
     send_vote(fixture, 1, 2, 3); /* With a key, it pairs the nodes. */
     take_in(fixture, 1);
-    raft_comms_send(fixture->comms[0], &packet, NULL);
+    raft_comms_send(fixture->comms[0], &packet, nullptr);
     while (fixture->inbox[1].entry_bytes == 0) {
         assert_true(fixture->wire >= WIRE_UDP);
         exchange(fixture);
@@ -126,7 +126,7 @@ static void a_packet_for_another_node_is_dropped(void **state)
     struct fixture *fixture = *state;
     struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 1, .to = 3};
     start(fixture, 1);
-    raft_comms_memory_deliver(fixture->comms[1], &packet, NULL);
+    raft_comms_memory_deliver(fixture->comms[1], &packet, nullptr);
     assert_int_equal(fixture->inbox[1].count, 0);
     assert_int_equal(count_drops(fixture, 1, RAFT_DROP_RECEIVER), 1);
 }
@@ -226,5 +226,5 @@ int main(void)
         ON(fault, the_memory_adapter_cannot_damage_datagrams),
         cmocka_unit_test(every_drop_has_a_name),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -37,7 +37,7 @@ static void a_cut_also_stops_messages_in_flight(void **state)
     struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 1, .to = 2};
     start(fixture, 1);
     cut_link(fixture, 0);
-    raft_comms_memory_deliver(fixture->inner[1], &packet, NULL);
+    raft_comms_memory_deliver(fixture->inner[1], &packet, nullptr);
     assert_int_equal(fixture->inbox[1].count, 0);
     assert_int_equal(count_drops(fixture, 1, RAFT_DROP_CUT), 1);
 }
@@ -86,5 +86,5 @@ int main(void)
         ON(fault, a_cut_ends_at_its_deadline),
         ON(fault, client_traffic_passes_every_cut),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -31,7 +31,7 @@ static void a_new_log_is_empty(void **state)
     assert_int_equal(fixture->state.term, 0);
     assert_int_equal(raft_log_runs(fixture->log, 1, &run, 1, &count), RAFT_OK);
     assert_int_equal(count, 0);
-    check_terms(fixture, NULL, 0);
+    check_terms(fixture, nullptr, 0);
     reopen(fixture);
     assert_false(fixture->state.fresh);
     assert_int_equal(fixture->state.boots, 2);
@@ -142,7 +142,7 @@ static void truncation_and_append_are_one_step(void **state)
     check_terms(fixture, after, 4);
     write.truncate = 1;
     assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
-    check_terms(fixture, NULL, 0);
+    check_terms(fixture, nullptr, 0);
     reopen(fixture);
     assert_int_equal(fixture->state.first, 1);
     assert_int_equal(fixture->state.last, 0);
@@ -183,10 +183,10 @@ static void an_unknown_entry_type_is_refused(void **state)
     assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_INVALID);
     entry.type = RAFT_ENTRY_NOOP;
     entry.bytes = 0;
-    entry.data = NULL;
+    entry.data = nullptr;
     assert_int_equal(raft_log_write(fixture->log, &write, 1), RAFT_OK);
     uint32_t count = 1;
-    assert_int_equal(raft_log_read(fixture->log, 1, 1, 0, &entry, &count, NULL), RAFT_OK);
+    assert_int_equal(raft_log_read(fixture->log, 1, 1, 0, &entry, &count, nullptr), RAFT_OK);
     assert_int_equal(entry.type, RAFT_ENTRY_NOOP);
     assert_int_equal(entry.bytes, 0);
 }
@@ -452,7 +452,7 @@ static void a_memory_log_can_be_made_to_fail(void **state)
     const raft_term terms[] = {1};
     raft_log_memory_fail(fixture->log, RAFT_FULL);
     assert_int_equal(append_terms(fixture, 1, terms, 1), RAFT_FULL);
-    check_terms(fixture, NULL, 0);
+    check_terms(fixture, nullptr, 0);
     raft_log_memory_fail(fixture->log, RAFT_OK);
     assert_int_equal(append_terms(fixture, 1, terms, 1), RAFT_OK);
     check_terms(fixture, terms, 1);
@@ -482,5 +482,5 @@ int main(void)
         BOTH(a_log_may_be_closed_twice),
         cmocka_unit_test_setup_teardown(a_memory_log_can_be_made_to_fail, setup_memory, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -408,5 +408,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_memory_log_can_be_made_to_fail_to_compact, setup_memory,
                                         teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -91,7 +91,7 @@ static void requests_and_replies_round_trip(void **state)
     struct raft_packet sent = make_sample(8);
     struct raft_span span = {.data = body, .bytes = encode_sample(8, body, ROOM)};
     assert_true(is_well_formed(body, span.bytes));
-    assert_int_equal(serializer->ops->decode(serializer, span, &got, NULL, 0), RAFT_OK);
+    assert_int_equal(serializer->ops->decode(serializer, span, &got, nullptr, 0), RAFT_OK);
     assert_memory_equal(got.request.client, sent.request.client, 16);
     assert_int_equal(got.request.seq, sent.request.seq);
     assert_int_equal(got.request.known, sent.request.known);
@@ -103,7 +103,7 @@ static void requests_and_replies_round_trip(void **state)
         span.bytes = encode_sample(kind, body, ROOM);
         got.kind = RAFT_PACKET_REPLY;
         assert_true(is_well_formed(body, span.bytes));
-        assert_int_equal(serializer->ops->decode(serializer, span, &got, NULL, 0), RAFT_OK);
+        assert_int_equal(serializer->ops->decode(serializer, span, &got, nullptr, 0), RAFT_OK);
         assert_memory_equal(got.reply.client, sent.reply.client, 16);
         assert_int_equal(got.reply.seq, sent.reply.seq);
         assert_int_equal(got.reply.status, sent.reply.status);
@@ -138,7 +138,7 @@ static void snapshots_round_trip(void **state)
         sent.chunk.is_waived = kind == 14;
         struct raft_span span = {body, serializer->ops->encode(serializer, &sent, body, ROOM)};
         got = (struct raft_packet){.kind = RAFT_PACKET_CHUNK};
-        assert_int_equal(serializer->ops->decode(serializer, span, &got, NULL, 0), RAFT_OK);
+        assert_int_equal(serializer->ops->decode(serializer, span, &got, nullptr, 0), RAFT_OK);
         assert_int_equal(got.chunk.index, sent.chunk.index);
         assert_int_equal(got.chunk.checksum, 7);
         assert_int_equal(got.chunk.offset, sent.chunk.offset);
@@ -230,7 +230,7 @@ int main(void)
         cmocka_unit_test(payloads_borrow_from_the_body),
         cmocka_unit_test(every_reply_status_has_a_name),
     };
-    int failed = cmocka_run_group_tests_name("msgpack", both, setup, NULL);
+    int failed = cmocka_run_group_tests_name("msgpack", both, setup, nullptr);
     failed += cmocka_run_group_tests_name("json", both, setup_json, teardown_json);
-    return failed + cmocka_run_group_tests_name("msgpack alone", msgpack, setup, NULL);
+    return failed + cmocka_run_group_tests_name("msgpack alone", msgpack, setup, nullptr);
 }

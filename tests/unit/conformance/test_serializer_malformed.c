@@ -340,8 +340,8 @@ int main(void)
         cmocka_unit_test(each_first_byte_has_one_type),
     };
     const struct CMUnitTest text[] = {cmocka_unit_test(json_has_limits_for_numbers_and_depth)};
-    int failed = cmocka_run_group_tests_name("msgpack", both, setup, NULL);
+    int failed = cmocka_run_group_tests_name("msgpack", both, setup, nullptr);
     failed += cmocka_run_group_tests_name("json", both, setup_json, teardown_json);
     failed += cmocka_run_group_tests_name("json alone", text, setup_json, teardown_json);
-    return failed + cmocka_run_group_tests_name("msgpack alone", msgpack, setup, NULL);
+    return failed + cmocka_run_group_tests_name("msgpack alone", msgpack, setup, nullptr);
 }

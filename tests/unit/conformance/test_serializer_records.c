@@ -26,7 +26,7 @@ static int setup(void **state)
     json = raft_serializer_json_create();
     serializers[0] = raft_serializer_msgpack();
     serializers[1] = json;
-    return json == NULL;
+    return json == nullptr;
 }
 
 static int teardown(void **state)

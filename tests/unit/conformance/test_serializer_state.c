@@ -18,7 +18,7 @@ static enum raft_error decode(const struct raft_serializer *serializer, const ch
 {
     struct raft_packet got = {.kind = RAFT_PACKET_STATE};
     const struct raft_span span = {body, bytes};
-    enum raft_error error = serializer->ops->decode(serializer, span, &got, NULL, 0);
+    enum raft_error error = serializer->ops->decode(serializer, span, &got, nullptr, 0);
     *state = got.state;
     return error;
 }
@@ -92,5 +92,5 @@ static void json(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(msgpack), cmocka_unit_test(json)};
-    return cmocka_run_group_tests_name("serializer_state", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("serializer_state", tests, nullptr, nullptr);
 }

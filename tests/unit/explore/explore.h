@@ -137,7 +137,7 @@ struct ex {
     size_t core_bytes;  /* size of a core's block of memory */
     size_t state_bytes; /* the part of it that must be copied to undo a step */
     struct raft_limits limits;
-    const char *broken; /* the first broken invariant, NULL = none */
+    const char *broken; /* the first broken invariant, nullptr = none */
 };
 
 /* world.c */

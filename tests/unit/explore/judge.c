@@ -8,7 +8,7 @@
 
 static void fail(struct ex *ex, const char *what)
 {
-    if (ex->broken == NULL) {
+    if (ex->broken == nullptr) {
         ex->broken = what;
     }
 }
@@ -93,10 +93,10 @@ void ex_judge_node(struct ex *ex, raft_id id)
     const struct raft *core = ex->cores[id - 1];
     const struct ex_member *m = &ex->world.members[id - 1];
     const char *broken = raft_check(core);
-    if (broken != NULL) {
+    if (broken != nullptr) {
         fail(ex, broken);
     }
-    if (ex->broken != NULL) {
+    if (ex->broken != nullptr) {
         return; /* A limit of the search is too small. The checks below would read out of bounds. */
     }
     if (core->log_terms.last != m->log.last ||

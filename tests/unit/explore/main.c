@@ -101,15 +101,15 @@ static bool read_bound(struct ex_bound *bound, int count, char **words)
     for (int i = 0; i < count; i++) {
         const char *equals = strchr(words[i], '=');
         bool is_known = false;
-        for (size_t k = 0; equals == NULL && k < sizeof flags / sizeof flags[0]; k++) {
+        for (size_t k = 0; equals == nullptr && k < sizeof flags / sizeof flags[0]; k++) {
             if (strcmp(words[i], flags[k].key) == 0) {
                 *flags[k].value = true;
                 is_known = true;
             }
         }
-        for (size_t k = 0; equals != NULL && k < sizeof keys / sizeof keys[0]; k++) {
+        for (size_t k = 0; equals != nullptr && k < sizeof keys / sizeof keys[0]; k++) {
             if (strncmp(words[i], keys[k].key, (size_t)(equals - words[i])) == 0) {
-                *keys[k].value = (uint32_t)strtoul(equals + 1, NULL, 10);
+                *keys[k].value = (uint32_t)strtoul(equals + 1, nullptr, 10);
                 is_known = true;
             }
         }

@@ -46,7 +46,7 @@ static void make_room(struct seen *seen, uint64_t size)
     struct seen old = *seen;
     seen->table = calloc(size, sizeof *seen->table);
     seen->size = size;
-    ASSERT(seen->table != NULL);
+    ASSERT(seen->table != nullptr);
     for (uint64_t i = 0; i < old.size; i++) {
         if (old.table[i] != 0) {
             *find_place(seen, old.table[i]) = old.table[i];
@@ -133,9 +133,9 @@ static void try_next(struct search *search, struct frame *frame)
 {
     struct ex *ex = &search->ex;
     struct ex_action action = frame->actions.list[frame->next++];
-    if (frame->core == NULL) {
+    if (frame->core == nullptr) {
         frame->core = malloc(ex->state_bytes);
-        ASSERT(frame->core != NULL);
+        ASSERT(frame->core != nullptr);
     }
     if (frame->stepped != action.id) {
         memcpy(frame->core, ex->cores[action.id - 1], ex->state_bytes);
@@ -175,7 +175,7 @@ static void walk(struct search *search, struct ex_result *result)
         try_next(search, frame);
         result->actions++;
         result->depth = MAX(result->depth, search->depth);
-        if (search->ex.broken != NULL) {
+        if (search->ex.broken != nullptr) {
             print_path(search);
             return;
         }
@@ -191,13 +191,13 @@ static void walk(struct search *search, struct ex_result *result)
 bool ex_search(const struct ex_bound *bound, struct ex_result *result)
 {
     struct search *search = calloc(1, sizeof *search);
-    ASSERT(search != NULL);
+    ASSERT(search != nullptr);
     *result = (struct ex_result){.complete = false};
     ex_init(&search->ex, bound);
-    if (search->ex.broken == NULL) {
+    if (search->ex.broken == nullptr) {
         walk(search, result);
     }
-    bool is_sound = search->ex.broken == NULL;
+    bool is_sound = search->ex.broken == nullptr;
     result->states = search->seen.count;
     for (uint32_t i = 0; i < EX_DEPTH_MAX; i++) {
         free(search->frames[i].core);

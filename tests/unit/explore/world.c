@@ -34,7 +34,7 @@ static const struct raft *core_of(const struct ex *ex, raft_id id)
 
 static void fail_bound(struct ex *ex, const char *what)
 {
-    if (ex->broken == NULL) {
+    if (ex->broken == nullptr) {
         ex->broken = what;
     }
 }
@@ -60,7 +60,7 @@ void ex_init(struct ex *ex, const struct ex_bound *bound)
     ex->world.left = bound->budget;
     for (raft_id id = 1; id <= bound->nodes; id++) {
         ex->cores[id - 1] = malloc(ex->core_bytes);
-        ASSERT(ex->cores[id - 1] != NULL);
+        ASSERT(ex->cores[id - 1] != nullptr);
         boot(ex, id);
         /* The effects list is the last part of the core and is valid for one step only, so it is
          * not copied. */
@@ -73,7 +73,7 @@ void ex_finish(struct ex *ex)
 {
     for (uint32_t i = 0; i < ex->bound->nodes; i++) {
         free(ex->cores[i]);
-        ex->cores[i] = NULL;
+        ex->cores[i] = nullptr;
     }
 }
 
@@ -365,7 +365,7 @@ static void take_persist(struct ex *ex, raft_id id, const struct raft_event *eve
         m->log.last = (uint8_t)(w.truncate - 1);
     }
     for (raft_index i = w.first; i != 0 && i <= effect->persist.append_last; i++) {
-        const struct raft_append *append = foreign ? &event->receive->append : NULL;
+        const struct raft_append *append = foreign ? &event->receive->append : nullptr;
         w.terms[w.count++] =
             (uint8_t)(foreign ? append->entries[i - append->prev_index - 1].term : w.term);
         m->log.terms[++m->log.last] = w.terms[w.count - 1];
@@ -455,6 +455,6 @@ static void step(struct ex *ex, raft_id id, struct raft_event *event)
         take_effects(ex, id, event, &effects, &appends);
         release_held(ex, member_of(ex, id));
         ex_judge_node(ex, id);
-    } while (ex->broken == NULL && find_next(ex, id, &appends, event));
+    } while (ex->broken == nullptr && find_next(ex, id, &appends, event));
     member_of(ex, id)->plain = ex_member_plain(ex, id);
 }

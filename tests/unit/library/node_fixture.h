@@ -29,7 +29,7 @@ static inline struct raft_node_options choose_node_options(uint32_t voters,
 static inline struct raft_node *make_node(const struct raft_node_options *options,
                                           struct raft_node_ports ports, struct raft_app **app)
 {
-    if (*app == NULL) {
+    if (*app == nullptr) {
         *app = raft_app_kv_create();
     }
     ports.app = *app;

@@ -40,7 +40,7 @@ struct power_disk *power_disk_create(const struct power_record *record, enum pow
                                      struct raft_random *random)
 {
     struct power_disk *disk = calloc(1, sizeof *disk);
-    ASSERT(disk != NULL);
+    ASSERT(disk != nullptr);
     disk->record = record;
     disk->bug = bug;
     disk->random = random;
@@ -76,7 +76,7 @@ static void apply_event(struct file *file, const struct power_event *event,
         uint64_t at = event->number + done;
         size_t sector = POWER_SECTOR_BYTES - at % POWER_SECTOR_BYTES;
         size_t part = sector < event->bytes - done ? sector : event->bytes - done;
-        if (torn == NULL || raft_random_below(torn, 2) == 0) {
+        if (torn == nullptr || raft_random_below(torn, 2) == 0) {
             memcpy(file->bytes + at, event->data + done, part);
         }
         done += part;
@@ -88,7 +88,7 @@ static void apply_rest(struct file *file, enum power_rest rest, struct raft_rand
     for (size_t i = 0; i < file->pending_count; i++) {
         uint64_t luck = rest == POWER_REST_TORN ? raft_random_below(random, 3) : 2;
         if (rest != POWER_REST_LOST && luck > 0) {
-            apply_event(file, file->pending[i], luck == 1 ? random : NULL);
+            apply_event(file, file->pending[i], luck == 1 ? random : nullptr);
         }
     }
 }
@@ -120,7 +120,7 @@ bool power_disk_step(struct power_disk *disk)
     case POWER_WRITE:
     case POWER_RESIZE:
         if (event->is_synced && !is_sync_ignored(disk, file)) {
-            apply_event(file, event, NULL);
+            apply_event(file, event, nullptr);
         } else {
             add_pending(file, event);
         }
@@ -188,7 +188,7 @@ void power_disk_cut(struct power_disk *disk, enum power_rest rest, const char *d
         }
         struct file left = {.size = file->size, .room = disk->zeros_room};
         left.bytes = raft_array_reserve(disk->zeros, &left.room, file->size + 1, 1);
-        memcpy(left.bytes, file->bytes != NULL ? file->bytes : left.bytes, file->size);
+        memcpy(left.bytes, file->bytes != nullptr ? file->bytes : left.bytes, file->size);
         left.pending = file->pending;
         left.pending_count = file->pending_count;
         apply_rest(&left, rest, disk->random);

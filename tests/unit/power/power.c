@@ -26,8 +26,8 @@ static char copies[64]; /* for what a cut leaves */
 static void empty_directory(const char *path)
 {
     DIR *directory = opendir(path);
-    ASSERT(directory != NULL);
-    for (struct dirent *file = readdir(directory); file != NULL; file = readdir(directory)) {
+    ASSERT(directory != nullptr);
+    for (struct dirent *file = readdir(directory); file != nullptr; file = readdir(directory)) {
         if (file->d_name[0] != '.') {
             (void)unlinkat(dirfd(directory), file->d_name, 0);
         }
@@ -41,9 +41,9 @@ static void make_directories(void)
     (void)snprintf(work, sizeof work, "%s/raft-power-XXXXXX", parent);
     (void)snprintf(copies, sizeof copies, "%s/raft-power-XXXXXX", parent);
     char *made = mkdtemp(work);
-    ASSERT(made != NULL);
+    ASSERT(made != nullptr);
     made = mkdtemp(copies);
-    ASSERT(made != NULL);
+    ASSERT(made != nullptr);
 }
 
 static void remove_directories(void)
@@ -62,10 +62,10 @@ static uint32_t try_cut(struct power_disk *disk, const struct power_script *scri
     power_disk_cut(disk, rest, copies);
     uint64_t step = power_disk_acknowledged(disk);
     const char *wrong = power_script_check(script, copies, step);
-    if (wrong != NULL) {
+    if (wrong != nullptr) {
         printf("%s, after step %" PRIu64 ": %s\n", name, step, wrong);
     }
-    return wrong != NULL;
+    return wrong != nullptr;
 }
 
 /* The same with a planted bug, in a child, because LMDB crashes on some damaged files. */
@@ -80,7 +80,7 @@ static uint32_t try_cut_with_bug(struct power_disk *disk, const struct power_scr
     if (child == 0) {
         const struct rlimit none = {.rlim_cur = 0};
         bool is_fine = setrlimit(RLIMIT_CORE, &none) == 0 && freopen("/dev/null", "w", stderr) &&
-                       power_script_check(script, copies, power_disk_acknowledged(disk)) == NULL;
+                       power_script_check(script, copies, power_disk_acknowledged(disk)) == nullptr;
         _exit(is_fine ? 0 : 1);
     }
     pid_t ended = waitpid(child, &status, 0);
@@ -223,14 +223,14 @@ int main(int count, char **arguments)
         (void)fprintf(stderr, "usage: power short | power cuts N [SEED]\n");
         return 2;
     }
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     make_directories();
     bool is_fine;
     if (is_short) {
         is_fine = run_short();
     } else {
-        is_fine = run_cuts(strtoull(arguments[2], NULL, 10),
-                           count > 3 ? strtoull(arguments[3], NULL, 10) : 1) == 0;
+        is_fine = run_cuts(strtoull(arguments[2], nullptr, 10),
+                           count > 3 ? strtoull(arguments[3], nullptr, 10) : 1) == 0;
     }
     remove_directories();
     return is_fine ? 0 : 1;

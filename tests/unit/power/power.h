@@ -93,7 +93,7 @@ void power_script_free(struct power_script *script);
 /* The error that ended the script. */
 enum raft_error power_script_error(const struct power_script *script);
 
-/* Opens the log in the directory. Returns NULL if it is what it was after this step or the next
+/* Opens the log in the directory. Returns nullptr if it is what it was after this step or the next
  * one, or a sentence. */
 const char *power_script_check(const struct power_script *script, const char *directory,
                                uint64_t step);

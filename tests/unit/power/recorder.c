@@ -41,8 +41,8 @@ static void add_name(uint32_t file, const char *path)
 {
     const char *slash = strrchr(path, '/');
     struct power_event *event = add_event(POWER_NAME, file);
-    event->data = (uint8_t *)strdup(slash == NULL ? path : slash + 1);
-    ASSERT(event->data != NULL && strlen((char *)event->data) < POWER_NAME_BYTES);
+    event->data = (uint8_t *)strdup(slash == nullptr ? path : slash + 1);
+    ASSERT(event->data != nullptr && strlen((char *)event->data) < POWER_NAME_BYTES);
 }
 
 /* Returns the number of an open file in the directory. */
@@ -63,7 +63,7 @@ static uint32_t find_file(int fd)
     ssize_t length = readlink(link, path, sizeof path - 1);
     path[length > 0 ? length : 0] = '\0';
     if (strncmp(path, recorder.directory, strlen(recorder.directory)) != 0 ||
-        strstr(path, "lock") != NULL) { /* Locks mean nothing after a power cut. */
+        strstr(path, "lock") != nullptr) { /* Locks mean nothing after a power cut. */
         return NOT_RECORDED;
     }
     ASSERT(recorder.files_count < POWER_FILES);
@@ -96,7 +96,7 @@ static ssize_t write_at(int fd, const struct iovec *parts, int count, off_t offs
         struct power_event *event = add_event(POWER_WRITE, file);
         event->number = (uint64_t)offset;
         event->data = malloc((size_t)written);
-        ASSERT(event->data != NULL);
+        ASSERT(event->data != nullptr);
         for (int i = 0; i < count && bytes < (size_t)written; i++) {
             size_t rest = (size_t)written - bytes;
             size_t part = parts[i].iov_len < rest ? parts[i].iov_len : rest;
@@ -198,7 +198,8 @@ int renameat(int from_directory, const char *from, int to_directory, const char 
     struct stat replaced;
     int result = -1;
     (void)pthread_mutex_lock(&recorder.mutex);
-    int fd = strstr(from, "lock") != NULL ? -1 : openat(from_directory, from, O_RDONLY | O_CLOEXEC);
+    int fd =
+        strstr(from, "lock") != nullptr ? -1 : openat(from_directory, from, O_RDONLY | O_CLOEXEC);
     uint32_t file = find_file(fd);
     bool replaces = fstatat(to_directory, to, &replaced, 0) == 0;
     if (file == NOT_RECORDED || !count_call()) {

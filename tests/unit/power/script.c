@@ -100,8 +100,8 @@ static enum raft_error open_log(const char *directory, bool has_journal, struct 
                                                   .map_bytes = 64 << 20,
                                                   .identity = owner,
                                                   .journal_bytes = JOURNAL_BYTES};
-    enum raft_error error = has_journal ? raft_log_journal_open(&options, log, NULL, 0)
-                                        : raft_log_lmdb_open(&options, log, NULL, 0);
+    enum raft_error error = has_journal ? raft_log_journal_open(&options, log, nullptr, 0)
+                                        : raft_log_lmdb_open(&options, log, nullptr, 0);
     return error == RAFT_OK ? raft_log_load(*log, state) : error;
 }
 
@@ -239,10 +239,10 @@ struct power_script *power_script_run(const char *directory, uint64_t seed, uint
     struct power_script *script = calloc(1, sizeof *script);
     struct raft_log_state state;
     struct raft_random random;
-    struct raft_log *log = NULL;
-    ASSERT(script != NULL);
+    struct raft_log *log = nullptr;
+    ASSERT(script != nullptr);
     script->models = calloc(steps + 2UL, sizeof *script->models);
-    ASSERT(script->models != NULL);
+    ASSERT(script->models != nullptr);
     script->models[0].first = 1;
     raft_random_seed(&random, seed);
     /* With an even seed, the log makes its journal after some writes. */
@@ -318,7 +318,7 @@ static bool is_image_equal(struct raft_log *log, const struct raft_log_state *st
            memcmp(found, expected, right.bytes) == 0;
 }
 
-/* Returns what differs from a model, or NULL. */
+/* Returns what differs from a model, or nullptr. */
 static const char *compare(struct raft_log *log, const struct raft_log_state *state,
                            const struct model *model)
 {
@@ -328,20 +328,20 @@ static const char *compare(struct raft_log *log, const struct raft_log_state *st
     if (!are_entries_equal(log, model)) {
         return "entries are lost or damaged";
     }
-    return is_image_equal(log, state, model) ? NULL : "the snapshot is lost or damaged";
+    return is_image_equal(log, state, model) ? nullptr : "the snapshot is lost or damaged";
 }
 
 const char *power_script_check(const struct power_script *script, const char *directory,
                                uint64_t step)
 {
     struct raft_log_state state;
-    struct raft_log *log = NULL;
+    struct raft_log *log = nullptr;
     const char *wrong = "the store does not open";
     if (open_log(directory, step % 2 == 0, &log, &state) == RAFT_OK) {
         wrong = compare(log, &state, &script->models[step]);
-        if (wrong != NULL && step < script->steps &&
-            compare(log, &state, &script->models[step + 1]) == NULL) {
-            wrong = NULL; /* The next step was written, but not yet acknowledged. */
+        if (wrong != nullptr && step < script->steps &&
+            compare(log, &state, &script->models[step + 1]) == nullptr) {
+            wrong = nullptr; /* The next step was written, but not yet acknowledged. */
         }
     }
     raft_log_close(&log);

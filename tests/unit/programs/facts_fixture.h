@@ -47,7 +47,8 @@ static void note_broken(void *context, const struct raft_program_verdict *verdic
         char words[32];
         (void)snprintf(words, sizeof words, "message %lld", (long long)verdict->proofs[i].id);
         assert_true(verdict->proofs[i].from == 0 || verdict->proofs[i].id < 0 ||
-                    verdict->rule == RAFT_PROGRAM_RULE_UP_TO_DATE || strstr(text, words) != NULL);
+                    verdict->rule == RAFT_PROGRAM_RULE_UP_TO_DATE ||
+                    strstr(text, words) != nullptr);
     }
     p->verdict = *verdict;
     (void)snprintf(p->broken + used, sizeof p->broken - used, "%s\n", text);
@@ -132,7 +133,7 @@ static inline void program_start(struct program *p, raft_id self, uint32_t nodes
                                          .context = p};
     raft_config_voters(&options.config, nodes);
     p->facts = raft_facts_create(&options);
-    raft_facts_restart(p->facts, promised == NULL ? &none : promised, 0);
+    raft_facts_restart(p->facts, promised == nullptr ? &none : promised, 0);
 }
 
 static inline void program_pass(struct program *p, raft_id from, raft_id to, const char *body)

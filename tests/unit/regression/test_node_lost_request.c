@@ -28,7 +28,7 @@ static void old_entries_are_sent_without_waiting_for_a_timer(void **state)
                                 "start n3\n"
                                 "run until n3 last=101 within=100ms\n";
     char message[256] = "";
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
     assert_non_null(out);
@@ -46,5 +46,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(old_entries_are_sent_without_waiting_for_a_timer),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -42,7 +42,7 @@ static void test_ack_waits_for_the_newest_write_of_its_range(void **state)
     fx_persist_one(&fx);
     assert_int_equal(fx.disk.log.terms[2], 3);
     assert_int_equal(fx.status.durable, 1);
-    fx_append(&fx, 4, 4, (struct raft_append){.prev_index = 2, .prev_term = 2}, NULL);
+    fx_append(&fx, 4, 4, (struct raft_append){.prev_index = 2, .prev_term = 2}, nullptr);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.message.append_reply.index, 1);
     fx_persist_one(&fx);
     assert_int_equal(fx.status.durable, 2);
@@ -85,5 +85,5 @@ int main(void)
         cmocka_unit_test(test_leader_counts_only_its_newest_write),
     };
 
-    return cmocka_run_group_tests_name("raft_append_aba", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_append_aba", tests, nullptr, nullptr);
 }

@@ -37,7 +37,7 @@ static void late_replies_cause_no_repeated_entries(void **state)
         fx_ack(&fx, 2, ids[i], 2 + i);
         assert_int_equal(fx_peer(&fx, 2)->match, 2 + i);
         const struct raft_effect *batch = fx_batch_for(&fx, 2);
-        assert_true(batch == NULL || batch->replicate.last_max == batch->replicate.prev_index);
+        assert_true(batch == nullptr || batch->replicate.last_max == batch->replicate.prev_index);
     }
     fx_finish(&fx);
 }
@@ -63,5 +63,5 @@ int main(void)
         cmocka_unit_test(late_replies_cause_no_repeated_entries),
         cmocka_unit_test(the_rest_follows_a_partly_accepted_probe),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

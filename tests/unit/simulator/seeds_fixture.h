@@ -25,12 +25,12 @@ static uint64_t present_seed;
 static inline uint64_t read_number(const char *name, uint64_t otherwise)
 {
     const char *text = getenv(name);
-    return text == NULL ? otherwise : strtoull(text, NULL, 10);
+    return text == nullptr ? otherwise : strtoull(text, nullptr, 10);
 }
 
 static inline struct seeds choose_seeds(uint64_t count)
 {
-    bool one = getenv("SEED") != NULL;
+    bool one = getenv("SEED") != nullptr;
     return (struct seeds){
         .first = read_number(one ? "SEED" : "FIRST", 1),
         .count = one ? 1 : read_number("SEEDS", count),
@@ -63,7 +63,7 @@ static inline void print_replay(void)
 /* True if nothing is wrong. */
 static inline bool judge_seed(const char *wrong)
 {
-    if (wrong == NULL) {
+    if (wrong == nullptr) {
         return true;
     }
     fprintf(stderr, "seed %llu: %s\n", (unsigned long long)present_seed, wrong);

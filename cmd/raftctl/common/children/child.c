@@ -32,7 +32,7 @@ static pid_t start_plain(const struct child *child, int output)
         return -1;
     }
 
-    if (child->input != NULL) {
+    if (child->input != nullptr) {
         error = posix_spawn_file_actions_adddup2(&actions, *child->input, STDIN_FILENO);
     }
     if (error == 0 && output != STDOUT_FILENO) {
@@ -41,8 +41,8 @@ static pid_t start_plain(const struct child *child, int output)
 
     pid_t pid = -1;
     if (error == 0) {
-        const char *program = child->program != NULL ? child->program : child->argv[0];
-        error = posix_spawnp(&pid, program, &actions, NULL, (char *const *)child->argv, environ);
+        const char *program = child->program != nullptr ? child->program : child->argv[0];
+        error = posix_spawnp(&pid, program, &actions, nullptr, (char *const *)child->argv, environ);
     }
 
     posix_spawn_file_actions_destroy(&actions);
@@ -57,7 +57,7 @@ static pid_t start(const struct child *child, int output)
 
     /* If SIGCHLD is ignored, there is no status to wait for. */
     struct sigaction action;
-    if (sigaction(SIGCHLD, NULL, &action) == 0 && action.sa_handler == SIG_IGN) {
+    if (sigaction(SIGCHLD, nullptr, &action) == 0 && action.sa_handler == SIG_IGN) {
         signal(SIGCHLD, SIG_DFL);
     }
 
@@ -65,13 +65,15 @@ static pid_t start(const struct child *child, int output)
         return start_plain(child, output);
     }
     if (child->kind == CHILD_ATTACHED) {
-        return raft_spawn_attached(child->program != NULL ? child->program : argv[0], argv, output);
+        return raft_spawn_attached(child->program != nullptr ? child->program : argv[0], argv,
+                                   output);
     }
 
     const struct raft_spawn_self self = {.argv = argv,
                                          .input = child->input,
                                          .outlives_us = child->outlives_us,
-                                         .kept = child->inherited != NULL ? *child->inherited : -1};
+                                         .kept =
+                                             child->inherited != nullptr ? *child->inherited : -1};
     return raft_spawn_self_into(&self, output, child->joins_errors ? output : STDERR_FILENO);
 }
 
@@ -79,7 +81,7 @@ static pid_t start(const struct child *child, int output)
 static void pass_output(const struct child *child, int *output)
 {
     char piece[READ_BYTES];
-    while (child->take_output != NULL && *output >= 0) {
+    while (child->take_output != nullptr && *output >= 0) {
         ssize_t got = TEMP_FAILURE_RETRY(read(*output, piece, sizeof piece));
         if (got > 0) {
             child->take_output(child->context, (struct raft_span){piece, (size_t)got});
@@ -105,7 +107,7 @@ static void pass_signals(const struct child *child, int signals, int pidfd)
 /* Returns when the child has ended. Returns errno if it cannot be watched, else 0. */
 static int serve(const struct child *child, pid_t pid, int *output)
 {
-    int signals = child->signals != NULL ? *child->signals : -1;
+    int signals = child->signals != nullptr ? *child->signals : -1;
     if (signals < 0 && *output < 0) {
         return 0;
     }
@@ -140,12 +142,12 @@ static struct child_end fail(int error)
 
 struct child_end child_run(const struct child *child)
 {
-    ASSERT(child->input == NULL || child->kind != CHILD_ATTACHED);
-    ASSERT(child->signals == NULL || child->take_signal != NULL);
+    ASSERT(child->input == nullptr || child->kind != CHILD_ATTACHED);
+    ASSERT(child->signals == nullptr || child->take_signal != nullptr);
 
     int ends[2] = {-1, -1};
-    int output = child->output != NULL ? *child->output : STDOUT_FILENO;
-    if (child->take_output != NULL) {
+    int output = child->output != nullptr ? *child->output : STDOUT_FILENO;
+    if (child->take_output != nullptr) {
         if (pipe2(ends, O_CLOEXEC) != 0) {
             return fail(errno);
         }

@@ -14,11 +14,11 @@ enum child_kind {
     CHILD_SELF      /* raftctl again, as raft_spawn_self() starts it */
 };
 
-/* Each descriptor is given by a pointer, and NULL means none. */
+/* Each descriptor is given by a pointer, and nullptr means none. */
 struct child {
     enum child_kind kind;
-    const char *const *argv; /* ends with NULL */
-    const char *program;     /* its path; NULL = argv[0], which CHILD_PLAIN looks for in PATH */
+    const char *const *argv; /* ends with nullptr */
+    const char *program;     /* its path; nullptr = argv[0], which CHILD_PLAIN looks for in PATH */
     const int *input;        /* its stdin; not for CHILD_ATTACHED */
     const int *output;       /* its stdout, unless there is take_output() */
     bool joins_errors;       /* CHILD_SELF: its stderr goes where its stdout goes */

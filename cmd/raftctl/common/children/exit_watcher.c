@@ -53,7 +53,7 @@ static bool watch_fd(const struct exit_watcher *watcher, int fd, enum watched wh
 static void ring(struct raft_shm *shm)
 {
     while (!raft_shm_ring(shm)) {
-        (void)poll(NULL, 0, 1); /* the table's own limit is one ring a millisecond */
+        (void)poll(nullptr, 0, 1); /* the table's own limit is one ring a millisecond */
     }
 }
 
@@ -67,7 +67,7 @@ static void *run_thread(void *context)
             continue; /* as after SIGSTOP and SIGCONT */
         }
         if (count < 0 || event.data.u32 == WATCHED_STOP) {
-            return NULL;
+            return nullptr;
         }
 
         if (event.data.u32 == WATCHED_READER) {
@@ -104,12 +104,12 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
 
     if (watch_fd(watcher, watcher->stop, WATCHED_STOP) &&
         raft_shm_open(path, true, &watcher->shm, message, sizeof message) == RAFT_OK &&
-        pthread_create(&watcher->thread, NULL, run_thread, watcher) == 0) {
+        pthread_create(&watcher->thread, nullptr, run_thread, watcher) == 0) {
         return watcher;
     }
 
     free_watcher(watcher);
-    return NULL;
+    return nullptr;
 }
 
 /* Watches a process in place of the former one. Rings if it has ended since the view was read. */
@@ -130,7 +130,7 @@ static void watch_process(struct exit_watcher *watcher, uint32_t place, uint32_t
 
 void exit_watcher_update(struct exit_watcher *watcher, const struct raft_view *view)
 {
-    if (watcher == NULL) {
+    if (watcher == nullptr) {
         return;
     }
 
@@ -150,7 +150,7 @@ void exit_watcher_update(struct exit_watcher *watcher, const struct raft_view *v
 bool exit_watcher_wait(struct exit_watcher *watcher, const struct raft_shm *shm, uint32_t bell,
                        uint64_t limit_ns)
 {
-    if (watcher != NULL) {
+    if (watcher != nullptr) {
         if (!atomic_load(&watcher->reader_left)) {
             (void)raft_shm_bell_wait(shm, bell, limit_ns); /* A timeout is no error. */
         }
@@ -171,15 +171,15 @@ struct pollfd output_reader(void)
 
 int catch_signals(void)
 {
-    return raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, 0}, NULL);
+    return raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, 0}, nullptr);
 }
 
 void exit_watcher_stop(struct exit_watcher **watcher)
 {
-    if (*watcher != NULL) {
+    if (*watcher != nullptr) {
         (void)eventfd_write((*watcher)->stop, 1); /* The counter cannot overflow. */
-        pthread_join((*watcher)->thread, NULL);
+        pthread_join((*watcher)->thread, nullptr);
         free_watcher(*watcher);
-        *watcher = NULL;
+        *watcher = nullptr;
     }
 }

@@ -18,7 +18,7 @@
 
 struct exit_watcher;
 
-/* Maps the table for writing, because it rings. NULL if that is impossible: then only the
+/* Maps the table for writing, because it rings. nullptr if that is impossible: then only the
  * supervisor rings. */
 struct exit_watcher *exit_watcher_start(const struct raft_paths *paths);
 
@@ -26,7 +26,7 @@ struct exit_watcher *exit_watcher_start(const struct raft_paths *paths);
 void exit_watcher_update(struct exit_watcher *exit_watcher, const struct raft_view *view);
 
 /* Sleeps until the bell differs from the value read before, at most for limit_ns. False: the reader
- * of standard output has left, so the command can end. The watcher may be NULL. */
+ * of standard output has left, so the command can end. The watcher may be nullptr. */
 bool exit_watcher_wait(struct exit_watcher *exit_watcher, const struct raft_shm *shm, uint32_t bell,
                        uint64_t limit_ns);
 
@@ -37,6 +37,6 @@ struct pollfd output_reader(void);
  * more; -1 if there is none. */
 int catch_signals(void);
 
-void exit_watcher_stop(struct exit_watcher **exit_watcher); /* NULL is fine */
+void exit_watcher_stop(struct exit_watcher **exit_watcher); /* nullptr is fine */
 
 #endif

@@ -18,7 +18,7 @@ bool find_installed(const char *name, char *path, size_t bytes)
     }
 
     char *slash = strrchr(path, '/');
-    if (slash == NULL || (size_t)(slash - path) + 1 + strlen(name) >= bytes) {
+    if (slash == nullptr || (size_t)(slash - path) + 1 + strlen(name) >= bytes) {
         return false;
     }
 
@@ -52,20 +52,20 @@ int run_for_line(char *const *argv, char *line, size_t bytes)
     return end.signal == 0 ? end.code : -1;
 }
 
-/* Returns an array with the JSON value of each line; NULL = a line is invalid. */
+/* Returns an array with the JSON value of each line; nullptr = a line is invalid. */
 static struct raft_json *parse_json_lines(const char *text)
 {
     struct raft_json *lines = raft_json_array();
     while (*text != 0) {
         size_t bytes = strcspn(text, "\n");
-        struct raft_json *json = NULL;
+        struct raft_json *json = nullptr;
         char message[160];
         if (raft_json_parse(text, bytes, &json, message, sizeof message) != RAFT_OK) {
             raft_json_free(&lines);
-            return NULL;
+            return nullptr;
         }
 
-        raft_json_add(lines, NULL, json);
+        raft_json_add(lines, nullptr, json);
         text += bytes + strspn(text + bytes, "\n");
     }
     return lines;
@@ -75,7 +75,7 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
                  struct raft_json **lines)
 {
     char raftnode[PATH_MAX];
-    *lines = NULL;
+    *lines = nullptr;
 
     if (!find_installed("raftnode", raftnode, sizeof raftnode) || access(raftnode, X_OK) != 0) {
         return complain(
@@ -93,7 +93,7 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
     if (end.error != 0) {
         return complain(call, EXIT_FALSE, "cannot run %s: %s", raftnode, strerror(end.error));
     }
-    if (*lines == NULL) {
+    if (*lines == nullptr) {
         return complain(call, EXIT_FALSE, "cannot %s", what);
     }
 

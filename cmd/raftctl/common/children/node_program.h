@@ -11,7 +11,7 @@
  * "raftnode" or "../share/raftctl". The file need not exist. */
 bool find_installed(const char *name, char *path, size_t bytes);
 
-/* Runs raftnode with argv, which ends with NULL. It prints one JSON object per line; *lines gets
+/* Runs raftnode with argv, which ends with nullptr. It prints one JSON object per line; *lines gets
  * them as an array, which the caller frees. Returns an exit code. After an error it prints "cannot
  * WHAT", where `what` is for example "read the log of n2". */
 int run_raftnode(const struct call *call, char *const *argv, const char *what,

@@ -33,7 +33,7 @@ void script_child_close(struct script_child *child)
     raft_file_close(&child->signals);
     close(child->result);
     free(child->output);
-    child->output = NULL;
+    child->output = nullptr;
 }
 
 /* Output beyond the room is dropped, but is still read, so that the child does not block. */
@@ -80,7 +80,7 @@ static void take_output(void *context, struct raft_span piece)
 {
     struct script_child *child = context;
     keep_output(piece, child->output, SCRIPT_OUTPUT_BYTES_MAX + 1, &child->bytes);
-    if (child->shown != NULL) {
+    if (child->shown != nullptr) {
         fwrite(piece.data, 1, piece.bytes, child->shown);
         fflush(child->shown);
     }
@@ -95,7 +95,7 @@ static int take_signal(void *context, int signal)
     if (!is_first) {
         return SIGKILL;
     }
-    return child->guard == NULL ? SIGINT : 0;
+    return child->guard == nullptr ? SIGINT : 0;
 }
 
 int script_child_run(struct script_child *child, char *const *argv, char *message,
@@ -105,7 +105,7 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     child->output[0] = 0;
 
     /* The child inherits the guard's pipe (script_child.h), or the file for its result. */
-    bool has_guard = child->guard != NULL;
+    bool has_guard = child->guard != nullptr;
     const struct child command = {.kind = CHILD_SELF,
                                   .argv = (const char *const *)argv,
                                   .joins_errors = true,

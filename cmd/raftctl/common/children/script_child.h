@@ -16,11 +16,11 @@ enum { SCRIPT_OUTPUT_BYTES_MAX = 64 << 20 }; /* Only the used part takes memory.
 struct script_child {
     int signals;  /* a signalfd */
     int signal;   /* the last signal that this process has caught; 0 = none */
-    FILE *shown;  /* where output goes as it comes; NULL = nowhere */
+    FILE *shown;  /* where output goes as it comes; nullptr = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
     int result; /* for raft_spawn_result_take() */
-    /* The process that undoes the faults of `chaos`; NULL = none. If it is set, the command does
+    /* The process that undoes the faults of `chaos`; nullptr = none. If it is set, the command does
      * not get the first signal. The command also inherits the pipe whose closing the guard waits
      * for, so nothing is undone before the command has ended. */
     const struct raft_process *guard;
@@ -29,8 +29,8 @@ struct script_child {
 /* Begins to catch signals. An error ends the program. */
 void script_child_open(const struct call *call, struct script_child *child);
 
-/* argv ends with NULL. Returns the exit code, 128 + n of a command that signal n ended, or -1 and a
- * message if it could not be started. */
+/* argv ends with nullptr. Returns the exit code, 128 + n of a command that signal n ended, or -1
+ * and a message if it could not be started. */
 int script_child_run(struct script_child *child, char *const *argv, char *message,
                      size_t message_bytes);
 

@@ -18,7 +18,7 @@ static int end_child(void *received, int signal)
 
 int self_command_run(const struct call *call, const struct self_command *command)
 {
-    const char *path = command->output != NULL ? command->output : "/dev/null";
+    const char *path = command->output != nullptr ? command->output : "/dev/null";
     int output = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
     if (output < 0) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));

@@ -8,12 +8,12 @@
 #include "command/command.h"
 
 struct self_command {
-    const char *const *argv; /* begins with "raftctl", and ends with NULL */
-    const int *input;        /* a descriptor for its stdin; NULL = /dev/null */
-    const char *output;      /* the path for its stdout; NULL = /dev/null */
+    const char *const *argv; /* begins with "raftctl", and ends with nullptr */
+    const int *input;        /* a descriptor for its stdin; nullptr = /dev/null */
+    const char *output;      /* the path for its stdout; nullptr = /dev/null */
     bool joins_errors;       /* its stderr goes there too; else it is ours */
-    const int *signals;      /* a signalfd whose signals end it; NULL = it runs to its end */
-    const int *inherited;    /* a descriptor that stays open in it; NULL = none */
+    const int *signals;      /* a signalfd whose signals end it; nullptr = it runs to its end */
+    const int *inherited;    /* a descriptor that stays open in it; nullptr = none */
 };
 
 /* Returns the exit code, or 128 + n after signal n. The command has a process group of its own, so

@@ -30,7 +30,7 @@ struct starter_request {
 static int open_socket(const struct raft_paths *paths, bool binds)
 {
     const char *home = getenv("RAFTCTL_HOME");
-    int folder = open(home != NULL ? home : "", O_PATH | O_DIRECTORY | O_CLOEXEC);
+    int folder = open(home != nullptr ? home : "", O_PATH | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0) {
         return -1;
     }
@@ -65,7 +65,7 @@ static size_t fill_request(struct starter_request *request,
     request->owner = start->owner;
 
     size_t used = 0;
-    for (char *const *variable = environ; *variable != NULL; variable++) {
+    for (char *const *variable = environ; *variable != nullptr; variable++) {
         size_t bytes = strlen(*variable) + 1;
         if (bytes >= ENVIRONMENT_BYTES - used) {
             return 0;
@@ -121,7 +121,7 @@ enum raft_error starter_spawn(const struct raft_paths *paths,
 {
     int starter = open_socket(paths, false);
     if (starter < 0) {
-        return raft_supervisor_spawn(paths, NULL, start, message, message_bytes);
+        return raft_supervisor_spawn(paths, nullptr, start, message, message_bytes);
     }
 
     struct starter_reply reply = {.error = RAFT_OK};
@@ -139,7 +139,8 @@ int starter_open(const struct raft_paths *paths)
     return open_socket(paths, true);
 }
 
-/* Returns the variables of a request as a list that ends with NULL. The caller frees the list. */
+/* Returns the variables of a request as a list that ends with nullptr. The caller frees the list.
+ */
 static char **list_variables(char *text)
 {
     size_t count = 0;
@@ -190,7 +191,7 @@ int starter_serve(int starter, const struct raft_paths *paths, struct starter_re
     char **variables = list_variables(request.environment);
     environ = variables;
     reply->error =
-        raft_supervisor_spawn(paths, NULL, &start, reply->message, sizeof reply->message);
+        raft_supervisor_spawn(paths, nullptr, &start, reply->message, sizeof reply->message);
     environ = own;
     free(variables);
 

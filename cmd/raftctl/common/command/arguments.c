@@ -25,21 +25,22 @@ static uint32_t rehearse_target(const struct call *call, const char *text)
 
 void check_target(const struct call *call, const char *text)
 {
-    if (call->is_rehearsal && text != NULL) {
+    if (call->is_rehearsal && text != nullptr) {
         (void)rehearse_target(call, text);
     }
 }
 
 void check_node(const struct call *call, const char *text)
 {
-    if (call->is_rehearsal && text != NULL && rehearse_target(call, text) > 1) {
+    if (call->is_rehearsal && text != nullptr && rehearse_target(call, text) > 1) {
         fatal(call, EXIT_USAGE, "\"%s\" selects several nodes", text);
     }
 }
 
 void check_file(const struct call *call, const char *path)
 {
-    if (call->is_rehearsal && path != NULL && strcmp(path, "-") != 0 && access(path, R_OK) != 0) {
+    if (call->is_rehearsal && path != nullptr && strcmp(path, "-") != 0 &&
+        access(path, R_OK) != 0) {
         fatal(call, EXIT_USAGE, "cannot read %s", path);
     }
 }
@@ -88,7 +89,7 @@ static const char *find_role(const struct options *options, const char *other)
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The options keep the pointers of argv, so an argument is found by its address. */
@@ -117,7 +118,7 @@ void arguments_warn_of_victims(const struct call *call, int argc, char *const *a
     const char *narrow_role = find_role(options, "all");
     for (int i = 0; i < options->plain; i++) {
         const char *word = options->argv[i];
-        if (has_targets && narrow_role != NULL && strcmp(word, "all") == 0) {
+        if (has_targets && narrow_role != nullptr && strcmp(word, "all") == 0) {
             call_warn(call, "all selects every node; for %s alone, omit all", narrow_role);
         }
 
@@ -127,7 +128,7 @@ void arguments_warn_of_victims(const struct call *call, int argc, char *const *a
                       "%s means node n%u, because --wait takes no value; for a time limit, add "
                       "--timeout %s",
                       word, id, word);
-        } else if (id != 0 && role != NULL) {
+        } else if (id != 0 && role != nullptr) {
             call_warn(call,
                       "%s means node n%u in addition to %s, and is neither a count nor a time",
                       word, id, role);

@@ -11,7 +11,7 @@
 
 #include "command/command.h"
 
-/* These accept NULL, for an option that is not given. */
+/* These accept nullptr, for an option that is not given. */
 void check_target(const struct call *call, const char *text);
 void check_node(const struct call *call, const char *text); /* a target of one node */
 void check_file(const struct call *call, const char *path); /* one that the command reads */

@@ -44,7 +44,7 @@ int complain(const struct call *call, int code, const char *format, ...)
     /* Earlier output comes first, also if both streams go to one file. */
     fflush(stdout);
     fprintf(stderr, "raftctl: ");
-    if (call->command != NULL) {
+    if (call->command != nullptr) {
         fprintf(stderr, "%s: ", call->starts_test ? "test" : call->command->name);
     }
     raft_text_print(stderr, text); /* arguments and file names may hold any bytes */
@@ -52,7 +52,7 @@ int complain(const struct call *call, int code, const char *format, ...)
 
     /* A parent such as the dashboard or `raftctl run` gets the reason apart from the output. */
     if (code != EXIT_DONE) {
-        raft_spawn_result_fail(call->command != NULL ? call->command->name : NULL, text);
+        raft_spawn_result_fail(call->command != nullptr ? call->command->name : nullptr, text);
         ending_note_complaint(code, text);
     }
     return code;
@@ -87,7 +87,7 @@ void call_warn(const struct call *call, const char *format, ...)
 
 void say_frozen(const struct call *call, const char *advice)
 {
-    if (getenv("RAFTCTL_IN_TOP") == NULL) {
+    if (getenv("RAFTCTL_IN_TOP") == nullptr) {
         say(call, "cluster %s is FROZEN: %s", call->paths.name, advice);
     }
 }
@@ -96,7 +96,7 @@ struct raft_json *new_object(const char *schema, const char *cluster)
 {
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "schema", schema);
-    if (cluster != NULL) {
+    if (cluster != nullptr) {
         raft_json_add_string(json, "cluster", cluster);
     }
     return json;
@@ -132,7 +132,7 @@ void end_without_memory(const char *text)
 {
     bool is_memory = errno == ENOMEM;
     const char *lack = raft_assert_lack(text);
-    if (lack != NULL) {
+    if (lack != nullptr) {
         char line[128];
         size_t bytes = (size_t)snprintf(line, sizeof line, "raftctl: %s\n", lack);
         /* Uses write(), because stdio may allocate. If it fails, the exit code remains. */
@@ -178,7 +178,7 @@ static bool list_clusters(const struct call *call, char *text, size_t bytes)
     DIR *dir = opendir(call->paths.datas);
     text[0] = 0;
 
-    for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&dir)) != nullptr;) {
         char spec[NAME_MAX + sizeof "/cluster.json"];
         snprintf(spec, sizeof spec, "%s/cluster.json", name);
         if (raft_paths_is_name(name) && faccessat(dirfd(dir), spec, F_OK, 0) == 0) {
@@ -251,7 +251,7 @@ static int refuse_kind(const struct call *call, int code, enum raft_kind kind)
 }
 
 /* Returns the step of the recipe that would carry out this command for a server that runs here, or
- * NULL. It is valid until the next call. */
+ * nullptr. It is valid until the next call. */
 static const struct raft_recipe_step *find_step(const struct call *call)
 {
     static struct raft_recipe recipe;
@@ -263,7 +263,7 @@ static const struct raft_recipe_step *find_step(const struct call *call)
     if (raft_spec_read(path, &spec, why, sizeof why) != RAFT_OK ||
         raft_spec_kind(&spec) != RAFT_KIND_SERVER ||
         raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why) != RAFT_OK) {
-        return NULL;
+        return nullptr;
     }
     return raft_recipe_find_action(&recipe, call->command->name);
 }
@@ -290,8 +290,8 @@ static int check_stopped(const struct call *call, bool stopped_is_fine)
     }
 
     bool needs_own = (call->command->flags & COMMAND_OWN_NODES) != 0;
-    const struct raft_recipe_step *step = needs_own ? find_step(call) : NULL;
-    if (step != NULL) {
+    const struct raft_recipe_step *step = needs_own ? find_step(call) : nullptr;
+    if (step != nullptr) {
         int code = check_step(call, step);
         return code == EXIT_DONE ? call_stopped(call) : code;
     }
@@ -373,7 +373,7 @@ static int open_table(struct call *call, bool stopped_is_fine)
 
 int call_own_nodes(const struct call *call)
 {
-    if (call->view == NULL) {
+    if (call->view == nullptr) {
         return EXIT_DONE;
     }
 
@@ -389,7 +389,7 @@ int call_own_nodes(const struct call *call)
     }
 
     const struct raft_recipe_step *step = find_step(call);
-    if (step != NULL) {
+    if (step != nullptr) {
         return check_step(call, step);
     }
     return refuse_kind(call, EXIT_USAGE,
@@ -462,7 +462,7 @@ static int check_client(const struct call *call)
 {
     const struct raft_view *view = call->view;
     const char *name = getenv(CLIENT_VARIABLE);
-    uint64_t client = name != NULL ? raft_fault_clients_find(&view->clients, name) : 0;
+    uint64_t client = name != nullptr ? raft_fault_clients_find(&view->clients, name) : 0;
     if (client == 0) {
         return EXIT_DONE;
     }
@@ -519,7 +519,7 @@ static int check_command(const struct call *call)
 
 int call_open(struct call *call, bool stopped_is_fine)
 {
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         call_refresh(call);
         return EXIT_DONE;
     }
@@ -529,7 +529,7 @@ int call_open(struct call *call, bool stopped_is_fine)
     }
 
     int code = open_table(call, stopped_is_fine);
-    if (code != EXIT_DONE || call->view == NULL) {
+    if (code != EXIT_DONE || call->view == nullptr) {
         return code;
     }
 
@@ -538,7 +538,7 @@ int call_open(struct call *call, bool stopped_is_fine)
 
 void call_refresh(struct call *call)
 {
-    if (call->view == NULL) {
+    if (call->view == nullptr) {
         call->view = raft_calloc(1, sizeof *call->view);
     }
     raft_view_read(call->shm, call->view);
@@ -546,7 +546,7 @@ void call_refresh(struct call *call)
 
 bool view_runs(const struct raft_view *view)
 {
-    return view != NULL && (view->supervised || view->health != RAFT_HEALTH_DOWN);
+    return view != nullptr && (view->supervised || view->health != RAFT_HEALTH_DOWN);
 }
 
 /* Seeds the random choice of targets. The same seed chooses the same nodes of the same cluster. */
@@ -557,7 +557,7 @@ static int seed_target_choice(const struct call *call, struct raft_random *rando
     /* The number of the newest event is mixed in, so that the next command can choose other
      * nodes. */
     uint64_t seed = call->view->cluster.seed ^ call->view->seq;
-    if (text != NULL && text[0] != 0 && !raft_text_number(text, &seed)) {
+    if (text != nullptr && text[0] != 0 && !raft_text_number(text, &seed)) {
         return complain(call, EXIT_USAGE, "RAFTCTL_SEED in the environment: \"%s\" is not a number",
                         text);
     }
@@ -587,7 +587,7 @@ int call_target(const struct call *call, const char *text, struct raft_target *t
 
     /* Scripts use the output of these commands as a value, and bats adds stderr to it. */
     bool prints_value = call->command == &command_status || call->command == &command_port ||
-                        call->command->app != NULL;
+                        call->command->app != nullptr;
     if (target->picked && (!prints_value || isatty(STDERR_FILENO))) {
         say(call, "picked %s", names_of(target).text);
     }
@@ -630,7 +630,7 @@ int call_stored_node(const struct call *call, const struct raft_spec *spec, cons
     }
 
     *id = number <= UINT32_MAX ? (raft_id)number : 0;
-    if (raft_spec_find(spec, *id) == NULL) {
+    if (raft_spec_find(spec, *id) == nullptr) {
         char name[32];
         raft_text_format(name, sizeof name, "n%" PRIu64, number);
         mistakes_note_name(call, name);
@@ -659,7 +659,7 @@ void call_confirm(const struct call *call, const char *format, ...)
     }
 
     fprintf(stderr, "%s [y/N] ", question);
-    if (fgets(line, sizeof line, stdin) == NULL || (line[0] != 'y' && line[0] != 'Y')) {
+    if (fgets(line, sizeof line, stdin) == nullptr || (line[0] != 'y' && line[0] != 'Y')) {
         fatal(call, EXIT_REFUSED, "cancelled; nothing was changed");
     }
 }
@@ -693,7 +693,7 @@ void call_close(struct call *call)
     raft_shm_close(&call->shm);
     raft_json_free(&call->answer);
     free(call->view);
-    call->view = NULL;
+    call->view = nullptr;
 }
 
 struct raft_nodes_text names_of(const struct raft_target *target)

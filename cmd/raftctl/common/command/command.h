@@ -63,20 +63,20 @@ enum command_group {
 
 struct command {
     const char *name;
-    const char *alias; /* NULL = none */
+    const char *alias; /* nullptr = none */
     enum command_group group;
     const char *summary; /* at most 60 characters, no full stop */
     const char *usage;   /* its arguments: "[N]", "TARGET" */
     const char *details; /* for `help COMMAND` and raftctl(1); see man/tools/update */
     const struct option_row *options;
     const char *completes; /* what its first argument is: "targets", "nodes", .. or a list "a|b" */
-    const char *completes_rest; /* and those after it; NULL = nothing to offer */
-    const char *app;            /* the state machine that it needs; NULL = any */
+    const char *completes_rest; /* and those after it; nullptr = nothing to offer */
+    const char *app;            /* the state machine that it needs; nullptr = any */
     unsigned flags;
     int args_min;
     int args_max; /* -1 = any number */
     /* Ends the program if the arguments or options are wrong. It changes nothing and opens no
-     * cluster; see arguments.h. NULL: the advice suggests only the command's name. */
+     * cluster; see arguments.h. nullptr: the advice suggests only the command's name. */
     void (*check)(struct call *call);
     int (*run)(struct call *call);
 };
@@ -111,7 +111,7 @@ extern const char *const target_words[];
 extern const uint32_t target_words_count;
 extern const struct option_row global_options[];
 
-/* Finds a command by name or alias; NULL if there is none. */
+/* Finds a command by name or alias; nullptr if there is none. */
 const struct command *command_find(const char *name);
 /* Returns the index of the first word after the global options; 0 if one of those is invalid. */
 int command_find_word(int argc, char *const *argv);
@@ -121,10 +121,10 @@ const struct command *command_find_verb(const struct command *command, const cha
 /* Turns the first word like -9 or -TERM into -s9 or -sTERM, as kill(1) accepts it. */
 void translate_signal(int argc, char **argv);
 
-const char *signal_name(int signal); /* "KILL" for SIGKILL; NULL for an unknown number */
+const char *signal_name(int signal); /* "KILL" for SIGKILL; nullptr for an unknown number */
 
 /* Suggests a command for an unknown word: by the words of other tools ("set": "put"), else by the
- * most similar name. NULL: none is similar. */
+ * most similar name. nullptr: none is similar. */
 const char *command_nearest(const char *word);
 
 /* Writes what follows "no command WORD": that suggestion, or how to list the commands. */
@@ -206,8 +206,8 @@ int call_stopped(const struct call *call);
 /* Reads the stored description of the cluster. Complains when it cannot. */
 int call_spec(const struct call *call, struct raft_spec *spec);
 
-/* Returns a JSON object for users. It begins with the name of its schema and, unless NULL, of its
- * cluster. */
+/* Returns a JSON object for users. It begins with the name of its schema and, unless nullptr, of
+ * its cluster. */
 struct raft_json *new_object(const char *schema, const char *cluster);
 
 /* Prints a JSON object on one line and frees it. */
@@ -217,8 +217,8 @@ void print_object(struct raft_json *json);
 #define append(...) raft_text_append(__VA_ARGS__)
 
 /* Maps the table and reads the view. Complains if the cluster does not exist or, unless
- * stopped_is_fine, does not run. With stopped_is_fine and no table, call->view is NULL. If another
- * version wrote the table, commands with COMMAND_ANY_VERSION get a view without a table
+ * stopped_is_fine, does not run. With stopped_is_fine and no table, call->view is nullptr. If
+ * another version wrote the table, commands with COMMAND_ANY_VERSION get a view without a table
  * (raft_view_probe); others are refused. */
 int call_open(struct call *call, bool stopped_is_fine);
 
@@ -299,7 +299,7 @@ struct raft_json *must_send_to_node(struct call *call, raft_id id, struct raft_j
                                     uint32_t timeout_ms);
 
 /* Sends a request once and frees it. Prints nothing and starts no supervisor. After an error
- * call->answer is NULL. */
+ * call->answer is nullptr. */
 enum raft_error try_supervisor(struct call *call, struct raft_json *request, uint32_t timeout_ms);
 
 /* Returns --timeout for a request to the supervisor: at most a day, and never 0, which would mean
@@ -316,7 +316,7 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
 void print_seq(const struct call *call, const char *what, uint64_t seq);
 
 /* Prints the result of a change: "what  seq N", JSON with --json, only the seq with -q. answer
- * NULL: there was nothing to change, and seq is null. */
+ * nullptr: there was nothing to change, and seq is null. */
 void print_change(const struct call *call, const struct raft_json *answer,
                   const struct raft_target *target, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

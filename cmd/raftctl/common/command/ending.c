@@ -16,7 +16,7 @@ static struct {
     const struct call *call;
     int argc;
     char *const *argv;
-    const struct advisor *advisor; /* NULL before ending_prepare() */
+    const struct advisor *advisor; /* nullptr before ending_prepare() */
 } program;
 
 /* The latest error, from ending_note_complaint(). */
@@ -54,7 +54,7 @@ static void explain_lookalike(int argc, char *const *argv)
 {
     for (int i = 0; i < argc; i++) {
         for (size_t k = 0; k < sizeof lookalikes / sizeof lookalikes[0]; k++) {
-            if (strstr(argv[i], lookalikes[k].bytes) != NULL) {
+            if (strstr(argv[i], lookalikes[k].bytes) != nullptr) {
                 fprintf(stderr, "  argument %d contains %s: type %s instead\n", i + 1,
                         lookalikes[k].name, lookalikes[k].meant);
                 return;
@@ -66,12 +66,13 @@ static void explain_lookalike(int argc, char *const *argv)
 /* Tells a user whose fault for clients was refused how to make one. */
 static void explain_client_fault(const struct command *command, int argc, char *const *argv)
 {
-    if (command == NULL || command->group != GROUP_FAULTS || strcmp(command->name, "chaos") == 0) {
+    if (command == nullptr || command->group != GROUP_FAULTS ||
+        strcmp(command->name, "chaos") == 0) {
         return; /* chaos has an option --clients. */
     }
 
     for (int i = 0; i < argc; i++) {
-        if (strstr(argv[i], "client") != NULL) {
+        if (strstr(argv[i], "client") != nullptr) {
             fputs("  To cut a client off, run it with raftctl exec NAME -- COMMAND.\n"
                   "  Then use partition isolate NAME, or link NAME delay=300ms.\n",
                   stderr);
@@ -92,7 +93,7 @@ void ending_prepare(const struct call *call, int argc, char *const *argv,
 
 bool ending_has_suggestion(void)
 {
-    return program.advisor != NULL && program.advisor->has_suggestion();
+    return program.advisor != nullptr && program.advisor->has_suggestion();
 }
 
 void ending_note_complaint(int code, const char *text)
@@ -112,9 +113,9 @@ static void report_to_test(int code)
 
     /* `exec` returns the exit code of its command without a complaint. */
     bool has_complaint = code != EXIT_DONE && code == complaint.code;
-    mistakes_report(line, code, has_complaint ? complaint.text : NULL);
+    mistakes_report(line, code, has_complaint ? complaint.text : nullptr);
 
-    const struct command *command = program.call != NULL ? program.call->command : NULL;
+    const struct command *command = program.call != nullptr ? program.call->command : nullptr;
     bool is_check =
         command == &command_wait || command == &command_assert || command == &command_chaos;
     if (is_check && code != EXIT_DONE && code < EXIT_SIGNAL) {
@@ -131,19 +132,19 @@ static bool has_lost_reader(void)
 
 void end_program(int code)
 {
-    if (program.call != NULL && program.call->is_rehearsal) {
+    if (program.call != nullptr && program.call->is_rehearsal) {
         _exit(code);
     }
 
     /* An exit code without a complaint is a result, or that of the command under `exec`. */
-    if (code != EXIT_DONE && code == complaint.code && program.advisor != NULL) {
+    if (code != EXIT_DONE && code == complaint.code && program.advisor != nullptr) {
         program.advisor->print(code, complaint.text);
     }
 
     if (code == EXIT_USAGE || code == EXIT_NO_SUCH) {
         explain_lookalike(program.argc, program.argv);
     }
-    if (code == EXIT_USAGE && program.call != NULL) {
+    if (code == EXIT_USAGE && program.call != nullptr) {
         explain_client_fault(program.call->command, program.argc, program.argv);
     }
 

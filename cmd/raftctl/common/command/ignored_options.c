@@ -35,7 +35,7 @@ static void note_if_typed(const struct call *call, const char *name, const char 
     }
 
     /* A script and the dashboard pass their cluster to every command. */
-    bool has_parent = getenv("RAFTCTL_IN_RUN") != NULL || getenv("RAFTCTL_IN_TOP") != NULL;
+    bool has_parent = getenv("RAFTCTL_IN_RUN") != nullptr || getenv("RAFTCTL_IN_TOP") != nullptr;
     if (has_parent && strcmp(name, "cluster") == 0) {
         return;
     }
@@ -46,14 +46,14 @@ static void note_if_typed(const struct call *call, const char *name, const char 
 static void apply_row(const struct call *call, const struct ignored_option *row)
 {
     char where[48] = "on this command";
-    if (row->with != NULL) {
+    if (row->with != nullptr) {
         if (!options_given(&call->options, row->with)) {
             return;
         }
         raft_text_format(where, sizeof where, "with --%s", row->with);
     }
 
-    if (row->without != NULL) {
+    if (row->without != nullptr) {
         if (options_given(&call->options, row->without)) {
             return;
         }

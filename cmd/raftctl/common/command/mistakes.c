@@ -72,13 +72,13 @@ static bool is_rejection(int code)
 void mistakes_report(const char *line, int code, const char *complaint)
 {
     bool names_unknown = unknown.text[0] != '\0';
-    bool is_rejected = complaint != NULL && is_rejection(code);
+    bool is_rejected = complaint != nullptr && is_rejection(code);
     if (code != EXIT_DONE && (names_unknown || is_rejected)) {
         raft_spawn_result_write((struct raft_spawn_result){.is_mistake = true});
     }
 
     /* A script judges its failed commands itself, and the dashboard shows them. */
-    bool has_judge = getenv("RAFTCTL_IN_RUN") != NULL || getenv("RAFTCTL_IN_TOP") != NULL;
+    bool has_judge = getenv("RAFTCTL_IN_RUN") != nullptr || getenv("RAFTCTL_IN_TOP") != nullptr;
     if (code != EXIT_DONE && has_judge) {
         return;
     }
@@ -88,7 +88,7 @@ void mistakes_report(const char *line, int code, const char *complaint)
                     strchr(unknown.text, ':') + 1);
     } else if (is_rejected) {
         test_record(TEST_WARNINGS, "%s: rejected with exit code %d: %s", line, code, complaint);
-    } else if (complaint != NULL && code == EXIT_NO_SUCH) {
+    } else if (complaint != nullptr && code == EXIT_NO_SUCH) {
         /* This depends on the cluster's state, as `start down` does. */
         test_record(TEST_NOTES, "%s: rejected with exit code %d: %s", line, code, complaint);
     }
@@ -118,5 +118,5 @@ const char *mistakes_read_name(const char *line)
 {
     const struct name_key key = read_key(line);
     const char *message = line + strlen(key.text);
-    return test_has_taken(key.text) ? NULL : message + strspn(message, " ");
+    return test_has_taken(key.text) ? nullptr : message + strspn(message, " ");
 }

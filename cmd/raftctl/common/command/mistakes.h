@@ -20,7 +20,7 @@ void mistakes_note_name(const struct call *call, const char *name);
 void mistakes_note_limit(void);
 
 /* Reports the mistake of the command line, if it has one. `complaint` is the error message that
- * belongs to the exit code; NULL = there is none. */
+ * belongs to the exit code; nullptr = there is none. */
 void mistakes_report(const char *line, int code, const char *complaint);
 
 /* Forgives the earlier uses of a client's name, which has just become valid. */
@@ -29,7 +29,7 @@ void mistakes_forgive_client(const struct call *call, const char *name);
 /* Forgives the earlier uses of the nodes that the call's cluster has got since. */
 void mistakes_forgive_nodes(const struct call *call);
 
-/* Returns the message in a line of TEST_UNKNOWN_NAMES; NULL = it is forgiven. */
+/* Returns the message in a line of TEST_UNKNOWN_NAMES; nullptr = it is forgiven. */
 const char *mistakes_read_name(const char *line);
 
 #endif

@@ -33,7 +33,7 @@ static bool explain_bad_option(struct options *options, int result, const char *
 
 void options_add(struct options *options, const struct option_row *rows)
 {
-    for (; rows != NULL && rows->kind != OPTION_END; rows++) {
+    for (; rows != nullptr && rows->kind != OPTION_END; rows++) {
         ASSERT(options->count < OPTIONS_MAX);
         options->values[options->count++] = (struct option_value){.row = rows};
     }
@@ -66,7 +66,7 @@ static bool take_result(struct options *options, int result, const char *word, c
     }
 
     /* The value is missing, and this option has a default for that. */
-    if (result == ':' && find_by_code(options, optopt)->row->bare != NULL) {
+    if (result == ':' && find_by_code(options, optopt)->row->bare != nullptr) {
         struct option_value *value = find_by_code(options, optopt);
         value->given = true;
         value->text = value->row->bare;
@@ -94,14 +94,14 @@ bool options_parse(struct options *options, int argc, char *const *argv, bool st
 
     bool ok = true;
     while (ok) {
-        int result = getopt_long(argc + 1, words, tables.letters, tables.longs, NULL);
+        int result = getopt_long(argc + 1, words, tables.letters, tables.longs, nullptr);
         if (result == -1) {
             break;
         }
 
         /* A value in a separate word may be a hidden negative number. */
         const char *word = find_last_word(argc, argv);
-        bool is_value_separate = optarg != NULL && optarg == words[optind - 1];
+        bool is_value_separate = optarg != nullptr && optarg == words[optind - 1];
         ok = take_result(options, result, word, is_value_separate ? word : optarg, message,
                          message_bytes);
     }
@@ -123,8 +123,8 @@ bool options_environment(struct options *options, char *message, size_t message_
 {
     for (uint32_t i = 0; i < options->count; i++) {
         struct option_value *value = &options->values[i];
-        const char *text = value->row->env == NULL ? NULL : getenv(value->row->env);
-        if (value->given || text == NULL || text[0] == 0) {
+        const char *text = value->row->env == nullptr ? nullptr : getenv(value->row->env);
+        if (value->given || text == nullptr || text[0] == 0) {
             continue;
         }
 
@@ -141,7 +141,7 @@ bool options_environment(struct options *options, char *message, size_t message_
 void options_free(struct options *options)
 {
     free(options->argv);
-    options->argv = NULL;
+    options->argv = nullptr;
     options->argc = 0;
 }
 
@@ -189,7 +189,7 @@ bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms)
 {
     const uint64_t us_max = UINT64_C(1000000000000000); /* 31 years: as ns it does not overflow. */
     uint64_t us;
-    if (!raft_duration_read(text, unit_ms * 1000, &us) || strtod(text, NULL) > 1e9) {
+    if (!raft_duration_read(text, unit_ms * 1000, &us) || strtod(text, nullptr) > 1e9) {
         return false;
     }
     *ms = (MIN(us, us_max) + 500) / 1000;
@@ -211,9 +211,9 @@ static void make_tables(const struct options *options, bool stop_at_argument,
     for (uint32_t i = 0; i < options->count; i++) {
         const struct option_row *row = options->values[i].row;
         int takes = row->kind == OPTION_FLAG ? no_argument : required_argument;
-        tables->longs[longs++] = (struct option){row->name, takes, NULL, LONG_BASE + (int)i};
-        if (row->also != NULL) {
-            tables->longs[longs++] = (struct option){row->also, takes, NULL, LONG_BASE + (int)i};
+        tables->longs[longs++] = (struct option){row->name, takes, nullptr, LONG_BASE + (int)i};
+        if (row->also != nullptr) {
+            tables->longs[longs++] = (struct option){row->also, takes, nullptr, LONG_BASE + (int)i};
         }
 
         if (row->letter != 0) {
@@ -241,12 +241,12 @@ static bool is_choice(const char *choices, const char *text)
 {
     size_t bytes = strlen(text);
     /* A text with a bar in it would match two choices at once. */
-    while (choices != NULL && bytes > 0 && strchr(text, '|') == NULL) {
+    while (choices != nullptr && bytes > 0 && strchr(text, '|') == nullptr) {
         if (strncmp(choices, text, bytes) == 0 && (choices[bytes] == '|' || choices[bytes] == 0)) {
             return true;
         }
         choices = strchr(choices, '|');
-        if (choices != NULL) {
+        if (choices != nullptr) {
             choices++;
         }
     }
@@ -262,7 +262,7 @@ static bool refuse_count(const struct option_row *row, const char *text, char *m
     } else if (row->max != 0) {
         snprintf(message, message_bytes, "--%s: \"%s\" is not a number from %llu to %llu",
                  row->name, text, (unsigned long long)row->min, (unsigned long long)row->max);
-    } else if (row->metavar != NULL && strcmp(row->metavar, "SEQ") == 0) {
+    } else if (row->metavar != nullptr && strcmp(row->metavar, "SEQ") == 0) {
         snprintf(message, message_bytes,
                  "--%s: \"%s\" is not a number; expected an event's sequence number, as printed by "
                  "raftctl events",
@@ -301,7 +301,7 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
 static bool read_choice(const struct option_value *value, char *message, size_t message_bytes)
 {
     const struct option_row *row = value->row;
-    if (row->choices == NULL || is_choice(row->choices, value->text)) {
+    if (row->choices == nullptr || is_choice(row->choices, value->text)) {
         return true;
     }
 

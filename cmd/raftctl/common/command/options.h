@@ -35,16 +35,16 @@ enum option_repeated {
 
 struct option_row {
     enum option_kind kind;
-    char letter;           /* 0 = none */
-    const char *name;      /* the long name, without dashes */
-    const char *also;      /* a second long name, which other tools use; NULL = none */
-    const char *metavar;   /* the name of the value in the help; NULL for flags */
-    const char *help;      /* one line */
-    const char *bare;      /* default if no word follows the option; NULL = a value is required */
-    const char *env;       /* variable with its default value; NULL = none */
-    const char *choices;   /* text: "auto|always|never"; NULL = anything */
+    char letter;         /* 0 = none */
+    const char *name;    /* the long name, without dashes */
+    const char *also;    /* a second long name, which other tools use; nullptr = none */
+    const char *metavar; /* the name of the value in the help; nullptr for flags */
+    const char *help;    /* one line */
+    const char *bare;    /* default if no word follows the option; nullptr = a value is required */
+    const char *env;     /* variable with its default value; nullptr = none */
+    const char *choices; /* text: "auto|always|never"; nullptr = anything */
     const char *completes; /* what a shell offers for the value (`raftctl names KIND`), besides
-                              choices; NULL = nothing */
+                              choices; nullptr = nothing */
     enum option_repeated repeated;
     uint64_t min; /* count */
     uint64_t max; /* count; 0 = no bound */
@@ -70,7 +70,7 @@ struct options {
     const char **argv; /* freed by options_free; the texts are the caller's */
 };
 
-/* Adds a table's rows (NULL is none). */
+/* Adds a table's rows (nullptr is none). */
 void options_add(struct options *options, const struct option_row *rows);
 
 /* Reads argv[0..argc). stop_at_argument: everything from the first argument on is left in

@@ -13,13 +13,13 @@ void remark_print(const struct call *call, const char *label, const char *text)
         return;
     }
 
-    if (getenv("RAFTCTL_IN_RUN") == NULL) {
+    if (getenv("RAFTCTL_IN_RUN") == nullptr) {
         (void)complain(call, EXIT_DONE, "%s: %s", label, text);
         return;
     }
 
     /* `raftctl run` prints it with the line of the script. */
-    char *line = NULL;
+    char *line = nullptr;
     int bytes = asprintf(&line, "%s: %s", label, text);
     ASSERT(bytes > 0);
     raft_spawn_result_warn(line);

@@ -32,7 +32,7 @@ void request_add_nodes(struct raft_json *request, const struct raft_target *targ
 {
     struct raft_json *nodes = raft_json_add_array(request, "nodes");
     for (uint32_t i = 0; i < target->count; i++) {
-        raft_json_add_integer(nodes, NULL, target->ids[i]);
+        raft_json_add_integer(nodes, nullptr, target->ids[i]);
     }
 }
 
@@ -44,7 +44,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
     struct raft_shm_cursor cursor = {.next = seq_before + 1};
     struct raft_shm_event event;
 
-    if (error == RAFT_CLOSED && call->view != NULL && call->shm != NULL) {
+    if (error == RAFT_CLOSED && call->view != nullptr && call->shm != nullptr) {
         await_supervisor_end(call);
         while (raft_shm_event_next(call->shm, &cursor, &event)) {
             if (event.type == RAFT_SHM_EVENT_COMMAND && event.node == 0 &&
@@ -62,7 +62,7 @@ static bool was_not_received(struct call *call, enum raft_error error, uint64_t 
 
 static int explain_timeout(const struct call *call, uint32_t timeout_ms)
 {
-    uint32_t pid = call->view != NULL ? call->view->cluster.supervisor_pid : 0;
+    uint32_t pid = call->view != nullptr ? call->view->cluster.supervisor_pid : 0;
     bool is_stopped = /* 'T' in /proc: stopped by a signal */
         pid != 0 && raft_process_state(pid, call->view->cluster.supervisor_start_ticks) == 'T';
     return is_stopped
@@ -96,8 +96,8 @@ int send_to_supervisor(struct call *call, struct raft_json *request, uint32_t ti
     raft_paths_control(&call->paths, path, sizeof path);
 
     enum raft_error error = RAFT_NOT_FOUND;
-    bool seems_alive = call->view == NULL || call->view->supervised;
-    uint64_t seq_before = call->shm != NULL ? raft_shm_seq(call->shm) : 0;
+    bool seems_alive = call->view == nullptr || call->view->supervised;
+    uint64_t seq_before = call->shm != nullptr ? raft_shm_seq(call->shm) : 0;
     int code = seems_alive ? EXIT_DONE : restart_supervisor(call);
     if (code == EXIT_DONE) {
         error = raft_control_request(path, request, timeout_ms, answer, message, sizeof message);
@@ -190,7 +190,7 @@ bool supervisor_lacks_socket(const struct call *call)
 {
     char path[PATH_MAX];
     raft_paths_control(&call->paths, path, sizeof path);
-    if (call->shm == NULL || access(path, F_OK) == 0 || errno != ENOENT) {
+    if (call->shm == nullptr || access(path, F_OK) == 0 || errno != ENOENT) {
         return false;
     }
 
@@ -202,7 +202,7 @@ bool supervisor_lacks_socket(const struct call *call)
 
 bool supervisor_serves(struct call *call)
 {
-    if (call->view == NULL || !call->view->supervised) {
+    if (call->view == nullptr || !call->view->supervised) {
         return false;
     }
 
@@ -220,7 +220,7 @@ bool supervisor_serves(struct call *call)
 /* Completes "n2 is .." for a node that is not up. */
 static const char *describe_process(const struct raft_view_node *node)
 {
-    if (node == NULL) {
+    if (node == nullptr) {
         return "unknown";
     }
     if (node->process == RAFT_SHM_PROCESS_PAUSED) {
@@ -237,7 +237,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     char message[256] = "";
     const struct raft_view_node *node = raft_view_find(call->view, id);
 
-    if (node == NULL || node->process != RAFT_SHM_PROCESS_UP) {
+    if (node == nullptr || node->process != RAFT_SHM_PROCESS_UP) {
         raft_json_free(&request);
         return complain(call, EXIT_FALSE, "n%u is %s", id, describe_process(node));
     }
@@ -253,8 +253,8 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     /* The node may have ended or been frozen during the request, so its state is read again. */
     call_refresh(call);
     node = raft_view_find(call->view, id);
-    const char *process = node == NULL ? "gone" : raft_shm_process_name(node->process);
-    if (error == RAFT_TIMEOUT && node != NULL && node->frozen) {
+    const char *process = node == nullptr ? "gone" : raft_shm_process_name(node->process);
+    if (error == RAFT_TIMEOUT && node != nullptr && node->frozen) {
         return complain(call, EXIT_TIMEOUT,
                         "n%u is frozen and cannot respond until time resumes (raftctl thaw)", id);
     }
@@ -268,17 +268,17 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
 static void add_details(struct raft_json *json, const struct raft_json *answer)
 {
     static const char *const numbers[] = {"parked", "thawed", "us", "removed", "ppm"};
-    const char *added = raft_json_string(answer, "break", NULL);
+    const char *added = raft_json_string(answer, "break", nullptr);
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
-        if (raft_json_get(answer, numbers[i]) != NULL) {
+        if (raft_json_get(answer, numbers[i]) != nullptr) {
             raft_json_add_integer(json, numbers[i], raft_json_integer(answer, numbers[i], 0));
         }
     }
-    if (added != NULL) {
+    if (added != nullptr) {
         raft_json_add_string(json, "break", added);
     }
-    if (raft_json_get(answer, "already") != NULL) {
+    if (raft_json_get(answer, "already") != nullptr) {
         raft_json_add_bool(json, "already", raft_json_bool(answer, "already", false));
     }
 }
@@ -305,26 +305,26 @@ void print_change(const struct call *call, const struct raft_json *answer,
     if (call->json) {
         struct raft_json *json = new_object("raftctl.change/1", call->paths.name);
         raft_json_add_string(json, "verb", call->command->name);
-        raft_json_add_known(json, "seq", answer != NULL, seq);
+        raft_json_add_known(json, "seq", answer != nullptr, seq);
         struct raft_json *nodes = raft_json_add_array(json, "nodes");
-        for (uint32_t i = 0; target != NULL && i < target->count; i++) {
-            raft_json_add_id(nodes, NULL, 'n', target->ids[i]);
+        for (uint32_t i = 0; target != nullptr && i < target->count; i++) {
+            raft_json_add_id(nodes, nullptr, 'n', target->ids[i]);
         }
-        if (answer != NULL) {
+        if (answer != nullptr) {
             add_details(json, answer);
         }
 
         /* These come from kill --power, from --wait, and from heal NODE. */
         static const char *const parts[] = {"lost", "successor", "faults"};
-        for (size_t i = 0; answer != NULL && i < sizeof parts / sizeof parts[0]; i++) {
-            if (raft_json_get(call->answer, parts[i]) != NULL) {
+        for (size_t i = 0; answer != nullptr && i < sizeof parts / sizeof parts[0]; i++) {
+            if (raft_json_get(call->answer, parts[i]) != nullptr) {
                 raft_json_add(json, parts[i], raft_json_take(call->answer, parts[i]));
             }
         }
         print_object(json);
     }
 
-    if (answer != NULL) {
+    if (answer != nullptr) {
         print_seq(call, what, (uint64_t)seq);
     }
 }
@@ -333,25 +333,25 @@ void print_change(const struct call *call, const struct raft_json *answer,
 static int restart_supervisor(struct call *call)
 {
     char message[256] = "";
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         call_refresh(call);
     }
 
-    if (call->view == NULL || call->view->health == RAFT_HEALTH_DOWN) {
+    if (call->view == nullptr || call->view->health == RAFT_HEALTH_DOWN) {
         return call_stopped(call);
     }
 
     say(call, "the supervisor of cluster %s has exited; starting a new one that adopts its nodes",
         call->paths.name);
     enum raft_error error = raft_supervisor_spawn(
-        &call->paths, NULL, &(struct raft_supervisor_start){0}, message, sizeof message);
+        &call->paths, nullptr, &(struct raft_supervisor_start){0}, message, sizeof message);
     if (error != RAFT_OK && error != RAFT_BUSY) { /* BUSY: another command has started one. */
         return complain(call, EXIT_SUPERVISOR_LOST,
                         "cannot start a supervisor for cluster %s: %s (its log: %s/supervisor.log)",
                         call->paths.name, message, call->paths.data);
     }
 
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         call_refresh(call); /* reads the pid of the started supervisor */
     }
     return EXIT_DONE;

@@ -19,7 +19,7 @@ enum { WARNING_BYTES = 1024 };
 static bool find_path(const char *suffix, char path[PATH_MAX])
 {
     const char *warnings = getenv("RAFTCTL_TEST_WARNINGS");
-    if (warnings == NULL || warnings[0] == '\0') {
+    if (warnings == nullptr || warnings[0] == '\0') {
         return false;
     }
 
@@ -42,12 +42,12 @@ struct test_lines test_open(enum test_file file)
 {
     char path[PATH_MAX];
     return (struct test_lines){.stream =
-                                   find_path(suffixes[file], path) ? fopen(path, "re") : NULL};
+                                   find_path(suffixes[file], path) ? fopen(path, "re") : nullptr};
 }
 
 bool test_read(struct test_lines *lines)
 {
-    if (lines->stream == NULL) {
+    if (lines->stream == nullptr) {
         return false;
     }
 
@@ -59,7 +59,7 @@ bool test_read(struct test_lines *lines)
 
     free(lines->text);
     (void)fclose(lines->stream); /* It was only read. */
-    *lines = (struct test_lines){.stream = NULL};
+    *lines = (struct test_lines){.stream = nullptr};
     return false;
 }
 
@@ -86,13 +86,13 @@ bool test_record(enum test_file file, const char *format, ...)
 
     /* The stream buffers the line, so concurrent commands do not interleave their lines. */
     FILE *stream = fopen(path, "ae");
-    if (stream != NULL) {
+    if (stream != nullptr) {
         raft_text_print(stream, text);
         fputc('\n', stream);
     }
 
     /* A note changes no result, so its loss is not worth changing the output of a command. */
-    bool is_written = stream != NULL && fclose(stream) == 0;
+    bool is_written = stream != nullptr && fclose(stream) == 0;
     if (!is_written && file != TEST_NOTES && file != TEST_FAILED_CHECKS) {
         fprintf(stderr, "raftctl: cannot record a warning in %s: %s\n", path, strerror(errno));
     }

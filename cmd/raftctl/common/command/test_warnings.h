@@ -32,7 +32,7 @@ enum test_file {
 enum { TEST_LINE_BYTES = 2048 };
 
 struct test_lines {
-    FILE *stream;    /* NULL = no line is left */
+    FILE *stream;    /* nullptr = no line is left */
     char *text;      /* the present line, without its newline */
     size_t room;     /* of `text` */
     uint64_t offset; /* of that line in its file */

@@ -21,7 +21,7 @@ bool explain_find(const struct call *call, struct raft_reason *reason)
     struct raft_shm_event event;
 
     /* If a majority is up but has no leader, the past elections show why. */
-    bool needs_events = call->view->leader == 0 && call->view->has_quorum && call->shm != NULL;
+    bool needs_events = call->view->leader == 0 && call->view->has_quorum && call->shm != nullptr;
     while (needs_events && raft_shm_event_next(call->shm, &cursor, &event)) {
         raft_elections_event(&elections, &event, event.real);
     }
@@ -74,7 +74,7 @@ raft_id explain_cause(const struct call *call)
         return 0;
     }
 
-    say_paused_nodes(call, NULL);
+    say_paused_nodes(call, nullptr);
     return reason.node;
 }
 
@@ -85,7 +85,7 @@ static bool is_store_gone(const struct call *call, raft_id id)
     return !raft_paths_has_log(path) && errno == ENOENT;
 }
 
-/* Prints why a node is down, unless the node `explained` (may be NULL) has the same failure. */
+/* Prints why a node is down, unless the node `explained` (may be nullptr) has the same failure. */
 static void explain_down(const struct call *call, const struct raft_view_node *node,
                          const struct raft_view_node *explained)
 {
@@ -108,7 +108,7 @@ static void explain_down(const struct call *call, const struct raft_view_node *n
             "start n%u",
             node->id, node->id);
     } else if (failure[0] != 0 &&
-               (explained == NULL || strcmp(explained->service.failure, failure) != 0)) {
+               (explained == nullptr || strcmp(explained->service.failure, failure) != 0)) {
         say(call, "n%u: %s", node->id, failure);
     }
 }
@@ -118,7 +118,7 @@ void explain_unlisted(const struct call *call)
     const struct raft_view *view = call->view;
     bool lists_all = raft_view_can(view, RAFT_CAN_MANAGE) && !raft_view_is_connected(view);
     for (uint32_t i = 0; i < view->config.count && lists_all && view->leader != 0; i++) {
-        if (raft_view_find(view, view->config.members[i].id) == NULL) {
+        if (raft_view_find(view, view->config.members[i].id) == nullptr) {
             say(call,
                 "n%u is a member, but is not in cluster.json. If that file is an older copy, run "
                 "raftctl down and restore the latest version",
@@ -143,7 +143,7 @@ static void say_reason(const struct call *call, const struct raft_reason *reason
     }
 
     if (reason->kind == RAFT_REASON_DOWN) {
-        say_paused_nodes(call, NULL);
+        say_paused_nodes(call, nullptr);
     }
 }
 
@@ -179,7 +179,7 @@ static void explain_node(const struct call *call, const struct raft_view_node *n
         return;
     }
 
-    bool is_told = explained != NULL && reason->kind != RAFT_REASON_DOWN &&
+    bool is_told = explained != nullptr && reason->kind != RAFT_REASON_DOWN &&
                    strcmp(explained->cause.text, node->cause.text) == 0;
     if (!is_told) {
         say(call, "n%u: %s", node->id, node->cause.text);
@@ -261,7 +261,7 @@ void explain_status(const struct call *call, const struct raft_target *only)
 static bool has_decoding_failed(const struct call *call)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        if (call->shm == NULL || !raft_missed_messages(call->shm, call->view->nodes[i].slot)) {
+        if (call->shm == nullptr || !raft_missed_messages(call->shm, call->view->nodes[i].slot)) {
             return false;
         }
     }
@@ -277,11 +277,12 @@ const char *explain_unread_messages(const struct call *call)
 
     /* raftctl reads the messages that pass its own transport, the traffic that it has understood,
      * and the messages of etcd. */
-    bool is_read = !raft_view_has_servers(call->view) ||
-                   (raft_view_reads_traffic(call->view) &&
-                    (call->shm == NULL || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
-                   (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec) &&
-                    !has_decoding_failed(call));
-    return is_read ? NULL
+    bool is_read =
+        !raft_view_has_servers(call->view) ||
+        (raft_view_reads_traffic(call->view) &&
+         (call->shm == nullptr || explain_traffic_progress(call) == TRAFFIC_UNDERSTOOD)) ||
+        (call_spec(call, &spec) == EXIT_DONE && raft_recipe_is_etcd(&spec) &&
+         !has_decoding_failed(call));
+    return is_read ? nullptr
                    : "raftctl cannot decode the messages of this server (raftctl help servers)";
 }

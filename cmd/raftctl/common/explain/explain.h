@@ -19,13 +19,13 @@ raft_id explain_cause(const struct call *call);
 /* Prints a line if the cluster's time is slowed down. */
 void explain_slow_motion(const struct raft_view *view, const char *indent, FILE *file);
 
-/* Prints the reason, then each other node of `only` (NULL = all) that has trouble. */
+/* Prints the reason, then each other node of `only` (nullptr = all) that has trouble. */
 void explain_status(const struct call *call, const struct raft_target *only);
 
 /* Names the members that cluster.json lacks, if the cluster has a leader. */
 void explain_unlisted(const struct call *call);
 
-/* Returns why raftctl cannot read the messages between the nodes, or NULL if it can. */
+/* Returns why raftctl cannot read the messages between the nodes, or nullptr if it can. */
 const char *explain_unread_messages(const struct call *call);
 
 #endif

@@ -27,7 +27,7 @@ static const struct raft_traffic_note *read_notes(const struct call *call)
     static struct raft_traffic_note note;
     memset(&all, 0, sizeof all);
 
-    for (uint32_t i = 0; call->shm != NULL && i < call->view->nodes_count; i++) {
+    for (uint32_t i = 0; call->shm != nullptr && i < call->view->nodes_count; i++) {
         (void)raft_traffic_note_read(call->shm, call->view->nodes[i].slot, &note);
         keep_first(all.format, note.format);
         keep_first(all.unread, note.unread);
@@ -52,8 +52,8 @@ static const struct raft_traffic_note *read_notes(const struct call *call)
 static bool has_note(const struct call *call)
 {
     struct raft_note_checked note;
-    return call->shm != NULL && call->view->nodes_count > 0 &&
-           raft_note_checked_read(call->shm, call->view->nodes[0].slot, &note, NULL);
+    return call->shm != nullptr && call->view->nodes_count > 0 &&
+           raft_note_checked_read(call->shm, call->view->nodes[0].slot, &note, nullptr);
 }
 
 enum traffic_progress explain_traffic_progress(const struct call *call)
@@ -116,7 +116,7 @@ static bool print_hints(const struct call *call, const struct raft_traffic_hints
 static void explain_setup(const struct call *call)
 {
     struct raft_note_probed note;
-    if (call->shm == NULL || call->view->nodes_count == 0 ||
+    if (call->shm == nullptr || call->view->nodes_count == 0 ||
         !raft_note_probed_read(call->shm, call->view->nodes[0].slot, &note) || note.is_set_up) {
         return;
     }

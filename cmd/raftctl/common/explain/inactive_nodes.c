@@ -20,11 +20,11 @@ static void say_nodes_in_state(const struct call *call, const struct raft_target
     }
 
     struct raft_target found = {.count = 0};
-    uint32_t count = nodes != NULL ? nodes->count : view->nodes_count;
+    uint32_t count = nodes != nullptr ? nodes->count : view->nodes_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct raft_view_node *node =
-            nodes != NULL ? raft_view_find(view, nodes->ids[i]) : &view->nodes[i];
-        if (node != NULL && node->process == state) {
+            nodes != nullptr ? raft_view_find(view, nodes->ids[i]) : &view->nodes[i];
+        if (node != nullptr && node->process == state) {
             found.ids[found.count++] = node->id;
         }
     }

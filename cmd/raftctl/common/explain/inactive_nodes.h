@@ -9,7 +9,7 @@
 
 #include "command/command.h"
 
-/* Each prints a notice if call->view shows such nodes among `nodes`; NULL means all nodes. */
+/* Each prints a notice if call->view shows such nodes among `nodes`; nullptr means all nodes. */
 void say_paused_nodes(const struct call *call, const struct raft_target *nodes);
 void say_stopped_nodes(const struct call *call, const struct raft_target *nodes);
 

@@ -23,7 +23,7 @@ static const char *find_client_format(const struct call *call, const struct raft
 
     /* No port of an embedding program is for its peers, so the first one that it gets will do. */
     const char *first = strstr(spec->program, "{port");
-    if (spec->is_embedded && port == 0 && first != NULL) {
+    if (spec->is_embedded && port == 0 && first != nullptr) {
         snprintf(text, sizeof text, "%.*s", (int)strlen("{port2}"), first);
         port = raft_recipe_count_ports(text);
     }
@@ -45,8 +45,8 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
                  raft_recipe_read(spec, "recipe", &addresses->recipe, message, sizeof message),
                  message);
 
-    addresses->format = options_text(&call->options, "format", NULL);
-    if (addresses->format == NULL) {
+    addresses->format = options_text(&call->options, "format", nullptr);
+    if (addresses->format == nullptr) {
         addresses->format = find_client_format(call, &addresses->recipe, spec);
     }
     if (!raft_recipe_check_words(addresses->format, RAFT_RECIPE_IN_NODE, message, sizeof message)) {
@@ -63,7 +63,7 @@ void addresses_prepare(const struct call *call, struct addresses *addresses)
     uint32_t highest_port = raft_recipe_count_ports(addresses->format);
     for (uint32_t i = 0; i < addresses->nodes.count; i++) {
         const struct raft_spec_node *node = raft_spec_find(spec, addresses->nodes.ids[i]);
-        if (node == NULL || (highest_port > 0 && node->server.ports[highest_port - 1] == 0)) {
+        if (node == nullptr || (highest_port > 0 && node->server.ports[highest_port - 1] == 0)) {
             fatal(call, EXIT_FALSE, "n%u has no such port", addresses->nodes.ids[i]);
         }
     }

@@ -8,15 +8,15 @@
 bool csv_is_path(const char *path)
 {
     const char *dot = strrchr(path, '.');
-    return dot != NULL && strcasecmp(dot, ".csv") == 0;
+    return dot != nullptr && strcasecmp(dot, ".csv") == 0;
 }
 
 static void write_text(FILE *file, const char *text)
 {
     /* Some spreadsheets skip leading blanks, and some split at a semicolon or a tab. */
     const char *first = text + strspn(text, " \t\r\n");
-    bool is_formula = *first != 0 && strchr("=+-@", *first) != NULL;
-    if (!is_formula && strpbrk(text, ",;\"\t\r\n") == NULL) {
+    bool is_formula = *first != 0 && strchr("=+-@", *first) != nullptr;
+    if (!is_formula && strpbrk(text, ",;\"\t\r\n") == nullptr) {
         fputs(text, file);
         return;
     }

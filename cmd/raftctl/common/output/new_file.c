@@ -13,14 +13,14 @@ FILE *new_file(const char *path)
 {
     char full[PATH_MAX];
     const char *home = getenv("HOME");
-    if (strncmp(path, "~/", 2) != 0 || home == NULL) {
+    if (strncmp(path, "~/", 2) != 0 || home == nullptr) {
         return fopen(path, "wxe");
     }
 
     int bytes = snprintf(full, sizeof full, "%s%s", home, path + 1);
     if (bytes < 0 || (size_t)bytes >= sizeof full) {
         errno = ENAMETOOLONG;
-        return NULL;
+        return nullptr;
     }
 
     return fopen(full, "wxe");

@@ -8,7 +8,7 @@
 
 #include <stdio.h>
 
-/* Creates a file for writing. NULL: errno says why, EEXIST if it exists. */
+/* Creates a file for writing. nullptr: errno says why, EEXIST if it exists. */
 FILE *new_file(const char *path);
 
 #endif

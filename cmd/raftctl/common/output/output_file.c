@@ -12,7 +12,7 @@
 
 static const struct {
     const char *name;
-    const char *extension;     /* any file with it may be replaced; NULL = there is none */
+    const char *extension;     /* any file with it may be replaced; nullptr = there is none */
     const char *beginnings[3]; /* of earlier outputs, as patterns for fnmatch() */
 } kinds[] = {
     [OUTPUT_PAGE] = {"an HTML page",
@@ -20,34 +20,36 @@ static const struct {
                      {"<!DOCTYPE html>\n<!-- SPDX-*Content-Security-Policy*",
                       "<!doctype html>\n<html lang=en>*Content-Security-Policy*"}},
     [OUTPUT_PICTURE] = {"an SVG picture", ".svg", {"<svg xmlns=*font-family=?sans-serif*"}},
-    [OUTPUT_TABLE] = {"a CSV table", ".csv", {NULL}},
+    [OUTPUT_TABLE] = {"a CSV table", ".csv", {nullptr}},
     [OUTPUT_FAILOVERS] = {"a result of bench failover",
-                          NULL,
+                          nullptr,
                           {"{\"schema\":\"raftctl.bench_failover*"}},
-    [OUTPUT_EVIDENCE] = {"the evidence of a check", NULL, {"{\"schema\":\"raftctl.evidence/*"}},
-    [OUTPUT_CHOICES] = {"a choice log", NULL, {"raft-choices *"}},
-    [OUTPUT_TRACE] = {"the trace of a run", NULL, {"\\[????[0-9].[0-9][0-9][0-9]] *", "broken: *"}},
+    [OUTPUT_EVIDENCE] = {"the evidence of a check", nullptr, {"{\"schema\":\"raftctl.evidence/*"}},
+    [OUTPUT_CHOICES] = {"a choice log", nullptr, {"raft-choices *"}},
+    [OUTPUT_TRACE] = {"the trace of a run",
+                      nullptr,
+                      {"\\[????[0-9].[0-9][0-9][0-9]] *", "broken: *"}},
     /* Other clients write lines too, in any order of the fields. `echo > FILE` empties a file. */
-    [OUTPUT_HISTORY] = {"a history", NULL, {"{[!\n]*", "\n", "\n{*"}},
+    [OUTPUT_HISTORY] = {"a history", nullptr, {"{[!\n]*", "\n", "\n{*"}},
 };
 
 static bool has_extension(const char *path, const char *extension)
 {
     const char *dot = strrchr(path, '.');
-    return extension != NULL && dot != NULL && strcasecmp(dot, extension) == 0;
+    return extension != nullptr && dot != nullptr && strcasecmp(dot, extension) == 0;
 }
 
 static bool is_of_kind(const char *path, enum output_kind kind)
 {
     /* The name of a symbolic link says nothing about the file that would be replaced. */
     char real[PATH_MAX];
-    if (realpath(path, real) != NULL && has_extension(real, kinds[kind].extension)) {
+    if (realpath(path, real) != nullptr && has_extension(real, kinds[kind].extension)) {
         return true;
     }
 
     char beginning[512] = "";
     (void)raft_file_read(path, beginning, sizeof beginning); /* An empty text matches nothing. */
-    for (size_t i = 0; i < 3 && kinds[kind].beginnings[i] != NULL; i++) {
+    for (size_t i = 0; i < 3 && kinds[kind].beginnings[i] != nullptr; i++) {
         if (fnmatch(kinds[kind].beginnings[i], beginning, 0) == 0) {
             return true;
         }
@@ -64,7 +66,7 @@ static bool names_file(const char *word, const char *path)
 /* A comma may separate two names or belong to one, so each run of items is tried. */
 static bool list_names_file(const char *list, const char *path)
 {
-    for (const char *first = list; first != NULL; first = strchr(first, ',')) {
+    for (const char *first = list; first != nullptr; first = strchr(first, ',')) {
         first += strspn(first, ",");
 
         for (const char *end = first; *end != '\0';) {
@@ -81,7 +83,7 @@ static bool list_names_file(const char *list, const char *path)
 
 static bool takes_files(const struct option_row *row)
 {
-    return row->completes != NULL &&
+    return row->completes != nullptr &&
            (strcmp(row->completes, "files") == 0 || strcmp(row->completes, "stories") == 0);
 }
 
@@ -128,7 +130,7 @@ void output_check(const struct call *call, const char *path, enum output_kind ki
 {
     /* For pages and pictures, "-" is the standard output. */
     bool can_print = kind == OUTPUT_PAGE || kind == OUTPUT_PICTURE;
-    if (path == NULL || (can_print && strcmp(path, "-") == 0)) {
+    if (path == nullptr || (can_print && strcmp(path, "-") == 0)) {
         return;
     }
 
@@ -142,14 +144,14 @@ void output_check(const struct call *call, const char *path, enum output_kind ki
 
 void output_check_option(const struct call *call, const char *option, enum output_kind kind)
 {
-    output_check(call, options_text(&call->options, option, NULL), kind);
+    output_check(call, options_text(&call->options, option, nullptr), kind);
 }
 
 void output_check_page(const struct call *call, const char *path, const char *others)
 {
     static const char *const formats[] = {".csv", ".jpg", ".json", ".jsonl", ".md",  ".pdf", ".png",
                                           ".svg", ".tsv", ".txt",  ".xml",   ".yml", ".yaml"};
-    for (size_t i = 0; path != NULL && i < sizeof formats / sizeof formats[0]; i++) {
+    for (size_t i = 0; path != nullptr && i < sizeof formats / sizeof formats[0]; i++) {
         if (has_extension(path, formats[i])) {
             fatal(call, EXIT_USAGE, "%s: unsupported report format; use .html%s", path, others);
         }

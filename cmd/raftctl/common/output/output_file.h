@@ -25,7 +25,7 @@ enum output_kind {
 
 /* Ends the program if writing this kind of output would destroy a file. Call it before the work
  * begins. The path is an argument or an option's text of the call itself, or a name derived from
- * one; NULL means that there is no output. */
+ * one; nullptr means that there is no output. */
 void output_check(const struct call *call, const char *path, enum output_kind kind);
 
 /* The same for the file of an option, if it is given. */

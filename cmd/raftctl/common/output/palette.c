@@ -32,19 +32,19 @@ int palette_number(enum palette_model model, enum colour colour)
 static bool supports_indexed_colours(void)
 {
     const char *depth = getenv("COLORTERM");
-    if (depth != NULL && (strcmp(depth, "truecolor") == 0 || strcmp(depth, "24bit") == 0)) {
+    if (depth != nullptr && (strcmp(depth, "truecolor") == 0 || strcmp(depth, "24bit") == 0)) {
         return true;
     }
 
     const char *type = getenv("TERM");
-    if (type == NULL) {
+    if (type == nullptr) {
         return false;
     }
 
     /* ssh passes on TERM, but usually not COLORTERM. */
     static const char *const parts[] = {"256color", "direct", "alacritty", "ghostty", "kitty"};
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        if (strstr(type, parts[i]) != NULL) {
+        if (strstr(type, parts[i]) != nullptr) {
             return true;
         }
     }

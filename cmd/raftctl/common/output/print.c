@@ -23,7 +23,7 @@ enum { GAP = 2 };          /* blanks between columns */
 bool print_refuses_colour(void)
 {
     const char *value = getenv("NO_COLOR");
-    return value != NULL && value[0] != 0;
+    return value != nullptr && value[0] != 0;
 }
 
 bool print_wants_colour(const char *when, FILE *file)
@@ -37,11 +37,11 @@ bool print_wants_colour(const char *when, FILE *file)
     if (print_refuses_colour()) {
         return false;
     }
-    if (force != NULL && force[0] != 0 && strcmp(force, "0") != 0) {
+    if (force != nullptr && force[0] != 0 && strcmp(force, "0") != 0) {
         return true;
     }
 
-    return isatty(fileno(file)) == 1 && term != NULL && strcmp(term, "dumb") != 0;
+    return isatty(fileno(file)) == 1 && term != nullptr && strcmp(term, "dumb") != 0;
 }
 
 const char *print_colour(bool on, enum colour colour)
@@ -58,7 +58,7 @@ void table_init(struct table *table, uint32_t columns)
 void table_begin(struct table *table, const char *const *headings)
 {
     table_init(table, 0);
-    for (; headings[table->columns] != NULL; table->columns++) {
+    for (; headings[table->columns] != nullptr; table->columns++) {
         table_add(table, BOLD, "%s", headings[table->columns]);
     }
 }
@@ -107,7 +107,7 @@ static int find_width(FILE *file)
     struct winsize size = {.ws_col = 0};
     const char *top = getenv("RAFTCTL_IN_TOP"); /* `web` has no width, and sets 1. */
     uint64_t width = 0;
-    if (top != NULL && raft_text_number(top, &width) && width > 1 && width <= UINT16_MAX) {
+    if (top != nullptr && raft_text_number(top, &width) && width > 1 && width <= UINT16_MAX) {
         return (int)width;
     }
     return ioctl(fileno(file), TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
@@ -176,10 +176,10 @@ void print_value(struct raft_span value, bool is_raw)
 
     while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
-        size_t line = (size_t)((stop != NULL ? stop : end) - at);
+        size_t line = (size_t)((stop != nullptr ? stop : end) - at);
         raft_text_print_bytes(stdout, (struct raft_span){at, line});
         at += line;
-        if (stop != NULL) {
+        if (stop != nullptr) {
             putchar('\n');
             at++;
         }
@@ -205,7 +205,7 @@ void print_wrapped(const char *text, int indent)
     enum { TERMINAL_COLUMNS = 80 };
     size_t room = (size_t)(TERMINAL_COLUMNS - indent);
     const char *blank;
-    while (strlen(text) > room && (blank = memrchr(text, ' ', room + 1)) != NULL) {
+    while (strlen(text) > room && (blank = memrchr(text, ' ', room + 1)) != nullptr) {
         printf("%.*s\n%*s", (int)(blank - text), text, indent, "");
         text = blank + 1;
     }

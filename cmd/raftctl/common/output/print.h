@@ -40,7 +40,7 @@ struct table {
 };
 
 void table_init(struct table *table, uint32_t columns);
-/* The same with a row of headings; NULL ends them. */
+/* The same with a row of headings; nullptr ends them. */
 void table_begin(struct table *table, const char *const *headings);
 void table_add(struct table *table, enum colour colour, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -62,7 +62,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
                                           [RAFT_LIVE_BROKEN] = RED};
 
     struct table table;
-    table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", NULL});
+    table_begin(&table, (const char *const[]){"CHECK", "STATE", "COMPARED", "MEANING", nullptr});
     table.right = 1 << 2; /* Aligns column 2, COMPARED, to the right. */
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
@@ -81,7 +81,7 @@ void check_print(const struct call *call, const struct raft_view_checks *checks)
 /* Prints the label and the text. Further lines of the text are indented. */
 static void print_labelled(const char *label, const char *text)
 {
-    while (text != NULL && *text != 0) {
+    while (text != nullptr && *text != 0) {
         size_t bytes = strcspn(text, "\n");
         printf("%s", label);
         raft_text_print_bytes(stdout, (struct raft_span){text, bytes});
@@ -97,18 +97,18 @@ void check_print_broken(const struct raft_view_checks *checks)
     for (size_t i = 0; i < raft_json_count(list); i++) {
         const struct raft_json *check = raft_json_at(list, i);
         const struct raft_json *messages = raft_json_get(check, "messages");
-        if (messages == NULL) {
+        if (messages == nullptr) {
             continue; /* It has not failed. */
         }
 
-        print_labelled("", raft_json_string(check, "text", NULL));
-        print_labelled("  rule: ", raft_json_string(check, "rule", NULL));
+        print_labelled("", raft_json_string(check, "text", nullptr));
+        print_labelled("  rule: ", raft_json_string(check, "rule", nullptr));
         for (size_t k = 0; k < raft_json_count(messages); k++) {
             print_labelled(k == 0 ? "  messages:\n    " : "    ", raft_json_string_at(messages, k));
         }
         print_labelled(raft_json_bool(check, "cause_is_proved", false) ? "  cause: "
                                                                        : "  usual causes: ",
-                       raft_json_string(check, "causes", NULL));
+                       raft_json_string(check, "causes", nullptr));
     }
 
     printf("A failed check is reported until you run raftctl down.\n");
@@ -181,7 +181,7 @@ static void print_evidence(const struct call *call, const struct raft_view_check
 
     fprintf(file, "{\"schema\":\"raftctl.evidence/1\"");
     print_and_free(file, ",\"checks\":", status_json_checks(checks));
-    print_and_free(file, ",\"status\":", status_json(call->view, NULL));
+    print_and_free(file, ",\"status\":", status_json(call->view, nullptr));
 
     fprintf(file, ",\"events\":[");
     while (raft_archive_next(record, &item)) {
@@ -189,7 +189,7 @@ static void print_evidence(const struct call *call, const struct raft_view_check
             print_and_free(file, separator, status_json_event(&item.event));
             separator = ",";
         } else if (item.kind == RAFT_ARCHIVE_GAP) {
-            struct raft_json *gap = raft_json_add_object(gaps, NULL);
+            struct raft_json *gap = raft_json_add_object(gaps, nullptr);
             raft_json_add_count(gap, "first", item.gap.first);
             raft_json_add_count(gap, "last", item.gap.last);
             run_warn(call, &item.gap);
@@ -204,7 +204,7 @@ static void print_evidence(const struct call *call, const struct raft_view_check
 int check_save(struct call *call, const struct raft_view_checks *checks, const char *path)
 {
     FILE *file = fopen(path, "we");
-    bool is_written = file != NULL;
+    bool is_written = file != nullptr;
     if (is_written) {
         print_evidence(call, checks, file);
         is_written = ferror(file) == 0;

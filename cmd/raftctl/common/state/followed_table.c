@@ -31,7 +31,7 @@ enum raft_error followed_table_open(struct followed_table *table, const struct r
 /* Without a table the time continues from its last value: `ahead` is its offset from our clock. */
 uint64_t followed_table_time(const struct followed_table *table)
 {
-    return table->shm != NULL ? raft_shm_wall(table->shm) : raft_clock_ns() + table->ahead;
+    return table->shm != nullptr ? raft_shm_wall(table->shm) : raft_clock_ns() + table->ahead;
 }
 
 void followed_table_close(struct followed_table *table)

@@ -12,10 +12,10 @@
 
 struct followed_table {
     const struct raft_paths *paths;
-    struct raft_shm *shm; /* NULL = not there */
+    struct raft_shm *shm; /* nullptr = not there */
     struct stat file;     /* that is mapped */
     uint64_t ahead;       /* raft_shm_wall() minus raft_clock_ns() when the table was closed */
-    struct raft_archive *archive; /* its reader opens it; NULL = the table was not read yet */
+    struct raft_archive *archive; /* its reader opens it; nullptr = the table was not read yet */
 };
 
 enum raft_error followed_table_open(struct followed_table *table, const struct raft_paths *paths,

@@ -20,9 +20,10 @@ static int fetch_from_files(const struct call *call, raft_id id, const struct lo
 int log_try_fetch(struct call *call, raft_id id, const struct log_range *range,
                   struct raft_json **entries)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    bool is_down = node == NULL || node->process == RAFT_SHM_PROCESS_DOWN;
-    *entries = NULL;
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
+    bool is_down = node == nullptr || node->process == RAFT_SHM_PROCESS_DOWN;
+    *entries = nullptr;
     return is_down ? fetch_from_files(call, id, range, entries)
                    : fetch_from_node(call, id, range, entries);
 }
@@ -48,11 +49,11 @@ struct raft_last log_fetch_end(const struct call *call, raft_id id)
 {
     char directory[PATH_MAX];
     char what[PATH_MAX + 64];
-    struct raft_json *lines = NULL;
+    struct raft_json *lines = nullptr;
 
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
-    char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
+    char *argv[] = {"raftnode", "--dump", directory, "--lost", nullptr};
     must(run_raftnode(call, argv, what, &lines) == EXIT_DONE ? EXIT_DONE : EXIT_INCONCLUSIVE);
 
     int64_t last = raft_json_integer(raft_json_at(lines, 0), "last", -1);
@@ -85,16 +86,16 @@ bool log_try_terms(struct call *call, raft_id id)
 /* Adds an entry in the form of --json. */
 static void add_entry(struct raft_json *entries, raft_id id, const struct raft_json *from)
 {
-    struct raft_json *entry = raft_json_add_object(entries, NULL);
+    struct raft_json *entry = raft_json_add_object(entries, nullptr);
     raft_json_add_string(entry, "schema", "raftctl.log/1");
     raft_json_add_id(entry, "node", 'n', id);
     raft_json_add_integer(entry, "index", raft_json_integer(from, "index", 0));
     raft_json_add_integer(entry, "term", raft_json_integer(from, "term", 0));
-    raft_json_add_string(entry, "type", raft_json_string(from, "type", NULL));
+    raft_json_add_string(entry, "type", raft_json_string(from, "type", nullptr));
     raft_json_add_integer(entry, "size", raft_json_integer(from, "bytes", 0));
-    raft_json_add_string(entry, "hash", raft_json_string(from, "hash", NULL));
-    raft_json_add_string(entry, "payload", raft_json_string(from, "text", NULL));
-    raft_json_add_string(entry, "command", raft_json_string(from, "command", NULL));
+    raft_json_add_string(entry, "hash", raft_json_string(from, "hash", nullptr));
+    raft_json_add_string(entry, "payload", raft_json_string(from, "text", nullptr));
+    raft_json_add_string(entry, "command", raft_json_string(from, "command", nullptr));
 }
 
 /* Did the node have entries of this range when it began its answer? */
@@ -177,11 +178,11 @@ static int fetch_from_files(const struct call *call, raft_id id, const struct lo
     char first[24];
     char last[24];
     char what[PATH_MAX + 64];
-    struct raft_json *lines = NULL;
+    struct raft_json *lines = nullptr;
     static struct raft_spec spec; /* too large for a stack */
     bool is_other_program =
-        call->view != NULL ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
-                           : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec);
+        call->view != nullptr ? !raft_view_can(call->view, RAFT_CAN_SHOW_LOG)
+                              : call_spec(call, &spec) == EXIT_DONE && raft_spec_is_foreign(&spec);
 
     if (is_other_program) {
         return complain(call, EXIT_FALSE,
@@ -193,7 +194,7 @@ static int fetch_from_files(const struct call *call, raft_id id, const struct lo
     snprintf(last, sizeof last, "%lld", (long long)range->last);
     snprintf(what, sizeof what, "read the log of n%u, which is down, in %s", id, directory);
     char *argv[] = {"raftnode", "--dump", directory, "--first", first,
-                    "--last",   last,     "--json",  NULL};
+                    "--last",   last,     "--json",  nullptr};
     if (run_raftnode(call, argv, what, &lines) != EXIT_DONE) {
         return EXIT_FALSE;
     }

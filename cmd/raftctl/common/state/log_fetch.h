@@ -18,7 +18,7 @@ struct log_range {
  * error ends the program. */
 struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_range *range);
 
-/* The same, but after an error it returns the exit code, and *entries is NULL. */
+/* The same, but after an error it returns the exit code, and *entries is nullptr. */
 int log_try_fetch(struct call *call, raft_id id, const struct log_range *range,
                   struct raft_json **entries);
 

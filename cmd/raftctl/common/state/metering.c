@@ -11,11 +11,11 @@
 void metering_update(struct metering *metering, const struct call *call,
                      struct raft_condition *condition)
 {
-    if (condition == NULL || !raft_condition_asks_about_run(condition)) {
+    if (condition == nullptr || !raft_condition_asks_about_run(condition)) {
         return;
     }
 
-    if (metering->record == NULL) {
+    if (metering->record == nullptr) {
         const struct raft_archive_source source = run_present(call);
         metering->record = raft_archive_open(&source);
         metering->meter = raft_calloc(1, sizeof *metering->meter);
@@ -33,11 +33,11 @@ void metering_update(struct metering *metering, const struct call *call,
 
 void metering_finish(struct metering *metering)
 {
-    if (metering->meter != NULL) {
+    if (metering->meter != nullptr) {
         raft_timeline_free(&metering->meter->timeline);
     }
 
     free(metering->meter);
-    metering->meter = NULL;
+    metering->meter = nullptr;
     raft_archive_close(&metering->record);
 }

@@ -16,7 +16,7 @@ struct metering {
 };
 
 /* Reads the new events, and gives the condition the figures up to call->view. It does nothing for a
- * condition that needs none, or for NULL. All conditions must count from the same event. */
+ * condition that needs none, or for nullptr. All conditions must count from the same event. */
 void metering_update(struct metering *metering, const struct call *call,
                      struct raft_condition *condition);
 

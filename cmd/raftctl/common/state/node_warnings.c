@@ -9,11 +9,11 @@
 static const char *const kind_names[RAFT_SHM_WARNINGS] = {
     [RAFT_SHM_UNVERIFIED] = "unverified_state", [RAFT_SHM_SNAPSHOT_FAILS] = "snapshot_fails"};
 
-/* `list` NULL = print the warning instead. */
+/* `list` nullptr = print the warning instead. */
 static void add_warning(const struct call *call, raft_id node, const char *kind, const char *text,
                         struct raft_json *list)
 {
-    if (list == NULL) {
+    if (list == nullptr) {
         say(call, "n%u: %s", node, text);
         return;
     }
@@ -22,7 +22,7 @@ static void add_warning(const struct call *call, raft_id node, const char *kind,
     raft_json_add_id(warning, "node", 'n', node);
     raft_json_add_string(warning, "kind", kind);
     raft_json_add_string(warning, "text", text);
-    raft_json_add(list, NULL, warning);
+    raft_json_add(list, nullptr, warning);
 }
 
 static void report_notes(const struct call *call, const struct raft_view_node *node,
@@ -60,7 +60,7 @@ static void report_backup(const struct call *call, raft_id node, struct raft_jso
 static void report(const struct call *call, const struct raft_target *only, struct raft_json *list)
 {
     /* Other kinds of nodes use the place of these notes for their own. */
-    if (call->shm == NULL || raft_shm_kind(call->shm) != RAFT_KIND_EMBEDDED) {
+    if (call->shm == nullptr || raft_shm_kind(call->shm) != RAFT_KIND_EMBEDDED) {
         return;
     }
 
@@ -80,7 +80,7 @@ static void report(const struct call *call, const struct raft_target *only, stru
 void node_warnings_print(const struct call *call, const struct raft_target *only)
 {
     (void)fflush(stdout); /* The command's result comes first. An error is reported at exit. */
-    report(call, only, NULL);
+    report(call, only, nullptr);
 }
 
 void node_warnings_add(const struct call *call, const struct raft_target *only,

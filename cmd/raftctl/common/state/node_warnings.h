@@ -8,7 +8,7 @@
 
 #include "command/command.h"
 
-/* Prints the warnings of the nodes in `only`; NULL = all nodes. */
+/* Prints the warnings of the nodes in `only`; nullptr = all nodes. */
 void node_warnings_print(const struct call *call, const struct raft_target *only);
 
 /* Adds them to an object as the list "warnings". */

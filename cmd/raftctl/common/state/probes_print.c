@@ -41,8 +41,8 @@ static bool open_servers(struct call *call, const char *asked, struct raft_spec 
     char message[256];
     bool exists = raft_paths_choose(asked, name, sizeof name, message, sizeof message) == RAFT_OK &&
                   call_choose(call, name) == EXIT_DONE && call_exists(call);
-    bool runs =
-        exists && call_open(call, true) == EXIT_DONE && call->shm != NULL && view_runs(call->view);
+    bool runs = exists && call_open(call, true) == EXIT_DONE && call->shm != nullptr &&
+                view_runs(call->view);
     return runs && call_spec(call, spec) == EXIT_DONE && raft_spec_has_servers(spec);
 }
 
@@ -52,13 +52,13 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
     static struct raft_spec stored;
     struct raft_json *list = raft_json_array();
     const char *asked = options_text(&call->options, "cluster", own_name);
-    bool lacks_recipe = spec != NULL && !raft_spec_has_servers(spec);
+    bool lacks_recipe = spec != nullptr && !raft_spec_has_servers(spec);
 
     if (lacks_recipe || !open_servers(call, asked, &stored)) {
         return list;
     }
 
-    if (spec != NULL && strcmp(spec->recipe, stored.recipe) != 0) {
+    if (spec != nullptr && strcmp(spec->recipe, stored.recipe) != 0) {
         say(call,
             "cluster %s is running with a different recipe (to use this one: raftctl down, then up "
             "-f FILE)",
@@ -78,7 +78,7 @@ struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
         for (uint32_t k = 0; k < note.probes_count; k++) {
             struct raft_json *probe = raft_note_probe_encode(&note.probes[k]);
             raft_json_add_id(probe, "node", 'n', node->id);
-            raft_json_add(list, NULL, probe);
+            raft_json_add(list, nullptr, probe);
         }
     }
     return list;
@@ -94,7 +94,7 @@ static void print_escaped(const char *before, const char *text)
 /* The node has already escaped a response that contains a zero byte. */
 static void print_answer(const char *answer)
 {
-    if (strstr(answer, "\\x00") == NULL) {
+    if (strstr(answer, "\\x00") == nullptr) {
         print_escaped("\n  in: ", answer);
         return;
     }

@@ -10,7 +10,7 @@
 
 /* Returns a list with an item for each probe of each running node. The cluster is that of -c, else
  * own_name, else the current one. The list is empty if the cluster does not run, or runs with
- * another recipe than `spec`; the latter prints a notice. spec and own_name may be NULL. */
+ * another recipe than `spec`; the latter prints a notice. spec and own_name may be nullptr. */
 struct raft_json *probes_fetch(struct call *call, const struct raft_spec *spec,
                                const char *own_name);
 

@@ -31,7 +31,7 @@ struct raft_archive_source run_open(struct call *call)
     must(call_open(call, true));
 
     /* If all processes were killed, the run has ended, but its table is still there. */
-    if (call->view != NULL && (!is_previous || !view_runs(call->view))) {
+    if (call->view != nullptr && (!is_previous || !view_runs(call->view))) {
         return run_present(call);
     }
 
@@ -47,7 +47,7 @@ struct raft_archive_source run_open(struct call *call)
 
     if (source.run == 0) {
         fatal(call, EXIT_NO_SUCH, "cluster %s has no record of a finished run%s", call->paths.name,
-              call->shm != NULL ? " (omit --previous to read the current run)" : "");
+              call->shm != nullptr ? " (omit --previous to read the current run)" : "");
     }
 
     load_last_view(call, &source);
@@ -68,7 +68,7 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
     struct raft_archive_item item;
     bool is_connected = raft_view_is_connected(view);
     bool may_repeat_terms =
-        is_connected || (source->shm != NULL && raft_view_checks_may_repeat_terms(source->shm));
+        is_connected || (source->shm != nullptr && raft_view_checks_may_repeat_terms(source->shm));
 
     if (is_connected) {
         raft_live_set_connected(checks->live);

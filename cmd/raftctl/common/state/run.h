@@ -10,7 +10,7 @@
 
 #define PREVIOUS_OPTION FLAG_OPTION(0, "previous", "use the most recent finished run")
 
-/* Ends the program if there is no such run. For a run without a table, call->shm is NULL, and
+/* Ends the program if there is no such run. For a run without a table, call->shm is nullptr, and
  * call->view is its last stored state. */
 struct raft_archive_source run_open(struct call *call);
 

@@ -60,14 +60,14 @@ struct raft_json *status_json_faults(const struct raft_view *view)
             continue;
         }
 
-        struct raft_json *json = raft_json_add_object(faults, NULL);
+        struct raft_json *json = raft_json_add_object(faults, nullptr);
         char text[RAFT_SIDES_TEXT];
         raft_json_add_id(json, "id", 'f', fault->id);
         snprintf(text, sizeof text, "%.*s", RAFT_FAULT_KIND, fault->kind);
         raft_json_add_string(json, "kind", text);
         raft_fault_target(fault, view->faults.ids, text, sizeof text);
         raft_json_add_string(json, "target", text);
-        raft_json_add_string(json, "rule", fault->rule[0] != 0 ? fault->rule : NULL);
+        raft_json_add_string(json, "rule", fault->rule[0] != 0 ? fault->rule : nullptr);
 
         if (raft_link_is_shaped(&fault->link)) {
             const char *key = raft_fault_row(raft_fault_kind_of(fault))->command;
@@ -99,12 +99,12 @@ void status_json_add_clients(struct raft_json *json, const struct raft_view *vie
             continue;
         }
 
-        struct raft_json *client = raft_json_add_object(clients, NULL);
+        struct raft_json *client = raft_json_add_object(clients, nullptr);
         raft_json_add_string(client, "name", view->clients.names[slot]);
         struct raft_json *faults = raft_json_add_array(client, "faults");
         for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
             if ((raft_fault_slots(&view->faults.list[i]) >> slot & 1) != 0) {
-                raft_json_add_id(faults, NULL, 'f', view->faults.list[i].id);
+                raft_json_add_id(faults, nullptr, 'f', view->faults.list[i].id);
             }
         }
     }
@@ -126,7 +126,7 @@ struct raft_json *status_json_links(const struct raft_view *view)
                 continue;
             }
 
-            struct raft_json *json = raft_json_add_object(links, NULL);
+            struct raft_json *json = raft_json_add_object(links, nullptr);
             raft_json_add_id(json, "from", 'n', from);
             raft_json_add_id(json, "to", 'n', to);
             raft_json_add_bool(json, "cut", is_cut);
@@ -144,7 +144,7 @@ static struct raft_json *list_members(const struct raft_config *config, uint32_t
     for (uint32_t i = 0; i < config->count; i++) {
         const struct raft_member *member = &config->members[i];
         if ((member->flags & flags) != 0 && (member->flags & without) == 0) {
-            raft_json_add_id(ids, NULL, 'n', member->id);
+            raft_json_add_id(ids, nullptr, 'n', member->id);
         }
     }
     return ids;
@@ -182,7 +182,7 @@ struct raft_json *status_json_breaks(const struct raft_view *view)
             continue;
         }
 
-        struct raft_json *json = raft_json_add_object(list, NULL);
+        struct raft_json *json = raft_json_add_object(list, nullptr);
         raft_json_add_id(json, "id", 'b', breakpoint->id);
         raft_json_add_string(json, "point", raft_point_name(breakpoint->point));
         raft_json_add_string(json, "then", raft_break_action_name(breakpoint->action));
@@ -198,15 +198,15 @@ struct raft_json *status_json_breaks(const struct raft_view *view)
 
 struct raft_json *status_json(const struct raft_view *view, const struct raft_target *only)
 {
-    struct raft_json *json = new_object("raftctl.status/1", NULL);
+    struct raft_json *json = new_object("raftctl.status/1", nullptr);
     raft_json_add_count(json, "seq", view->seq);
     raft_json_add_string(json, "cluster", view->name);
     raft_json_add_string(json, "health", raft_health_name(view->health));
 
     struct raft_reason cause;
     bool has_cause = raft_reasons_frozen(view, &cause) || raft_reasons_view(view, &cause);
-    raft_json_add_string(json, "cause", has_cause ? cause.text : NULL);
-    raft_json_add_string(json, "advice", has_cause && cause.more[0] != 0 ? cause.more : NULL);
+    raft_json_add_string(json, "cause", has_cause ? cause.text : nullptr);
+    raft_json_add_string(json, "advice", has_cause && cause.more[0] != 0 ? cause.more : nullptr);
 
     raft_json_add_bool(json, "supervised", view->supervised);
     raft_json_add_bool(json, "frozen", view->frozen);
@@ -229,7 +229,7 @@ struct raft_json *status_json(const struct raft_view *view, const struct raft_ta
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         if (status_is_wanted(only, view->nodes[i].id)) {
-            raft_fields_add(raft_json_add_object(nodes, NULL), view, &view->nodes[i], false);
+            raft_fields_add(raft_json_add_object(nodes, nullptr), view, &view->nodes[i], false);
         }
     }
 
@@ -248,7 +248,7 @@ static void add_side(struct raft_json *to, const char *key, const struct raft_si
     struct raft_json *list = raft_json_add_array(to, key);
     for (uint32_t i = 0; i < sides->nodes_count; i++) {
         if (sides->sides[i] == side) {
-            raft_json_add_id(list, NULL, 'n', sides->ids[i]);
+            raft_json_add_id(list, nullptr, 'n', sides->ids[i]);
         }
     }
 }
@@ -258,13 +258,13 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
 {
     const struct raft_shm_event_data *data = &event->data;
     raft_json_add_string(json, "change",
-                         data->change != 0 ? raft_shm_change_name(data->change) : NULL);
+                         data->change != 0 ? raft_shm_change_name(data->change) : nullptr);
 
     if (data->kind[0] != '\0') {
         raft_json_add_string(json, "kind", data->kind);
         struct raft_json *sides = raft_json_add_array(json, "sides");
         for (uint32_t side = 0; side < data->nodes.count; side++) {
-            add_side(sides, NULL, &data->nodes, side);
+            add_side(sides, nullptr, &data->nodes, side);
         }
     } else if (event->type == RAFT_SHM_EVENT_PROCESS &&
                event->process.state == RAFT_SHM_PROCESS_DOWN) {
@@ -286,7 +286,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
         struct raft_json *messages = raft_json_add_array(json, "messages");
         for (uint32_t i = 0; i < RAFT_SHM_PROOFS; i++) {
             if (data->proofs[i].from != 0) {
-                struct raft_json *message = raft_json_add_object(messages, NULL);
+                struct raft_json *message = raft_json_add_object(messages, nullptr);
                 raft_json_add_id(message, "from", 'n', data->proofs[i].from);
                 raft_json_add_integer(message, "msg_id", data->proofs[i].id);
             }
@@ -296,7 +296,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
 
 struct raft_json *status_json_event(const struct raft_shm_event *event)
 {
-    struct raft_json *json = new_object("raftctl.event/1", NULL);
+    struct raft_json *json = new_object("raftctl.event/1", nullptr);
     char text[RAFT_SHM_SENTENCE];
 
     print_timestamp(event->real, text, sizeof text);
@@ -312,11 +312,12 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
     /* A refusal holds the reason and a time. Users get only the reason. */
     bool is_refusal =
         event->type == RAFT_SHM_EVENT_TRACE && event->trace.code == RAFT_TRACE_VOTE_REFUSED;
-    raft_json_add_integer(numbers, NULL, (int64_t)event->numbers[0]);
-    raft_json_add_integer(numbers, NULL, (int64_t)event->numbers[1]);
-    raft_json_add_known(numbers, NULL, !is_refusal || raft_refusal_has_reason(event->trace.refusal),
+    raft_json_add_integer(numbers, nullptr, (int64_t)event->numbers[0]);
+    raft_json_add_integer(numbers, nullptr, (int64_t)event->numbers[1]);
+    raft_json_add_known(numbers, nullptr,
+                        !is_refusal || raft_refusal_has_reason(event->trace.refusal),
                         (int64_t)(is_refusal ? raft_shm_vote_reason(event) : event->numbers[2]));
-    raft_json_add_known(numbers, NULL, event->numbers[3] != RAFT_UNREAD,
+    raft_json_add_known(numbers, nullptr, event->numbers[3] != RAFT_UNREAD,
                         (int64_t)event->numbers[3]);
 
     add_event_data(json, event);
@@ -326,13 +327,13 @@ struct raft_json *status_json_event(const struct raft_shm_event *event)
 static void add_failure_details(struct raft_json *json, const struct raft_note_verdict *verdict,
                                 enum raft_live_check check)
 {
-    bool has_verdict = verdict->text != NULL;
+    bool has_verdict = verdict->text != nullptr;
     if (has_verdict) {
         raft_json_add_string(json, "text", verdict->text);
     }
 
     raft_json_add_string(json, "rule",
-                         verdict->rule != NULL ? verdict->rule : raft_live_meaning(check));
+                         verdict->rule != nullptr ? verdict->rule : raft_live_meaning(check));
     raft_json_add_id(json, "node", 'n', verdict->node);
     raft_json_add_known(json, "cluster_time_ms", has_verdict && verdict->time_ms >= 0,
                         verdict->time_ms);
@@ -358,7 +359,7 @@ struct raft_json *status_json_check(enum raft_live_check check,
     raft_json_add_string(json, "state", states[result->state]);
     raft_json_add_count(json, "compared", result->judged);
     bool has_text = result->state != RAFT_LIVE_OK && result->text[0] != 0;
-    raft_json_add_string(json, "text", has_text ? result->text : NULL);
+    raft_json_add_string(json, "text", has_text ? result->text : nullptr);
 
     if (result->state == RAFT_LIVE_BROKEN) {
         add_failure_details(json, verdict, check);
@@ -377,7 +378,7 @@ struct raft_json *status_json_checks(const struct raft_view_checks *checks)
         if (checks->doubts[i][0] != 0) {
             raft_json_add_string(check, "doubt", checks->doubts[i]);
         }
-        raft_json_add(list, NULL, check);
+        raft_json_add(list, nullptr, check);
     }
     return list;
 }

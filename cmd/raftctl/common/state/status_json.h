@@ -11,7 +11,7 @@
 #include "view/target.h"
 #include "json/json.h"
 
-/* only: the nodes to list; NULL = all. */
+/* only: the nodes to list; nullptr = all. */
 struct raft_json *status_json(const struct raft_view *view, const struct raft_target *only);
 
 struct raft_json *status_json_faults(const struct raft_view *view);
@@ -27,7 +27,7 @@ struct raft_json *status_json_event(const struct raft_shm_event *event);
 /* The results of the checks: [{"name", "state", "compared", "text"}]. The state is "not_checked",
  * "held", "unknown" or "broken". A broken check has more keys. */
 struct raft_json *status_json_checks(const struct raft_view_checks *checks);
-/* One item of that list. The verdict may be NULL. */
+/* One item of that list. The verdict may be nullptr. */
 struct raft_json *status_json_check(enum raft_live_check check,
                                     const struct raft_live_result *result,
                                     const struct raft_note_verdict *verdict);

@@ -10,7 +10,7 @@
 
 int status_exit(const struct raft_view *view)
 {
-    if (view == NULL || (view->health == RAFT_HEALTH_DOWN && !view->supervised)) {
+    if (view == nullptr || (view->health == RAFT_HEALTH_DOWN && !view->supervised)) {
         return EXIT_NOT_RUNNING;
     }
     return view->leader != 0 ? EXIT_DONE : EXIT_FALSE;
@@ -119,7 +119,7 @@ static bool is_shown(const struct raft_field *field, const struct raft_view *vie
 static void add_headings(struct table *table, const struct raft_view *view, bool is_wide)
 {
     const struct raft_field *field;
-    for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
+    for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
         if (is_shown(field, view, is_wide)) {
             /* `right` marks columns that align right, `spare` those that a narrow screen omits. */
             uint64_t bit = UINT64_C(1) << table->columns++;
@@ -139,7 +139,7 @@ static void add_node(struct table *table, const struct raft_view *view,
                      const struct raft_view_node *node, bool is_wide)
 {
     const struct raft_field *field;
-    for (uint32_t i = 1; (field = raft_field_column(i)) != NULL; i++) {
+    for (uint32_t i = 1; (field = raft_field_column(i)) != nullptr; i++) {
         if (is_shown(field, view, is_wide)) {
             char text[RAFT_FIELD_TEXT_BYTES];
             /* The id has its own column here, so a missing name is not replaced by it. */
@@ -152,12 +152,12 @@ static void add_node(struct table *table, const struct raft_view *view,
 
 bool status_is_wanted(const struct raft_target *only, raft_id id)
 {
-    for (uint32_t i = 0; only != NULL && i < only->count; i++) {
+    for (uint32_t i = 0; only != nullptr && i < only->count; i++) {
         if (only->ids[i] == id) {
             return true;
         }
     }
-    return only == NULL;
+    return only == nullptr;
 }
 
 void status_print(const struct call *call, const struct raft_target *only, bool wide,

@@ -7,10 +7,10 @@
 
 #include "command/command.h"
 
-/* Whether a node is among those that were asked for. only: NULL = all. */
+/* Whether a node is among those that were asked for. only: nullptr = all. */
 bool status_is_wanted(const struct raft_target *only, raft_id id);
 
-/* Prints the headline and the table. only: NULL = all nodes. is_unsafe: a check has failed. */
+/* Prints the headline and the table. only: nullptr = all nodes. is_unsafe: a check has failed. */
 void status_print(const struct call *call, const struct raft_target *only, bool wide,
                   bool is_unsafe);
 

@@ -36,7 +36,7 @@ const char *after_start_find_unfinished(const struct call *call)
     /* A frozen server answers no step. */
     const struct raft_view *view = call->view;
     if (raft_view_kind(view) != RAFT_KIND_SERVER || view->frozen) {
-        return NULL;
+        return nullptr;
     }
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
@@ -47,13 +47,13 @@ const char *after_start_find_unfinished(const struct call *call)
             return text;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 int after_start_await(const struct call *call, uint64_t timeout_ms, int signals)
 {
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
-    for (const char *why; (why = after_start_find_unfinished(call)) != NULL;) {
+    for (const char *why; (why = after_start_find_unfinished(call)) != nullptr;) {
         if (raft_clock_ms() >= end_ms) {
             return complain(call, EXIT_TIMEOUT, "%s; to wait longer, pass --timeout", why);
         }

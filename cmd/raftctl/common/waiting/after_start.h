@@ -8,8 +8,8 @@
 
 #include "command/command.h"
 
-/* Describes a running server at which `after_start` has not succeeded yet. Returns NULL if there is
- * none. The text is valid until the next call. */
+/* Describes a running server at which `after_start` has not succeeded yet. Returns nullptr if there
+ * is none. The text is valid until the next call. */
 const char *after_start_find_unfinished(const struct call *call);
 
 /* Waits until there is none. Returns an exit code. A signal on the descriptor ends the wait. */

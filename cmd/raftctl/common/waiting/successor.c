@@ -49,7 +49,7 @@ static bool read_time_limit(const struct call *call, uint64_t *ms)
     }
 
     const char *text = getenv("RAFTCTL_TIMEOUT");
-    if (text == NULL || text[0] == '\0') {
+    if (text == nullptr || text[0] == '\0') {
         return false;
     }
     if (!options_duration(text, 1000, ms)) {
@@ -138,7 +138,7 @@ static bool stays_frozen(struct watch *watch)
 static bool was_leader_signalled(const struct watch *watch)
 {
     bool is_found = false;
-    for (uint32_t i = 0; watch->target != NULL && i < watch->target->count; i++) {
+    for (uint32_t i = 0; watch->target != nullptr && i < watch->target->count; i++) {
         is_found |= watch->target->ids[i] == watch->former.id;
     }
     return is_found;
@@ -252,7 +252,7 @@ static bool print_outcome(const struct watch *watch)
         return false;
     }
 
-    const char *why = watch->target != NULL ? ": it was not hit" : ": it reaches a majority";
+    const char *why = watch->target != nullptr ? ": it was not hit" : ": it reaches a majority";
     print_leader(watch->call, *leader, "still leads", why);
     return true;
 }

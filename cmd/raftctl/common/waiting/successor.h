@@ -17,8 +17,8 @@
 void successor_check(const struct call *call);
 
 /* Waits for the outcome of the fault that call->answer reports. Prints it, or with --json adds
- * "successor" to that answer. `target` has the nodes that were hit; NULL = the fault is of links.
- * Returns the exit code, and explains a failure. */
+ * "successor" to that answer. `target` has the nodes that were hit; nullptr = the fault is of
+ * links. Returns the exit code, and explains a failure. */
 int successor_wait(struct call *call, const struct raft_target *target);
 
 #endif

@@ -26,7 +26,7 @@ enum { KEEP_WAITING = -1 }; /* in place of an exit code */
 struct wait_run {
     struct call *call;
     struct waiting *waiting;
-    struct raft_archive *record; /* NULL = the rings have all events that matter */
+    struct raft_archive *record; /* nullptr = the rings have all events that matter */
     struct raft_shm_cursor cursor;
     struct metering metering;
     uint64_t end;                  /* monotonic ns */
@@ -37,7 +37,7 @@ struct wait_run {
     bool has_awaited_event;        /* waiting->is_awaited was true for an event */
     bool has_node_ended;           /* waiting->node has ended, also by a command */
     uint64_t tested_at;            /* when the condition was last tested, in ns */
-    const char *obstacle;          /* of waiting->find_obstacle at that test; NULL = none */
+    const char *obstacle;          /* of waiting->find_obstacle at that test; nullptr = none */
     uint32_t pids[RAFT_NODES_MAX]; /* by index in the view: alive at the last check */
 };
 
@@ -149,7 +149,7 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
     char message[256] = "";
     enum raft_error error =
         raft_condition_parse(argc, argv, after, condition, message, sizeof message);
-    if (error == RAFT_OK && call->view != NULL) {
+    if (error == RAFT_OK && call->view != nullptr) {
         (*condition)->gets_figures = true;
         error = raft_condition_check(*condition, call->view, message, sizeof message);
     }
@@ -163,14 +163,15 @@ void waiting_parse(const struct call *call, int argc, const char *const *argv, u
 static bool asks_for_events(const struct raft_condition *condition)
 {
     bool is_found = false;
-    for (uint32_t i = 0; condition != NULL && i < condition->terms_count; i++) {
+    for (uint32_t i = 0; condition != nullptr && i < condition->terms_count; i++) {
         is_found |= condition->terms[i].kind == RAFT_CONDITION_EVENT ||
                     condition->terms[i].kind == RAFT_CONDITION_SUBSTATE;
     }
     return is_found;
 }
 
-/* Opens the record if the conditions ask for events that the rings have lost. Else returns NULL. */
+/* Opens the record if the conditions ask for events that the rings have lost. Else returns nullptr.
+ */
 static struct raft_archive *open_record(const struct call *call,
                                         const struct raft_condition *condition,
                                         const struct raft_condition *or_fail)
@@ -185,7 +186,7 @@ static struct raft_archive *open_record(const struct call *call,
     }
 
     const struct raft_archive_source source = {.data = call->paths.data, .shm = call->shm};
-    return cursor.lost > 0 ? raft_archive_open(&source) : NULL;
+    return cursor.lost > 0 ? raft_archive_open(&source) : nullptr;
 }
 
 /* Reads the next event from the record, or without one from the rings. cursor->lost stays 0 while
@@ -194,7 +195,7 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
                        struct raft_shm_cursor *cursor, struct raft_shm_event *event)
 {
     struct raft_archive_item item;
-    while (record != NULL && raft_archive_next(record, &item)) {
+    while (record != nullptr && raft_archive_next(record, &item)) {
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.last > after) {
             cursor->lost += item.gap.missing;
         }
@@ -205,7 +206,7 @@ static bool read_event(const struct call *call, struct raft_archive *record, uin
         }
     }
 
-    bool has_event = record == NULL && raft_shm_event_next(call->shm, cursor, event);
+    bool has_event = record == nullptr && raft_shm_event_next(call->shm, cursor, event);
 
     /* Events up to `after` do not matter, so neither does their loss. */
     if (has_event && event->seq - 1 <= after) {
@@ -243,7 +244,8 @@ static bool test_metered(struct call *call, struct raft_condition *condition,
                          struct raft_shm_cursor *cursor, struct metering *metering)
 {
     struct raft_shm_event event;
-    struct raft_archive *record = cursor->next <= 1 ? open_record(call, condition, NULL) : NULL;
+    struct raft_archive *record =
+        cursor->next <= 1 ? open_record(call, condition, nullptr) : nullptr;
     while (read_event(call, record, condition->after, cursor, &event)) {
         raft_condition_event(condition, &event);
     }
@@ -257,7 +259,7 @@ static bool test_metered(struct call *call, struct raft_condition *condition,
 bool waiting_test(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor)
 {
-    struct metering metering = {.record = NULL};
+    struct metering metering = {.record = nullptr};
     bool holds = test_metered(call, condition, cursor, &metering);
     metering_finish(&metering);
     return holds;
@@ -283,8 +285,9 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor, uint64_t duration_ms)
 {
     uint64_t end = raft_clock_ns() + duration_ms * 1000000;
-    struct exit_watcher *exit_watcher = duration_ms > 0 ? exit_watcher_start(&call->paths) : NULL;
-    struct metering metering = {.record = NULL};
+    struct exit_watcher *exit_watcher =
+        duration_ms > 0 ? exit_watcher_start(&call->paths) : nullptr;
+    struct metering metering = {.record = nullptr};
     int code = EXIT_DONE;
 
     for (;;) {
@@ -309,7 +312,7 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
         sleep_until_change(call, condition, bell, end);
     }
 
-    if (exit_watcher != NULL) {
+    if (exit_watcher != nullptr) {
         exit_watcher_stop(&exit_watcher);
     }
     metering_finish(&metering);
@@ -337,8 +340,9 @@ static void note_exit(struct wait_run *run, const struct raft_shm_event *event)
     }
 
     const struct raft_view *view = run->call->view;
-    const struct raft_view_node *node = view != NULL ? raft_view_find(view, event->node) : NULL;
-    if (node != NULL && !was_asked(run->call, event, node->slot)) {
+    const struct raft_view_node *node =
+        view != nullptr ? raft_view_find(view, event->node) : nullptr;
+    if (node != nullptr && !was_asked(run->call, event, node->slot)) {
         run->dead = event->node;
         run->died_slots |= UINT64_C(1) << node->slot;
     }
@@ -348,7 +352,7 @@ static void note_exit(struct wait_run *run, const struct raft_shm_event *event)
 static void note_event(struct wait_run *run, const struct raft_shm_event *event)
 {
     const struct waiting *waiting = run->waiting;
-    if (!run->has_awaited_event && waiting->is_awaited != NULL) {
+    if (!run->has_awaited_event && waiting->is_awaited != nullptr) {
         run->has_awaited_event = waiting->is_awaited(event, waiting);
     }
 
@@ -371,7 +375,7 @@ static void follow_events(struct wait_run *run)
     while (read_event(run->call, run->record, waiting->after, &run->cursor, &event)) {
         /* A condition also needs the older events, for example to know since when a node leads. */
         raft_condition_event(waiting->condition, &event);
-        if (waiting->or_fail != NULL) {
+        if (waiting->or_fail != nullptr) {
             raft_condition_event(waiting->or_fail, &event);
         }
 
@@ -424,7 +428,7 @@ static int explain_death(struct wait_run *run)
 {
     char text[64];
     const struct raft_view_node *dead = raft_view_find(run->call->view, run->dead);
-    bool is_break = dead != NULL && dead->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
+    bool is_break = dead != nullptr && dead->node.exit_reason == RAFT_SHM_KILLED_BY_BREAK;
     snprintf(text, sizeof text,
              is_break ? "n%u was killed by a breakpoint" : "n%u died unexpectedly", run->dead);
     return explain(run, EXIT_NODE_DIED, text);
@@ -461,7 +465,7 @@ static bool have_all_started(const struct raft_view *view)
 static bool awaits_vote(const struct waiting *waiting, const struct raft_view *view)
 {
     const struct raft_view_node *node = raft_view_find(view, waiting->node);
-    return waiting->needs_vote && node != NULL && raft_condition_awaits_vote(view, node);
+    return waiting->needs_vote && node != nullptr && raft_condition_awaits_vote(view, node);
 }
 
 static bool awaits_voters(const struct waiting *waiting, const struct raft_view *view)
@@ -486,7 +490,7 @@ static bool is_ready(const struct wait_run *run)
         return false;
     }
 
-    return waiting->is_awaited == NULL || run->has_awaited_event;
+    return waiting->is_awaited == nullptr || run->has_awaited_event;
 }
 
 /* Tests the condition, and notes since when it has been true. */
@@ -523,7 +527,7 @@ static bool has_held_long_enough(const struct wait_run *run)
 static int check_or_fail(struct wait_run *run)
 {
     struct raft_condition *or_fail = run->waiting->or_fail;
-    if (or_fail == NULL) {
+    if (or_fail == nullptr) {
         return KEEP_WAITING;
     }
 
@@ -543,7 +547,7 @@ static int check_or_fail(struct wait_run *run)
 static int conclude(struct wait_run *run)
 {
     struct raft_condition *or_fail = run->waiting->or_fail;
-    if (or_fail == NULL || !raft_condition_asks_about_run(or_fail)) {
+    if (or_fail == nullptr || !raft_condition_asks_about_run(or_fail)) {
         return EXIT_DONE;
     }
 
@@ -620,11 +624,11 @@ static int check_time(struct wait_run *run)
         return KEEP_WAITING;
     }
 
-    if (waiting->late != NULL) {
+    if (waiting->late != nullptr) {
         return complain(run->call, EXIT_TIMEOUT, "%s", waiting->late);
     }
 
-    if (run->obstacle != NULL) {
+    if (run->obstacle != nullptr) {
         return complain(run->call, EXIT_TIMEOUT, "timed out after %.1f s, because %s",
                         (double)waiting->timeout_ms / 1000, run->obstacle);
     }
@@ -637,20 +641,20 @@ static int check_time(struct wait_run *run)
 
 static const char *find_obstacle(const struct wait_run *run)
 {
-    if (run->waiting->find_obstacle == NULL) {
-        return NULL;
+    if (run->waiting->find_obstacle == nullptr) {
+        return nullptr;
     }
-    return run->waiting->find_obstacle(run->call, run->waiting, run->obstacle == NULL);
+    return run->waiting->find_obstacle(run->call, run->waiting, run->obstacle == nullptr);
 }
 
 static int decide(struct wait_run *run)
 {
     bool holds = test_goal(run);
     bool is_reached = holds && has_held_long_enough(run);
-    run->obstacle = is_reached ? find_obstacle(run) : NULL;
+    run->obstacle = is_reached ? find_obstacle(run) : nullptr;
 
     /* Success wins over a reason to fail that has come at the same time. */
-    if (is_reached && run->obstacle == NULL) {
+    if (is_reached && run->obstacle == nullptr) {
         return conclude(run);
     }
 
@@ -706,7 +710,7 @@ static uint64_t sleep_ns(const struct wait_run *run)
 
     raft_time deadline =
         min_of(run->call->view->changes_at, raft_condition_deadline(run->waiting->condition));
-    if (run->waiting->or_fail != NULL) {
+    if (run->waiting->or_fail != nullptr) {
         deadline = min_of(deadline, raft_condition_deadline(run->waiting->or_fail));
     }
     if (deadline != UINT64_MAX) {
@@ -714,7 +718,7 @@ static uint64_t sleep_ns(const struct wait_run *run)
     }
 
     /* The end of an obstacle may not ring the bell. */
-    if (run->obstacle != NULL) {
+    if (run->obstacle != nullptr) {
         ns = min_of(ns, RECHECK_NS);
     }
 

@@ -15,7 +15,7 @@
 
 struct waiting {
     struct raft_condition *condition; /* borrowed */
-    struct raft_condition *or_fail;   /* borrowed; the wait fails if it is true; NULL = none */
+    struct raft_condition *or_fail;   /* borrowed; the wait fails if it is true; nullptr = none */
     uint64_t after;                   /* only deaths with a higher event seq count */
     uint64_t timeout_ms;
     uint64_t hold_ms;   /* the condition must stay true this long */
@@ -30,9 +30,10 @@ struct waiting {
     raft_index index; /* for is_awaited */
     bool needs_vote;  /* also waits until `node` has its vote */
     uint32_t voters;  /* also waits until a committed configuration has this many; 0 = any */
-    const char *late; /* what to print after the timeout; NULL = that the condition is not true */
+    const char
+        *late; /* what to print after the timeout; nullptr = that the condition is not true */
     /* If set, it is asked whenever the condition would end the wait. It returns why the wait must
-     * go on, or NULL. is_new: the condition has become true since the last call. */
+     * go on, or nullptr. is_new: the condition has become true since the last call. */
     const char *(*find_obstacle)(struct call *call, const struct waiting *waiting, bool is_new);
 };
 

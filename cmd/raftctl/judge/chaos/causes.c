@@ -55,7 +55,7 @@ static void note_reader(struct replay *replay)
 {
     const struct raft_reading_node *node = raft_reading_find(&replay->reading, replay->reader);
     bool has_rivals = count_leaders(&replay->reading) > 1;
-    if (node == NULL || node->state.role == RAFT_READING_UNKNOWN) {
+    if (node == nullptr || node->state.role == RAFT_READING_UNKNOWN) {
         replay->is_reader_unknown = true;
         return;
     }
@@ -109,7 +109,7 @@ static void note_event(struct replay *replay, const struct raft_shm_event *event
     raft_reading_event(&replay->reading, event);
 
     const struct raft_reading_node *node = raft_reading_find(&replay->reading, event->node);
-    if (node != NULL && node->state.role == RAFT_READING_LEADER &&
+    if (node != nullptr && node->state.role == RAFT_READING_LEADER &&
         (node->before.role != RAFT_READING_LEADER || node->before.term < node->state.term)) {
         note_new_leader(replay, time);
     }
@@ -221,7 +221,7 @@ static uint32_t find_cluster_clues(const struct chaos *chaos)
 {
     static struct raft_spec spec;
     uint32_t clues = RAFT_ANSWER_SHARED;
-    if (chaos->recipe != NULL) {
+    if (chaos->recipe != nullptr) {
         clues |= RAFT_ANSWER_RECIPE;
     }
     if (chaos->app == APP_BANK) {

@@ -333,7 +333,8 @@ static bool needs_last_tests(const struct chaos *chaos, const struct ending *end
 /* Built-in nodes without clients get only the first of the last tests. */
 static bool needs_data_tests(const struct chaos *chaos, const struct ending *ending)
 {
-    return needs_last_tests(chaos, ending) && (chaos->clients != NULL || chaos->recipe != NULL);
+    return needs_last_tests(chaos, ending) &&
+           (chaos->clients != nullptr || chaos->recipe != nullptr);
 }
 
 /* Takes the code of a test that makes faults of its own, and leaves them if it ends early. */
@@ -388,7 +389,7 @@ static int finish(struct chaos *chaos, int code)
 
     if (needs_last_tests(chaos, &ending)) {
         ending.code = chaos_demand_work(chaos);
-    } else if (can_continue(&ending) && chaos->clients != NULL) {
+    } else if (can_continue(&ending) && chaos->clients != nullptr) {
         ending.code = look_for_lost_writes(chaos);
     } else if (can_continue(&ending) && chaos->puts.is_listed) {
         ending.code = chaos_list_check(chaos);
@@ -405,7 +406,8 @@ static int finish(struct chaos *chaos, int code)
     }
     if (needs_data_tests(chaos, &ending)) {
         end_test(chaos, &ending,
-                 chaos->clients != NULL ? test_with_clients(chaos) : test_without_clients(chaos));
+                 chaos->clients != nullptr ? test_with_clients(chaos)
+                                           : test_without_clients(chaos));
     }
 
     if (ending.code == EXIT_FALSE && has_failed_restore(chaos)) {
@@ -441,7 +443,7 @@ static int finish(struct chaos *chaos, int code)
         ending.signal = chaos->child.signal;
     }
 
-    if (chaos->clients != NULL) {
+    if (chaos->clients != nullptr) {
         copy_results_of_clients(chaos);
     }
     chaos->verdict = chaos_judge_run(chaos, ending.code, ending.signal);
@@ -543,15 +545,15 @@ static void read_options(struct chaos *chaos, struct raft_fault_list *list)
               call->argv[0], options_duration(call->argv[0], 1000, &ms) ? call->argv[0] : "T");
     }
 
-    bool is_list = raft_fault_list_read(faults, list, NULL, 0);
+    bool is_list = raft_fault_list_read(faults, list, nullptr, 0);
     const char *excess = raft_fault_list_excess(
         list, (struct raft_fault_set){.kinds = CHAOS_ALL | CHAOS_DISKS | RAFT_FAULT_BIT(CLOCK)});
     chaos->faults = list->chosen.kinds & CHAOS_ALL;
 
     /* A fault that chaos cannot draw is an error, but only a warning in a list with "all". */
-    if (is_list && excess != NULL && list->has_all) {
+    if (is_list && excess != nullptr && list->has_all) {
         call_warn(call, "--faults: ignoring %s: chaos supports only " CHAOS_NAMES, excess);
-    } else if (!is_list || excess != NULL) {
+    } else if (!is_list || excess != nullptr) {
         fatal(call, EXIT_USAGE,
               "--faults: invalid list \"%s\": expected any of " CHAOS_NAMES
               " (examples: crash,pause or all,-crash)",
@@ -588,8 +590,8 @@ static uint32_t choose_clients(struct chaos *chaos)
         return 0;
     }
 
-    bool lacks_steps = chaos->recipe != NULL && !chaos_has_data(chaos->recipe);
-    bool asks_node = chaos_is_native(chaos) && chaos->recipe == NULL;
+    bool lacks_steps = chaos->recipe != nullptr && !chaos_has_data(chaos->recipe);
+    bool asks_node = chaos_is_native(chaos) && chaos->recipe == nullptr;
     uint64_t count =
         options_number(&call->options, "clients", asks_node || lacks_steps ? 0 : CHAOS_CLIENTS);
     if (count > 0 && lacks_steps) {
@@ -609,7 +611,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
 {
     const struct raft_recipe *recipe = chaos->recipe;
     int code = EXIT_DONE;
-    if (recipe != NULL && chaos_has_data(recipe)) {
+    if (recipe != nullptr && chaos_has_data(recipe)) {
         chaos_user_faults_begin(chaos);
         code = chaos_trial(chaos);
     }
@@ -618,7 +620,7 @@ static int start_clients(struct chaos *chaos, uint32_t count, uint64_t for_ms)
         chaos->clients =
             chaos_clients_start(chaos->call, &chaos->before.nodes, recipe, chaos->app, count);
         chaos_writes_start(chaos, for_ms);
-    } else if (recipe != NULL && recipe->put.source != RAFT_RECIPE_NONE &&
+    } else if (recipe != nullptr && recipe->put.source != RAFT_RECIPE_NONE &&
                !chaos_has_data(recipe)) {
         chaos->puts.is_listed =
             recipe->list.source != RAFT_RECIPE_NONE && !chaos->plays_only_situations;
@@ -641,7 +643,7 @@ static int play(struct chaos *chaos, uint64_t for_ms)
     }
 
     /* The situations would only test our own Raft, unless a service answers the requests. */
-    bool has_service = chaos->recipe != NULL && chaos_has_data(chaos->recipe);
+    bool has_service = chaos->recipe != nullptr && chaos_has_data(chaos->recipe);
     if (chaos_is_native(chaos) && !has_service) {
         return run_faults(chaos, for_ms);
     }

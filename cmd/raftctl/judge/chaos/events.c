@@ -103,7 +103,7 @@ static const char *explain_no_snapshot(const struct chaos *chaos)
         return "requires the crash fault";
     }
 
-    return chaos->clients == NULL
+    return chaos->clients == nullptr
                ? "requires --clients, and a cluster created with a small --snapshot-every"
                : "requires a cluster created with a smaller --snapshot-every";
 }

@@ -32,7 +32,7 @@ raft_term chaos_term_of(const struct chaos *chaos, raft_id id)
     const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
 
     /* The bit RAFT_SHM_LOOSE_TERM must be clear too: such a term may be an earlier one. */
-    bool is_known = node != NULL && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
+    bool is_known = node != nullptr && raft_view_knows(node, RAFT_KNOWN_TERM | RAFT_SHM_LOOSE_TERM);
     return is_known ? node->node.term : 0;
 }
 

@@ -21,9 +21,9 @@
 static void write_repeat_command(const struct chaos *chaos, char *text, size_t bytes)
 {
     const struct options *options = &chaos->call->options;
-    const char *cluster = options_text(options, "cluster", NULL);
+    const char *cluster = options_text(options, "cluster", nullptr);
     (void)snprintf(text, bytes, "raftctl ");
-    if (cluster != NULL) {
+    if (cluster != nullptr) {
         append(text, bytes, "-c %s ", cluster);
     }
 
@@ -68,13 +68,13 @@ static void report_detail(const struct chaos *chaos, struct raft_json *json, con
 }
 
 /* Adds `count` counts to json. Without --json it also prints "TITLE: 3 get, 2 put". A count whose
- * key is NULL is left out. */
+ * key is nullptr is left out. */
 static void report_counts(const struct chaos *chaos, struct raft_json *json, const char *title,
                           const char *const *keys, const uint64_t *counts, size_t count)
 {
     char line[160] = "";
     for (size_t i = 0; i < count; i++) {
-        if (keys[i] != NULL) {
+        if (keys[i] != nullptr) {
             raft_json_add_count(json, keys[i], counts[i]);
             append(line, sizeof line, "%s %" PRIu64 " %s", i > 0 ? "," : "", counts[i], keys[i]);
         }
@@ -89,7 +89,7 @@ static void report_counts(const struct chaos *chaos, struct raft_json *json, con
 static void report_faults(const struct chaos *chaos, struct raft_json *json, const char *title,
                           uint64_t kinds)
 {
-    const char *names[RAFT_FAULT_KINDS] = {NULL};
+    const char *names[RAFT_FAULT_KINDS] = {nullptr};
     uint64_t counts[RAFT_FAULT_KINDS] = {0};
     for (int i = 0; kinds != 0; i++, kinds &= kinds - 1) {
         enum raft_fault_kind kind = (enum raft_fault_kind)__builtin_ctzll(kinds);
@@ -103,16 +103,16 @@ static void report_faults(const struct chaos *chaos, struct raft_json *json, con
 static void report_unreadable_key(const struct chaos *chaos, struct raft_json *json)
 {
     const struct chaos_key *keys = chaos->clients->answers.keys;
-    const struct chaos_key *oldest = NULL;
+    const struct chaos_key *oldest = nullptr;
     char text[CLIENT_SAID_BYTES + 120];
     for (const struct chaos_key *key = keys; key < keys + CHAOS_KEYS; key++) {
         if (key->reread_after != 0 && key->read_error[0] != 0 &&
-            (oldest == NULL || key->number < oldest->number)) {
+            (oldest == nullptr || key->number < oldest->number)) {
             oldest = key;
         }
     }
 
-    if (oldest != NULL) {
+    if (oldest != nullptr) {
         (void)snprintf(text, sizeof text,
                        "%" PRIu64 " had the confirmed value %" PRIu64 "; now: %s", oldest->number,
                        oldest->value, oldest->read_error);
@@ -253,7 +253,7 @@ static void report_unchecked_answers(const struct chaos *chaos, struct raft_json
         append(why, sizeof why,
                "fewer than %d requests were answered, too few for a verdict; try a longer --for",
                CHAOS_ANSWERS_ENOUGH);
-    } else if (undecided != NULL) {
+    } else if (undecided != nullptr) {
         append(why, sizeof why, "a key had %s", undecided);
     }
 
@@ -353,7 +353,7 @@ static void report_only_situations(const struct chaos *chaos, struct raft_json *
 static bool has_unsent_command(const struct chaos *chaos)
 {
     static struct raft_spec spec;
-    if (chaos->kind != RAFT_KIND_EMBEDDED || chaos->recipe == NULL) {
+    if (chaos->kind != RAFT_KIND_EMBEDDED || chaos->recipe == nullptr) {
         return false;
     }
 
@@ -391,7 +391,8 @@ void chaos_report(struct chaos *chaos)
     raft_json_add(json, "checks", status_json_checks(&chaos->checks));
     raft_json_add_string(json, "again", again);
     raft_json_add_id(json, "leader", 'n', call->view->leader);
-    raft_json_add(json, "wrong_answers", chaos->wrong != NULL ? chaos->wrong : raft_json_object());
+    raft_json_add(json, "wrong_answers",
+                  chaos->wrong != nullptr ? chaos->wrong : raft_json_object());
 
     struct raft_json *not_checked = raft_json_add_object(json, "not_checked");
     if (!call->json) {
@@ -416,9 +417,9 @@ void chaos_report(struct chaos *chaos)
         chaos_disks_report(chaos, json);
     }
 
-    if (chaos->clients != NULL) {
+    if (chaos->clients != nullptr) {
         report_answers(chaos, code, json);
-    } else if (chaos->kind == RAFT_KIND_EMBEDDED && chaos->recipe == NULL) {
+    } else if (chaos->kind == RAFT_KIND_EMBEDDED && chaos->recipe == nullptr) {
         char text[96] = "no commands were sent (use up --write COMMAND to send some)";
         if (chaos->puts.is_used) {
             raft_text_format(text, sizeof text,
@@ -448,15 +449,15 @@ void chaos_report(struct chaos *chaos)
     }
 
     const char *uncompared = chaos_explain_uncompared(chaos);
-    if (uncompared != NULL) {
+    if (uncompared != nullptr) {
         report_fact(chaos, not_checked, "not checked:", "states", uncompared);
     }
 
-    if (chaos_has_found_nothing(chaos) && chaos_explain_no_snapshot(chaos) != NULL) {
+    if (chaos_has_found_nothing(chaos) && chaos_explain_no_snapshot(chaos) != nullptr) {
         report_fact(chaos, not_checked, "not checked:", "snapshots",
                     chaos_explain_no_snapshot(chaos));
     }
-    if (chaos_has_found_nothing(chaos) && chaos_explain_no_transfer(chaos) != NULL) {
+    if (chaos_has_found_nothing(chaos) && chaos_explain_no_transfer(chaos) != nullptr) {
         report_fact(chaos, not_checked, "not checked:", "transfers",
                     chaos_explain_no_transfer(chaos));
     }

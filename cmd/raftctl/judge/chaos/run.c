@@ -85,7 +85,7 @@ void chaos_print_step(const struct chaos *chaos, const char *text)
 {
     uint64_t ms = chaos_now_ms(chaos);
     if (chaos->call->json) {
-        struct raft_json *json = new_object("raftctl.chaos_step/1", NULL);
+        struct raft_json *json = new_object("raftctl.chaos_step/1", nullptr);
         raft_json_add_count(json, "ms", ms);
         raft_json_add_string(json, "command", text);
         print_object(json);
@@ -100,7 +100,7 @@ int chaos_run_step(struct chaos *chaos, const char *text)
     /* With child.guard set, the guard undoes nothing before this command has ended. */
     chaos->child.guard = &chaos->guard;
     int code = undo_run_command(chaos->call, &chaos->child, text);
-    chaos->child.guard = NULL;
+    chaos->child.guard = nullptr;
     return code;
 }
 
@@ -117,7 +117,7 @@ static void limit_timeout(struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (chaos->timeout_max != 0 || leader == NULL) {
+    if (chaos->timeout_max != 0 || leader == nullptr) {
         return;
     }
 
@@ -149,7 +149,7 @@ int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
 
 void chaos_tell_clients(struct chaos *chaos, void (*change)(struct chaos_answers *answers))
 {
-    if (chaos->clients != NULL) {
+    if (chaos->clients != nullptr) {
         pthread_mutex_lock(&chaos->clients->lock);
         change(&chaos->clients->answers);
         pthread_mutex_unlock(&chaos->clients->lock);
@@ -288,7 +288,7 @@ static void forget_removed(struct chaos *chaos)
     /* The loop goes backwards, because a removal moves the later nodes. One node always stays. */
     for (uint32_t i = nodes->count; i-- > 0 && nodes->count > 1;) {
         const struct raft_view_node *node = raft_view_find(chaos->call->view, nodes->ids[i]);
-        if (node == NULL || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
+        if (node == nullptr || node->node.exit_reason == RAFT_SHM_EXIT_REMOVED) {
             say(chaos->call, "n%u was removed from the cluster; the run continues without it",
                 nodes->ids[i]);
 
@@ -332,7 +332,7 @@ uint64_t chaos_timeout_ms(const struct chaos *chaos)
 /* Returns the wall time of the clients' start, from which the times of their answers count. */
 static uint64_t find_zero_us(const struct chaos *chaos)
 {
-    uint64_t begin_ms = chaos->clients != NULL ? chaos->clients->begin_ms : chaos->puts.begin_ms;
+    uint64_t begin_ms = chaos->clients != nullptr ? chaos->clients->begin_ms : chaos->puts.begin_ms;
     return raft_shm_wall(chaos->call->shm) / 1000 - (raft_clock_ms() - begin_ms) * 1000;
 }
 
@@ -365,7 +365,7 @@ static void update_clients_and_judge(struct chaos *chaos)
         chaos->judged_ms = chaos_now_ms(chaos);
     }
 
-    if (chaos->wrong != NULL) {
+    if (chaos->wrong != nullptr) {
         char causes[CHAOS_CAUSES_BYTES];
         chaos_causes_of_answers(chaos, &clients->answers, find_zero_us(chaos), causes);
         chaos_accuse(chaos, text, chaos_wrong_answers.words, causes, clients->answers.wrong_ms);
@@ -403,7 +403,7 @@ static void count_leader_change(struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL ||
+    if (leader == nullptr ||
         (leader->id == chaos->leader && leader->node.term <= chaos->leader_term)) {
         return;
     }
@@ -424,7 +424,7 @@ int chaos_watch(struct chaos *chaos)
     call_refresh(chaos->call);
     raft_view_checks_read(&chaos->checks, chaos->call->shm);
     chaos_announce_patience(chaos);
-    if (chaos->clients != NULL) {
+    if (chaos->clients != nullptr) {
         update_clients_and_judge(chaos);
     }
     if (!chaos->is_healed) {

@@ -49,8 +49,8 @@ struct chaos {
     struct raft_process guard; /* undoes the faults if this process dies */
     struct script_child child; /* runs the commands that make the faults */
     struct raft_view_checks checks;
-    struct chaos_clients *clients; /* NULL = the cluster needs none */
-    struct chaos_writes *writes;   /* NULL = no keys are written only once */
+    struct chaos_clients *clients; /* nullptr = the cluster needs none */
+    struct chaos_writes *writes;   /* nullptr = no keys are written only once */
     struct chaos_puts puts;
     struct chaos_list list;
     enum app_kind app;
@@ -58,7 +58,7 @@ struct chaos {
     uint64_t unproven;             /* the nodes that were not seen to catch up, as in `readers` */
     raft_id behind;                /* a node that does not catch up; 0 = none */
     bool has_surplus;              /* see struct chaos_bank */
-    struct raft_recipe *recipe;    /* defines the requests; NULL = the nodes take commands */
+    struct raft_recipe *recipe;    /* defines the requests; nullptr = the nodes take commands */
     bool lacks_missing;            /* its get did not recognize a key that does not exist */
     struct client_request doubted; /* a get whose text leaves the verdict open; node 0 = none */
     struct chaos_plan plan;
@@ -103,7 +103,7 @@ struct chaos {
     bool is_healed;
     bool was_frozen;         /* the cluster, at some time of the run */
     bool lacks_files;        /* no node has written a file, so crashes are left out */
-    struct raft_json *wrong; /* the answers that are not linearizable; NULL = none */
+    struct raft_json *wrong; /* the answers that are not linearizable; nullptr = none */
     struct {
         uint64_t until_ms;                            /* when it runs again; 0 = it runs */
         uint64_t sent;                                /* its messages at counted_ms */

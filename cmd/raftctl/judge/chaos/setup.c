@@ -24,7 +24,7 @@ void chaos_suggest_sim(const struct chaos *chaos)
 {
     int code = chaos->verdict.code;
     bool is_accused = code == EXIT_VIOLATED || code == EXIT_NOT_LIVE || code == EXIT_NODE_DIED;
-    if (chaos->recipe == NULL || !is_accused || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
+    if (chaos->recipe == nullptr || !is_accused || !raft_guest_suits_recipe(&spec, chaos->recipe)) {
         return;
     }
 
@@ -37,7 +37,7 @@ void chaos_suggest_sim(const struct chaos *chaos)
 void chaos_choose(struct chaos *chaos)
 {
     const struct call *call = chaos->call;
-    const char *given = options_text(&call->options, "faults", NULL);
+    const char *given = options_text(&call->options, "faults", nullptr);
     char message[512];
     if (!raft_view_has_servers(call->view) && !ask_has_service(call->view)) {
         return;
@@ -56,7 +56,7 @@ void chaos_choose(struct chaos *chaos)
 
     /* These two are off by default. TCP prevents them, so a correct server need not survive them:
      * etcd runs a duplicated put twice. */
-    uint64_t excluded = given == NULL ? RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(CORRUPT) : 0;
+    uint64_t excluded = given == nullptr ? RAFT_FAULT_BIT(DUPLICATE) | RAFT_FAULT_BIT(CORRUPT) : 0;
 
     /* On plain TCP streams the only fault of a link is a delay, which counts as REORDER. */
     chaos->plan.is_stream = !raft_view_can(call->view, RAFT_CAN_LOSE);
@@ -65,7 +65,7 @@ void chaos_choose(struct chaos *chaos)
     }
 
     /* "all" means all that apply. Only a fault that is named is an error. */
-    if (given != NULL && strstr(given, "all") == NULL && (chaos->faults & excluded) != 0) {
+    if (given != nullptr && strstr(given, "all") == nullptr && (chaos->faults & excluded) != 0) {
         fatal(call, EXIT_USAGE,
               "--faults: loss, duplicate and corrupt do not apply to TCP (if the server uses UDP, "
               "set udp: true in its recipe)");
@@ -76,7 +76,7 @@ void chaos_choose(struct chaos *chaos)
 
     /* If links cannot be cut, that is an error with --faults. The default goes on without them. */
     if ((chaos->faults & network_faults) != 0 && !fault_test_links(call, message, sizeof message)) {
-        if (given != NULL) {
+        if (given != nullptr) {
             fatal(call, EXIT_REFUSED, "%s (use --faults crash,pause to run without network faults)",
                   message);
         }
@@ -99,12 +99,12 @@ static bool names_file(const struct raft_recipe_words *words, const char *text, 
 /* Is it a file that the recipe has made, or one that a probe reads? */
 static bool is_recipe_file(const struct raft_recipe_words *words, const char *path)
 {
-    const struct raft_recipe *recipe = words->node != NULL ? words->recipe : NULL;
+    const struct raft_recipe *recipe = words->node != nullptr ? words->recipe : nullptr;
     bool is_found = false;
-    for (uint32_t i = 0; recipe != NULL && i < recipe->files.count; i++) {
+    for (uint32_t i = 0; recipe != nullptr && i < recipe->files.count; i++) {
         is_found |= names_file(words, recipe->files.list[i].name, path);
     }
-    for (uint32_t i = 0; recipe != NULL && i < recipe->probes_count; i++) {
+    for (uint32_t i = 0; recipe != nullptr && i < recipe->probes_count; i++) {
         is_found |= names_file(words, recipe->probes[i].target, path);
     }
     return is_found;
@@ -114,20 +114,21 @@ static bool is_recipe_file(const struct raft_recipe_words *words, const char *pa
 static bool has_written_file(const struct call *call, const struct raft_recipe *recipe, raft_id id)
 {
     char folder[PATH_MAX];
-    char *roots[] = {folder, NULL};
+    char *roots[] = {folder, nullptr};
     bool is_found = false;
     raft_paths_node_data(&call->paths, id, folder, sizeof folder);
     const struct raft_recipe_words words = {recipe, &spec, raft_spec_find(&spec, id),
                                             .folder = folder};
 
     /* Empty files, and those of raftctl or of the recipe, do not show that the node stores data. */
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
-    for (FTSENT *entry = NULL; walk != NULL && !is_found && (entry = fts_read(walk)) != NULL;) {
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, nullptr);
+    for (FTSENT *entry = nullptr;
+         walk != nullptr && !is_found && (entry = fts_read(walk)) != nullptr;) {
         is_found = entry->fts_info == FTS_F && entry->fts_statp->st_size > 0 &&
                    strncmp(entry->fts_name, ".raftctl", strlen(".raftctl")) != 0 &&
                    !is_recipe_file(&words, entry->fts_path);
     }
-    if (walk != NULL) {
+    if (walk != nullptr) {
         fts_close(walk);
     }
     return is_found;
@@ -144,7 +145,7 @@ bool chaos_has_files(const struct call *call, const struct raft_target *nodes)
         raft_recipe_read(&spec, "the recipe", &recipe, message, sizeof message) == RAFT_OK;
 
     for (uint32_t i = 0; i < nodes->count && !is_found; i++) {
-        is_found = has_written_file(call, has_recipe ? &recipe : NULL, nodes->ids[i]);
+        is_found = has_written_file(call, has_recipe ? &recipe : nullptr, nodes->ids[i]);
     }
     return is_found;
 }
@@ -177,7 +178,7 @@ bool chaos_has_roles_from_log(const struct raft_recipe *recipe)
 
 bool chaos_can_put(const struct chaos *chaos)
 {
-    if (chaos->recipe != NULL) {
+    if (chaos->recipe != nullptr) {
         return chaos->recipe->put.source != RAFT_RECIPE_NONE;
     }
     return !chaos_is_native(chaos) || strcmp(chaos->call->view->cluster.app, "kv") == 0;
@@ -185,5 +186,5 @@ bool chaos_can_put(const struct chaos *chaos)
 
 bool chaos_can_get(const struct chaos *chaos)
 {
-    return chaos->recipe != NULL ? chaos_has_data(chaos->recipe) : chaos_can_put(chaos);
+    return chaos->recipe != nullptr ? chaos_has_data(chaos->recipe) : chaos_can_put(chaos);
 }

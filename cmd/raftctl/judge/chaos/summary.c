@@ -27,7 +27,7 @@ bool chaos_has_found_nothing(const struct chaos *chaos)
 
 bool chaos_has_few_answers(const struct chaos *chaos)
 {
-    return chaos_has_found_nothing(chaos) && chaos->clients != NULL &&
+    return chaos_has_found_nothing(chaos) && chaos->clients != nullptr &&
            chaos->verdict.checks[CHAOS_CHECK_RESPONSES].result == CHAOS_NOT_TRIED;
 }
 
@@ -35,7 +35,7 @@ bool chaos_has_few_answers(const struct chaos *chaos)
 static void print_unchecked(const struct chaos *chaos, const struct raft_json *not_checked)
 {
     char names[512] = "";
-    for (size_t i = 0; raft_json_key(not_checked, i) != NULL; i++) {
+    for (size_t i = 0; raft_json_key(not_checked, i) != nullptr; i++) {
         append(names, sizeof names, ", %s", raft_json_key(not_checked, i));
     }
 
@@ -54,7 +54,7 @@ static void print_unchecked(const struct chaos *chaos, const struct raft_json *n
 bool chaos_is_safety_unknown(const struct chaos *chaos)
 {
     return chaos->kind == RAFT_KIND_SERVER && check_worst(&chaos->checks) == RAFT_LIVE_UNCHECKED &&
-           (chaos->clients == NULL || chaos->clients->answers.has_stale_reads) &&
+           (chaos->clients == nullptr || chaos->clients->answers.has_stale_reads) &&
            chaos->acked.kept == 0;
 }
 
@@ -149,7 +149,7 @@ static uint32_t count_unchecked_rules(const struct chaos *chaos)
 
 static bool judges_reads(const struct chaos *chaos)
 {
-    return chaos->clients != NULL && !chaos->clients->answers.has_stale_reads;
+    return chaos->clients != nullptr && !chaos->clients->answers.has_stale_reads;
 }
 
 static const char *name_verdict(const struct chaos *chaos)
@@ -172,7 +172,7 @@ static const char *name_verdict(const struct chaos *chaos)
 static const char *name_proof(const struct chaos *chaos)
 {
     bool has_listed_writes = chaos->puts.is_listed && chaos->acked.kept > 0;
-    if (chaos->clients == NULL && !has_listed_writes) {
+    if (chaos->clients == nullptr && !has_listed_writes) {
         return "has a leader";
     }
 
@@ -219,7 +219,7 @@ static void print_how_to_test_log(const struct raft_recipe *recipe, const char *
 /* Continues the line of the verdict. */
 static void print_limits(const struct chaos *chaos)
 {
-    if (chaos->clients != NULL && !judges_reads(chaos)) {
+    if (chaos->clients != nullptr && !judges_reads(chaos)) {
         printf("; reads were not judged");
     }
     if (chaos->acked.unread > 0) {
@@ -323,7 +323,7 @@ static void print_advice(const struct chaos *chaos, const char *again)
     }
 
     print_partly_checked(chaos);
-    if (chaos->clients != NULL && chaos->kind == RAFT_KIND_STDIO) {
+    if (chaos->clients != nullptr && chaos->kind == RAFT_KIND_STDIO) {
         printf("  a passing run can miss rare bugs, such as a vote that is lost in a restart. To "
                "search for them, run raftctl sim %s (see raftctl help own-nodes)\n",
                is_lab ? "--lab DIR" : "-- PROGRAM");

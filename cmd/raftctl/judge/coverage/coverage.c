@@ -30,7 +30,7 @@ const char *coverage_explain_votes(uint32_t nodes, bool has_crashed)
 
 static bool is_untried(const struct coverage *coverage, enum raft_situation situation)
 {
-    return situation < RAFT_SITUATION_COUNT && coverage->advice[situation] != NULL &&
+    return situation < RAFT_SITUATION_COUNT && coverage->advice[situation] != nullptr &&
            coverage->counts[situation] == 0;
 }
 
@@ -56,7 +56,7 @@ void coverage_print(const struct coverage *coverage, const char *tried, const ch
 {
     char list[256] = "";
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
-        if (coverage->advice[i] != NULL && coverage->counts[i] > 0) {
+        if (coverage->advice[i] != nullptr && coverage->counts[i] > 0) {
             raft_text_append(list, sizeof list, "%s%s %" PRIu64, list[0] != '\0' ? ", " : "",
                              names[i], coverage->counts[i]);
         }
@@ -74,7 +74,7 @@ void coverage_add(const struct coverage *coverage, struct raft_json *json)
     struct raft_json *counts = raft_json_add_object(json, "coverage");
     struct raft_json *untried = raft_json_add_object(json, "not_tried");
     for (enum raft_situation i = 0; i < RAFT_SITUATION_COUNT; i++) {
-        raft_json_add_known(counts, raft_situation_key(i), coverage->advice[i] != NULL,
+        raft_json_add_known(counts, raft_situation_key(i), coverage->advice[i] != nullptr,
                             (int64_t)coverage->counts[i]);
         if (is_untried(coverage, i)) {
             raft_json_add_string(untried, raft_situation_key(i), coverage->advice[i]);

@@ -10,7 +10,7 @@
 
 struct coverage {
     uint64_t counts[RAFT_SITUATION_COUNT];
-    /* Shown for a count of 0. NULL = the situation is not counted for these nodes. */
+    /* Shown for a count of 0. nullptr = the situation is not counted for these nodes. */
     const char *advice[RAFT_SITUATION_COUNT];
 };
 

@@ -120,7 +120,7 @@ const struct command command_failover = {
  * until such a file exists. */
 static void read_earlier(const struct call *call, struct failover_comparison *all)
 {
-    for (const char *at = options_text(&call->options, "compare", NULL); at != NULL;) {
+    for (const char *at = options_text(&call->options, "compare", nullptr); at != nullptr;) {
         char path[PATH_MAX];
         size_t bytes = strcspn(at, ",");
         snprintf(path, sizeof path, "%.*s", (int)bytes, at);
@@ -133,7 +133,7 @@ static void read_earlier(const struct call *call, struct failover_comparison *al
         }
 
         failover_read(call, path, all);
-        at = at[bytes] != 0 ? at + bytes + 1 : NULL;
+        at = at[bytes] != 0 ? at + bytes + 1 : nullptr;
     }
 }
 
@@ -141,7 +141,7 @@ static int measure_current(struct call *call, const struct failover_plan *plan,
                            struct failover_result *result)
 {
     struct failover_subject subject = {.call = call, .result = result, .by = plan->by};
-    struct script_child child = {.shown = NULL};
+    struct script_child child = {.shown = nullptr};
     must(failover_subject_open(&subject, plan));
 
     script_child_open(call, &child);
@@ -167,10 +167,10 @@ static int refuse_report(const struct call *call, const char *path)
 static enum output_kind choose_format(const char *path)
 {
     const char *dot = strrchr(path, '.');
-    if (dot != NULL && strcasecmp(dot, ".svg") == 0) {
+    if (dot != nullptr && strcasecmp(dot, ".svg") == 0) {
         return OUTPUT_PICTURE;
     }
-    if (dot != NULL && strcasecmp(dot, ".json") == 0) {
+    if (dot != nullptr && strcasecmp(dot, ".json") == 0) {
         return OUTPUT_FAILOVERS;
     }
     return csv_is_path(path) ? OUTPUT_TABLE : OUTPUT_PAGE;
@@ -192,7 +192,7 @@ static void check_report(const struct call *call, const char *path)
     }
 
     FILE *file = fopen(path, is_new ? "wxe" : "ae");
-    if (file == NULL || fclose(file) != 0 || (is_new && unlink(path) != 0)) {
+    if (file == nullptr || fclose(file) != 0 || (is_new && unlink(path) != 0)) {
         end_program(refuse_report(call, path));
     }
 }
@@ -202,7 +202,7 @@ static int write_report(const struct call *call, const char *path,
 {
     enum output_kind format = choose_format(path);
     FILE *file = fopen(path, "we");
-    if (file == NULL) {
+    if (file == nullptr) {
         return refuse_report(call, path);
     }
 
@@ -239,7 +239,7 @@ static void check_options(const struct call *call, const struct failover_plan *p
         fatal(call, EXIT_USAGE, "--keep-fault and --timeout together must not exceed 49 days");
     }
 
-    if (plan->times == 0 && plan->command != NULL) {
+    if (plan->times == 0 && plan->command != nullptr) {
         fatal(call, EXIT_USAGE, "--times 0 measures nothing; omit the command");
     }
 
@@ -249,7 +249,7 @@ static void check_options(const struct call *call, const struct failover_plan *p
     }
 }
 
-/* Returns the words after "--", ended by NULL; NULL = there are none. */
+/* Returns the words after "--", ended by nullptr; nullptr = there are none. */
 static const char *const *read_command(const struct call *call)
 {
     static const char *words[RAFT_WORDS_MAX + 1];
@@ -260,15 +260,15 @@ static const char *const *read_command(const struct call *call)
               call->argv[0]);
     }
     if (call->argc == 0) {
-        return NULL;
+        return nullptr;
     }
     if (call->argc > RAFT_WORDS_MAX) {
         fatal(call, EXIT_USAGE, "the command has more than %d words", RAFT_WORDS_MAX);
     }
 
     const char *name = call->argv[0];
-    if (strchr(name, '/') != NULL ? access(name, X_OK) != 0
-                                  : !raft_spec_program_is_installed(name)) {
+    if (strchr(name, '/') != nullptr ? access(name, X_OK) != 0
+                                     : !raft_spec_program_is_installed(name)) {
         fatal(call, EXIT_USAGE, "cannot run '%s': not found or not executable", name);
     }
 
@@ -280,7 +280,7 @@ static struct failover_plan read_plan(const struct call *call)
 {
     struct failover_plan plan = {
         .by = failover_fault_read(call, "--by ", options_text(&call->options, "by", "kill")),
-        .leader = options_text(&call->options, "leader", NULL),
+        .leader = options_text(&call->options, "leader", nullptr),
         .command = read_command(call),
         .times = (uint32_t)options_number(&call->options, "times", TIMES),
         .timeout_ms = call_timeout(call, TIMEOUT_MS),
@@ -296,7 +296,7 @@ static void check_failover(struct call *call)
     }
 
     (void)read_plan(call);
-    if (strchr(options_text(&call->options, "vary", "="), '=') == NULL) {
+    if (strchr(options_text(&call->options, "vary", "="), '=') == nullptr) {
         fatal(call, EXIT_USAGE, "--vary expects FIELD=A,B");
     }
 }
@@ -305,7 +305,7 @@ static int run_failover(struct call *call)
 {
     static struct failover_comparison all;
     static struct failover_variants variants;
-    const char *report = options_text(&call->options, "report", NULL);
+    const char *report = options_text(&call->options, "report", nullptr);
     struct failover_plan plan = read_plan(call);
     plan.timeout_ms += plan.keep_ms;
 
@@ -320,7 +320,7 @@ static int run_failover(struct call *call)
     read_earlier(call, &all);
     failover_make_names_differ(&all);
 
-    if (report != NULL) {
+    if (report != nullptr) {
         check_report(call, report);
     }
 
@@ -355,6 +355,6 @@ static int run_failover(struct call *call)
         failover_print(call, &all);
     }
 
-    int report_code = report != NULL ? write_report(call, report, &all) : EXIT_DONE;
+    int report_code = report != nullptr ? write_report(call, report, &all) : EXIT_DONE;
     return code != EXIT_DONE ? code : report_code;
 }

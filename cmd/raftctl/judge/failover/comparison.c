@@ -99,7 +99,7 @@ static bool is_same_in_all(const struct failover_comparison *all, uint32_t chose
 {
     for (uint32_t i = 0; i < all->count; i++) {
         const struct raft_json *settings = all->results[i].settings;
-        if ((chosen & 1U << i) != 0 && settings != NULL &&
+        if ((chosen & 1U << i) != 0 && settings != nullptr &&
             strcmp(raft_json_string(settings, name, ""), value) != 0) {
             return false;
         }
@@ -123,8 +123,8 @@ static uint32_t find_differing(const struct failover_comparison *all, uint32_t c
     uint32_t count = 0;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct raft_json *settings =
-            (chosen & 1U << i) != 0 ? all->results[i].settings : NULL;
-        for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
+            (chosen & 1U << i) != 0 ? all->results[i].settings : nullptr;
+        for (size_t k = 0; settings != nullptr && raft_json_key(settings, k) != nullptr; k++) {
             const char *name = raft_json_key(settings, k);
             if (count < FAILOVER_SETTINGS_MAX && !is_listed(names, count, name) &&
                 !is_same_in_all(all, chosen, name, raft_json_string(settings, name, ""))) {

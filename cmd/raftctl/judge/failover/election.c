@@ -38,7 +38,7 @@ static bool is_timeout(const struct failover_election *election, const struct ra
                        const struct raft_reading_node *node)
 {
     if (!election->reports_timeouts) {
-        return node != NULL && raft_reading_begins_campaign(node);
+        return node != nullptr && raft_reading_begins_campaign(node);
     }
 
     return event->type == RAFT_SHM_EVENT_TRACE && (event->trace.code == RAFT_TRACE_TIMEOUT ||
@@ -59,7 +59,7 @@ void failover_election_event(struct failover_election *election, const struct ra
     /* A new role or a timeout before the fault means that the fault has not caused this
      * election. */
     if (event->seq < election->hit_seq) {
-        election->is_spoiled |= node != NULL && raft_reading_has_new_role(node);
+        election->is_spoiled |= node != nullptr && raft_reading_has_new_role(node);
         election->is_spoiled |= is_timeout(election, event, node);
         return;
     }

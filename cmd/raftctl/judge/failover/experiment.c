@@ -94,7 +94,7 @@ static void begin(struct experiment *run)
     must(call_target(run->call, "up", &run->before.nodes));
     failover_writer_open(run->call, &run->writer, (uint32_t)MIN(run->plan.timeout_ms, INT32_MAX));
 
-    if (run->subject.scratch_guard != NULL) {
+    if (run->subject.scratch_guard != nullptr) {
         run->guard = *run->subject.scratch_guard;
         if (run->result->field[0] != 0) {
             snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
@@ -138,11 +138,11 @@ static void finish(struct experiment *run)
     run->child->guard = &run->guard;
     bool is_whole =
         !run->needs_repair || undo_faults(run->call, run->child, &run->before) == EXIT_DONE;
-    if (is_whole && run->subject.scratch_guard == NULL) {
+    if (is_whole && run->subject.scratch_guard == nullptr) {
         undo_guard_end(&run->guard); /* Else it tries again after this process. */
     }
 
-    run->child->guard = NULL;
+    run->child->guard = nullptr;
     if (run->subject.can_read) {
         check_writes(run);
     }
@@ -169,7 +169,7 @@ int failover_run(const struct failover_plan *plan, const struct failover_subject
         begin(&runs[i]);
     }
 
-    if (plan->command != NULL && subjects[0].scratch_guard != NULL) {
+    if (plan->command != nullptr && subjects[0].scratch_guard != nullptr) {
         failover_check_command(&runs[0]);
         code = runs[0].code;
     }

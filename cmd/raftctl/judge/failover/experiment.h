@@ -19,8 +19,8 @@ enum { FAILOVER_VOTERS_MIN = 3 };
 
 struct failover_plan {
     struct failover_fault by;   /* unless --vary gives it */
-    const char *leader;         /* of --leader; NULL = any node may lead */
-    const char *const *command; /* the user's client, ended by NULL; NULL = none */
+    const char *leader;         /* of --leader; nullptr = any node may lead */
+    const char *const *command; /* the user's client, ended by nullptr; nullptr = none */
     uint32_t times;
     uint64_t timeout_ms; /* of a round, with keep_ms */
     uint64_t keep_ms;    /* the repair waits this long after the election */
@@ -31,7 +31,7 @@ struct failover_subject {
     struct call *call;
     struct failover_result *result;
     struct failover_fault by;
-    const struct raft_process *scratch_guard; /* NULL = it is a cluster of the user */
+    const struct raft_process *scratch_guard; /* nullptr = it is a cluster of the user */
     raft_id leader;                           /* before each round; 0 = any node */
     bool can_write;
     bool can_read;

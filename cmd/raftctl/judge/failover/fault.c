@@ -10,12 +10,13 @@
 
 static const struct bench_verb {
     const struct command *command;
-    const char *of_leader; /* its arguments, before and after the leader; NULL = it needs a line */
+    const char
+        *of_leader; /* its arguments, before and after the leader; nullptr = it needs a line */
     const char *after;
 } verbs[] = {
     {&command_kill, "", ""},      {&command_stop, "", ""},
     {&command_pause, "", ""},     {&command_partition, "isolate ", ""},
-    {&command_disk, "", " hold"}, {&command_link, NULL, NULL},
+    {&command_disk, "", " hold"}, {&command_link, nullptr, nullptr},
 };
 
 /* The parts of a command line. */
@@ -33,12 +34,12 @@ static const struct bench_verb *find_verb(const char *text)
             return &verbs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool failover_fault_begins(const char *text)
 {
-    return find_verb(text) != NULL;
+    return find_verb(text) != nullptr;
 }
 
 /* Call finish() in any case. */
@@ -77,7 +78,7 @@ static bool has_option(const struct options *options, const char *name)
     return false;
 }
 
-/* Returns why the effect of a `link` or a `disk` is of no use; NULL = it is. */
+/* Returns why the effect of a `link` or a `disk` is of no use; nullptr = it is. */
 static const char *refuse_effect(const struct command *command, const struct options *options)
 {
     static struct raft_fault_site site;
@@ -91,10 +92,10 @@ static const char *refuse_effect(const struct command *command, const struct opt
 
     bool is_idle = line.kind == RAFT_FAULT_SYNC ||
                    (line.kind == RAFT_FAULT_LINK && !raft_link_is_shaped(&line.link));
-    return is_idle ? "this injects no fault" : NULL;
+    return is_idle ? "this injects no fault" : nullptr;
 }
 
-/* Returns why a round cannot use the line; NULL = it can. */
+/* Returns why a round cannot use the line; nullptr = it can. */
 static const char *refuse_line(const struct command *command, const struct options *options)
 {
     if (has_option(options, "wait")) {
@@ -112,11 +113,11 @@ static const char *refuse_line(const struct command *command, const struct optio
     }
 
     for (int i = 0; (command->flags & COMMAND_TARGETS) != 0 && i < options->argc; i++) {
-        if (!raft_target_is_well_formed(options->argv[i], NULL)) {
+        if (!raft_target_is_well_formed(options->argv[i], nullptr)) {
             return "invalid target (see raftctl help targets)";
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void check_line(const struct call *call, const char *option, struct failover_fault *fault)
@@ -126,7 +127,7 @@ static void check_line(const struct call *call, const char *option, struct failo
     const char *why = parse(fault, &parsed, message, sizeof message)
                           ? refuse_line(fault->command, &parsed.options)
                           : message;
-    if (why != NULL) {
+    if (why != nullptr) {
         fatal(call, EXIT_USAGE, "%s%s: %s", option, fault->name, why);
     }
 
@@ -143,7 +144,7 @@ struct failover_fault failover_fault_read(const struct call *call, const char *o
     const struct bench_verb *verb = find_verb(text);
     const char *rest = text + strcspn(text, " ,");
     bool is_line = rest[strspn(rest, " ")] != 0;
-    if (verb == NULL || rest[0] == ',' || (!is_line && verb->of_leader == NULL)) {
+    if (verb == nullptr || rest[0] == ',' || (!is_line && verb->of_leader == nullptr)) {
         fatal(call, EXIT_USAGE,
               "%s%s: expected " FAILOVER_FAULT_NAMES
               ", or a line of these commands or of link, such as 'kill n1,n2'",
@@ -191,7 +192,7 @@ static uint64_t find_clients(const struct raft_view *view, const char *text)
 {
     char why[FAILOVER_TEXT];
     struct raft_target target = {.clients = 0};
-    enum raft_error error = raft_target_parse_end(text, view, NULL, &target, why, sizeof why);
+    enum raft_error error = raft_target_parse_end(text, view, nullptr, &target, why, sizeof why);
     return error == RAFT_OK ? target.clients : 0;
 }
 

@@ -31,7 +31,7 @@ static void write_origin(FILE *file, const struct failover_result *result)
 {
     char text[FAILOVER_TEXT];
     write_between(file, "<p class=dim>", result->setting, " &middot; ");
-    if (result->settings == NULL) {
+    if (result->settings == nullptr) {
         fputs("the result file contains no date, version or list of settings</p>\n", file);
         return;
     }
@@ -179,12 +179,12 @@ static void write_run(FILE *file, const struct failover_result *result)
     }
 
     write_origin(file, result);
-    if (result->settings == NULL) {
+    if (result->settings == nullptr) {
         return;
     }
 
     fputs("<details><summary>All settings</summary><div class=scroll><table>\n", file);
-    for (size_t i = 0; raft_json_key(result->settings, i) != NULL; i++) {
+    for (size_t i = 0; raft_json_key(result->settings, i) != nullptr; i++) {
         const char *name = raft_json_key(result->settings, i);
         write_between(file, "<tr><td>", name, "");
         write_between(file, "<td>", failover_setting(result, name, text), "\n");

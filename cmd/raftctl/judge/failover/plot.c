@@ -30,7 +30,7 @@ struct time_axis {
 void failover_write_text(FILE *file, const char *text)
 {
     for (; *text != 0; text++) {
-        fprintf(file, strchr("<>&\"'", *text) != NULL ? "&#%d;" : "%c", *text);
+        fprintf(file, strchr("<>&\"'", *text) != nullptr ? "&#%d;" : "%c", *text);
     }
 }
 

@@ -37,7 +37,7 @@ static bool prepare_worker(const char *cluster)
     int output = memfd_create("output", MFD_CLOEXEC);
     sigemptyset(&none);
     return setpgid(0, 0) == 0 && signal(SIGTERM, end_group) != SIG_ERR &&
-           signal(SIGPIPE, end_group) != SIG_ERR && sigprocmask(SIG_SETMASK, &none, NULL) == 0 &&
+           signal(SIGPIPE, end_group) != SIG_ERR && sigprocmask(SIG_SETMASK, &none, nullptr) == 0 &&
            prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && dup2(input, STDIN_FILENO) >= 0 &&
            dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0 &&
            fcntl(output, F_SETFL, O_APPEND) == 0 && setenv("RAFTCTL_CLUSTER", cluster, 1) == 0;
@@ -49,13 +49,13 @@ static void add_last_line(struct failover_attempt *run)
     char line[sizeof run->why];
     off_t size = lseek(STDOUT_FILENO, 0, SEEK_END);
     ssize_t end = pread(STDOUT_FILENO, tail, sizeof tail, MAX(size - TAIL_BYTES, 0));
-    while (end > 0 && strchr("\r\n", tail[end - 1]) != NULL) {
+    while (end > 0 && strchr("\r\n", tail[end - 1]) != nullptr) {
         end--;
     }
 
     if (end > 0) {
         const char *newline = memrchr(tail, '\n', (size_t)end);
-        const char *first = newline != NULL ? newline + 1 : tail;
+        const char *first = newline != nullptr ? newline + 1 : tail;
         raft_text_escape((struct raft_span){first, (size_t)(tail + end - first)}, line,
                          sizeof line);
         append(run->why, sizeof run->why, ": %s", line);
@@ -91,7 +91,7 @@ static struct failover_attempt run_once(const char *const *argv, const struct ra
         if (write(reports, &run, sizeof run) < 0 || ftruncate(STDOUT_FILENO, 0) != 0) {
             end_group(0);
         }
-        (void)poll(NULL, 0, raft_clock_left_ms(next_ms)); /* An early run does no harm. */
+        (void)poll(nullptr, 0, raft_clock_left_ms(next_ms)); /* An early run does no harm. */
     }
 }
 
@@ -136,7 +136,7 @@ void failover_repeater_stop(struct failover_repeater *repeater)
     }
 
     (void)kill(-repeater->worker, SIGKILL); /* The group exists until the worker is reaped. */
-    while (waitpid(repeater->worker, NULL, 0) < 0 && errno == EINTR) {
+    while (waitpid(repeater->worker, nullptr, 0) < 0 && errno == EINTR) {
     }
 
     raft_file_close(&repeater->reports);

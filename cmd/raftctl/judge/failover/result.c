@@ -87,7 +87,7 @@ const char *failover_setting(const struct failover_result *result, const char *n
                              char text[FAILOVER_TEXT])
 {
     const char *value =
-        raft_json_string(result->settings, name, result->settings != NULL ? "-" : "?");
+        raft_json_string(result->settings, name, result->settings != nullptr ? "-" : "?");
     raft_text_escape((struct raft_span){value, strlen(value)}, text, FAILOVER_TEXT);
     return text;
 }
@@ -197,7 +197,7 @@ const char *failover_verdict(const struct failover_result *result, char text[FAI
         split_votes += (uint64_t)result->rounds[i].split_votes;
     }
 
-    if (strchr(result->by, ' ') != NULL) {
+    if (strchr(result->by, ' ') != nullptr) {
         raft_text_format(text, FAILOVER_TEXT, "%u round%s of %s", result->count,
                          raft_plural(result->count), result->by);
     } else {

@@ -71,7 +71,7 @@ struct failover_result {
     char field[FAILOVER_NAME];     /* of --vary, if the name is its value; else "" */
     char cluster[FAILOVER_NAME];
     char began[32];              /* as print_timestamp() writes it; "" = not known */
-    struct raft_json *settings;  /* an object of texts; NULL = its file has none */
+    struct raft_json *settings;  /* an object of texts; nullptr = its file has none */
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
     char by[FAILOVER_FAULT_TEXT];
     char command[FAILOVER_NAME]; /* the program of the user's client; "" = none */

@@ -26,7 +26,7 @@ static size_t list_columns(const struct failover_comparison *all, const char *co
 
     for (uint32_t i = 0; i < all->count; i++) {
         const struct raft_json *settings = all->results[i].settings;
-        for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
+        for (size_t k = 0; settings != nullptr && raft_json_key(settings, k) != nullptr; k++) {
             const char *name = name_column(raft_json_key(settings, k));
             size_t place = 0;
             while (place < count && strcmp(columns[place], name) != 0) {
@@ -49,9 +49,9 @@ static struct raft_json *make_row(const struct failover_result *result, uint32_t
     raft_json_add_null(row, "leader"); /* That column belongs to --leader. */
 
     const struct raft_json *settings = result->settings;
-    for (size_t k = 0; settings != NULL && raft_json_key(settings, k) != NULL; k++) {
+    for (size_t k = 0; settings != nullptr && raft_json_key(settings, k) != nullptr; k++) {
         const char *key = raft_json_key(settings, k);
-        raft_json_add_string(row, name_column(key), raft_json_string(settings, key, NULL));
+        raft_json_add_string(row, name_column(key), raft_json_string(settings, key, nullptr));
     }
 
     raft_json_add_string(row, "name", result->name);

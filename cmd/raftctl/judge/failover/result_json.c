@@ -32,7 +32,7 @@ static const char *const methods[FAILOVER_METHODS] = {[FAILOVER_FROM_ROLE] = "ro
 /* "" becomes null. */
 static void add_text(struct raft_json *json, const char *key, const char *text)
 {
-    raft_json_add_string(json, key, text[0] != 0 ? text : NULL);
+    raft_json_add_string(json, key, text[0] != 0 ? text : nullptr);
 }
 
 void failover_json_add_round(struct raft_json *json, const struct failover_round *round)
@@ -50,20 +50,20 @@ void failover_json_add_round(struct raft_json *json, const struct failover_round
     for (uint32_t i = 0; i < FAILOVER_PHASES; i++) {
         raft_json_add_number(json, keys[i].time, round->ms[i]);
         if (isinf(round->ms[i])) {
-            raft_json_add_string(unreached, NULL, keys[i].name);
+            raft_json_add_string(unreached, nullptr, keys[i].name);
         }
     }
 }
 
-/* Returns a copy with printable names and only texts; NULL if `from` is no object. */
+/* Returns a copy with printable names and only texts; nullptr if `from` is no object. */
 static struct raft_json *copy_settings(const struct raft_json *from)
 {
     if (raft_json_kind(from) != RAFT_JSON_OBJECT) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_json *settings = raft_json_object();
-    for (size_t i = 0; i < FAILOVER_SETTINGS_MAX && raft_json_key(from, i) != NULL; i++) {
+    for (size_t i = 0; i < FAILOVER_SETTINGS_MAX && raft_json_key(from, i) != nullptr; i++) {
         const char *key = raft_json_key(from, i);
         char name[FAILOVER_NAME];
         raft_text_escape((struct raft_span){key, strlen(key)}, name, sizeof name);
@@ -75,8 +75,8 @@ static struct raft_json *copy_settings(const struct raft_json *from)
 static void add_interval(struct raft_json *json, const char *key, struct failover_interval interval)
 {
     struct raft_json *ends = raft_json_add_array(json, key);
-    raft_json_add_number(ends, NULL, interval.low);
-    raft_json_add_number(ends, NULL, interval.high);
+    raft_json_add_number(ends, nullptr, interval.low);
+    raft_json_add_number(ends, nullptr, interval.high);
 }
 
 static void add_figures(struct raft_json *json, struct failover_figures figures)
@@ -94,7 +94,7 @@ static struct raft_json *render_result(const struct failover_result *result)
     raft_json_add_string(json, "name", result->name);
     add_text(json, "field", result->field);
     add_text(json, "began", result->began);
-    if (result->settings != NULL) {
+    if (result->settings != nullptr) {
         raft_json_add(json, "settings", copy_settings(result->settings));
     } else {
         raft_json_add_null(json, "settings");
@@ -126,7 +126,7 @@ static struct raft_json *render_result(const struct failover_result *result)
 
     struct raft_json *rounds = raft_json_add_array(json, "rounds");
     for (uint32_t i = 0; i < result->count; i++) {
-        failover_json_add_round(raft_json_add_object(rounds, NULL), &result->rounds[i]);
+        failover_json_add_round(raft_json_add_object(rounds, nullptr), &result->rounds[i]);
     }
     return json;
 }
@@ -139,7 +139,7 @@ static void add_comparison(struct raft_json *list, const struct failover_compari
                                            [FAILOVER_SOONER] = "sooner",
                                            [FAILOVER_LATER] = "later"};
     struct failover_difference difference = failover_compare(all, pair);
-    struct raft_json *one = raft_json_add_object(list, NULL);
+    struct raft_json *one = raft_json_add_object(list, nullptr);
     raft_json_add_string(one, "name", all->results[pair.index].name);
     raft_json_add_string(one, "base", all->results[pair.base].name);
     raft_json_add_string(one, "phase", keys[failover_compared_phase(all)].name);
@@ -155,7 +155,7 @@ static void add_comparisons(struct raft_json *json, const struct failover_compar
     uint32_t count = failover_find_differing(all, names);
     struct raft_json *differing = raft_json_add_array(json, "differing_settings");
     for (uint32_t i = 0; i < count; i++) {
-        raft_json_add_string(differing, NULL, names[i]);
+        raft_json_add_string(differing, nullptr, names[i]);
     }
 
     struct raft_json *with_previous = raft_json_add_array(json, "comparisons");
@@ -175,12 +175,12 @@ struct raft_json *failover_json_of_first(const struct failover_comparison *all)
 
 struct raft_json *failover_json_of_all(const struct failover_comparison *all)
 {
-    struct raft_json *json = new_object(SCHEMA_OF_ALL, NULL);
+    struct raft_json *json = new_object(SCHEMA_OF_ALL, nullptr);
     add_text(json, "field", all->field);
     add_comparisons(json, all);
     struct raft_json *results = raft_json_add_array(json, "results");
     for (uint32_t i = 0; i < all->count; i++) {
-        raft_json_add(results, NULL, render_result(&all->results[i]));
+        raft_json_add(results, nullptr, render_result(&all->results[i]));
     }
     return json;
 }
@@ -194,7 +194,7 @@ static double read_number(const struct raft_json *value)
     }
 
     char *text = raft_json_text(value);
-    double number = strtod(text, NULL);
+    double number = strtod(text, nullptr);
     free(text);
     return number;
 }
@@ -210,13 +210,14 @@ static bool read_time(const struct raft_json *round, enum failover_phase phase, 
 
     for (size_t i = 0; i < raft_json_count(unreached); i++) {
         const char *name = raft_json_string_at(unreached, i);
-        if (name != NULL && strcmp(name, keys[phase].name) == 0) {
+        if (name != nullptr && strcmp(name, keys[phase].name) == 0) {
             *ms = INFINITY;
         }
     }
 
     /* Results of older versions have no field for the outage of a command. */
-    return raft_json_kind(value) == RAFT_JSON_NULL || (value == NULL && phase == FAILOVER_OUTAGE);
+    return raft_json_kind(value) == RAFT_JSON_NULL ||
+           (value == nullptr && phase == FAILOVER_OUTAGE);
 }
 
 static void read_text(const struct raft_json *json, const char *key, char *text, size_t bytes)
@@ -306,8 +307,8 @@ static struct failover_result *add_result(const struct call *call, struct failov
 static void shorten_path(const char *path, char *text, size_t room)
 {
     const char *dot = strrchr(path, '.');
-    const char *end = dot != NULL && strcmp(dot, ".json") == 0 ? dot : path + strlen(path);
-    while ((size_t)(end - path) >= room && strchr(path, '/') != NULL) {
+    const char *end = dot != nullptr && strcmp(dot, ".json") == 0 ? dot : path + strlen(path);
+    while ((size_t)(end - path) >= room && strchr(path, '/') != nullptr) {
         path = strchr(path, '/') + 1;
     }
     raft_text_escape((struct raft_span){path, (size_t)(end - path)}, text, room);
@@ -320,7 +321,7 @@ static bool read_results(const struct call *call, const char *path, const struct
         struct failover_result *result = add_result(call, all);
         const char *slash = strrchr(path, '/');
         bool is_valid = read_result(json, result);
-        shorten_path(slash != NULL ? slash + 1 : path, result->name, sizeof result->name);
+        shorten_path(slash != nullptr ? slash + 1 : path, result->name, sizeof result->name);
         shorten_path(path, result->long_name, sizeof result->long_name);
         return is_valid;
     }
@@ -339,7 +340,7 @@ static bool read_results(const struct call *call, const char *path, const struct
             return false;
         }
         /* Version 0.5 names the field only for the whole file. */
-        read_text(raft_json_get(one, "field") != NULL ? one : json, "field", result->field,
+        read_text(raft_json_get(one, "field") != nullptr ? one : json, "field", result->field,
                   sizeof result->field);
         raft_text_format(result->long_name, FAILOVER_NAME, "%s in %s", result->name, file);
     }
@@ -349,9 +350,9 @@ static bool read_results(const struct call *call, const char *path, const struct
 void failover_read(const struct call *call, const char *path, struct failover_comparison *all)
 {
     char message[PATH_MAX + 256] = "";
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     if (raft_input_read(path, FILE_BYTES_MAX, &text, &bytes, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "--compare: %s", message);
     }

@@ -201,7 +201,7 @@ static bool hit_leader(struct experiment *run, struct failover_election *electio
 
     const char *output = run->child->output;
     const char *newline = memrchr(output, '\n', MAX(strlen(output), 1) - 1);
-    election->hit_seq = strtoull(newline != NULL ? newline + 1 : output, NULL, 10);
+    election->hit_seq = strtoull(newline != nullptr ? newline + 1 : output, nullptr, 10);
 
     /* A command has no seq if it had nothing to do, as for a node that was down already. */
     if (run->code == EXIT_DONE && run->child->signal == 0 && election->hit_seq == 0) {
@@ -290,7 +290,7 @@ static void show_round(struct experiment *run, const struct failover_round *roun
 {
     char text[FAILOVER_TEXT];
     char time[FAILOVER_TEXT];
-    enum failover_phase last = run->plan.command != NULL ? FAILOVER_OUTAGE : FAILOVER_WRITE;
+    enum failover_phase last = run->plan.command != nullptr ? FAILOVER_OUTAGE : FAILOVER_WRITE;
     enum failover_phase first = FAILOVER_OUTAGE;
     raft_text_format(text, sizeof text, "%u/%u  %s%s", run->result->count, run->plan.times,
                      run->label, run->subject.by.name);
@@ -426,7 +426,7 @@ static void note_late_roles(struct experiment *run)
 {
     static const char note[] = "the times include the wait for the next probe";
     struct failover_result *result = run->result;
-    if (raft_json_get(result->settings, "roles") == NULL) {
+    if (raft_json_get(result->settings, "roles") == nullptr) {
         raft_json_add_string(result->settings, "roles", "polled");
         append(result->setting, sizeof result->setting, "; %s", note);
         failover_show_progress(run, "");
@@ -455,7 +455,7 @@ void failover_play_round(struct experiment *run)
                                                  : view->cluster.election_timeout;
     uint32_t count = run->result->count;
 
-    if (run->plan.command != NULL && !begin_command(run)) {
+    if (run->plan.command != nullptr && !begin_command(run)) {
         return;
     }
     if (run->subject.can_write && !begin_writes(run)) {
@@ -478,7 +478,7 @@ void failover_play_round(struct experiment *run)
     if (run->result->count > count) {
         struct failover_round *round = &run->result->rounds[count];
         keep_fault(run, &election);
-        if (run->plan.command != NULL) {
+        if (run->plan.command != nullptr) {
             round->ms[FAILOVER_OUTAGE] = measure_outage(run, election.hit_at);
         }
         round->fault_ms = (double)(raft_shm_wall(run->call->shm) - election.hit_at) / NS_PER_MS;
@@ -490,7 +490,7 @@ void failover_play_round(struct experiment *run)
             return;
         }
 
-        if (run->plan.command != NULL) {
+        if (run->plan.command != nullptr) {
             count_runs(run, election.hit_at);
         }
         show_round(run, round);

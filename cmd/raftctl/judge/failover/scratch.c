@@ -32,7 +32,7 @@ const struct command command_discard = {
 static void unset_defaults_of_up(void)
 {
     for (const struct option_row *row = command_up.options; row->kind != OPTION_END; row++) {
-        if (row->env != NULL) {
+        if (row->env != nullptr) {
             unsetenv(row->env);
         }
     }
@@ -55,7 +55,7 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
     /* The guard starts before the cluster has any file, so that it can remove all of them after
      * kill -9. */
     unset_defaults_of_up();
-    char *argv[] = {"raftctl", "-c", name, "discard", NULL};
+    char *argv[] = {"raftctl", "-c", name, "discard", nullptr};
     const struct raft_spawn_self guard = {.argv = argv, .kept = -1, .outlives_us = true};
     must_succeed(call, raft_spawn_self(&guard, &scratch->guard, message, sizeof message), message);
 
@@ -104,7 +104,7 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
 
 static int run_discard(struct call *call)
 {
-    struct script_child child = {.shown = NULL};
+    struct script_child child = {.shown = nullptr};
     struct pollfd reader = output_reader();
     const char *name = call->paths.name;
 

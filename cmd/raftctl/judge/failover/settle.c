@@ -29,7 +29,7 @@ void failover_show_progress(struct experiment *run, const char *text)
         return;
     }
 
-    if (isatty(STDERR_FILENO) && (terminal == NULL || strcmp(terminal, "dumb") != 0)) {
+    if (isatty(STDERR_FILENO) && (terminal == nullptr || strcmp(terminal, "dumb") != 0)) {
         fprintf(stderr, "\r\033[K%s\r", text);
         has_progress_line = text[0] != 0;
     } else if (!run->call->json) {
@@ -54,7 +54,7 @@ bool failover_look_after(struct experiment *run, uint64_t us)
         return false;
     }
 
-    if (run->child->signal == 0 && ppoll(&signals, 1, &time, NULL) > 0 &&
+    if (run->child->signal == 0 && ppoll(&signals, 1, &time, nullptr) > 0 &&
         read(signals.fd, &info, sizeof info) == (ssize_t)sizeof info) {
         run->child->signal = (int)info.ssi_signo;
     }
@@ -106,15 +106,15 @@ raft_id failover_find_leader(const struct experiment *run)
     return 0;
 }
 
-/* Returns a node that does not follow the leader; NULL = none. is_strict also finds one that lags
- * behind, or that runs and may follow without showing it. */
+/* Returns a node that does not follow the leader; nullptr = none. is_strict also finds one that
+ * lags behind, or that runs and may follow without showing it. */
 static const struct raft_view_node *find_unsettled(const struct experiment *run, bool is_strict)
 {
     const struct raft_view *view = run->call->view;
     raft_id leader = failover_find_leader(run);
     for (uint32_t i = 0; i < run->before.nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(view, run->before.nodes.ids[i]);
-        if (node == NULL || node->id == leader || !raft_view_is_voter(node)) {
+        if (node == nullptr || node->id == leader || !raft_view_is_voter(node)) {
             continue;
         }
         if (!is_strict && run->subject.may_hide_followers && raft_view_is_up(node)) {
@@ -127,7 +127,7 @@ static const struct raft_view_node *find_unsettled(const struct experiment *run,
             return node;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Nodes with equal timeouts may split their votes for ever. Between rounds, this lets the one with
@@ -135,22 +135,22 @@ static const struct raft_view_node *find_unsettled(const struct experiment *run,
 static void break_tie(struct experiment *run)
 {
     const struct raft_view *view = run->call->view;
-    const struct raft_shm_node *best = NULL;
+    const struct raft_shm_node *best = nullptr;
     char name[16];
     char message[256];
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_shm_node *node = &view->nodes[i].node;
         if (raft_view_has_role(&view->nodes[i], RAFT_ROLE_CANDIDATE) &&
-            (best == NULL || node->last_term > best->last_term ||
+            (best == nullptr || node->last_term > best->last_term ||
              (node->last_term == best->last_term && node->last > best->last))) {
             best = node;
         }
     }
 
-    if (best != NULL && raft_view_can(view, RAFT_CAN_MANAGE)) {
+    if (best != nullptr && raft_view_can(view, RAFT_CAN_MANAGE)) {
         snprintf(name, sizeof name, "n%u", best->id);
-        char *argv[] = {"raftctl", "-c", run->call->paths.name, "campaign", name, NULL};
+        char *argv[] = {"raftctl", "-c", run->call->paths.name, "campaign", name, nullptr};
         (void)script_child_run(run->child, argv, message, sizeof message); /* It is repeated. */
     }
 }
@@ -167,19 +167,19 @@ static raft_id find_unknown_role(const struct raft_view *view)
     return 0;
 }
 
-/* `node` does not follow the leader; NULL = there is no such node. */
+/* `node` does not follow the leader; nullptr = there is no such node. */
 static void report_unsettled(struct experiment *run, const struct raft_view_node *node)
 {
     char why[FAILOVER_TEXT] = "the cluster did not settle: it has no stable leader";
     int code = EXIT_NOT_LIVE;
     raft_id unknown = find_unknown_role(run->call->view);
-    if (unknown != 0 && (node == NULL || raft_view_is_up(node))) {
+    if (unknown != 0 && (node == nullptr || raft_view_is_up(node))) {
         snprintf(why, sizeof why, "cannot start a round: the role of n%u is not known", unknown);
         code = EXIT_REFUSED;
     } else if (run->subject.may_hide_followers && failover_find_leader(run) == 0) {
         snprintf(why, sizeof why, "cannot start a round: the nodes do not report a leader");
         code = EXIT_REFUSED;
-    } else if (node != NULL && failover_find_leader(run) != 0) {
+    } else if (node != nullptr && failover_find_leader(run) != 0) {
         snprintf(why, sizeof why, "the cluster did not settle: n%u is not following the leader",
                  node->id);
     }
@@ -204,12 +204,12 @@ bool failover_settle(struct experiment *run)
         /* The time starts again with each new leader or term, and while a node does not follow. If
          * a node lags or does not show that it follows, the wait is longer. */
         if (leader == 0 || leader != run->followed.leader || view->term != run->followed.term ||
-            unsettled != NULL) {
+            unsettled != nullptr) {
             run->followed.leader = leader;
             run->followed.term = view->term;
             run->followed.since_ms = now_ms;
         } else if (now_ms - run->followed.since_ms >=
-                   timeout_ms * (find_unsettled(run, true) == NULL ? 1 : CATCH_UP_TIMEOUTS)) {
+                   timeout_ms * (find_unsettled(run, true) == nullptr ? 1 : CATCH_UP_TIMEOUTS)) {
             return true;
         }
 
@@ -234,7 +234,7 @@ bool failover_place_leader(struct experiment *run)
     char name[16];
     char message[FAILOVER_TEXT] = "";
     snprintf(name, sizeof name, "n%u", wanted);
-    char *argv[] = {"raftctl", "-c", run->call->paths.name, "transfer", name, NULL};
+    char *argv[] = {"raftctl", "-c", run->call->paths.name, "transfer", name, nullptr};
 
     for (uint32_t transfers = 0; wanted != 0 && run->followed.leader != wanted; transfers++) {
         if (transfers == TRANSFERS_MAX) {

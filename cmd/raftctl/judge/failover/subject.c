@@ -28,7 +28,7 @@ static int check_cluster(const struct failover_subject *subject)
 
     /* The traffic of new servers shows roles only after their first election. */
     bool may_show_soon =
-        subject->scratch_guard != NULL && raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
+        subject->scratch_guard != nullptr && raft_view_can(view, RAFT_CAN_SHOW_AT_ONCE);
     if (!raft_view_can(view, RAFT_CAN_SHOW_ROLE) && !may_show_soon) {
         if (raft_view_reads_traffic(view)) {
             return complain(
@@ -102,7 +102,7 @@ static int find_leader(struct failover_subject *subject, const struct raft_spec 
     }
 
     const struct raft_view_node *node = raft_view_find(call->view, subject->leader);
-    if (node == NULL || !raft_view_is_up(node) || !raft_view_is_voter(node)) {
+    if (node == nullptr || !raft_view_is_up(node) || !raft_view_is_voter(node)) {
         return complain(call, EXIT_REFUSED,
                         "--leader: n%u is not a running voter, so it cannot lead", subject->leader);
     }
@@ -129,7 +129,7 @@ static void describe_setting(const struct failover_subject *subject, const struc
     }
 
     /* Only a temporary cluster is known to have the environment of this process. */
-    if (subject->scratch_guard != NULL && raft_summary_timing_at_start(spec, words)) {
+    if (subject->scratch_guard != nullptr && raft_summary_timing_at_start(spec, words)) {
         append(text, FAILOVER_TEXT, ", %s", words);
     } else if (summary.timing[0] != 0) {
         append(text, FAILOVER_TEXT, ", %s", summary.timing);
@@ -171,7 +171,7 @@ static void note_timing(const struct failover_subject *subject, const struct raf
     }
 
     /* Only a temporary cluster is known to have the environment of this process. */
-    bool is_passed = subject->scratch_guard != NULL && !raft_recipe_is_timing_overridden(spec);
+    bool is_passed = subject->scratch_guard != nullptr && !raft_recipe_is_timing_overridden(spec);
     snprintf(text, sizeof text, "%" PRIu64 "%s",
              subject->call->view->cluster.election_timeout / 1000, is_passed ? "" : " (assumed)");
     raft_json_add_string(result->settings, "election_timeout_ms", text);
@@ -252,7 +252,7 @@ static void note_command(const char *const *words, struct failover_result *resul
     char text[RAFT_SUMMARY_TEXT];
     uint64_t digest = RAFT_HASH_SEED;
     size_t count = 0;
-    for (; words[count] != NULL; count++) {
+    for (; words[count] != nullptr; count++) {
         digest = raft_hash_bytes(digest, words[count], strlen(words[count]) + 1);
     }
 
@@ -275,7 +275,7 @@ static const struct raft_recipe_step *find_probe(const struct raft_recipe *recip
             return &recipe->probes[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The output and the traffic of a server are read at once. Other files and requests are polled. */
@@ -283,13 +283,13 @@ static void read_recipe(const struct raft_recipe *recipe, struct failover_subjec
 {
     const struct raft_recipe_step *leader = find_probe(recipe, RAFT_RECIPE_LEADER);
     const struct raft_recipe_step *role = find_probe(recipe, RAFT_RECIPE_ROLE);
-    if (role == NULL) {
+    if (role == nullptr) {
         role = leader;
     }
 
-    bool asks_role = role != NULL && role->source != RAFT_RECIPE_FILE;
-    bool asks_leader = leader != NULL && leader->source != RAFT_RECIPE_FILE;
-    subject->has_late_roles = asks_role || (role != NULL && strcmp(role->target, "log") != 0);
+    bool asks_role = role != nullptr && role->source != RAFT_RECIPE_FILE;
+    bool asks_leader = leader != nullptr && leader->source != RAFT_RECIPE_FILE;
+    subject->has_late_roles = asks_role || (role != nullptr && strcmp(role->target, "log") != 0);
     subject->may_hide_followers =
         !asks_role && !asks_leader && raft_view_has_servers(subject->call->view);
 
@@ -314,7 +314,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
 
     must(call_spec(call, &spec));
     code = check_fault(subject);
-    if (code == EXIT_DONE && plan->leader != NULL) {
+    if (code == EXIT_DONE && plan->leader != nullptr) {
         code = find_leader(subject, &spec, plan->leader);
     }
     if (code != EXIT_DONE) {
@@ -337,7 +337,7 @@ int failover_subject_open(struct failover_subject *subject, const struct failove
 
     note_settings(subject, &spec);
     note_tuning(&spec, subject->result);
-    if (plan->command != NULL) {
+    if (plan->command != nullptr) {
         note_command(plan->command, subject->result);
     }
     return EXIT_DONE;

@@ -7,7 +7,7 @@ static void print_one(const struct call *call, const struct failover_result *res
 {
     char text[FAILOVER_TEXT];
     struct table table;
-    table_begin(&table, (const char *[]){"", "median", "p90", "worst", "rounds", NULL});
+    table_begin(&table, (const char *[]){"", "median", "p90", "worst", "rounds", nullptr});
     table.right = ~UINT64_C(1);
 
     for (enum failover_phase phase = 0; phase < FAILOVER_PHASES; phase++) {
@@ -96,7 +96,7 @@ static void print_settings(const struct call *call, const struct failover_compar
     }
 
     for (uint32_t i = 0; i < all->count; i++) {
-        if (all->results[i].settings == NULL) {
+        if (all->results[i].settings == nullptr) {
             printf("%s does not list all its settings, so more may differ\n", all->results[i].name);
             knows_all = false;
         }

@@ -29,7 +29,7 @@ static bool is_from_file(const struct raft_spec *spec, const struct raft_fault *
 static void warn_of_faults(const struct call *call, const struct raft_spec *spec)
 {
     static struct raft_view view;
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     char path[PATH_MAX];
     char text[RAFT_SIDES_TEXT];
 
@@ -73,7 +73,7 @@ static bool read_original(const struct call *call, struct raft_spec *spec)
 
     const char *path = cluster_file_like(call);
     struct raft_spec_options options = {.name = call->paths.name};
-    if (path != NULL) {
+    if (path != nullptr) {
         options.file = cluster_file_read_like(call, path, true);
         options.restart_crash = options.file->spec.restart_crash;
     } else {
@@ -81,7 +81,7 @@ static bool read_original(const struct call *call, struct raft_spec *spec)
     }
 
     must_succeed(call, raft_spec_fill(&options, spec, message, sizeof message), message);
-    return options.file != NULL && options.file->asks_for_timing;
+    return options.file != nullptr && options.file->asks_for_timing;
 }
 
 /* In a list of faults, the commas of "kill n1,n2" separate nodes. */
@@ -92,7 +92,7 @@ static bool ends_value(const char *at, bool are_faults)
     }
 
     const char *next = at + 1 + strspn(at + 1, " ");
-    return !are_faults || strchr("'\"", *next) != NULL || failover_fault_begins(next);
+    return !are_faults || strchr("'\"", *next) != nullptr || failover_fault_begins(next);
 }
 
 /* Returns the length of the first value. A comma in brackets or quotes is part of it. */
@@ -126,7 +126,7 @@ static void set_server(const struct call *call, const char *like, bool keeps_tim
 {
     static struct raft_spec server;
     if (strcmp(like, "raftctl") == 0) {
-        raft_variant_set_server(variant, NULL);
+        raft_variant_set_server(variant, nullptr);
         return;
     }
 
@@ -158,7 +158,7 @@ static void check_variant(const struct call *call, const char *label,
 static void unquote(char *value)
 {
     size_t bytes = strlen(value);
-    if (bytes >= 2 && strchr("'\"", value[0]) != NULL && value[bytes - 1] == value[0]) {
+    if (bytes >= 2 && strchr("'\"", value[0]) != nullptr && value[bytes - 1] == value[0]) {
         memmove(value, value + 1, bytes - 2);
         value[bytes - 2] = 0;
     }
@@ -211,7 +211,7 @@ static const char *read_field(const struct call *call, struct failover_compariso
 {
     const char *text = options_text(&call->options, "vary", "");
     const char *at = strchr(text, '=');
-    if (at == NULL || at == text) {
+    if (at == nullptr || at == text) {
         fatal(call, EXIT_USAGE,
               "--vary: expected a cluster file field and its values, such as nodes=3,5,7");
     }
@@ -229,13 +229,13 @@ void failover_vary_read(const struct call *call, const struct failover_plan *pla
 {
     static struct original original;
     char value[RAFT_SPEC_PROGRAM_BYTES];
-    const char *at = options_given(&call->options, "vary") ? read_field(call, all) : NULL;
+    const char *at = options_given(&call->options, "vary") ? read_field(call, all) : nullptr;
 
     original.by = plan->by;
     original.asks_for_timing = read_original(call, &original.spec);
     raft_variant_begin(&original.spec);
 
-    if (at == NULL) {
+    if (at == nullptr) {
         const char *file = options_text(&call->options, "file", "");
         snprintf(value, sizeof value, "%s", options_text(&call->options, "like", basename(file)));
         add_variant(call, &original, value, variants, all);
@@ -269,7 +269,7 @@ int failover_vary_run(const struct call *call, const struct failover_plan *plan,
 {
     static struct scratch scratches[FAILOVER_RESULTS_MAX];
     struct failover_subject subjects[FAILOVER_RESULTS_MAX];
-    struct script_child child = {.shown = NULL};
+    struct script_child child = {.shown = nullptr};
     int code = EXIT_DONE;
     script_child_open(call, &child);
 

@@ -25,7 +25,7 @@ void failover_writer_open(struct call *call, struct failover_writer *writer, uin
                                        .limit_ms = limit_ms,
                                        .is_server = raft_view_has_servers(call->view)};
     snprintf(writer->app, sizeof writer->app, "%s", ask_find_app(call));
-    pthread_mutex_init(&writer->lock, NULL);
+    pthread_mutex_init(&writer->lock, nullptr);
 
     /* Nodes that detect repeated writes need only the first thread. writer.h explains the other
      * two. */
@@ -83,7 +83,7 @@ static void write_once(const struct client_thread *thread, struct raft_client_ta
     }
     pthread_mutex_unlock(&writer->lock);
 
-    (void)poll(NULL, 0, raft_clock_left_ms(next_ms)); /* An early write does no harm. */
+    (void)poll(nullptr, 0, raft_clock_left_ms(next_ms)); /* An early write does no harm. */
 }
 
 /* Returns how long the last acknowledged write took. */
@@ -171,7 +171,7 @@ static void write_to_held_leader(const struct client_thread *thread)
             write_once(thread,
                        (struct raft_client_target){.only = writer->leader, .timeout_ms = ms});
         } else {
-            (void)poll(NULL, 0, PERIOD_MS); /* The loop looks again in any case. */
+            (void)poll(nullptr, 0, PERIOD_MS); /* The loop looks again in any case. */
         }
     }
 }

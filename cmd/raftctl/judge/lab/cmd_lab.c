@@ -85,14 +85,14 @@ static int read_course(const struct call *call, struct course *course)
 static const char *get_text(const struct raft_tree *exercise, const char *key)
 {
     const struct raft_tree *field = raft_tree_find(exercise, key);
-    return field != NULL ? field->text : "";
+    return field != nullptr ? field->text : "";
 }
 
-/* Returns the first item of this list or map, or NULL. The others follow by `next`. */
+/* Returns the first item of this list or map, or nullptr. The others follow by `next`. */
 static const struct raft_tree *get_items(const struct raft_tree *exercise, const char *key)
 {
     const struct raft_tree *field = raft_tree_find(exercise, key);
-    return field != NULL ? field->first : NULL;
+    return field != nullptr ? field->first : nullptr;
 }
 
 /* Adds [index, term, key, value] of a put for the page, because a recording has no values. An entry
@@ -103,11 +103,11 @@ static void add_entry_value(void *values, raft_id id, const struct raft_entry *e
     (void)id;
     if (entry->type == RAFT_ENTRY_CONFIG ||
         (raft_kv_decode(raft_node_command(entry), &command) && command.op == RAFT_KV_PUT)) {
-        struct raft_json *one = raft_json_add_array(values, NULL);
-        raft_json_add_count(one, NULL, entry->index);
-        raft_json_add_count(one, NULL, entry->term);
-        raft_json_add_bytes(one, NULL, command.key.data, command.key.bytes);
-        raft_json_add_bytes(one, NULL, command.value.data, command.value.bytes);
+        struct raft_json *one = raft_json_add_array(values, nullptr);
+        raft_json_add_count(one, nullptr, entry->index);
+        raft_json_add_count(one, nullptr, entry->term);
+        raft_json_add_bytes(one, nullptr, command.key.data, command.key.bytes);
+        raft_json_add_bytes(one, nullptr, command.value.data, command.value.bytes);
     }
 }
 
@@ -123,12 +123,12 @@ static void add_lesson(struct raft_json *lessons, const struct raft_tree *exerci
     raft_player_observe(player, &observer);
     while (raft_player_position(player) < raft_player_end(player) && raft_player_next(player)) {
     }
-    raft_player_observe(player, NULL);
+    raft_player_observe(player, nullptr);
 
     record_sim_play(&sim, player);
     (void)snprintf(title, sizeof title, "%u. %s", exercise->position + 1,
                    get_text(exercise, "title"));
-    struct raft_json *lesson = raft_recording_json(sim.recording, title, NULL, RECORDING_BYTES);
+    struct raft_json *lesson = raft_recording_json(sim.recording, title, nullptr, RECORDING_BYTES);
     record_sim_free(&sim);
 
     raft_json_add(lesson, "values", values);
@@ -139,24 +139,24 @@ static void add_lesson(struct raft_json *lessons, const struct raft_tree *exerci
     for (const struct raft_tree *one = get_items(exercise, "questions"); one; one = one->next) {
         raft_json_add_string(questions, one->key, one->text);
     }
-    raft_json_add(lessons, NULL, lesson);
+    raft_json_add(lessons, nullptr, lesson);
 }
 
 static int save_course(const struct call *call, const struct course *course, const char *path)
 {
     struct raft_json *json = raft_json_object();
     struct raft_json *lessons = raft_json_add_array(json, "recordings");
-    for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
+    for (const struct raft_tree *one = course->exercises->first; one != nullptr; one = one->next) {
         char story[2 * PATH_MAX];
         char message[1024] = "";
-        char *text = NULL;
+        char *text = nullptr;
 
         (void)snprintf(story, sizeof story, "%s/%s", course->folder, get_text(one, "story"));
         int code = sim_read_text(call, story, RAFT_TREE_BYTES_MAX, &text);
         struct raft_player *player =
-            code == EXIT_DONE ? raft_player_open(text, message, sizeof message) : NULL;
+            code == EXIT_DONE ? raft_player_open(text, message, sizeof message) : nullptr;
         free(text);
-        if (player == NULL || message[0] != '\0') {
+        if (player == nullptr || message[0] != '\0') {
             raft_player_close(&player);
             raft_json_free(&json);
             return code != EXIT_DONE ? code : complain(call, EXIT_FALSE, "%s:%s", story, message);
@@ -193,13 +193,13 @@ static int run_line(struct lab *lab, const char *line)
     return has_error ? complain(lab->call, NOT_RUN, "%s", message) : code;
 }
 
-/* Runs this line and the next ones. Returns the one that has failed, or NULL. */
+/* Runs this line and the next ones. Returns the one that has failed, or nullptr. */
 static const char *run_lines(struct lab *lab, const struct raft_tree *line)
 {
-    while (line != NULL && run_line(lab, line->text) == EXIT_DONE) {
+    while (line != nullptr && run_line(lab, line->text) == EXIT_DONE) {
         line = line->next;
     }
-    return line != NULL ? line->text : NULL;
+    return line != nullptr ? line->text : nullptr;
 }
 
 /* Prints the head, and then the text. Its further lines are indented by the width of the head. */
@@ -215,7 +215,7 @@ static void print_questions(const struct raft_tree *exercise, bool has_answers)
         print_paragraph("  - ", one->key);
         if (has_answers) {
             print_paragraph("    ", one->text);
-            printf("%s", one->next != NULL ? "\n" : "");
+            printf("%s", one->next != nullptr ? "\n" : "");
         }
     }
 }
@@ -250,29 +250,29 @@ static void print_exercise(const struct lab *lab)
 static int set_up(struct lab *lab, const char *folder)
 {
     char line[64];
-    const char *failed = NULL;
+    const char *failed = nullptr;
 
     (void)unsetenv("RAFTCTL_APP"); /* It cannot fail with this name. The exercises need kv. */
-    for (uint32_t i = 1; i <= lab->exercise->parent->count && failed == NULL; i++) {
+    for (uint32_t i = 1; i <= lab->exercise->parent->count && failed == nullptr; i++) {
         (void)snprintf(line, sizeof line, "down --wipe --yes -c " LAB_CLUSTER "%u", i);
         int code = run_line(lab, line);
-        failed = code == EXIT_DONE || code == EXIT_NO_SUCH ? NULL : line;
+        failed = code == EXIT_DONE || code == EXIT_NO_SUCH ? nullptr : line;
     }
 
-    if (failed == NULL) {
+    if (failed == nullptr) {
         failed = run_lines(lab, get_items(lab->exercise, "setup"));
     }
-    if (failed == NULL) {
+    if (failed == nullptr) {
         (void)snprintf(line, sizeof line, "use %s", lab->cluster);
-        failed = run_line(lab, line) == EXIT_DONE ? NULL : line;
+        failed = run_line(lab, line) == EXIT_DONE ? nullptr : line;
     }
 
-    if (failed != NULL) {
+    if (failed != nullptr) {
         (void)fputs(lab->child.output, stderr);
         const char *here = strstr(failed, "$here"); /* The message shows its value, the folder. */
         return complain(lab->call, EXIT_FALSE, "cannot set up the exercise: \"%.*s%s%s\" %s",
-                        (int)strcspn(failed, "$"), failed, here != NULL ? folder : "",
-                        here != NULL ? here + strlen("$here") : "",
+                        (int)strcspn(failed, "$"), failed, here != nullptr ? folder : "",
+                        here != nullptr ? here + strlen("$here") : "",
                         lab->child.signal != 0 ? "was interrupted" : "failed");
     }
 
@@ -294,11 +294,11 @@ static int check_goals(struct lab *lab)
         printf("$ %s %s\n", lab->raftctl, one->text);
         (void)run_line(lab, one->text); /* It may fail while the task is not done. */
     }
-    lab->child.shown = NULL;
+    lab->child.shown = nullptr;
 
     bool is_done = true;
     for (const struct raft_tree *one = get_items(lab->exercise, "goals"); one; one = one->next) {
-        bool is_seen = run_lines(lab, one->first) == NULL;
+        bool is_seen = run_lines(lab, one->first) == nullptr;
         print_paragraph(is_seen ? "\nSeen:    " : "\nMISSING: ", one->key);
         is_done &= is_seen;
     }
@@ -326,7 +326,7 @@ static int run_exercise(const struct call *call, const struct course *course,
     const char *env_cluster = getenv("RAFTCTL_CLUSTER");
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
     bool can_use = cluster_file_name(call, name, sizeof name) == EXIT_DONE && name[0] == '\0' &&
-                   (env_cluster == NULL || env_cluster[0] == '\0');
+                   (env_cluster == nullptr || env_cluster[0] == '\0');
 
     struct lab lab = {.call = call, .exercise = exercise};
     (void)snprintf(lab.cluster, sizeof lab.cluster, LAB_CLUSTER "%u", exercise->position + 1);
@@ -354,7 +354,7 @@ static int run_exercise(const struct call *call, const struct course *course,
 
 static const struct raft_tree *find_exercise(const struct call *call, const struct course *course)
 {
-    for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
+    for (const struct raft_tree *one = course->exercises->first; one != nullptr; one = one->next) {
         char number[16];
         (void)snprintf(number, sizeof number, "%u", one->position + 1);
         if (strcmp(call->argv[0], number) == 0) {
@@ -371,7 +371,7 @@ static int list_or_run(const struct call *call, const struct course *course)
         return run_exercise(call, course, find_exercise(call, course));
     }
 
-    for (const struct raft_tree *one = course->exercises->first; one != NULL; one = one->next) {
+    for (const struct raft_tree *one = course->exercises->first; one != nullptr; one = one->next) {
         printf("%2u  %s\n", one->position + 1, get_text(one, "title"));
     }
     printf("\nraftctl lab N                    set up exercise N on a real cluster\nraftctl lab "
@@ -381,9 +381,10 @@ static int list_or_run(const struct call *call, const struct course *course)
 
 void lab_print_names(struct call *call)
 {
-    struct course course = {.exercises = NULL};
+    struct course course = {.exercises = nullptr};
     if (read_course(call, &course) == EXIT_DONE) {
-        for (const struct raft_tree *one = course.exercises->first; one != NULL; one = one->next) {
+        for (const struct raft_tree *one = course.exercises->first; one != nullptr;
+             one = one->next) {
             printf("%u\t%s\n", one->position + 1, get_text(one, "title"));
         }
     }
@@ -393,18 +394,18 @@ void lab_print_names(struct call *call)
 static void check_lab(struct call *call)
 {
     const struct options *options = &call->options;
-    const char *page = options_text(options, "page", NULL);
+    const char *page = options_text(options, "page", nullptr);
     int modes = options_given(options, "check") + options_given(options, "answers") +
                 options_given(options, "text");
     bool has_number = call->argc > 0;
 
     output_check_page(call, page, "");
-    if (modes > 1 || (modes == 1 && !has_number) || (page != NULL && has_number)) {
+    if (modes > 1 || (modes == 1 && !has_number) || (page != nullptr && has_number)) {
         fatal(call, EXIT_USAGE, "usage: lab N [--check | --answers | --text], or lab --page FILE");
     }
 
     if (call->is_rehearsal && has_number) {
-        struct course course = {.exercises = NULL};
+        struct course course = {.exercises = nullptr};
         must(read_course(call, &course));
         (void)find_exercise(call, &course);
     }
@@ -413,11 +414,11 @@ static void check_lab(struct call *call)
 static int run_lab(struct call *call)
 {
 
-    const char *page = options_text(&call->options, "page", NULL);
-    struct course course = {.exercises = NULL};
+    const char *page = options_text(&call->options, "page", nullptr);
+    struct course course = {.exercises = nullptr};
     int code = read_course(call, &course);
     if (code == EXIT_DONE) {
-        code = page != NULL ? save_course(call, &course, page) : list_or_run(call, &course);
+        code = page != nullptr ? save_course(call, &course, page) : list_or_run(call, &course);
     }
     raft_tree_free(&course.exercises);
     return code;

@@ -61,7 +61,7 @@ const struct command command_run = {
     .run = run_script,
 };
 
-enum { SHOWN_LINES = 40, SHOWN_BYTES = 1024, FIXED_WORDS = 4 /* raftctl -c NAME, NULL */ };
+enum { SHOWN_LINES = 40, SHOWN_BYTES = 1024, FIXED_WORDS = 4 /* raftctl -c NAME, nullptr */ };
 
 /* One run of a script. */
 struct script_run {
@@ -70,7 +70,7 @@ struct script_run {
     struct script_child child;
     struct script_variables variables;
     struct raft_words words;        /* of the present line */
-    const struct script_line *last; /* the last command; NULL = none yet */
+    const struct script_line *last; /* the last command; nullptr = none yet */
     int exit;                       /* its exit code */
     uint64_t commands;
     uint64_t expectations;
@@ -79,11 +79,11 @@ struct script_run {
 static void report_json(const struct script_run *run, const struct script_line *line,
                         const char *why)
 {
-    struct raft_json *json = new_object("raftctl.run/1", NULL);
+    struct raft_json *json = new_object("raftctl.run/1", nullptr);
     raft_json_add_string(json, "file", run->script.file);
     raft_json_add_integer(json, "line", line->number);
     raft_json_add_string(json, "text", line->text);
-    raft_json_add_bool(json, "ok", why == NULL);
+    raft_json_add_bool(json, "ok", why == nullptr);
     raft_json_add_string(json, "why", why);
     raft_json_add_integer(json, "exit", run->exit);
     raft_json_add_bytes(json, "output", run->child.output, run->child.bytes);
@@ -115,7 +115,7 @@ static void print_output(const struct script_run *run)
 
     while (at < end) {
         const char *stop = memchr(at, '\n', (size_t)(end - at));
-        if (stop == NULL) {
+        if (stop == nullptr) {
             stop = end;
         }
         raft_text_escape((struct raft_span){at, (size_t)(stop - at)}, line, sizeof line);
@@ -131,7 +131,7 @@ static void print_output(const struct script_run *run)
     const struct call *call = run->call;
     complain(call, EXIT_FALSE, "%s:%u: %s: %s", run->script.file, line->number, line->text, why);
 
-    if (run->last != NULL) {
+    if (run->last != nullptr) {
         fputs("  seen", stderr);
         if (run->last != line) {
             fputs(" of \"", stderr);
@@ -149,14 +149,14 @@ static void print_output(const struct script_run *run)
     end_program(EXIT_FALSE);
 }
 
-/* Ends a line: prints its JSON, and fails unless why is NULL. */
+/* Ends a line: prints its JSON, and fails unless why is nullptr. */
 static void finish_line(const struct script_run *run, const struct script_line *line,
                         const char *why)
 {
     if (run->call->json) {
         report_json(run, line, why);
     }
-    if (why != NULL) {
+    if (why != nullptr) {
         fail(run, line, why);
     }
 }
@@ -166,7 +166,7 @@ static void store_output(struct script_run *run, const char *name)
     size_t bytes = run->child.bytes;
     bool has_newline = bytes > 0 && run->child.output[bytes - 1] == '\n';
     char *value = strndup(run->child.output, bytes - (has_newline ? 1 : 0));
-    ASSERT(value != NULL);
+    ASSERT(value != nullptr);
     script_set(&run->variables, name, value);
     free(value);
 }
@@ -186,14 +186,14 @@ static int run_child(struct script_run *run, const struct script_line *line, cha
     for (size_t i = line->first; i < run->words.count; i++) {
         argv[count++] = run->words.words[i];
     }
-    argv[count] = NULL;
+    argv[count] = nullptr;
 
-    if (!line->prints_value || run->child.shown == NULL || !isatty(STDOUT_FILENO)) {
+    if (!line->prints_value || run->child.shown == nullptr || !isatty(STDOUT_FILENO)) {
         return script_child_run(&run->child, argv, message, message_bytes);
     }
 
     /* The child writes to a pipe, so it prints the value raw. This escapes it for the terminal. */
-    run->child.shown = NULL;
+    run->child.shown = nullptr;
     int code = script_child_run(&run->child, argv, message, message_bytes);
     run->child.shown = stdout;
     print_value((struct raft_span){run->child.output, run->child.bytes}, true);
@@ -205,13 +205,13 @@ static void print_warnings(const struct script_run *run, const struct script_lin
 {
     char text[8192];
     raft_spawn_result_warnings(run->child.result, text, sizeof text);
-    for (char *rest = text; !run->call->quiet && rest != NULL && rest[0] != 0;) {
+    for (char *rest = text; !run->call->quiet && rest != nullptr && rest[0] != 0;) {
         complain(run->call, EXIT_DONE, "%s:%u: %s", run->script.file, line->number,
                  strsep(&rest, "\n"));
     }
 }
 
-/* Returns why a command that has run does not do what its line demands; NULL = it does. */
+/* Returns why a command that has run does not do what its line demands; nullptr = it does. */
 static const char *judge_exit(const struct script_line *line, int code, bool is_mistake)
 {
     /* A command that a signal has ended is no expected failure either. */
@@ -225,9 +225,9 @@ static const char *judge_exit(const struct script_line *line, int code, bool is_
     }
 
     if (line->shall_fail) {
-        return code == EXIT_DONE ? "it succeeded, but was expected to fail" : NULL;
+        return code == EXIT_DONE ? "it succeeded, but was expected to fail" : nullptr;
     }
-    return code == EXIT_DONE ? NULL : "it failed";
+    return code == EXIT_DONE ? nullptr : "it failed";
 }
 
 /* Runs the command between its echo and its warnings. Sets run->exit; -1 = see `why`. */
@@ -235,7 +235,7 @@ static void run_shown(struct script_run *run, const struct script_line *line, ch
                       size_t why_bytes)
 {
     FILE *shown = run->child.shown;
-    if (shown != NULL) {
+    if (shown != nullptr) {
         fputs("> ", shown);
         raft_text_print(shown, line->text);
         fputc('\n', shown);
@@ -246,7 +246,7 @@ static void run_shown(struct script_run *run, const struct script_line *line, ch
 
     /* The next echo begins a line, also after a user's program. */
     bool lacks_newline = run->child.bytes > 0 && run->child.output[run->child.bytes - 1] != '\n';
-    if (line->runs_program && lacks_newline && shown != NULL) {
+    if (line->runs_program && lacks_newline && shown != nullptr) {
         fputc('\n', shown);
     }
 
@@ -286,7 +286,7 @@ static void play_expect(struct script_run *run, const struct script_line *line)
                                .is_cut = run->child.bytes == SCRIPT_OUTPUT_BYTES_MAX,
                                .exit = run->exit};
     run->expectations++;
-    finish_line(run, line, script_expect(&run->words, &seen, why, sizeof why) ? NULL : why);
+    finish_line(run, line, script_expect(&run->words, &seen, why, sizeof why) ? nullptr : why);
 }
 
 /* Starts the next round of a repeat. After the last round, $round gets the value of the enclosing
@@ -342,7 +342,7 @@ static size_t play_line(struct script_run *run, size_t at)
 static void read_script(const struct call *call, struct script *script)
 {
     char message[1024] = "";
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     const char *path = call->argv[0];
 
@@ -359,13 +359,13 @@ static void read_script(const struct call *call, struct script *script)
 
 static int run_script(struct call *call)
 {
-    const char *timeout = options_text(&call->options, "timeout", NULL);
+    const char *timeout = options_text(&call->options, "timeout", nullptr);
     struct script_run run = {.call = call,
-                             .child.shown = call->json || call->quiet ? NULL : stdout};
+                             .child.shown = call->json || call->quiet ? nullptr : stdout};
 
     read_script(call, &run.script);
 
-    if (timeout != NULL && setenv("RAFTCTL_TIMEOUT", timeout, 1) != 0) {
+    if (timeout != nullptr && setenv("RAFTCTL_TIMEOUT", timeout, 1) != 0) {
         fatal(call, EXIT_FALSE, "cannot set RAFTCTL_TIMEOUT: %s", strerror(errno));
     }
     setenv("RAFTCTL_IN_RUN", "1", 1); /* for call_warn() in the commands that it runs */

@@ -122,13 +122,13 @@ static void parse_condition(const struct call *call, int argc, const char *const
 /* Checks the syntax of the condition. A real call checks its nodes once the cluster is open. */
 static void check_condition(struct call *call)
 {
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     parse_condition(call, call->argc, call->argv, 0, &condition);
     raft_condition_free(&condition);
 
     const char *or_fail =
-        call->command == &command_wait ? options_text(&call->options, "or-fail", NULL) : NULL;
-    if (or_fail != NULL) {
+        call->command == &command_wait ? options_text(&call->options, "or-fail", nullptr) : nullptr;
+    if (or_fail != nullptr) {
         parse_condition(call, 1, &or_fail, 0, &condition);
         raft_condition_free(&condition);
     }
@@ -137,7 +137,7 @@ static void check_condition(struct call *call)
 static void open_cluster(struct call *call)
 {
     must(call_open(call, true));
-    if (call->view == NULL) {
+    if (call->view == nullptr) {
         end_program(call_stopped(call));
     }
 }
@@ -261,7 +261,7 @@ static void warn_of_earlier_failover(const struct call *call,
 /* A term about an unknown node has tested nothing, whether it is true or false. */
 static void note_unknown_nodes(const struct call *call, const struct raft_condition *condition)
 {
-    for (uint32_t i = 0; condition != NULL && i < condition->terms_count; i++) {
+    for (uint32_t i = 0; condition != nullptr && i < condition->terms_count; i++) {
         const struct raft_condition_term *term = &condition->terms[i];
         struct raft_target target;
         char why[160];
@@ -269,7 +269,7 @@ static void note_unknown_nodes(const struct call *call, const struct raft_condit
         raft_text_format(id, sizeof id, "n%u", term->id);
 
         const char *text = term->id != 0 ? id : term->target;
-        if (raft_target_parse(text, call->view, NULL, &target, why, sizeof why) != RAFT_OK) {
+        if (raft_target_parse(text, call->view, nullptr, &target, why, sizeof why) != RAFT_OK) {
             mistakes_note_name(call, target.unknown);
         }
     }
@@ -297,7 +297,7 @@ static void print_result(struct call *call, const struct raft_condition *conditi
         return;
     }
 
-    struct raft_json *json = new_object("raftctl.condition/1", NULL);
+    struct raft_json *json = new_object("raftctl.condition/1", nullptr);
     if (code == EXIT_INCONCLUSIVE) {
         raft_json_add_null(json, "holds");
     } else {
@@ -329,16 +329,16 @@ static const char *find_obstacle(struct call *call, const struct waiting *waitin
         open_bound_begin(&or_fail_bound);
     }
 
-    const char *obstacle = NULL;
+    const char *obstacle = nullptr;
     if (depends_on(waiting->condition, 1U << RAFT_CONDITION_HEALTHY)) {
         obstacle = after_start_find_unfinished(call);
     }
-    if (obstacle != NULL || expects_outage(waiting->condition)) {
+    if (obstacle != nullptr || expects_outage(waiting->condition)) {
         return obstacle;
     }
 
     obstacle = open_bound_find(&goal_bound);
-    return obstacle != NULL ? obstacle : open_bound_find(&or_fail_bound);
+    return obstacle != nullptr ? obstacle : open_bound_find(&or_fail_bound);
 }
 
 static int run_wait(struct call *call)
@@ -346,7 +346,7 @@ static int run_wait(struct call *call)
     struct waiting waiting = {.timeout_ms = options_number(&call->options, "timeout", TIMEOUT_MS),
                               .find_obstacle = find_obstacle,
                               .hold_ms = options_number(&call->options, "hold", 0)};
-    const char *or_fail = options_text(&call->options, "or-fail", NULL);
+    const char *or_fail = options_text(&call->options, "or-fail", nullptr);
 
     open_cluster(call);
 
@@ -356,7 +356,7 @@ static int run_wait(struct call *call)
     if (waiting.hold_ms > 0) {
         raft_condition_count_from_fault(waiting.condition);
     }
-    if (or_fail != NULL) {
+    if (or_fail != nullptr) {
         parse_condition(call, 1, &or_fail, waiting.after, &waiting.or_fail);
     }
 
@@ -371,7 +371,7 @@ static int run_wait(struct call *call)
     if (code == EXIT_DONE) {
         warn_of_earlier_failover(call, waiting.condition);
         open_bound_warn_of_idle_disk(&goal_bound);
-    } else if (code == EXIT_FALSE && waiting.or_fail != NULL) {
+    } else if (code == EXIT_FALSE && waiting.or_fail != nullptr) {
         offending_rows_print(call, waiting.or_fail, true);
     } else if (code == EXIT_TIMEOUT) {
         offending_rows_print(call, waiting.condition, false);
@@ -416,7 +416,7 @@ static void explain_failure(const struct call *call, const struct raft_condition
         (void)complain(call, code, "the condition is not true");
     } else if (code == EXIT_NOT_RUNNING) {
         (void)complain(call, code, "the cluster went down");
-    } else if (open_bound != NULL) {
+    } else if (open_bound != nullptr) {
         (void)complain(call, code, "not known: %s", open_bound);
         if (condition->figures_after <= call->view->seq) {
             fputs("wait for \"new-leader\" or \"healthy\" first, or add \"no-leader\" if you "
@@ -436,8 +436,9 @@ static void explain_failure(const struct call *call, const struct raft_condition
     offending_rows_print(call, condition, false);
 }
 
-/* Returns why a bound in a true condition is open, or NULL. A correct test may assert its bound a
- * moment before a new leader commits, so this may wait for a few seconds, and refresh the view. */
+/* Returns why a bound in a true condition is open, or nullptr. A correct test may assert its bound
+ * a moment before a new leader commits, so this may wait for a few seconds, and refresh the view.
+ */
 static const char *find_open_bound(struct call *call, struct raft_condition *condition)
 {
     struct open_bound bound = {.call = call, .condition = condition, .is_kept = true};
@@ -450,7 +451,7 @@ static const char *find_open_bound(struct call *call, struct raft_condition *con
         why = open_bound_find(&bound);
     }
 
-    if (why == NULL) {
+    if (why == nullptr) {
         open_bound_warn_of_idle_disk(&bound);
     }
     open_bound_finish(&bound);
@@ -459,7 +460,7 @@ static const char *find_open_bound(struct call *call, struct raft_condition *con
 
 static int run_assert(struct call *call)
 {
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     open_cluster(call);
 
     /* Unlike `wait`, `assert` counts all earlier events unless --after is given. */
@@ -476,13 +477,13 @@ static int run_assert(struct call *call)
     struct raft_shm_cursor cursor = {.next = 1};
     int code = waiting_watch(call, condition, &cursor, watch_ms);
 
-    const char *open_bound = NULL;
+    const char *open_bound = nullptr;
     if (code == EXIT_DONE && !expects_outage(condition)) {
         open_bound = find_open_bound(call, condition);
     }
 
     /* The bound may have been broken meanwhile. */
-    if (open_bound != NULL) {
+    if (open_bound != nullptr) {
         bool may_hold =
             raft_condition_holds(condition, call->view) || raft_condition_may_hold(condition);
         code = may_hold ? EXIT_INCONCLUSIVE : EXIT_FALSE;

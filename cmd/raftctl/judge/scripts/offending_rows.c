@@ -10,11 +10,11 @@ static bool offends_term(const struct raft_run_meter *meter, const struct raft_i
                          const struct raft_condition_term *term)
 {
     if (term->kind == RAFT_CONDITION_FAILOVERS) {
-        return incident->failover != NULL && raft_run_meter_counts(meter, incident->failover);
+        return incident->failover != nullptr && raft_run_meter_counts(meter, incident->failover);
     }
 
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    if (term->kind != RAFT_CONDITION_OUTAGE || outage == NULL) {
+    if (term->kind != RAFT_CONDITION_OUTAGE || outage == nullptr) {
         return false;
     }
 
@@ -39,7 +39,7 @@ void offending_rows_print(const struct call *call, const struct raft_condition *
                           bool holds)
 {
     static struct raft_condition copy; /* static because it is large */
-    struct metering metering = {.record = NULL};
+    struct metering metering = {.record = nullptr};
     if (!raft_condition_asks_about_run(condition)) {
         return;
     }

@@ -77,7 +77,7 @@ static bool has_lost_contact(const struct raft_view *view)
 static raft_index find_last(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL || !raft_view_knows(leader, RAFT_KNOWN_LOG)) {
+    if (leader == nullptr || !raft_view_knows(leader, RAFT_KNOWN_LOG)) {
         return view->commit;
     }
     return MAX(leader->node.last, view->commit);
@@ -111,7 +111,7 @@ static bool has_waiting_write(const struct open_bound *bound)
 {
     const struct raft_view *view = bound->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL || view->frozen || has_new_commit(bound)) {
+    if (leader == nullptr || view->frozen || has_new_commit(bound)) {
         return false;
     }
 
@@ -134,7 +134,7 @@ static bool is_outage_open(const struct open_bound *bound)
 {
     const struct raft_outage_list list = list_outages(bound);
     return lacks_leader(bound) || has_lost_contact(bound->call->view) ||
-           raft_outage_find_present(&list) != NULL || has_waiting_write(bound) ||
+           raft_outage_find_present(&list) != nullptr || has_waiting_write(bound) ||
            raft_outages_has_open_wait(&bound->metering.meter->timeline.outages);
 }
 
@@ -193,8 +193,8 @@ void open_bound_begin(struct open_bound *bound)
 const char *open_bound_find(struct open_bound *bound)
 {
     bound->is_settling = false;
-    if (bound->condition == NULL || !raft_condition_asks_about_run(bound->condition)) {
-        return NULL;
+    if (bound->condition == nullptr || !raft_condition_asks_about_run(bound->condition)) {
+        return nullptr;
     }
 
     /* Nothing has happened after a future event, so every upper bound holds. */
@@ -208,7 +208,7 @@ const char *open_bound_find(struct open_bound *bound)
     }
 
     if (!limits_outage(bound)) {
-        return NULL;
+        return nullptr;
     }
 
     if (is_broken_by(bound, RAFT_CONDITION_OUTAGE, bound->condition->figures.outage.least)) {
@@ -223,12 +223,12 @@ const char *open_bound_find(struct open_bound *bound)
     if (is_outage_open(bound)) {
         return "an outage is still open, and may yet break the bound";
     }
-    return bound->is_settling ? "a fault has just begun, and may yet cause an outage" : NULL;
+    return bound->is_settling ? "a fault has just begun, and may yet cause an outage" : nullptr;
 }
 
 void open_bound_warn_of_idle_disk(const struct open_bound *bound)
 {
-    bool was_measured = bound->metering.meter != NULL;
+    bool was_measured = bound->metering.meter != nullptr;
     if (was_measured && limits_outage(bound) && find_idle_fault(bound) != 0) {
         test_warn_on_terminal(bound->call,
                               "no write was seen during the disk fault f%" PRIu64

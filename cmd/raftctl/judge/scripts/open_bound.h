@@ -24,7 +24,7 @@ struct open_bound {
 /* Takes the first look. Call it again whenever the bound has begun to hold anew. */
 void open_bound_begin(struct open_bound *bound);
 
-/* Returns why the bound is open in the call's present view, or NULL. */
+/* Returns why the bound is open in the call's present view, or nullptr. */
 const char *open_bound_find(struct open_bound *bound);
 
 /* Warns if a closed bound on `outage` proves nothing, because no write has met a disk fault. */

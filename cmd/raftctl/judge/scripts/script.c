@@ -81,7 +81,7 @@ static bool check_command(struct parsing *parsing)
                     raft_quote_word(parsing->path).text);
     }
 
-    if (command == NULL) {
+    if (command == nullptr) {
         char advice[64];
         command_describe_unknown(name, advice, sizeof advice);
         return fail(parsing, "unknown command \"%s\"%s", name, advice);
@@ -166,7 +166,7 @@ static bool parse_expect(struct parsing *parsing)
     }
     lines[at].has_expected_exit |= script_expects_exit(&parsing->words);
 
-    return script_expect(&parsing->words, NULL, why, sizeof why) || fail(parsing, "%s", why);
+    return script_expect(&parsing->words, nullptr, why, sizeof why) || fail(parsing, "%s", why);
 }
 
 bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *message,
@@ -254,7 +254,7 @@ static bool parse_line(struct parsing *parsing, char *text)
 /* Returns an allocated copy of the line, without the blanks at both ends. */
 static char *copy_line(const char *start, size_t bytes)
 {
-    while (bytes > 0 && strchr(" \t", start[bytes - 1]) != NULL) {
+    while (bytes > 0 && strchr(" \t", start[bytes - 1]) != nullptr) {
         bytes--;
     }
     while (bytes > 0 && (*start == ' ' || *start == '\t')) {
@@ -263,7 +263,7 @@ static char *copy_line(const char *start, size_t bytes)
     }
 
     char *line = strndup(start, bytes);
-    ASSERT(line != NULL);
+    ASSERT(line != nullptr);
     return line;
 }
 
@@ -278,8 +278,8 @@ static bool parse_all(struct parsing *parsing, const char *text, size_t bytes)
 
     for (parsing->line.number = 1; text < end; parsing->line.number++) {
         const char *stop = memchr(text, '\n', (size_t)(end - text));
-        size_t length = (size_t)((stop != NULL ? stop : end) - text);
-        if (memchr(text, 0, length) != NULL) {
+        size_t length = (size_t)((stop != nullptr ? stop : end) - text);
+        if (memchr(text, 0, length) != nullptr) {
             return fail(parsing, "unexpected NUL byte; a script must be a text file");
         }
 

@@ -105,8 +105,8 @@ struct script_seen {
 /* Returns whether an expect line is about the exit code. */
 bool script_expects_exit(const struct raft_words *words);
 
-/* Tests an expect line against `seen`. With seen NULL it checks only the syntax of the line. False:
- * message says what is wrong. */
+/* Tests an expect line against `seen`. With seen nullptr it checks only the syntax of the line.
+ * False: message says what is wrong. */
 bool script_expect(const struct raft_words *words, const struct script_seen *seen, char *message,
                    size_t message_bytes);
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
  * The `expect` lines of a script: they check the output and exit code of the last command. If
- * `seen` is NULL, only the syntax of the line is checked.
+ * `seen` is nullptr, only the syntax of the line is checked.
  */
 #include <inttypes.h>
 #include <regex.h>
@@ -86,11 +86,11 @@ static bool matches(const struct pattern *pattern, const char *text)
 {
     switch (pattern->kind) {
     case '~':
-        return regexec(&pattern->regex, text, 0, NULL, 0) == 0;
+        return regexec(&pattern->regex, text, 0, nullptr, 0) == 0;
     case '=':
         return strcmp(pattern->text, text) == 0;
     default:
-        return strstr(text, pattern->text) != NULL;
+        return strstr(text, pattern->text) != nullptr;
     }
 }
 
@@ -113,7 +113,7 @@ static char *copy_output(const struct script_seen *seen)
 static uint64_t count_lines(const struct pattern *pattern, char *text)
 {
     uint64_t count = 0;
-    while (text != NULL) {
+    while (text != nullptr) {
         if (matches(pattern, strsep(&text, "\n"))) {
             count++;
         }
@@ -182,7 +182,7 @@ static bool expect_exit(const struct raft_words *words, const struct script_seen
                      "invalid exit code \"%s\" (see raftctl help exit-codes)", words->words[i]);
             return false;
         }
-        holds = holds || (seen != NULL && seen->exit == (int)code);
+        holds = holds || (seen != nullptr && seen->exit == (int)code);
     }
 
     if (words->count < 3) {
@@ -190,10 +190,10 @@ static bool expect_exit(const struct raft_words *words, const struct script_seen
         return false;
     }
 
-    if (seen != NULL && !holds) {
+    if (seen != nullptr && !holds) {
         snprintf(message, message_bytes, "the exit code is %d", seen->exit);
     }
-    return holds || seen == NULL;
+    return holds || seen == nullptr;
 }
 
 bool script_expects_exit(const struct raft_words *words)
@@ -213,7 +213,7 @@ bool script_expect(const struct raft_words *words, const struct script_seen *see
         return false;
     }
 
-    bool holds = seen == NULL || judge(&expectation, seen, message, message_bytes);
+    bool holds = seen == nullptr || judge(&expectation, seen, message, message_bytes);
     if (expectation.pattern.kind == '~') {
         regfree(&expectation.pattern.regex);
     }

@@ -17,7 +17,7 @@ static const char *find_value(const void *context, const char *name)
             return variables->list[i].value;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool script_split(const char *line, const struct script_variables *variables,

@@ -39,7 +39,7 @@ static const struct option_row sim_options[] = {
      .metavar = "S",
      .help = "run this seed (default: random, and printed)",
      .env = "RAFTCTL_SEED"},
-    TEXT_OPTION(0, "seeds", "A..B", NULL, "run every seed in this range"),
+    TEXT_OPTION(0, "seeds", "A..B", nullptr, "run every seed in this range"),
     COUNT_OPTION(0, "nodes", "N", 1, 16, "number of nodes (default: 5, or 3 to 5 in a search)"),
     {.kind = OPTION_SECONDS,
      .name = "time",
@@ -87,7 +87,7 @@ static const struct option_row sim_options[] = {
      .help = "time limit for shrinking a finding (default: 60s); with --story, shrink that story"},
     TEXT_OPTION(0, "folder", "DIR", "folders", "working directory for PROGRAM"),
     LINK_OPTION,
-    TEXT_OPTION(0, "fields", "NAMES", NULL,
+    TEXT_OPTION(0, "fields", "NAMES", nullptr,
                 "nonstandard field names in PROGRAM's messages, such as 'term=epoch success=ok'"),
     COUNT_OPTION(0, "snapshot-every", "N", 1, RAFT_SPEC_SNAPSHOT_MAX,
                  "ask PROGRAM for a snapshot every N log entries (default: random for each seed)"),
@@ -201,13 +201,13 @@ enum { CHOICES_BYTES_MAX = 256 * 1024 * 1024 };
 /* The running trial, for the message after a failed assertion. */
 static struct current_run {
     const struct raft_sim_trial *trial;
-    const char *path;     /* of the choice log; NULL = none is kept */
-    const char *minimise; /* into which file; NULL = not wanted */
-    const char *replay;   /* the choice log that runs; NULL = a seed */
+    const char *path;     /* of the choice log; nullptr = none is kept */
+    const char *minimise; /* into which file; nullptr = not wanted */
+    const char *replay;   /* the choice log that runs; nullptr = a seed */
     const struct raft_sim_result *result;
 } current_run;
 
-/* What the arguments ask for. A text is NULL if its option is not given. */
+/* What the arguments ask for. A text is nullptr if its option is not given. */
 struct sim_request {
     const char *story; /* "" = list those of raftctl */
     const char *replay;
@@ -253,14 +253,14 @@ static void refuse_node_count(const struct call *call)
 
 static void check_outputs(const struct call *call)
 {
-    output_check_page(call, options_text(&call->options, "report", NULL), "");
+    output_check_page(call, options_text(&call->options, "report", nullptr), "");
     output_check_option(call, "svg", OUTPUT_PICTURE);
     output_check_option(call, "choices", OUTPUT_CHOICES);
     output_check_option(call, "minimise", OUTPUT_CHOICES);
 
     /* --minimise also writes these two files (shrink() and sim_crash.c). */
-    const char *target = options_text(&call->options, "minimise", NULL);
-    if (target != NULL) {
+    const char *target = options_text(&call->options, "minimise", nullptr);
+    if (target != nullptr) {
         char path[PATH_BYTES];
         (void)snprintf(path, sizeof path, "%s.txt", target);
         output_check(call, path, OUTPUT_TRACE);
@@ -275,10 +275,10 @@ static struct sim_request read_request(struct call *call)
 
     const struct options *options = &call->options;
     struct sim_request request = {
-        .story = options_text(options, "story", NULL),
-        .replay = options_text(options, "replay", NULL),
-        .seeds = options_text(options, "seeds", NULL),
-        .from = options_text(options, "from", NULL),
+        .story = options_text(options, "story", nullptr),
+        .replay = options_text(options, "replay", nullptr),
+        .seeds = options_text(options, "seeds", nullptr),
+        .from = options_text(options, "from", nullptr),
         .is_shown = sim_is_opened(call),
         .is_search = sim_is_search(call),
     };
@@ -301,7 +301,7 @@ static void check_sim(struct call *call)
 
     uint64_t first;
     uint64_t last;
-    if (request.seeds != NULL && !sim_parse_range(request.seeds, &first, &last)) {
+    if (request.seeds != nullptr && !sim_parse_range(request.seeds, &first, &last)) {
         fatal(call, EXIT_USAGE, "--seeds expects a range");
     }
 
@@ -311,11 +311,11 @@ static void check_sim(struct call *call)
     }
     must(read_trial(call, &(struct raft_sim_trial){.nodes = 0}));
 
-    char *story = NULL;
+    char *story = nullptr;
     for (int i = 0; i < call->argc; i++) {
         must(sim_read_story(call, call->argv[i], &story));
     }
-    if (request.story != NULL && request.story[0] != '\0') {
+    if (request.story != nullptr && request.story[0] != '\0') {
         must(sim_read_story(call, request.story, &story));
     }
 }
@@ -329,7 +329,7 @@ static int run_sim(struct call *call)
         if (!is_one_story(call)) {
             call_warn_ignored(call, "a story",
                               WORLD_OPTIONS RECORD_OPTIONS "time seed seeds replay from");
-            return sim_stories_report(call, options_text(&call->options, "report", NULL));
+            return sim_stories_report(call, options_text(&call->options, "report", nullptr));
         }
         request.story = call->argv[0];
     }
@@ -358,7 +358,7 @@ static int count_sources(const struct call *call, const struct sim_request *requ
 
     const char *const others[] = {request->story, request->replay, request->seeds, request->from};
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        if (others[i] != NULL) {
+        if (others[i] != nullptr) {
             count++;
         }
     }
@@ -368,7 +368,7 @@ static int count_sources(const struct call *call, const struct sim_request *requ
 static bool has_json_answer(const struct call *call, const struct sim_request *request)
 {
     if (!request->is_search) {
-        return request->story == NULL && request->from == NULL && !request->is_shown;
+        return request->story == nullptr && request->from == nullptr && !request->is_shown;
     }
 
     if (!request->is_shown) {
@@ -377,8 +377,8 @@ static bool has_json_answer(const struct call *call, const struct sim_request *r
 
     /* One story or seed is opened, and gives no result. With many seeds, --report only names the
      * page of a finding. */
-    bool is_one_seed = options_given(&call->options, "seed") && request->seeds == NULL;
-    return request->story == NULL && !is_one_seed;
+    bool is_one_seed = options_given(&call->options, "seed") && request->seeds == nullptr;
+    return request->story == nullptr && !is_one_seed;
 }
 
 static int check_request(const struct call *call, const struct sim_request *request)
@@ -398,7 +398,7 @@ static int check_request(const struct call *call, const struct sim_request *requ
                         "failing seed with --minimise FILE");
     }
 
-    bool has_many_runs = request->seeds != NULL || options_given(&call->options, "minimise");
+    bool has_many_runs = request->seeds != nullptr || options_given(&call->options, "minimise");
     if (request->is_shown && has_many_runs && !request->is_search) {
         return complain(
             call, EXIT_USAGE,
@@ -413,14 +413,14 @@ static int run_request(struct call *call, const struct sim_request *request)
     if (request->is_search) {
         return sim_search_run(call);
     }
-    if (request->story != NULL && request->story[0] == '\0') {
+    if (request->story != nullptr && request->story[0] == '\0') {
         call_warn_ignored(call, "the list of stories", WORLD_OPTIONS RECORD_OPTIONS "time trace");
         return sim_stories_list(call, false);
     }
-    if (request->story != NULL) {
+    if (request->story != nullptr) {
         return run_story(call, request->story);
     }
-    if (request->from != NULL) {
+    if (request->from != nullptr) {
         return run_from(call, request->from);
     }
 
@@ -439,18 +439,18 @@ static int run_trials(struct call *call, struct raft_sim_trial *trial, const cha
 {
     int code;
     current_run.trial = trial;
-    current_run.minimise = options_text(&call->options, "minimise", NULL);
+    current_run.minimise = options_text(&call->options, "minimise", nullptr);
     current_run.replay = replay;
 
     raft_assert_hook former = raft_assert_set_hook(report_crash);
-    if (replay != NULL) {
+    if (replay != nullptr) {
         code = run_replay(call, trial, replay);
     } else {
-        code = seeds != NULL ? run_seeds(call, trial, seeds) : run_one(call, trial);
+        code = seeds != nullptr ? run_seeds(call, trial, seeds) : run_one(call, trial);
     }
 
     (void)raft_assert_set_hook(former);
-    current_run = (struct current_run){.trial = NULL};
+    current_run = (struct current_run){.trial = nullptr};
     return code;
 }
 
@@ -498,10 +498,10 @@ static int judge_shown(const struct call *call, struct raft_sim_trial *trial, in
 
     struct raft_sim_result result = {.events = 0};
     current_run.result = &result;
-    trial->line = NULL;
+    trial->line = nullptr;
     trial->topics = 0;
     raft_sim_trial_run(trial, &result);
-    current_run.result = NULL;
+    current_run.result = nullptr;
     return sim_conclude_saved(call, sim_report_exit(result.verdict), code);
 }
 
@@ -530,7 +530,7 @@ static int run_one(struct call *call, struct raft_sim_trial *trial)
         wants_choices ? write_recording(call, &recording, current_run.path) : EXIT_DONE;
     bool is_saved = wants_choices && write_code == EXIT_DONE;
 
-    sim_report_print(call, trial, &result, seconds, is_saved ? current_run.path : NULL);
+    sim_report_print(call, trial, &result, seconds, is_saved ? current_run.path : nullptr);
     if (options_given(&call->options, "minimise")) {
         (void)shrink(call, trial, &recording, &result); /* It prints its own errors. */
     }
@@ -560,7 +560,7 @@ static int run_seeds(struct call *call, struct raft_sim_trial *trial, const char
         raft_sim_trial_run(trial, &result);
         sim_sum_add(&sum, trial, &result);
         if (!call->json && (call->verbose || result.verdict != RAFT_SIM_OK)) {
-            sim_report_print(call, trial, &result, raft_search_clock() - before, NULL);
+            sim_report_print(call, trial, &result, raft_search_clock() - before, nullptr);
             (void)fflush(stdout);
         }
     }
@@ -578,7 +578,7 @@ static int read_choices(struct call *call, struct raft_sim_trial *trial,
                         struct raft_sim_recording *recording, const char *path)
 {
     char message[1200] = "";
-    char *text = NULL;
+    char *text = nullptr;
     int code = sim_read_text(call, path, CHOICES_BYTES_MAX, &text);
     if (code != EXIT_DONE) {
         return code;
@@ -603,14 +603,14 @@ static int run_replay(struct call *call, struct raft_sim_trial *trial, const cha
         code = judge_shown(call, trial, sim_open_replay(call, path));
     }
     if (code != EXIT_DONE || sim_is_opened(call)) {
-        trial->replay = NULL;
+        trial->replay = nullptr;
         raft_sim_recording_finish(&recording);
         return code;
     }
 
     struct raft_sim_recording used = {0};
     current_run.result = &result;
-    trial->record = current_run.minimise != NULL ? &used : NULL;
+    trial->record = current_run.minimise != nullptr ? &used : nullptr;
 
     double begin = raft_search_clock();
     raft_sim_trial_run(trial, &result);
@@ -632,7 +632,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
     struct raft_sim_trial traced = *trial;
     struct raft_sim_result again;
     char path[PATH_BYTES];
-    const char *target = options_text(&call->options, "minimise", NULL);
+    const char *target = options_text(&call->options, "minimise", nullptr);
     if (result->verdict == RAFT_SIM_OK) {
         say(call, "nothing to minimise: the run passed");
         return EXIT_DONE;
@@ -653,12 +653,12 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
 
     (void)snprintf(path, sizeof path, "%s.txt", target);
     FILE *out = fopen(path, "w");
-    if (out == NULL) {
+    if (out == nullptr) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 
     traced.replay = recording;
-    traced.record = NULL;
+    traced.record = nullptr;
     traced.topics = RAFT_SIM_MINIMISE_TOPICS;
     traced.line = print_line;
     traced.line_context = out;
@@ -679,7 +679,7 @@ static int shrink(struct call *call, const struct raft_sim_trial *trial,
 
 static int run_story(struct call *call, const char *path)
 {
-    char *text = NULL;
+    char *text = nullptr;
     call_warn_ignored(call, "a story", WORLD_OPTIONS RECORD_OPTIONS "time");
     int code = sim_read_own_story(call, path, &text);
     if (code == EXIT_DONE) {
@@ -696,11 +696,11 @@ static int play_story(const struct call *call, const char *text, const char *nam
         return sim_judge_story(call, text, name, stdout);
     }
 
-    int code = sim_open_story(call, text, name, NULL);
+    int code = sim_open_story(call, text, name, nullptr);
     if (code != EXIT_DONE || !sim_is_saved(call)) {
         return code;
     }
-    return sim_judge_story(call, text, name, NULL);
+    return sim_judge_story(call, text, name, nullptr);
 }
 
 /* Plays the state of a frozen cluster as a story. Without --top, the story runs for --time. */
@@ -742,7 +742,7 @@ static void report_crash(const char *file, int line, const char *text)
     char command[1000];
     end_without_memory(text);
 
-    if (current_run.replay != NULL) {
+    if (current_run.replay != nullptr) {
         raft_text_format(command, sizeof command, "raftctl sim --replay %s",
                          raft_quote_word(current_run.replay).text);
     } else {
@@ -754,13 +754,13 @@ static void report_crash(const char *file, int line, const char *text)
     fprintf(stderr, "  look:    %s --top --at %" PRIu64 "   (just before it)\n", command,
             current_run.result->events + 1); /* The position also counts the seed. */
 
-    if (current_run.trial->record != NULL && current_run.path != NULL &&
+    if (current_run.trial->record != nullptr && current_run.path != nullptr &&
         sim_crash_write(current_run.trial->record, current_run.path)) {
         fprintf(stderr, "  choices: raftctl sim --replay %s\n",
                 raft_quote_word(current_run.path).text);
     }
 
-    if (current_run.minimise != NULL && current_run.trial->record != NULL) {
+    if (current_run.minimise != nullptr && current_run.trial->record != nullptr) {
         bool good =
             sim_crash_shrink(current_run.trial, current_run.trial->record, current_run.minimise);
         fprintf(stderr,

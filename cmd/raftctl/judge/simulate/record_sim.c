@@ -73,14 +73,14 @@ static const char *name_disk_trouble(const struct raft_sim_disk *disk, bool *is_
     if (*is_slow) {
         return "is slow";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Records whether a link holds messages, and whether a wipe or a poke may have removed entries. */
 static void record_holds_and_edits(struct record_sim *sim, uint64_t now)
 {
     const struct raft_sim *world = raft_player_world(sim->player);
-    size_t ends = world != NULL ? world->options.nodes + 1 : 0; /* The end 0 is the clients. */
+    size_t ends = world != nullptr ? world->options.nodes + 1 : 0; /* The end 0 is the clients. */
     bool has_holds = false;
 
     /* links[] has a row for each sender. The first row and the first column are those of the
@@ -92,7 +92,7 @@ static void record_holds_and_edits(struct record_sim *sim, uint64_t now)
 
     raft_recording_holds(sim->recording, has_holds, now);
     raft_recording_doubt(sim->recording,
-                         world != NULL && world->has_forgotten ? RAFT_INDEX_MAX : 0);
+                         world != nullptr && world->has_forgotten ? RAFT_INDEX_MAX : 0);
 }
 
 void record_sim_world(struct record_sim *sim)
@@ -101,9 +101,9 @@ void record_sim_world(struct record_sim *sim)
     const struct raft_sim *world = raft_player_world(sim->player);
     const struct raft_scene *scene = raft_recording_present(sim->recording);
 
-    for (uint32_t i = 0; world != NULL && i < world->options.nodes; i++) {
+    for (uint32_t i = 0; world != nullptr && i < world->options.nodes; i++) {
         const struct raft_sim_process *process = &world->processes[i];
-        if (raft_scene_find(scene, process->id) != NULL) {
+        if (raft_scene_find(scene, process->id) != nullptr) {
             raft_recording_disk(sim->recording, process->id,
                                 name_disk_trouble(&process->disk, &sim->is_disk_slow[i]));
             record_clock(sim, process, now);
@@ -163,7 +163,7 @@ static void note_event(void *context, const struct raft_shm_event *event)
     }
 
     raft_recording_event(sim->recording, &copy, now);
-    if (sim->report != NULL) {
+    if (sim->report != nullptr) {
         copy.time = now / 1000; /* Only the table gives an event its cluster time. */
         report_event(sim->report, &copy, now);
     }
@@ -214,7 +214,8 @@ static void note_commit(void *context, raft_id id, raft_index commit)
     struct record_sim *sim = context;
     const struct raft_scene_node *node =
         raft_scene_find(raft_recording_present(sim->recording), id);
-    bool is_act = node != NULL && commit > node->commit; /* It also reports an unchanged index. */
+    bool is_act =
+        node != nullptr && commit > node->commit; /* It also reports an unchanged index. */
     raft_recording_commit(sim->recording, id, commit,
                           is_act ? record_thaws(sim) : record_sim_time(sim->player));
 }
@@ -266,12 +267,12 @@ static void record_failure(struct record_sim *sim)
          "the program must start and stay within the simulator's limits"},
         {"linearizability", "unsafe",
          "all responses must be consistent with one order of the requests (linearizability)"}};
-    struct raft_recording_failure failure = {.text = NULL};
+    struct raft_recording_failure failure = {.text = nullptr};
     const char *check;
     raft_time time;
 
     failure.text = raft_player_verdict(sim->player, &check, &time);
-    if (failure.text == NULL) {
+    if (failure.text == nullptr) {
         return;
     }
 
@@ -286,7 +287,7 @@ static void record_failure(struct record_sim *sim)
         }
     }
 
-    if (world != NULL && world->rule != NULL) {
+    if (world != nullptr && world->rule != nullptr) {
         failure.rule = world->rule;
         if (strcmp(check, "program") == 0) {
             sim->verdict = "crashed";
@@ -300,7 +301,7 @@ void record_sim_end(struct record_sim *sim)
 {
     record_failure(sim);
     raft_recording_end(sim->recording, sim->now);
-    raft_player_observe(sim->player, NULL);
+    raft_player_observe(sim->player, nullptr);
 }
 
 struct raft_json *record_sim_json(const struct record_sim *sim, const char *title, size_t bytes_max)
@@ -320,9 +321,9 @@ struct raft_json *record_sim_json(const struct record_sim *sim, const char *titl
         (void)snprintf(name, sizeof name, sim->count > 1 ? "%.200s, cluster %u" : "%.200s", title,
                        1 + (is_last_place ? sim->cluster : i));
         if (raft_recording_steps(sim->recordings[i]) > 0) {
-            struct raft_json *json = raft_recording_json(sim->recordings[i], name, NULL, share);
-            raft_json_add_string(json, "verdict", i + 1 == sim->count ? sim->verdict : NULL);
-            raft_json_add(list, NULL, json);
+            struct raft_json *json = raft_recording_json(sim->recordings[i], name, nullptr, share);
+            raft_json_add_string(json, "verdict", i + 1 == sim->count ? sim->verdict : nullptr);
+            raft_json_add(list, nullptr, json);
         }
     }
     return list;
@@ -333,7 +334,7 @@ void record_sim_free(struct record_sim *sim)
     for (uint32_t i = 0; i < sim->count; i++) {
         raft_recording_free(&sim->recordings[i]);
     }
-    sim->recording = NULL;
+    sim->recording = nullptr;
 }
 
 /* -- after each step ----------------------------------------------------------------------------*/
@@ -342,7 +343,7 @@ static void record_frozen(struct record_sim *sim, uint64_t now)
 {
     const struct raft_sim *world = raft_player_world(sim->player);
     const struct raft_scene *scene = raft_recording_present(sim->recording);
-    for (uint32_t i = 0; world != NULL && i < scene->count; i++) {
+    for (uint32_t i = 0; world != nullptr && i < scene->count; i++) {
         raft_id id = scene->nodes[i].id;
         raft_recording_freeze(sim->recording, id, raft_sim_is_frozen(world, id), now);
     }
@@ -355,7 +356,7 @@ static void record_lost_and_held(struct record_sim *sim)
     uint64_t now = record_sim_time(sim->player);
     size_t i = 0;
 
-    while ((message = raft_recording_in_flight(sim->recording, i)) != NULL) {
+    while ((message = raft_recording_in_flight(sim->recording, i)) != nullptr) {
         raft_time arrival = raft_player_arrival(sim->player, message);
         bool is_lost = arrival == 0;
         bool is_held = arrival == UINT64_MAX;
@@ -379,10 +380,10 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
     /* A comment of the story is a heading. Before the cluster exists, it describes the run. A
      * position may be sampled twice. */
     uint64_t position = raft_player_position(sim->player);
-    if (command != NULL && command[0] == '#' && position != sim->commented) {
+    if (command != nullptr && command[0] == '#' && position != sim->commented) {
         sim->commented = position;
         command += 1 + strspn(command + 1, " ");
-        if (raft_player_world(sim->player) != NULL) {
+        if (raft_player_world(sim->player) != nullptr) {
             raft_recording_heading(sim->recording, command, now);
         } else {
             raft_recording_about(sim->recording, command);
@@ -391,7 +392,7 @@ void record_sim_step(struct record_sim *sim, const struct raft_view *view)
 
     raft_recording_abilities(sim->recording, view);
     const struct raft_sim *world = raft_player_world(sim->player);
-    bool is_probed = world != NULL && world->guest != NULL && world->guest->is_probed;
+    bool is_probed = world != nullptr && world->guest != nullptr && world->guest->is_probed;
     uint32_t source = is_probed ? RAFT_SHM_POLLED : 0;
     for (uint32_t i = 0; i < view->nodes_count; i++) { /* Some fields may be unknown. */
         if (view->nodes[i].process != RAFT_SHM_PROCESS_DOWN) {

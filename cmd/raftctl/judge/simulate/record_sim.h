@@ -24,11 +24,11 @@ struct record_sim {
         int32_t drift;        /* its recorded speed in permille, less 1000 */
         uint64_t changed;     /* when it last jumped or changed its speed; 0 = never */
     } clocks[RAFT_NODES_MAX]; /* by id - 1 */
-    struct report *report;    /* gets the events too; NULL = none */
+    struct report *report;    /* gets the events too; nullptr = none */
     struct raft_player_observer observer;
     bool is_disk_slow[RAFT_NODES_MAX]; /* by id - 1 */
     bool is_exact;       /* it sees each step, so it knows which messages are lost or held */
-    const char *verdict; /* after the end: how the run has failed; NULL = it has not */
+    const char *verdict; /* after the end: how the run has failed; nullptr = it has not */
 };
 
 /* Time of the simulated world in ns; it begins at 1. */

@@ -48,11 +48,11 @@ static void sample_table(struct record_sim *sim, struct raft_view *view)
 
 static const char ended_early[] = "checking stopped at a wipe or poke command";
 
-/* Returns why this checker of raft_check_list has not judged the whole run; NULL = it has. */
+/* Returns why this checker of raft_check_list has not judged the whole run; nullptr = it has. */
 static const char *explain_unchecked(struct raft_player *player, uint32_t checker)
 {
     const struct raft_sim *world = raft_player_world(player);
-    bool runs_at_end = raft_check_list[checker]->on[RAFT_ON_DUE] != NULL;
+    bool runs_at_end = raft_check_list[checker]->on[RAFT_ON_DUE] != nullptr;
 
     if (raft_player_unchecked(player)[0] != '\0') {
         return ended_early;
@@ -62,20 +62,20 @@ static const char *explain_unchecked(struct raft_player *player, uint32_t checke
         return "this checker was disabled";
     }
 
-    if (runs_at_end && (world == NULL || !world->has_demanded)) {
+    if (runs_at_end && (world == nullptr || !world->has_demanded)) {
         return "this checker runs only at the end of a seeded run of at least 10 s";
     }
 
     return runs_at_end && page.has_unjudged
                ? "this checker did not run for an earlier cluster in the story"
-               : NULL;
+               : nullptr;
 }
 
 static void add_check(struct raft_json *checks, const char *name, const char *why_unchecked)
 {
-    struct raft_json *json = raft_json_add_object(checks, NULL);
+    struct raft_json *json = raft_json_add_object(checks, nullptr);
     raft_json_add_string(json, "name", name);
-    raft_json_add_string(json, "state", why_unchecked == NULL ? "held" : "not_checked");
+    raft_json_add_string(json, "state", why_unchecked == nullptr ? "held" : "not_checked");
     raft_json_add_string(json, "text", why_unchecked);
 }
 
@@ -103,14 +103,14 @@ static void add_broken_check(struct raft_json *checks, const char *name, const c
 {
     static const struct raft_note_verdict none;
     const struct raft_note_verdict *proof =
-        guest != NULL ? &raft_guest_report(guest)->verdict : &none;
-    struct raft_json *json = raft_json_add_object(checks, NULL);
+        guest != nullptr ? &raft_guest_report(guest)->verdict : &none;
+    struct raft_json *json = raft_json_add_object(checks, nullptr);
     raft_json_add_string(json, "name", name);
     raft_json_add_string(json, "state", "broken");
     raft_json_add_string(json, "text", text);
     raft_json_add_string(json, "rule", proof->rule);
 
-    if (guest != NULL && raft_player_finding(player) != NULL) {
+    if (guest != nullptr && raft_player_finding(player) != nullptr) {
         add_explanation(json, player, guest);
     } else {
         raft_json_add_string(json, "causes", "");
@@ -125,19 +125,19 @@ static struct raft_json *list_checks(struct raft_player *player, const struct ra
     const char *failed; /* the name of the checker */
     raft_time time;
     const char *text = raft_player_verdict(player, &failed, &time);
-    if (text != NULL) {
+    if (text != nullptr) {
         add_broken_check(checks, failed, text, player, guest);
     }
 
     /* For a user's program none is listed as held: its messages may not show enough for a check. */
-    if (guest != NULL) {
+    if (guest != nullptr) {
         if (raft_player_unchecked(player)[0] != '\0') {
             add_check(checks, "safety", ended_early);
         }
         return checks;
     }
 
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         if (strcmp(failed, raft_check_list[i]->name) != 0) {
             add_check(checks, raft_check_list[i]->name, explain_unchecked(player, i));
         }
@@ -150,18 +150,18 @@ static void describe_nodes(struct raft_summary *summary)
 {
     const struct raft_shm_cluster *cluster = &page.view->cluster;
     const struct options *options = &page.call->options;
-    const char *file = options_text(options, "like", options_text(options, "file", NULL));
-    if (page.guest != NULL && file != NULL) {
+    const char *file = options_text(options, "like", options_text(options, "file", nullptr));
+    if (page.guest != nullptr && file != nullptr) {
         raft_text_format(summary->program, sizeof summary->program, "%s", file);
         return;
     }
 
-    if (page.guest != NULL && page.call->argc == 0) {
+    if (page.guest != nullptr && page.call->argc == 0) {
         snprintf(summary->program, sizeof summary->program, "a solution of MIT's Raft lab");
         return;
     }
 
-    if (page.guest != NULL) {
+    if (page.guest != nullptr) {
         raft_summary_program(page.call->argv, (size_t)page.call->argc, summary->program);
         return;
     }
@@ -176,7 +176,7 @@ static void describe_nodes(struct raft_summary *summary)
 static void mark_bad_restart(struct raft_json *recordings)
 {
     size_t count = raft_json_count(recordings);
-    if (page.guest != NULL && count > 0) {
+    if (page.guest != nullptr && count > 0) {
         raft_json_add_id(raft_json_at(recordings, count - 1), "bad_restart", 'n',
                          raft_guest_report(page.guest)->bad_restart);
     }
@@ -213,8 +213,9 @@ static void save_page_after_assertion(const char *file, int line, const char *te
 {
     end_without_memory(text);
 
-    struct raft_sim *world = page.sim.player != NULL ? raft_player_world(page.sim.player) : NULL;
-    if (world != NULL && page.guest == NULL) {
+    struct raft_sim *world =
+        page.sim.player != nullptr ? raft_player_world(page.sim.player) : nullptr;
+    if (world != nullptr && page.guest == nullptr) {
         world->rule = "each assertion in the code must hold";
         static const struct raft_check program = {.name = "program"};
         raft_sim_fail(world, &program, "an assertion has failed: %s:%d: %s", file, line, text);
@@ -230,7 +231,7 @@ static void record_step(void *player)
     const struct raft_sim *world = raft_player_world(player);
     page.has_unjudged |= page.is_unjudged && raft_player_clusters(player) != page.cluster;
     page.cluster = raft_player_clusters(player);
-    page.is_unjudged = world != NULL && !world->has_demanded; /* has_demanded: it was checked */
+    page.is_unjudged = world != nullptr && !world->has_demanded; /* has_demanded: it was checked */
 
     if (raft_player_is_trial(player) && raft_player_position(player) % STEPS_AT_ONCE != 0) {
         record_sim_world(&page.sim);
@@ -248,7 +249,7 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     page.former_hook = raft_assert_set_hook(save_page_after_assertion);
 
     report_begin(&page.report, true);
-    page.report.timeline.reading.is_inferred = guest != NULL;
+    page.report.timeline.reading.is_inferred = guest != nullptr;
     uint64_t end = raft_player_rewind(player);
     record_sim_begin(&page.sim, player);
     page.sim.report = &page.report;
@@ -259,7 +260,7 @@ int report_sim(const struct call *call, struct raft_player *player, const struct
     /* A story in which no time passes would give an empty page. */
     const char *check;
     raft_time time;
-    bool is_idle = raft_player_verdict(player, &check, &time) == NULL && time == 0;
+    bool is_idle = raft_player_verdict(player, &check, &time) == nullptr && time == 0;
     raft_time until = is_idle ? (raft_time)IDLE_TIMEOUTS * view->cluster.election_timeout : 0;
     while (raft_player_time(player) < until && raft_player_next(player)) {
         sample_table(&page.sim, view);

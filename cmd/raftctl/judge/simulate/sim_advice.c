@@ -9,7 +9,7 @@ enum { PRINTED_MAX = 3 }; /* without -v */
 
 static void add_sentence(struct raft_json *list, const char *text)
 {
-    raft_json_add_string(list, NULL, text);
+    raft_json_add_string(list, nullptr, text);
 }
 
 static bool is_lab(const struct sim_search *search)
@@ -21,7 +21,7 @@ static bool is_lab(const struct sim_search *search)
 static void advise_on_basics(const struct sim_search *search, struct raft_json *list)
 {
     const struct raft_guest_abilities *abilities = sim_abilities(search);
-    bool has_requests = abilities == NULL || abilities->no_requests[0] == '\0';
+    bool has_requests = abilities == nullptr || abilities->no_requests[0] == '\0';
 
     if (!has_requests && abilities->skips_requests) {
         add_sentence(list, "Replace the recipe's steps that cannot run in virtual time, or test "
@@ -42,7 +42,7 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
                            "seen to sync its files.");
     }
 
-    if (abilities != NULL && has_requests && !abilities->lacks_reads &&
+    if (abilities != nullptr && has_requests && !abilities->lacks_reads &&
         abilities->has_stale_reads) {
         add_sentence(list, "Add reads: linearizable to the recipe if a stale read is a bug; until "
                            "then, stale reads pass.");
@@ -53,7 +53,7 @@ static void advise_on_basics(const struct sim_search *search, struct raft_json *
 static void advise_on_installs(const struct sim_search *search, struct raft_json *list)
 {
     bool lacks_install = search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_INSTALLED] == 0;
-    if (search->subject.server != NULL && lacks_install && search->plan.nodes > 1) {
+    if (search->subject.server != nullptr && lacks_install && search->plan.nodes > 1) {
         add_sentence(list, "Make the server keep only a few log entries after a snapshot, unless "
                            "it already does, because no follower was seen to install one.");
     }
@@ -68,10 +68,10 @@ static void advise_on_snapshots(const struct sim_search *search, struct raft_jso
 
     if (search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] > 0) {
         advise_on_installs(search, list);
-    } else if (abilities == NULL && is_lab(search)) {
+    } else if (abilities == nullptr && is_lab(search)) {
         add_sentence(list, "Use --snapshot-every 3 once Snapshot() is implemented, because no "
                            "snapshot was seen.");
-    } else if (abilities == NULL) {
+    } else if (abilities == nullptr) {
         add_sentence(list, "If the program takes snapshots, make it use snapshot_every from init, "
                            "because no snapshot was seen.");
     } else if (!abilities->has_snapshot) {
@@ -86,7 +86,7 @@ static void advise_on_snapshots(const struct sim_search *search, struct raft_jso
 static void advise_on_recipe(const struct sim_search *search, struct raft_json *list)
 {
     const struct raft_guest_abilities *abilities = sim_abilities(search);
-    if (abilities == NULL || abilities->is_embedded || search->plan.lacks_requests) {
+    if (abilities == nullptr || abilities->is_embedded || search->plan.lacks_requests) {
         return;
     }
 
@@ -120,7 +120,7 @@ static void advise_on_faults(const struct sim_search *search, struct raft_json *
     }
 
     const struct raft_guest_abilities *abilities = sim_abilities(search);
-    if (abilities != NULL && !abilities->has_transfer && !abilities->is_embedded &&
+    if (abilities != nullptr && !abilities->has_transfer && !abilities->is_embedded &&
         !search->plan.lacks_requests) {
         add_sentence(list, "Add a transfer step to the recipe if the server can transfer its "
                            "leadership.");
@@ -143,7 +143,7 @@ struct raft_json *sim_list_advice(const struct sim_search *search)
         return list;
     }
 
-    if (search->subject.guest != NULL && search->tally.counts.runs > 0) {
+    if (search->subject.guest != nullptr && search->tally.counts.runs > 0) {
         advise_on_basics(search, list);
         advise_on_snapshots(search, list);
         advise_on_recipe(search, list);

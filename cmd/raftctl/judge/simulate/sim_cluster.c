@@ -36,7 +36,7 @@ static void take_subject(struct call *call, const struct subject *subject)
 {
     const char *path = subject->path;
     const struct raft_spec *spec = subject->spec;
-    if (spec == NULL) {
+    if (spec == nullptr) {
         spec = &cluster_file_read(call, path, true)->spec; /* It reports the error. */
     }
 
@@ -47,7 +47,7 @@ static void take_subject(struct call *call, const struct subject *subject)
         raft_text_format(source, sizeof source, "%s", path);
     }
 
-    const char *why = NULL;
+    const char *why = nullptr;
     switch (raft_spec_kind(spec)) {
     case RAFT_KIND_BUILT_IN:
         if (spec->network_count > 0) {
@@ -74,7 +74,7 @@ static void take_subject(struct call *call, const struct subject *subject)
         break;
     }
 
-    if (why != NULL) {
+    if (why != nullptr) {
         fatal(call, EXIT_USAGE, "cannot simulate %s: %s", source, why);
     }
 
@@ -90,7 +90,7 @@ static void refuse_environment(const struct call *call)
     struct raft_paths paths;
     char path[PATH_MAX];
     char why[256];
-    if (name == NULL || raft_paths_for(name, &paths, why, sizeof why) != RAFT_OK) {
+    if (name == nullptr || raft_paths_for(name, &paths, why, sizeof why) != RAFT_OK) {
         return;
     }
 
@@ -137,12 +137,12 @@ static bool is_story_for_program(const struct call *call, const char *story)
 void sim_choose_cluster(struct call *call)
 {
     static struct subject subject; /* the option keeps a pointer to its path */
-    const char *story = options_text(&call->options, "story", NULL);
+    const char *story = options_text(&call->options, "story", nullptr);
     if (is_for_own_raft(call)) {
         return;
     }
 
-    if (story != NULL && !is_story_for_program(call, story)) {
+    if (story != nullptr && !is_story_for_program(call, story)) {
         note_unused_program(call, story);
         return;
     }
@@ -153,7 +153,7 @@ void sim_choose_cluster(struct call *call)
         return;
     }
 
-    if (!subject_has_program(&subject) && story != NULL) {
+    if (!subject_has_program(&subject) && story != nullptr) {
         must(sim_refuse_story(call, story));
     }
     if (!subject_has_program(&subject) && !options_typed(&call->options, "cluster")) {

@@ -31,8 +31,8 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
     raft_sim_minimise_run(&minimise, recording);
     (void)unlink(candidate); /* It may not exist. */
 
-    FILE *out = sim_crash_write(recording, target) ? fopen(trace_path, "w") : NULL;
-    if (out == NULL) {
+    FILE *out = sim_crash_write(recording, target) ? fopen(trace_path, "w") : nullptr;
+    if (out == nullptr) {
         return false;
     }
 
@@ -42,21 +42,21 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
 
 static bool crashes(void *path, const struct raft_sim_recording *recording)
 {
-    return sim_crash_write(recording, path) && replay_crashes(path, NULL);
+    return sim_crash_write(recording, path) && replay_crashes(path, nullptr);
 }
 
 static void copy_output(void *trace, struct raft_span piece)
 {
-    if (trace != NULL) {
+    if (trace != nullptr) {
         (void)fwrite(piece.data, 1, piece.bytes, trace); /* fclose() reports an error. */
     }
 }
 
-/* Runs `raftctl sim --replay PATH`, and writes its trace unless `trace` is NULL. */
+/* Runs `raftctl sim --replay PATH`, and writes its trace unless `trace` is nullptr. */
 static bool replay_crashes(const char *path, FILE *trace)
 {
-    const char *argv[] = {"raftctl", "sim", "--replay", path, trace != NULL ? "--trace" : NULL,
-                          NULL};
+    const char *argv[] = {
+        "raftctl", "sim", "--replay", path, trace != nullptr ? "--trace" : nullptr, nullptr};
     const struct child replay = {.kind = CHILD_SELF,
                                  .argv = argv,
                                  .joins_errors = true,
@@ -68,6 +68,6 @@ static bool replay_crashes(const char *path, FILE *trace)
 bool sim_crash_write(const struct raft_sim_recording *recording, const char *path)
 {
     FILE *out = fopen(path, "w");
-    bool good = out != NULL && raft_sim_recording_write(recording, out);
-    return out != NULL && fclose(out) == 0 && good;
+    bool good = out != nullptr && raft_sim_recording_write(recording, out);
+    return out != nullptr && fclose(out) == 0 && good;
 }

@@ -45,7 +45,7 @@ struct raft_json *sim_list_doubts(const struct sim_search *search)
                    doubt->runs, search->tally.counts.runs, doubt->seed);
         }
         append(text, sizeof text, ": %s", doubt->text);
-        raft_json_add_string(list, NULL, text);
+        raft_json_add_string(list, nullptr, text);
     }
 
     return list;

@@ -68,10 +68,10 @@ static void write_command(const struct options *options, const char *path,
 static char *make_recipe(const struct options *options, const struct sim_outline *outline,
                          const char *path)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *out = open_memstream(&text, &bytes);
-    ASSERT(out != NULL);
+    ASSERT(out != nullptr);
 
     (void)fputs("# A recipe for raftctl. Its put and get steps let clients write and read keys, "
                 "which\n# tests the server's log.\n",
@@ -104,13 +104,13 @@ static char *read_start(const char *path)
 static int create_file(const char *path, const char *text)
 {
     FILE *file = fopen(path, "wxe");
-    if (file == NULL && errno == EEXIST) {
+    if (file == nullptr && errno == EEXIST) {
         char *present = read_start(path);
         bool is_same = strcmp(present, text) == 0;
         free(present);
         return is_same ? 0 : EEXIST;
     }
-    if (file == NULL) {
+    if (file == nullptr) {
         return errno;
     }
 
@@ -165,7 +165,8 @@ static void print_steps(const struct sim_search *search, const struct sim_outlin
 {
     const char *path = options_text(&search->call->options, "file", "");
     char *recipe = read_start(path);
-    bool has_outline = strstr(recipe, "\n# put: ") != NULL || strstr(recipe, "\n# get: ") != NULL;
+    bool has_outline =
+        strstr(recipe, "\n# put: ") != nullptr || strstr(recipe, "\n# get: ") != nullptr;
     free(recipe);
 
     if (has_outline && !sim_outline_is_complete(outline) && outline->ports.nodes_count == 0) {
@@ -213,9 +214,9 @@ static void make_outline(const struct sim_search *search, struct sim_outline *ou
         outline->election_timeout = search->plan.election_timeout;
     }
 
-    struct raft_proto *proto = NULL;
+    struct raft_proto *proto = nullptr;
     char why[256];
-    if (raft_grpc_load_proto(spec, &proto, why, sizeof why) && proto != NULL) {
+    if (raft_grpc_load_proto(spec, &proto, why, sizeof why) && proto != nullptr) {
         outline->has_proto = true;
         raft_grpc_draft(proto, outline->ports.client_kind == 2, &outline->grpc);
     }
@@ -247,7 +248,7 @@ void sim_offer_recipe(const struct sim_search *search)
 {
     const struct call *call = search->call;
     const struct raft_guest_abilities *abilities = sim_abilities(search);
-    if (abilities == NULL || abilities->no_requests[0] == '\0' || !may_help(search)) {
+    if (abilities == nullptr || abilities->no_requests[0] == '\0' || !may_help(search)) {
         return;
     }
 

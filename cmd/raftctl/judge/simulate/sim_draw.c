@@ -29,7 +29,7 @@ struct note {
     uint64_t time;
     raft_id id;
     raft_index commit;
-    char *comment; /* owned; NULL = it is a commit */
+    char *comment; /* owned; nullptr = it is a commit */
 };
 
 struct drawing {
@@ -78,14 +78,15 @@ int sim_draw(const struct call *call, struct raft_player *player, const struct r
     const struct raft_player_observer observer = {
         .context = &drawing, .event = add_event, .message = add_message, .commit = add_commit};
     drawing.wanted = options_number(&call->options, "count", SIZE_MAX);
-    drawing.timeline.reading.is_inferred = guest != NULL;
+    drawing.timeline.reading.is_inferred = guest != nullptr;
     raft_player_observe(player, &observer);
     run_player(&drawing);
-    raft_player_observe(player, NULL);
+    raft_player_observe(player, nullptr);
 
     /* A run that has failed is drawn at its end, where the failure is, unless --at chooses the
      * place. */
-    bool has_failed = raft_player_failure(player) != NULL && !options_given(&call->options, "at");
+    bool has_failed =
+        raft_player_failure(player) != nullptr && !options_given(&call->options, "at");
     struct drawn_part part = choose_part(&drawing, has_failed);
     uint64_t parts = number > 0 ? find_part(&drawing, number, &part) : 0;
     int code = EXIT_DONE;
@@ -172,7 +173,7 @@ static void add_message(void *context, bool outgoing, const struct raft_message 
         flow->is_hidden = message->append.count == 0;
     } else if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
         struct raft_message_flow *request = raft_flows_request(&drawing->flows, message);
-        if (request != NULL && request->sent != 0 && request->message.append.count == 0) {
+        if (request != nullptr && request->sent != 0 && request->message.append.count == 0) {
             flow->is_hidden = message->append_reply.ok;
             request->is_hidden &= message->append_reply.ok;
         }
@@ -205,7 +206,7 @@ static void end_step(void *context)
     const char *command = raft_player_last_command(drawing->player);
     drawing->arrived = 0;
 
-    if (command != NULL && command[0] == '#') {
+    if (command != nullptr && command[0] == '#') {
         const char *text = command + 1 + strspn(command + 1, " ");
         add_note(drawing, (struct note){.comment = raft_strdup(text)});
     }
@@ -259,7 +260,7 @@ static void run_player(struct drawing *drawing)
         run_until_idle(drawing);
     }
 
-    if (raft_player_failure(player) != NULL) {
+    if (raft_player_failure(player) != nullptr) {
         char text[RAFT_PLAYER_TEXT] = "";
         raft_text_append(text, sizeof text, "%s: %s",
                          raft_sim_failure_check(raft_player_world(player)),
@@ -312,7 +313,7 @@ static uint64_t find_part(const struct drawing *drawing, uint64_t number, struct
     size_t previous = drawing->notes_count; /* index of the previous comment; none so far */
     for (size_t i = 0; i <= drawing->notes_count && parts < number; i++) {
         bool is_end = i == drawing->notes_count;
-        if (!is_end && drawing->notes[i].comment == NULL) {
+        if (!is_end && drawing->notes[i].comment == nullptr) {
             continue;
         }
 
@@ -357,7 +358,7 @@ static struct diagram *make_diagram(struct drawing *drawing, const struct drawn_
         const struct note *note = &drawing->notes[i];
         /* An earlier comment is drawn too if it is the title, or if the part starts at flow 0. */
         bool is_comment_kept = part->title > 0 ? i + 1 == part->title : part->first == 0;
-        if (note->comment != NULL && (note->time >= part->begin || is_comment_kept)) {
+        if (note->comment != nullptr && (note->time >= part->begin || is_comment_kept)) {
             diagram_add_comment(diagram, note->time, note->comment);
         } else if (note->time >= part->begin) {
             diagram_add_commit(diagram, note->time, note->id, note->commit);

@@ -36,25 +36,25 @@ static bool shrink(const struct sim_search *search, struct raft_search_shrinking
 
     bool is_traced = options_given(&call->options, "trace") && !search->is_traced;
     FILE *trace = call->json ? stderr : stdout;
-    return raft_search_confirm(shrinking, is_traced ? trace : NULL);
+    return raft_search_confirm(shrinking, is_traced ? trace : nullptr);
 }
 
 /* Chooses unused file names: the user may keep an earlier finding as a test. */
 static bool choose_names(const struct sim_search *search, struct sim_finding *finding)
 {
     const char *page =
-        search->has_page ? NULL : options_text(&search->call->options, "report", NULL);
+        search->has_page ? nullptr : options_text(&search->call->options, "report", nullptr);
     struct stat about;
 
     for (unsigned i = 1; i <= FILES_MAX; i++) {
         char stem[SIM_STORY_PATH_BYTES - 10] = "";
         append(stem, sizeof stem, i > 1 ? "%s-%u" : "%s", search->name, i);
         (void)snprintf(finding->path, sizeof finding->path, "%s.story", stem);
-        (void)snprintf(finding->page, sizeof finding->page, page != NULL ? "%s" : "%s.html",
-                       page != NULL ? page : stem);
+        (void)snprintf(finding->page, sizeof finding->page, page != nullptr ? "%s" : "%s.html",
+                       page != nullptr ? page : stem);
 
         if (lstat(finding->path, &about) != 0 &&
-            (page != NULL || lstat(finding->page, &about) != 0)) {
+            (page != nullptr || lstat(finding->page, &about) != 0)) {
             return true;
         }
     }
@@ -68,7 +68,7 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
     char message[1024];
 
     /* The player gets the network only from a guest, and would show another run. */
-    if (search->subject.guest == NULL && search->subject.topology.count > 0) {
+    if (search->subject.guest == nullptr && search->subject.topology.count > 0) {
         return false;
     }
 
@@ -83,7 +83,7 @@ static bool write_page(const struct sim_search *search, const struct sim_finding
     struct raft_player *player = raft_player_open_guest(
         story, raft_guest_nodes(search->subject.guest), message, sizeof message);
     quiet.quiet = true;
-    bool is_written = player != NULL && !raft_guest_is_interrupted &&
+    bool is_written = player != nullptr && !raft_guest_is_interrupted &&
                       report_sim(&quiet, player, search->subject.guest, finding->path,
                                  finding->page) == EXIT_DONE;
 
@@ -101,13 +101,13 @@ static void write_story(const struct sim_search *search, bool has_names,
 {
     append(finding->again, sizeof finding->again, "raftctl sim --story %s%s", finding->path,
            search->words);
-    FILE *out = has_names ? fopen(finding->path, "wxe") : NULL;
-    if (out != NULL) {
+    FILE *out = has_names ? fopen(finding->path, "wxe") : nullptr;
+    if (out != nullptr) {
         sim_print_lines(out, "# ", search->tally.worst.text, 1);
         (void)fprintf(out, "# %.400s\n%s", finding->again, finding->story);
     }
 
-    if (out == NULL || fclose(out) != 0) {
+    if (out == nullptr || fclose(out) != 0) {
         (void)complain(search->call, EXIT_FALSE, "cannot write %s: %s", finding->path,
                        strerror(has_names ? errno : EEXIST));
         finding->path[0] = '\0';
@@ -137,7 +137,7 @@ static void save(const struct sim_search *search, double play_seconds, struct si
     write_story(search, has_names, finding);
 }
 
-/* story: NULL = that of the seed. A finding that does not repeat becomes RAFT_SEARCH_REFUSED. */
+/* story: nullptr = that of the seed. A finding that does not repeat becomes RAFT_SEARCH_REFUSED. */
 static void shrink_and_save(struct sim_search *search, const char *story,
                             struct sim_finding *finding)
 {
@@ -155,15 +155,16 @@ static void shrink_and_save(struct sim_search *search, const char *story,
                                   : "seed %" PRIu64 " fails; shrinking its story for at most %g s",
         worst->seed, (double)(uint64_t)(seconds * MS_PER_S + 0.5) / MS_PER_S);
 
-    char *seed_story =
-        story == NULL ? raft_search_write_seed(&search->subject, &search->plan, worst->seed) : NULL;
+    char *seed_story = story == nullptr
+                           ? raft_search_write_seed(&search->subject, &search->plan, worst->seed)
+                           : nullptr;
     /* With --time the story grows while it is played, so an interrupt can cut it. */
     bool may_be_cut = search->plan.duration != 0 && raft_guest_is_interrupted;
-    if (seed_story != NULL && !may_be_cut) {
+    if (seed_story != nullptr && !may_be_cut) {
         story = seed_story;
     }
 
-    bool has_story = story != NULL && story[0] != '\0';
+    bool has_story = story != nullptr && story[0] != '\0';
     if (has_story && shrink(search, &shrinking, story, finding)) {
         save(search, shrinking.play_seconds, finding);
         search->has_page |= finding->page[0] != '\0';
@@ -175,24 +176,24 @@ static void shrink_and_save(struct sim_search *search, const char *story,
                    seen.text);
         }
         free(finding->story);
-        finding->story = NULL;
+        finding->story = nullptr;
     }
 
     free(seed_story);
 }
 
 /* A limit is no finding, but a bug such as a forwarding loop often causes it. Its story lets the
- * user trace that. story: NULL = that of the seed. */
+ * user trace that. story: nullptr = that of the seed. */
 static void save_unshrunk(struct sim_search *search, const char *story, struct sim_finding *finding)
 {
-    finding->story = story != NULL ? raft_strdup(story)
-                                   : raft_search_write_seed(&search->subject, &search->plan,
-                                                            search->tally.worst.seed);
+    finding->story = story != nullptr ? raft_strdup(story)
+                                      : raft_search_write_seed(&search->subject, &search->plan,
+                                                               search->tally.worst.seed);
     write_story(search, choose_names(search, finding), finding);
 
     finding->page[0] = '\0';
     free(finding->story);
-    finding->story = NULL;
+    finding->story = nullptr;
 }
 
 static bool can_shrink(const struct sim_search *search)
@@ -202,7 +203,7 @@ static bool can_shrink(const struct sim_search *search)
     }
 
     /* Our Raft runs in this process, so a replay of its crash would end raftctl. */
-    return search->subject.guest != NULL || search->tally.worst.verdict != RAFT_SEARCH_CRASHED;
+    return search->subject.guest != nullptr || search->tally.worst.verdict != RAFT_SEARCH_CRASHED;
 }
 
 /* If most runs have held, the search passes, and its summary names those that were cut short. */
@@ -235,7 +236,7 @@ void sim_settle(struct sim_search *search, const char *story, struct sim_finding
     /* Ctrl-C ends only the shrinking: the story is still saved. */
     const struct sigaction action = {.sa_handler = raft_search_note_interrupt,
                                      .sa_flags = SA_RESTART};
-    (void)sigaction(SIGINT, &action, NULL);
+    (void)sigaction(SIGINT, &action, nullptr);
 
     struct raft_search_run *worst = &search->tally.worst;
     if (can_shrink(search)) {
@@ -247,7 +248,7 @@ void sim_settle(struct sim_search *search, const char *story, struct sim_finding
     }
 
     search->is_interrupted = raft_guest_is_interrupted;
-    if (search->subject.guest != NULL && !search->is_interrupted) {
+    if (search->subject.guest != nullptr && !search->is_interrupted) {
         refuse_pass_without_election(search);
     }
 }

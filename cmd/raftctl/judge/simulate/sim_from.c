@@ -46,7 +46,7 @@ char *sim_from(struct call *call, const char *cluster)
 {
     struct node_logs logs = {.common = 0};
     char message[300];
-    char *story = NULL;
+    char *story = nullptr;
     size_t bytes;
     if (raft_paths_for(cluster, &call->paths, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
@@ -59,7 +59,7 @@ char *sim_from(struct call *call, const char *cluster)
     read_logs(call, &logs);
 
     FILE *out = open_memstream(&story, &bytes);
-    ASSERT(out != NULL);
+    ASSERT(out != nullptr);
     write_story(call, &logs, out);
     int failed = fclose(out);
     ASSERT(failed == 0);
@@ -94,7 +94,7 @@ static void check_cluster(const struct call *call)
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &view->faults.list[i];
         const char *why = raft_fault_refusal(raft_fault_kind_of(fault), RAFT_FAULT_IN_SIM_NODES);
-        if (why != NULL) {
+        if (why != nullptr) {
             fatal(call, EXIT_REFUSED, "%s (raftctl -c %s heal f%" PRIu64 " removes this fault)",
                   why, name, fault->id);
         }
@@ -144,8 +144,9 @@ static void read_log(struct call *call, uint32_t node_index, struct node_logs *l
     logs->nodes[node_index].last = last;
 
     bool can_answer = node->process != RAFT_SHM_PROCESS_PAUSED;
-    struct raft_json *entries = last > 0 && can_answer ? log_fetch(call, node->id, &range) : NULL;
-    for (size_t i = 0; entries != NULL && i < raft_json_count(entries); i++) {
+    struct raft_json *entries =
+        last > 0 && can_answer ? log_fetch(call, node->id, &range) : nullptr;
+    for (size_t i = 0; entries != nullptr && i < raft_json_count(entries); i++) {
         const struct raft_json *entry = raft_json_at(entries, i);
         raft_index index = (raft_index)raft_json_integer(entry, "index", 0);
         raft_term term = (raft_term)raft_json_integer(entry, "term", 0);
@@ -170,11 +171,11 @@ static bool copy_log(const struct raft_view *view, uint32_t node_index, struct n
 {
     raft_index count = logs->nodes[node_index].last - logs->common;
     raft_term *own = logs->nodes[node_index].terms;
-    ASSERT(own != NULL); /* read_log() made it. */
+    ASSERT(own != nullptr); /* read_log() made it. */
 
     for (uint32_t i = 0; i < view->nodes_count && count > 0; i++) {
         const raft_term *terms = logs->nodes[i].terms;
-        if (terms != NULL && logs->nodes[i].last >= logs->nodes[node_index].last &&
+        if (terms != nullptr && logs->nodes[i].last >= logs->nodes[node_index].last &&
             terms[count - 1] == view->nodes[node_index].node.last_term) {
             memcpy(own, terms, count * sizeof *terms);
             return true;

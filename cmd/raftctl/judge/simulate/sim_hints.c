@@ -17,16 +17,16 @@ struct story_faults {
 
 static bool contains(const char *story, const char *part)
 {
-    return strstr(story, part) != NULL;
+    return strstr(story, part) != nullptr;
 }
 
 static struct story_faults read_faults(const char *story)
 {
     const char *first_kill = strstr(story, "\nkill ");
-    bool starts_again = first_kill != NULL && contains(first_kill, "\nstart ");
+    bool starts_again = first_kill != nullptr && contains(first_kill, "\nstart ");
 
     return (struct story_faults){
-        .kills = first_kill != NULL,
+        .kills = first_kill != nullptr,
         .restarts = starts_again || contains(story, "\nrestart "),
         .crashes_before = contains(story, " --before "),
         .tears = contains(story, " --torn"),
@@ -46,7 +46,7 @@ static void hint_at_first_steps(const struct sim_clues *clues)
     if (clues->is_silent) {
         print_hint("a node must send request_vote when its election timer expires; see raftctl "
                    "help own-nodes");
-    } else if (clues->missing_step != NULL) {
+    } else if (clues->missing_step != nullptr) {
         printf("  hint:    %s; see raftctl help own-nodes\n", clues->missing_step);
     } else if (clues->lacks_input_file) {
         print_hint(clues->is_server ? SIM_LINK_HINT : SIM_FOLDER_HINT);

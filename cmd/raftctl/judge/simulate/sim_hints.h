@@ -16,7 +16,7 @@
 /* What the run of a finding has shown. */
 struct sim_clues {
     bool is_silent;           /* it is not live, and no node has sent a message to another one */
-    const char *missing_step; /* why it is not live even without faults; NULL = unknown */
+    const char *missing_step; /* why it is not live even without faults; nullptr = unknown */
     bool is_server;
     bool lacks_input_file;     /* even without faults, a node ends with "no such file" */
     bool has_wrong_answer;     /* that is the finding */

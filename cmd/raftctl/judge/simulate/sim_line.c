@@ -93,8 +93,8 @@ int sim_line_run(struct sim_line *line, const char *text)
 
     int code = EXIT_DONE;
     char **step = words;
-    while (*step != NULL && code == EXIT_DONE) {
-        if (strcmp(step[0], "raftctl") == 0 && step[1] != NULL) {
+    while (*step != nullptr && code == EXIT_DONE) {
+        if (strcmp(step[0], "raftctl") == 0 && step[1] != nullptr) {
             step++;
         }
 
@@ -102,10 +102,10 @@ int sim_line_run(struct sim_line *line, const char *text)
         code = run_words(line, step);
         line->failure_at = code != EXIT_DONE && at > 0 ? at : 0; /* where its message begins */
 
-        while (*step != NULL) {
+        while (*step != nullptr) {
             step++;
         }
-        step++; /* A NULL ends each command; a second NULL ends the line. */
+        step++; /* A nullptr ends each command; a second nullptr ends the line. */
     }
 
     return code;
@@ -114,7 +114,7 @@ int sim_line_run(struct sim_line *line, const char *text)
 static int run_words(struct sim_line *line, char **words)
 {
     int count = 0;
-    while (words[count] != NULL) {
+    while (words[count] != nullptr) {
         count++;
     }
 
@@ -146,10 +146,10 @@ static int run_command(struct sim_line *line, const char *command)
 static int run_as_story_command(struct sim_line *line, char **words)
 {
     char command[RAFT_PLAYER_TEXT] = "";
-    for (size_t used = 0; *words != NULL; words++) {
+    for (size_t used = 0; *words != nullptr; words++) {
         char *text = command + used;
-        bool needs_no_quotes = **words != '\0' && strpbrk(*words, " \t'\"\\#") == NULL &&
-                               raft_text_find_lookalike(*words) == NULL;
+        bool needs_no_quotes = **words != '\0' && strpbrk(*words, " \t'\"\\#") == nullptr &&
+                               raft_text_find_lookalike(*words) == nullptr;
         if (used + strlen(*words) * (needs_no_quotes ? 1 : QUOTED_MAX) + MARGIN > sizeof command) {
             return fail(line, EXIT_USAGE, "the command is too long");
         }
@@ -161,20 +161,20 @@ static int run_as_story_command(struct sim_line *line, char **words)
         }
 
         used += strlen(text);
-        command[used++] = words[1] != NULL ? ' ' : '\0';
+        command[used++] = words[1] != nullptr ? ' ' : '\0';
     }
 
     return run_command(line, command);
 }
 
-/* Runs `step --until CONDITION`, or `step --all` if condition is NULL. */
+/* Runs `step --until CONDITION`, or `step --all` if condition is nullptr. */
 static int step_until(struct sim_line *line, const char *condition)
 {
     char message[256] = "there are always messages in flight"; /* if --all fails */
     raft_player_wake(line->player);
 
     int code;
-    if (condition != NULL) {
+    if (condition != nullptr) {
         code = sim_until(line->player, condition, message, sizeof message);
     } else {
         code = sim_until_quiet(line->player) ? EXIT_DONE : EXIT_FALSE;
@@ -185,7 +185,7 @@ static int step_until(struct sim_line *line, const char *condition)
                     code == EXIT_USAGE ? " (raftctl help wait lists the conditions)" : "");
     }
 
-    return print_position(line, condition != NULL && message[0] != '\0' ? message : NULL);
+    return print_position(line, condition != nullptr && message[0] != '\0' ? message : nullptr);
 }
 
 static int step_back(struct sim_line *line, uint64_t count)
@@ -197,7 +197,7 @@ static int step_back(struct sim_line *line, uint64_t count)
 
     /* An earlier position is always reached. */
     (void)raft_player_go(line->player, position > count ? position - count : 0);
-    return print_position(line, NULL);
+    return print_position(line, nullptr);
 }
 
 static int step_forward(struct sim_line *line, uint64_t count)
@@ -207,7 +207,7 @@ static int step_forward(struct sim_line *line, uint64_t count)
 
     for (uint64_t i = 0; i < count; i++) {
         /* Stops at a breakpoint, but not before the first event, while text is still empty. */
-        if (text[0] != '\0' && raft_player_hit(line->player) != NULL) {
+        if (text[0] != '\0' && raft_player_hit(line->player) != nullptr) {
             break;
         }
 
@@ -215,7 +215,7 @@ static int step_forward(struct sim_line *line, uint64_t count)
         if (!raft_player_next(line->player)) {
             const char *failure = raft_player_failure(line->player);
             return fail(line, EXIT_FALSE, "%s",
-                        failure != NULL ? failure : "already at the end of the run");
+                        failure != nullptr ? failure : "already at the end of the run");
         }
     }
 
@@ -226,21 +226,21 @@ static int step_forward(struct sim_line *line, uint64_t count)
 static bool read_count(char **words, uint64_t *count)
 {
     *count = 1;
-    if (words[0] == NULL) {
+    if (words[0] == nullptr) {
         return true;
     }
-    return words[1] == NULL && raft_text_number(words[0], count);
+    return words[1] == nullptr && raft_text_number(words[0], count);
 }
 
 /* "step", "step 5", "step --back 5", "step --until leader" or "step --all" */
 static int run_step(struct sim_line *line, char **words)
 {
-    const char *option = words[1] != NULL ? words[1] : "";
-    if (strcmp(option, "--until") == 0 && words[2] != NULL) {
+    const char *option = words[1] != nullptr ? words[1] : "";
+    if (strcmp(option, "--until") == 0 && words[2] != nullptr) {
         return step_until(line, words[2]);
     }
-    if (strcmp(option, "--all") == 0 && words[2] == NULL) {
-        return step_until(line, NULL);
+    if (strcmp(option, "--all") == 0 && words[2] == nullptr) {
+        return step_until(line, nullptr);
     }
 
     uint64_t count;
@@ -258,7 +258,7 @@ static int run_go(struct sim_line *line, char **words)
 {
     uint64_t position = 0;
     uint64_t ms;
-    const char *place = words[1] != NULL ? words[1] : "";
+    const char *place = words[1] != nullptr ? words[1] : "";
     bool is_reached = true;
 
     if (strcmp(place, "start") == 0) {
@@ -279,7 +279,7 @@ static int run_go(struct sim_line *line, char **words)
                     raft_player_position(line->player));
     }
 
-    return print_position(line, NULL);
+    return print_position(line, nullptr);
 }
 
 /* Describes the election, commit or comment that `next` or `previous` has reached, or writes "". */
@@ -288,17 +288,17 @@ static void describe_found(struct raft_player *player, enum raft_player_mark mar
 {
     struct raft_sim_counts counts;
     struct raft_node_status status;
-    struct raft_sim *sim = raft_player_world(player); /* NULL before the first node */
-    raft_id leader = sim != NULL ? raft_sim_leader(sim) : 0;
+    struct raft_sim *sim = raft_player_world(player); /* nullptr before the first node */
+    raft_id leader = sim != nullptr ? raft_sim_leader(sim) : 0;
 
     text[0] = '\0';
-    if (mark == RAFT_PLAYER_COMMIT && sim != NULL) {
+    if (mark == RAFT_PLAYER_COMMIT && sim != nullptr) {
         raft_sim_counts(sim, &counts);
         (void)snprintf(text, bytes, "committed up to entry %" PRIu64, counts.committed);
     } else if (mark == RAFT_PLAYER_ELECTION && leader != 0) {
         raft_node_status(raft_sim_node(sim, leader), &status);
         (void)snprintf(text, bytes, "n%u leads term %" PRIu64, leader, status.core.term);
-    } else if (mark == RAFT_PLAYER_COMMENT && raft_player_comment(player) != NULL) {
+    } else if (mark == RAFT_PLAYER_COMMENT && raft_player_comment(player) != nullptr) {
         (void)snprintf(text, bytes, "%s", raft_player_comment(player));
     }
 }
@@ -313,7 +313,7 @@ static int run_next_or_previous(struct sim_line *line, char **words)
                  {"comment", RAFT_PLAYER_COMMENT}};
 
     bool is_forward = strcmp(words[0], "next") == 0;
-    for (size_t i = 0; words[1] != NULL && i < sizeof marks / sizeof marks[0]; i++) {
+    for (size_t i = 0; words[1] != nullptr && i < sizeof marks / sizeof marks[0]; i++) {
         if (strcmp(words[1], marks[i].name) != 0) {
             continue;
         }
@@ -325,7 +325,7 @@ static int run_next_or_previous(struct sim_line *line, char **words)
         if (raft_player_seek(line->player, marks[i].mark, is_forward)) {
             char found[RAFT_PLAYER_TEXT];
             describe_found(line->player, marks[i].mark, found, sizeof found);
-            return print_position(line, found[0] != '\0' ? found : NULL);
+            return print_position(line, found[0] != '\0' ? found : nullptr);
         }
 
         const char *ahead = marks[i].mark == RAFT_PLAYER_COMMENT
@@ -340,7 +340,7 @@ static int run_next_or_previous(struct sim_line *line, char **words)
 
 static int run_freeze_or_thaw(struct sim_line *line, char **words)
 {
-    if (words[1] != NULL) {
+    if (words[1] != nullptr) {
         return run_as_story_command(line, words); /* It freezes or thaws only some nodes. */
     }
 
@@ -355,9 +355,9 @@ static int run_freeze_or_thaw(struct sim_line *line, char **words)
 
 static int run_rate(struct sim_line *line, char **words)
 {
-    char *end = NULL;
-    double rate = words[1] != NULL ? strtod(words[1], &end) : line->rate;
-    bool is_malformed = end != NULL && (end == words[1] || *end != '\0');
+    char *end = nullptr;
+    double rate = words[1] != nullptr ? strtod(words[1], &end) : line->rate;
+    bool is_malformed = end != nullptr && (end == words[1] || *end != '\0');
 
     /* The range is tested in this form so that "nan" fails too. */
     if (is_malformed || !(rate >= 0.0001 && rate <= 100)) {
@@ -367,7 +367,7 @@ static int run_rate(struct sim_line *line, char **words)
 
     line->rate = rate;
     /* Repeats the present state, which prints it with the new rate. */
-    return run_freeze_or_thaw(line, (char *[]){line->goes ? "thaw" : "freeze", NULL});
+    return run_freeze_or_thaw(line, (char *[]){line->goes ? "thaw" : "freeze", nullptr});
 }
 
 static int run_held(struct sim_line *line, char **words)
@@ -377,19 +377,19 @@ static int run_held(struct sim_line *line, char **words)
         const char *story_command;
     } fates[] = {{"deliver", "deliver"}, {"drop", "lose"}, {"copy", "copy"}};
     char command[80];
-    if (words[1] == NULL) {
+    if (words[1] == nullptr) {
         print_messages_in_flight(line);
         return EXIT_DONE;
     }
 
-    const char *number = words[2] != NULL ? strrchr(words[2], '.') : NULL;
-    if (number != NULL) { /* "n2.7" */
+    const char *number = words[2] != nullptr ? strrchr(words[2], '.') : nullptr;
+    if (number != nullptr) { /* "n2.7" */
         number++;
-    } else if (words[2] != NULL && words[2][0] == 'm') { /* "m7" */
+    } else if (words[2] != nullptr && words[2][0] == 'm') { /* "m7" */
         number = words[2] + 1;
     }
 
-    for (size_t i = 0; number != NULL && i < sizeof fates / sizeof fates[0]; i++) {
+    for (size_t i = 0; number != nullptr && i < sizeof fates / sizeof fates[0]; i++) {
         if (strcmp(words[1], fates[i].word) != 0) {
             continue;
         }
@@ -405,7 +405,7 @@ static void print_messages_in_flight(struct sim_line *line)
 {
     static struct raft_sim_flight flights[FLIGHTS_MAX];
     struct raft_sim *sim = raft_player_world(line->player);
-    uint32_t count = sim != NULL ? raft_sim_flights(sim, flights, FLIGHTS_MAX) : 0;
+    uint32_t count = sim != nullptr ? raft_sim_flights(sim, flights, FLIGHTS_MAX) : 0;
     if (count == 0) {
         (void)fprintf(line->out, "no message is on its way\n");
     }
@@ -439,7 +439,7 @@ static int run_log(struct sim_line *line, char **words)
     const struct raft_shm *shm = raft_player_table(line->player, &life);
     (void)words;
 
-    for (raft_id id = 1; sim != NULL && id <= raft_sim_nodes(sim); id++) {
+    for (raft_id id = 1; sim != nullptr && id <= raft_sim_nodes(sim); id++) {
         (void)raft_shm_node_read(shm, id - 1, &node); /* Zeros: it has no log. */
         raft_index first = node.last > TERMS_MAX ? node.last - TERMS_MAX + 1 : 1;
         uint32_t count = raft_sim_log_part(sim, id, first, terms, TERMS_MAX);
@@ -462,14 +462,14 @@ static int run_branch(struct sim_line *line, char **words)
     struct raft_player_branch branch;
     uint32_t count = raft_player_branches(line->player, &present);
 
-    if (words[1] != NULL &&
+    if (words[1] != nullptr &&
         (!raft_text_number(words[1], &number) || number < 1 || number > count)) {
         return fail(line, EXIT_NO_SUCH, "unknown branch \"%s\": expected 1 to %u", words[1], count);
     }
 
     if (number != 0) {
         raft_player_switch(line->player, (uint32_t)number);
-        return print_position(line, NULL);
+        return print_position(line, nullptr);
     }
 
     for (uint32_t i = 1; i <= count; i++) {
@@ -478,8 +478,8 @@ static int run_branch(struct sim_line *line, char **words)
             (void)fprintf(line->out, "%u: this one, up to %" PRIu64 "\n", i, branch.end);
         } else {
             (void)fprintf(line->out, "%u: parts at %" PRIu64 ", up to %" PRIu64 "%s%s\n", i,
-                          branch.from, branch.end, branch.next != NULL ? ", next: " : "",
-                          branch.next != NULL ? branch.next : "");
+                          branch.from, branch.end, branch.next != nullptr ? ", next: " : "",
+                          branch.next != nullptr ? branch.next : "");
         }
     }
 
@@ -488,13 +488,13 @@ static int run_branch(struct sim_line *line, char **words)
 
 static int run_save(struct sim_line *line, char **words)
 {
-    if (words[1] == NULL) {
+    if (words[1] == nullptr) {
         return fail(line, EXIT_USAGE, "usage: save FILE");
     }
 
     FILE *out = new_file(words[1]);
-    bool good = out != NULL && raft_player_save(line->player, out);
-    if (out == NULL || fclose(out) != 0 || !good) {
+    bool good = out != nullptr && raft_player_save(line->player, out);
+    if (out == nullptr || fclose(out) != 0 || !good) {
         return fail(line, EXIT_FALSE, "cannot write %s: %s", words[1], strerror(errno));
     }
 
@@ -528,22 +528,22 @@ static int fail(struct sim_line *line, int code, const char *format, ...)
 }
 
 /* Prints the position in one line, because the dashboard shows it next to the command. If `what` is
- * NULL, it names the command of the last step, or else the next event. A failure or a breakpoint is
- * printed instead of both. */
+ * nullptr, it names the command of the last step, or else the next event. A failure or a breakpoint
+ * is printed instead of both. */
 static int print_position(struct sim_line *line, const char *what)
 {
     char next[RAFT_PLAYER_TEXT];
     const char *failure = raft_player_failure(line->player);
     const struct raft_hit *hit = raft_player_hit(line->player);
-    if (failure != NULL || hit != NULL) {
+    if (failure != nullptr || hit != nullptr) {
         (void)fprintf(line->out, "#%" PRIu64 " ", raft_player_position(line->player));
-        (void)fprintf(line->out, failure != NULL ? "%s\n" : "stopped: %s\n",
-                      failure != NULL ? failure : hit->text);
+        (void)fprintf(line->out, failure != nullptr ? "%s\n" : "stopped: %s\n",
+                      failure != nullptr ? failure : hit->text);
         return EXIT_DONE;
     }
 
     const char *last = raft_player_last_command(line->player);
-    bool is_next = what == NULL && last == NULL;
+    bool is_next = what == nullptr && last == nullptr;
     if (is_next) {
         raft_player_next_text(line->player, next, sizeof next);
         what = next;
@@ -551,6 +551,6 @@ static int print_position(struct sim_line *line, const char *what)
 
     (void)fprintf(line->out, "#%" PRIu64 " %.3f ms %s%s\n", raft_player_position(line->player),
                   (double)raft_player_time(line->player) / 1000, is_next ? "next: " : "",
-                  what != NULL ? what : last);
+                  what != nullptr ? what : last);
     return EXIT_DONE;
 }

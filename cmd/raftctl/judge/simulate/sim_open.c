@@ -29,7 +29,7 @@ static void exit_after_crash(const char *file, int line, const char *text)
 
     (void)fflush(stdout); /* Earlier output comes first. */
     fprintf(stderr, "raftctl: sim: crashed: %s:%d: %s\n", file, line, text);
-    if (current_player != NULL) {
+    if (current_player != nullptr) {
         fprintf(stderr, "  look:    the same command with --at %" PRIu64 "   (just before it)\n",
                 raft_player_position(current_player));
     }
@@ -86,14 +86,14 @@ int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial)
     (void)snprintf(story, sizeof story, "seed %" PRIu64 " %s\n", trial->seed, note);
     (void)snprintf(name, sizeof name, "seed %" PRIu64, trial->seed);
 
-    return sim_open_story(call, story, name, NULL);
+    return sim_open_story(call, story, name, nullptr);
 }
 
 int sim_open_replay(const struct call *call, const char *path)
 {
     char full[PATH_MAX];
     char story[4 * PATH_MAX] = "replay";
-    if (realpath(path, full) == NULL) {
+    if (realpath(path, full) == nullptr) {
         return complain(call, EXIT_FALSE, "%s: cannot read it: %s", path, strerror(errno));
     }
 
@@ -103,7 +103,7 @@ int sim_open_replay(const struct call *call, const char *path)
     }
 
     append(story, sizeof story, "\n");
-    return sim_open_story(call, story, path, NULL);
+    return sim_open_story(call, story, path, nullptr);
 }
 
 int sim_open_story(const struct call *call, const char *story, const char *name,
@@ -114,7 +114,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
     uint64_t position = options_number(&call->options, "at", 0);
     struct raft_player *player =
         raft_player_open_guest(story, raft_guest_nodes(guest), message, sizeof message);
-    if (player == NULL) {
+    if (player == nullptr) {
         (void)raft_assert_set_hook(former_hook);
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
@@ -126,16 +126,16 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
     current_player = player;
     int code = EXIT_DONE;
     const char *title = basename(name);
-    const char *svg = options_text(&call->options, "svg", NULL);
-    const char *page = options_text(&call->options, "report", NULL);
+    const char *svg = options_text(&call->options, "svg", nullptr);
+    const char *page = options_text(&call->options, "report", nullptr);
     bool has_position = options_given(&call->options, "at");
 
-    if (page != NULL) {
+    if (page != nullptr) {
         code = report_sim(call, player, guest, title, page);
     } else if (has_position && !raft_player_go(player, position)) {
         code = complain(call, EXIT_USAGE, "--at is out of range: the last position is %" PRIu64,
                         raft_player_position(player));
-    } else if (svg != NULL) {
+    } else if (svg != nullptr) {
         code = sim_draw(call, player, guest, title, svg);
     } else {
         if (!has_position) {
@@ -146,7 +146,7 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
 
     sim_warn_always(call, raft_player_unchecked(player));
     raft_player_close(&player);
-    current_player = NULL;
+    current_player = nullptr;
     (void)raft_assert_set_hook(former_hook);
     return code;
 }

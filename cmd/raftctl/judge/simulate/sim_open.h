@@ -21,7 +21,7 @@ int sim_check_opened(const struct call *call);
 int sim_open_trial(const struct call *call, const struct raft_sim_trial *trial);
 /* The world of a choice log. */
 int sim_open_replay(const struct call *call, const char *path);
-/* The world of a story; name is for messages and the top line. guest NULL = our Raft. */
+/* The world of a story; name is for messages and the top line. guest nullptr = our Raft. */
 int sim_open_story(const struct call *call, const char *story, const char *name,
                    const struct raft_guest *guest);
 

@@ -17,7 +17,7 @@ static uint32_t count_told_kinds(const struct raft_spec *spec, bool has_file)
 {
     uint32_t count = raft_recipe_count_ports(spec->program);
     bool has_list =
-        strstr(spec->program, "{peers}") != NULL || strstr(spec->program, "{all}") != NULL;
+        strstr(spec->program, "{peers}") != nullptr || strstr(spec->program, "{all}") != nullptr;
     if (has_list || has_file) {
         count = MAX(count, MAX(1, raft_recipe_count_ports(spec->recipe)));
     }
@@ -128,7 +128,7 @@ void sim_find_ports(const struct raft_guest_server *server, bool has_file, struc
     struct seen_nodes seen;
     *ports = (struct sim_ports){.peer_kind = 1, .client_kind = 1};
     seen.opened = raft_guest_server_ports(server, &seen.spec);
-    if (seen.opened == NULL) {
+    if (seen.opened == nullptr) {
         return;
     }
 

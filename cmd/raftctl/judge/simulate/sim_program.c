@@ -39,7 +39,7 @@ bool sim_is_search(const struct call *call)
 {
     struct raft_fault_list list;
     /* The search or the trial reports a wrong list. */
-    (void)raft_fault_list_read(options_text(&call->options, "faults", ""), &list, NULL, 0);
+    (void)raft_fault_list_read(options_text(&call->options, "faults", ""), &list, nullptr, 0);
     bool shrinks_story =
         options_given(&call->options, "shrink") && options_given(&call->options, "story");
     return has_program(call) || options_given(&call->options, "for") ||
@@ -80,7 +80,7 @@ static struct search_request read_request(const struct call *call)
     return request;
 }
 
-/* Returns the message for an option that the kind of nodes does not allow, or NULL. */
+/* Returns the message for an option that the kind of nodes does not allow, or nullptr. */
 static const char *find_nodes_conflict(const struct options *options,
                                        const struct search_request *request)
 {
@@ -103,7 +103,7 @@ static const char *find_nodes_conflict(const struct options *options,
     if (options_given(options, "folder") && request->nodes != NODES_PROGRAM) {
         return "--folder needs a PROGRAM";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The same for an option that does not fit a story, one seed, or many seeds. */
@@ -128,21 +128,21 @@ static const char *find_runs_conflict(const struct options *options,
             return "--shrink saves a story with its own HTML report; omit --top, --svg and "
                    "--report";
         }
-        return NULL;
+        return nullptr;
     }
 
     if (is_one_seed) {
-        return NULL;
+        return nullptr;
     }
 
     /* --report is allowed here: it names the page of a finding. */
     if (options_given(options, "top") || options_given(options, "svg")) {
         return "--top and --svg require a single --seed or --story";
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns the message for the first options that do not fit together, or NULL. */
+/* Returns the message for the first options that do not fit together, or nullptr. */
 static const char *find_conflict(const struct call *call)
 {
     if (call->options.plain > 0) { /* words before `--` */
@@ -151,7 +151,7 @@ static const char *find_conflict(const struct call *call)
 
     const struct search_request request = read_request(call);
     const char *conflict = find_nodes_conflict(&call->options, &request);
-    if (conflict != NULL) {
+    if (conflict != nullptr) {
         return conflict;
     }
     return find_runs_conflict(&call->options, &request);
@@ -170,7 +170,7 @@ static int check_options(const struct call *call)
     }
 
     const char *wrong = find_conflict(call);
-    return wrong != NULL ? complain(call, EXIT_USAGE, "%s", wrong) : EXIT_DONE;
+    return wrong != nullptr ? complain(call, EXIT_USAGE, "%s", wrong) : EXIT_DONE;
 }
 
 /* The built-in nodes fail their writes only in the trials of `sim --seeds`. */
@@ -246,7 +246,7 @@ static int read_plan(struct sim_search *search)
 
     search->named_faults = list.named.simulated & ~(UINT64_C(1) << RAFT_SIM_FAULT_IO);
     const struct raft_fault_set possible = {SEARCH_KINDS | RAFT_FAULT_BIT(FAIL), RAFT_HUNT_FAULTS};
-    if (raft_fault_list_excess(&list, possible) != NULL) {
+    if (raft_fault_list_excess(&list, possible) != nullptr) {
         raft_sim_faults_text(RAFT_HUNT_FAULTS, wrong, sizeof wrong);
         if (!list.has_all) {
             return complain(call, EXIT_USAGE,
@@ -305,10 +305,10 @@ static int open_program(struct sim_search *search)
     if (code != EXIT_DONE) {
         end_unstarted(search, RAFT_SEARCH_FAILED, "the lab solution failed to build");
     } else {
-        if (search->spec != NULL) {
+        if (search->spec != nullptr) {
             sim_prepare_spec(search, &end);
         } else {
-            const char *folder = options_text(options, "folder", NULL);
+            const char *folder = options_text(options, "folder", nullptr);
             search->subject.program = raft_virtual_prepare(
                 &(struct raft_virtual_options){
                     .argv = argv, .folder = folder, .watcher = &search->watcher},
@@ -318,17 +318,18 @@ static int open_program(struct sim_search *search)
         /* The program runs in turns with this process, which is faster on one core. */
         int core = sched_getcpu();
         raft_search_pin(core > 0 ? (size_t)core : 0);
-        search->subject.guest =
-            search->subject.program != NULL ? raft_search_open_guest(&search->subject, &end) : NULL;
+        search->subject.guest = search->subject.program != nullptr
+                                    ? raft_search_open_guest(&search->subject, &end)
+                                    : nullptr;
     }
 
     free((void *)argv);
-    if (code != EXIT_DONE || search->subject.guest != NULL) {
+    if (code != EXIT_DONE || search->subject.guest != nullptr) {
         return code;
     }
 
     search->lacks_placeholders = end.cause == RAFT_VIRTUAL_SOCKETS &&
-                                 (search->spec == NULL || !raft_spec_has_recipe(search->spec));
+                                 (search->spec == nullptr || !raft_spec_has_recipe(search->spec));
     search->tally.worst.has_written_link = end.cause == RAFT_VIRTUAL_LINK;
 
     /* These causes say that it cannot run in virtual time; the others are failures. */
@@ -353,7 +354,7 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
                first.tries);
         raft_search_show_progress(&search->listener, text);
 
-        raft_search_play(&search->subject, story, NULL, &run);
+        raft_search_play(&search->subject, story, nullptr, &run);
         if (run.verdict == RAFT_SEARCH_HELD || raft_search_is_finding(run.verdict)) {
             raft_search_count(&search->tally, &run);
         }
@@ -362,7 +363,7 @@ static void try_other_seeds(struct sim_search *search, const char *story, FILE *
     raft_search_show_progress(&search->listener, "");
     if (raft_search_is_finding(run.verdict)) {
         say(search->call, "the story passes with seed=%" PRIu64 ", but not with seed=%" PRIu64 "%s",
-            first.seed, run.seed, out != NULL ? ":" : "");
+            first.seed, run.seed, out != nullptr ? ":" : "");
 
         /* That try was silent. It is played again for its trace. */
         raft_search_play(&search->subject, story, out, &run);
@@ -378,7 +379,7 @@ static void demand_election(struct sim_search *search)
     char text[sizeof run.text] = "";
     char story[64] = "";
     append(story, sizeof story, "nodes %u\nstart all\nuntil lead within=60s\n", search->plan.nodes);
-    raft_search_play(&search->subject, story, NULL, &run);
+    raft_search_play(&search->subject, story, nullptr, &run);
     if (run.counts.elections != 0) {
         return;
     }
@@ -443,7 +444,7 @@ static void note_unused_steps(const struct sim_search *search, const struct raft
         say(search->call, "readers sent no read, so the story may not have tested what it should");
     }
 
-    if (search->subject.guest != NULL) {
+    if (search->subject.guest != nullptr) {
         const struct raft_guest_report *report = raft_guest_report(search->subject.guest);
         note_unused(search, "disk fail --next", report->planned_errors, report->disk_errors);
         note_unused(search, "--before", report->planned_crashes, report->reached_crashes);
@@ -455,7 +456,7 @@ static int shrink_story(struct sim_search *search, const char *story, const char
 {
     struct sim_finding finding;
     char *steps = raft_hunt_strip(story, search->tally.worst.seed);
-    if (steps == NULL) {
+    if (steps == nullptr) {
         return complain(search->call, EXIT_USAGE,
                         "%s: --shrink needs a story that begins with a nodes line", name);
     }
@@ -464,7 +465,7 @@ static int shrink_story(struct sim_search *search, const char *story, const char
     double begin = raft_search_clock();
     search->subject.seed_offset = 0;
     search->subject.is_examined = false;
-    raft_search_play(&search->subject, steps, NULL, &search->tally.worst);
+    raft_search_play(&search->subject, steps, nullptr, &search->tally.worst);
     search->tally.worst.seconds = raft_search_clock() - begin;
 
     sim_settle(search, steps, &finding);
@@ -475,7 +476,8 @@ static int shrink_story(struct sim_search *search, const char *story, const char
     return code;
 }
 
-/* Plays a story, and leaves its verdict in search->tally.worst. out gets the trace; it may be NULL.
+/* Plays a story, and leaves its verdict in search->tally.worst. out gets the trace; it may be
+ * nullptr.
  */
 static void judge_story(struct sim_search *search, const char *story, const char *name, FILE *out)
 {
@@ -494,7 +496,7 @@ static void judge_story(struct sim_search *search, const char *story, const char
         try_other_seeds(search, story, out);
     }
 
-    search->subject.plans = NULL;
+    search->subject.plans = nullptr;
     if (search->tally.worst.verdict == RAFT_SEARCH_HELD) {
         search->has_idle_plan = sim_judge_plans(search->call, name, &plans) != EXIT_DONE;
     }
@@ -515,25 +517,25 @@ static int open_judged(struct sim_search *search, const char *story, const char 
 
 static int run_story(struct sim_search *search, const char *name)
 {
-    char *story = NULL;
+    char *story = nullptr;
     search->subject.is_examined = true;
 
     int code = sim_read_story(search->call, name, &story);
     if (code == EXIT_DONE && sim_is_opened(search->call)) {
         if (sim_is_saved(search->call)) {
-            judge_story(search, story, name, NULL);
+            judge_story(search, story, name, nullptr);
         }
         code = open_judged(search, story, name);
     } else if (code == EXIT_DONE) {
         bool shrinks = options_given(&search->call->options, "shrink");
-        FILE *out = search->call->json || search->call->quiet || shrinks ? NULL : stdout;
+        FILE *out = search->call->json || search->call->quiet || shrinks ? nullptr : stdout;
         judge_story(search, story, name, out);
 
         sim_warn_unchecked(search);
         if (shrinks && raft_search_is_finding(search->tally.worst.verdict)) {
             code = shrink_story(search, story, name);
         } else {
-            code = sim_print_story_result(search, name, NULL);
+            code = sim_print_story_result(search, name, nullptr);
         }
         sim_warn_always(search->call, search->tally.worst.unchecked);
     }
@@ -558,10 +560,10 @@ static int conclude_groups(struct sim_search *search)
         search->subject.is_examined = false;
         search->tally.worst = group->first;
 
-        sim_settle(search, NULL, &finding);
+        sim_settle(search, nullptr, &finding);
         finding.found_after = group->found_after;
         finding.runs = group->runs;
-        raft_json_add(findings, NULL, sim_report_finding(search, &finding));
+        raft_json_add(findings, nullptr, sim_report_finding(search, &finding));
         free(finding.story);
 
         if (raft_search_rank(search->tally.worst.verdict) > raft_search_rank(worst.verdict)) {
@@ -586,7 +588,7 @@ static int conclude_worst(struct sim_search *search, const char *story)
 
 int sim_conclude(struct sim_search *search, const char *story)
 {
-    bool has_groups = story == NULL && search->tally.groups_count > 0;
+    bool has_groups = story == nullptr && search->tally.groups_count > 0;
     int code = has_groups ? conclude_groups(search) : conclude_worst(search, story);
     sim_offer_recipe(search);
     return code;
@@ -600,7 +602,7 @@ static int run_seed(struct sim_search *search, uint64_t seed)
     char name[32] = "";
     char *story =
         raft_search_play_seed(&search->subject, &search->plan, seed,
-                              options_given(&call->options, "trace") ? trace : NULL, &run);
+                              options_given(&call->options, "trace") ? trace : nullptr, &run);
     append(name, sizeof name, "seed %" PRIu64, seed);
     raft_search_count(&search->tally, &run);
 
@@ -620,7 +622,7 @@ static bool survey_program(struct sim_search *search)
     survey->seconds =
         (unsigned)((ms > SIM_FOR_DEFAULT_MS && ms < INT_MAX ? ms : SIM_FOR_DEFAULT_MS) / MS_PER_S);
     survey->has_own_members =
-        search->subject.server != NULL && !raft_recipe_passes_members(search->spec);
+        search->subject.server != nullptr && !raft_recipe_passes_members(search->spec);
     survey->listener = search->listener;
 
     bool had_unclear_index = raft_program_from_zero(&search->subject.names, "unknown");
@@ -643,14 +645,14 @@ static bool survey_program(struct sim_search *search)
 static int run_seeds(struct sim_search *search)
 {
     const struct options *options = &search->call->options;
-    const char *range = options_text(options, "seeds", NULL);
+    const char *range = options_text(options, "seeds", nullptr);
     uint64_t first = options_number(options, "seed", raft_random_system() >> 32);
     uint64_t last = first + UINT32_MAX;
-    if (range != NULL && !sim_parse_range(range, &first, &last)) {
+    if (range != nullptr && !sim_parse_range(range, &first, &last)) {
         return complain(search->call, EXIT_USAGE, "--seeds expects a range A..B, not %s", range);
     }
 
-    if (search->subject.guest != NULL && !survey_program(search)) {
+    if (search->subject.guest != nullptr && !survey_program(search)) {
         return sim_conclude(search, search->survey.story);
     }
     if (search->plan.fails_disks && !search->plan.has_files) {
@@ -658,20 +660,20 @@ static int run_seeds(struct sim_search *search)
                         "--faults: io requires files, but the nodes stored nothing in their data "
                         "directories in a run without faults; omit io");
     }
-    search->watcher.note = NULL; /* The nodes have all that they need. */
+    search->watcher.note = nullptr; /* The nodes have all that they need. */
 
-    if (range == NULL && options_given(options, "seed") && !options_given(options, "for")) {
+    if (range == nullptr && options_given(options, "seed") && !options_given(options, "for")) {
         return run_seed(search, first);
     }
 
-    uint64_t ms = options_number(options, "for", range != NULL ? 0 : SIM_FOR_DEFAULT_MS);
+    uint64_t ms = options_number(options, "for", range != nullptr ? 0 : SIM_FOR_DEFAULT_MS);
     struct raft_search_job job = {.first = first,
                                   .count = last - first + 1,
                                   .cores = search->cores,
                                   .listener = search->listener};
 
     /* 0 seconds would mean no limit, so --for 0 becomes one microsecond. */
-    if (range == NULL || ms != 0) {
+    if (range == nullptr || ms != 0) {
         job.seconds = ((double)ms + 1e-3) / MS_PER_S;
     }
 
@@ -679,7 +681,7 @@ static int run_seeds(struct sim_search *search)
     raft_search_play_seeds(&search->subject, &search->plan, &job, &search->tally);
     search->is_interrupted = raft_guest_is_interrupted;
     raft_virtual_allow_skipping(search->subject.program, false);
-    return sim_conclude(search, NULL);
+    return sim_conclude(search, nullptr);
 }
 
 void sim_search_check(struct call *call)
@@ -695,10 +697,10 @@ void sim_search_check(struct call *call)
 
 int sim_search_run(struct call *call)
 {
-    const char *story = options_text(&call->options, "story", NULL);
+    const char *story = options_text(&call->options, "story", nullptr);
     struct sim_search *search = raft_calloc(1, sizeof *search);
     search->call = call;
-    search->is_search = story == NULL;
+    search->is_search = story == nullptr;
     search->tally.keeps_going = options_given(&call->options, "keep-going");
     search->subject.is_lab = options_given(&call->options, "lab");
     search->subject.traces_messages = options_given(&call->options, "trace");
@@ -721,11 +723,11 @@ int sim_search_run(struct call *call)
 
     search->tally.begin = raft_search_clock();
     if (code == EXIT_DONE) {
-        code = story != NULL ? run_story(search, story) : run_seeds(search);
+        code = story != nullptr ? run_story(search, story) : run_seeds(search);
     }
 
     raft_guest_close(&search->subject.guest);
-    if (search->subject.server != NULL) {
+    if (search->subject.server != nullptr) {
         raft_guest_server_release(&search->subject.server);
     } else {
         raft_virtual_release(&search->subject.program);

@@ -89,14 +89,14 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
     sum->counts.unknown += result->counts.unknown;
 
     if (result->verdict != RAFT_SIM_OK) {
-        raft_json_add(sum->failures, NULL, describe(trial, result, NULL));
+        raft_json_add(sum->failures, nullptr, describe(trial, result, nullptr));
     }
 }
 
 void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first, uint64_t last)
 {
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.sim-sum/1", NULL);
+        struct raft_json *json = new_object("raftctl.sim-sum/1", nullptr);
         sim_report_add_seed(json, "first", first);
         sim_report_add_seed(json, "last", last);
         raft_json_add_count(json, "seeds", sum->seeds);
@@ -127,7 +127,7 @@ void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first,
 }
 
 /* Prints what has failed, and the commands that repeat it. choices: the file with the trial's
- * random choices, or NULL. */
+ * random choices, or nullptr. */
 static void print_failure(const struct raft_sim_trial *trial, const struct raft_sim_result *result,
                           const char *choices)
 {
@@ -136,7 +136,7 @@ static void print_failure(const struct raft_sim_trial *trial, const struct raft_
     printf("  checker: %s\n  broken:  %s\n  after:   %.3f s\n", result->checker, result->sentence,
            (double)result->at / 1e6);
 
-    if (trial->replay == NULL) {
+    if (trial->replay == nullptr) {
         printf("  replay:  %s\n", command);
     } else {
         raft_text_format(command, sizeof command, "raftctl sim --replay %s",
@@ -144,7 +144,7 @@ static void print_failure(const struct raft_sim_trial *trial, const struct raft_
     }
 
     printf("  look:    %s --top --at %" PRIu64 "   (just before it)\n", command, result->events);
-    if (choices != NULL) {
+    if (choices != nullptr) {
         printf("  choices: raftctl sim --replay %s\n", raft_quote_word(choices).text);
     }
 }
@@ -153,20 +153,20 @@ static struct raft_json *describe(const struct raft_sim_trial *trial,
                                   const struct raft_sim_result *result, const char *choices)
 {
     char command[1000];
-    struct raft_json *json = new_object("raftctl.sim/1", NULL);
+    struct raft_json *json = new_object("raftctl.sim/1", nullptr);
     bool is_ok = result->verdict == RAFT_SIM_OK;
     raft_sim_trial_command(trial, command, sizeof command);
 
     sim_report_add_seed(json, "seed", trial->seed);
     raft_json_add_count(json, "nodes", trial->nodes);
     raft_json_add_string(json, "verdict", raft_sim_verdict_name(result->verdict));
-    raft_json_add_string(json, "checker", is_ok ? NULL : result->checker);
-    raft_json_add_string(json, "broken", is_ok ? NULL : result->sentence);
+    raft_json_add_string(json, "checker", is_ok ? nullptr : result->checker);
+    raft_json_add_string(json, "broken", is_ok ? nullptr : result->sentence);
     raft_json_add_number(json, "virtual_seconds", (double)result->at / 1e6);
     sim_report_add_hash(json, result->hash);
     add_counts(json, &result->counts);
     raft_json_add_string(json, "world", result->world);
-    raft_json_add_string(json, "replay", trial->replay == NULL ? command : NULL);
+    raft_json_add_string(json, "replay", trial->replay == nullptr ? command : nullptr);
     raft_json_add_string(json, "choices", choices);
 
     return json;

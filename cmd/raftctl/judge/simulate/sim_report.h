@@ -27,7 +27,7 @@ void sim_sum_add(struct sim_sum *sum, const struct raft_sim_trial *trial,
                  const struct raft_sim_result *result);
 void sim_sum_print(struct call *call, const struct sim_sum *sum, uint64_t first, uint64_t last);
 
-/* Prints one trial; choices is the file that its choice log was written to, or NULL. */
+/* Prints one trial; choices is the file that its choice log was written to, or nullptr. */
 void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
                       const struct raft_sim_result *result, double real_s, const char *choices);
 

@@ -65,14 +65,14 @@ static void hint_at_files(const struct sim_search *search, const char *errors)
         return;
     }
 
-    bool is_server = search->spec != NULL && raft_spec_has_recipe(search->spec);
+    bool is_server = search->spec != nullptr && raft_spec_has_recipe(search->spec);
     const char *for_file = is_server ? SIM_LINK_HINT : SIM_FOLDER_HINT;
     if (options_given(&search->call->options, "folder")) {
         for_file = "";
     }
 
     const char *hint = raft_spec_module_hint(errors, is_server, for_file);
-    if (hint[0] != '\0' && strchr(errors, '\n') != NULL) {
+    if (hint[0] != '\0' && strchr(errors, '\n') != nullptr) {
         (void)fprintf(stderr, "  hint: %s\n", hint);
     }
 }
@@ -80,7 +80,7 @@ static void hint_at_files(const struct sim_search *search, const char *errors)
 int sim_refuse(const struct sim_search *search, enum raft_search_verdict verdict, const char *text)
 {
     int bytes = (int)strcspn(text, "\n");
-    const char *fields = options_text(&search->call->options, "fields", NULL);
+    const char *fields = options_text(&search->call->options, "fields", nullptr);
     int code = complain(search->call, verdicts[verdict].code, "%.*s", bytes, text);
     sim_print_lines(stderr, "  ", text + bytes + (text[bytes] != '\0'), ERROR_LINES);
 
@@ -100,19 +100,19 @@ int sim_refuse(const struct sim_search *search, enum raft_search_verdict verdict
 
     bool is_inconclusive = verdict == RAFT_SEARCH_REFUSED || verdict == RAFT_SEARCH_CUT;
     bool has_no_leader =
-        is_inconclusive && search->subject.guest != NULL && search->tally.counts.elections == 0;
+        is_inconclusive && search->subject.guest != nullptr && search->tally.counts.elections == 0;
     if (has_no_leader && link_hint_print(&search->links, "", "", stderr) &&
         link_hint_has_missed(&search->links)) {
         return code;
     }
 
-    if (is_inconclusive && search->spec != NULL) {
+    if (is_inconclusive && search->spec != nullptr) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos\n",
                       search->plan.nodes, search->words);
     } else if (is_inconclusive) {
         (void)fprintf(stderr, "  test it in real time: raftctl up %u -d%s && raftctl chaos%s\n",
                       search->plan.nodes, search->words + search->fields_bytes,
-                      fields != NULL ? " (with program_fields in a cluster file)" : "");
+                      fields != nullptr ? " (with program_fields in a cluster file)" : "");
     } else if (verdict == RAFT_SEARCH_FAILED || text[bytes] != '\0') {
         hint_at_files(search, text);
     }
@@ -142,11 +142,11 @@ static const struct raft_guest_report *find_report(const struct sim_search *sear
 {
     static const struct raft_guest_report none;
     bool has_one =
-        search->subject.guest != NULL && raft_search_is_finding(search->tally.worst.verdict);
+        search->subject.guest != nullptr && raft_search_is_finding(search->tally.worst.verdict);
     return has_one && !search->is_interrupted ? raft_guest_report(search->subject.guest) : &none;
 }
 
-/* Returns the array of the messages that show the finding, or NULL. */
+/* Returns the array of the messages that show the finding, or nullptr. */
 static const struct raft_json *find_proof(const struct sim_search *search)
 {
     return search->tally.worst.verdict == RAFT_SEARCH_NOT_LIVE
@@ -177,9 +177,9 @@ static struct sim_clues gather_clues(const struct sim_search *search)
     const struct raft_search_run *run = &search->tally.worst;
     const struct raft_guest_report *report = find_report(search);
     struct sim_clues clues = {
-        .is_silent = run->verdict == RAFT_SEARCH_NOT_LIVE && search->subject.server == NULL &&
+        .is_silent = run->verdict == RAFT_SEARCH_NOT_LIVE && search->subject.server == nullptr &&
                      raft_guest_is_silent(search->subject.guest),
-        .is_server = search->subject.server != NULL,
+        .is_server = search->subject.server != nullptr,
         .has_wrong_answer = run->subject == RAFT_CHECK_ANSWERS,
         .has_lost_state = has_lost_state(run),
         .has_ended_in_restart = report->has_ended_in_restart,
@@ -194,7 +194,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
         clues.missing_step = search->survey.missing_step;
     }
     if (search->survey.has_failed && run->verdict == RAFT_SEARCH_CRASHED) {
-        clues.lacks_input_file = strcasestr(report->errors, "no such file") != NULL;
+        clues.lacks_input_file = strcasestr(report->errors, "no such file") != nullptr;
     }
     return clues;
 }
@@ -202,7 +202,7 @@ static struct sim_clues gather_clues(const struct sim_search *search)
 /* Returns whether the finding is a failure to get going, and not one under faults. */
 static bool may_miss_files(const struct sim_search *search)
 {
-    if (search->subject.guest == NULL) {
+    if (search->subject.guest == nullptr) {
         return false;
     }
 
@@ -230,7 +230,7 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     }
 
     sim_print_lines(stdout, "  lost:    ", find_losses(search), UINT32_MAX);
-    if (report->verdict.rule != NULL) {
+    if (report->verdict.rule != nullptr) {
         sim_print_lines(stdout, "  rule:    ", report->verdict.rule, 1);
     }
     sim_print_lines(stdout, "  causes:  ", search->subject.details.causes, ERROR_LINES);
@@ -244,13 +244,14 @@ static void print_finding(const struct sim_search *search, const struct sim_find
     bool has_hint = may_miss_files(search) && hint_at_project(search, report->errors, stdout);
 
     /* A replay is not shrunk, so its other faults may have nothing to do with the finding. */
-    if (search->subject.guest != NULL && (finding->story != NULL || report->has_outlived_error)) {
+    if (search->subject.guest != nullptr &&
+        (finding->story != nullptr || report->has_outlived_error)) {
         struct sim_clues clues = gather_clues(search);
         clues.lacks_input_file &= !has_hint;
-        sim_print_hints(&clues, finding->story != NULL ? finding->story : "");
+        sim_print_hints(&clues, finding->story != nullptr ? finding->story : "");
     }
 
-    if (finding->story == NULL) {
+    if (finding->story == nullptr) {
         return;
     }
 
@@ -264,14 +265,14 @@ static void print_finding(const struct sim_search *search, const struct sim_find
 
 static void add_text(struct raft_json *json, const char *key, const char *text)
 {
-    raft_json_add_string(json, key, text != NULL && text[0] != '\0' ? text : NULL);
+    raft_json_add_string(json, key, text != nullptr && text[0] != '\0' ? text : nullptr);
 }
 
 static void add_unfinished(struct raft_json *list, const struct sim_search *search,
                            const struct raft_search_unfinished *seeds)
 {
     for (uint32_t i = 0; i < seeds->count; i++) {
-        struct raft_json *seed = raft_json_add_object(list, NULL);
+        struct raft_json *seed = raft_json_add_object(list, nullptr);
         char command[2 * PATH_MAX];
         sim_write_command(search, seeds->list[i], command, sizeof command);
         sim_report_add_seed(seed, "seed", seeds->list[i]);
@@ -305,10 +306,10 @@ static struct raft_json *describe_finding(const struct sim_search *search,
     add_text(json, "failed_calls", report->failed_calls);
 
     sim_report_add_seed(json, "seed", search->tally.worst.seed);
-    raft_json_add_known(json, "steps", finding->story != NULL, finding->steps);
+    raft_json_add_known(json, "steps", finding->story != nullptr, finding->steps);
     add_text(json, "story", finding->path);
     add_text(json, "page", finding->page);
-    add_text(json, "replay", finding->path[0] != '\0' ? finding->again : NULL);
+    add_text(json, "replay", finding->path[0] != '\0' ? finding->again : nullptr);
     add_text(json, "shrink", finding->shrink);
     raft_json_add_number(json, "search_seconds", finding->found_after);
     raft_json_add_known(json, "runs", finding->runs > 0, (int64_t)finding->runs);
@@ -318,14 +319,14 @@ static struct raft_json *describe_finding(const struct sim_search *search,
 /* Copies the keys of a finding to the result. Its "runs" are not those of the search. */
 static void copy_finding(struct raft_json *json, const struct raft_json *finding)
 {
-    struct raft_json *copy = NULL;
+    struct raft_json *copy = nullptr;
     char why[200];
     char *text = raft_json_text(finding);
     enum raft_error error = raft_json_parse(text, strlen(text), &copy, why, sizeof why);
     ASSERT(error == RAFT_OK);
     free(text);
 
-    for (size_t i = 0; raft_json_key(finding, i) != NULL; i++) {
+    for (size_t i = 0; raft_json_key(finding, i) != nullptr; i++) {
         const char *key = raft_json_key(finding, i);
         if (strcmp(key, "runs") != 0 && strcmp(key, "search_seconds") != 0) {
             raft_json_add(json, key, raft_json_take(copy, key));
@@ -340,7 +341,7 @@ static void print_object_of(const struct sim_search *search, struct raft_json *f
 {
     const struct raft_search_counts *counts = &search->tally.counts;
     bool is_unchecked = search->tally.worst.unchecked[0] != '\0';
-    struct raft_json *json = new_object("raftctl.sim-search/1", NULL);
+    struct raft_json *json = new_object("raftctl.sim-search/1", nullptr);
 
     char subject[RAFT_SPEC_PROGRAM_BYTES];
     sim_write_subject(search, subject, sizeof subject);
@@ -379,7 +380,7 @@ static void print_json(const struct sim_search *search, const struct sim_finding
     struct raft_json *findings = raft_json_array();
     struct raft_json *worst = describe_finding(search, finding);
     if (raft_search_is_finding(search->tally.worst.verdict)) {
-        raft_json_add(findings, NULL, describe_finding(search, finding));
+        raft_json_add(findings, nullptr, describe_finding(search, finding));
     }
 
     print_object_of(search, findings, worst, finding->found_after);
@@ -489,7 +490,7 @@ int sim_print_story_result(const struct sim_search *search, const char *name,
                            const struct sim_finding *finding)
 {
     const struct raft_search_run *run = &search->tally.worst;
-    if (finding == NULL) {
+    if (finding == nullptr) {
         finding = &no_finding;
     }
 

@@ -23,7 +23,7 @@ enum { SIM_FEW_RUNS = 200 }; /* A search with fewer runs and no finding proves l
 
 struct sim_search {
     struct call *call;
-    struct raft_spec *spec; /* from a file, or for a socket server; else NULL. Owned */
+    struct raft_spec *spec; /* from a file, or for a socket server; else nullptr. Owned */
     struct raft_search_subject subject;
     struct raft_hunt_plan plan;
     struct raft_search_survey survey;
@@ -52,7 +52,7 @@ struct sim_search {
 struct sim_finding {
     double found_after;              /* seconds */
     uint64_t runs;                   /* that show it; 0 = they were not counted */
-    char *story;                     /* shrunk; owned; NULL = there is none */
+    char *story;                     /* shrunk; owned; nullptr = there is none */
     uint32_t steps;                  /* of that story */
     char path[SIM_STORY_PATH_BYTES]; /* of its file; "" = it was not written */
     char page[PATH_MAX];             /* the same */
@@ -61,7 +61,7 @@ struct sim_finding {
     bool is_shrunk_partly;     /* the shrinking has ended early */
 };
 
-/* Returns what the recipe of a socket server allows; NULL for other nodes. */
+/* Returns what the recipe of a socket server allows; nullptr for other nodes. */
 static inline const struct raft_guest_abilities *sim_abilities(const struct sim_search *search)
 {
     return raft_search_abilities(&search->subject);
@@ -69,14 +69,14 @@ static inline const struct raft_guest_abilities *sim_abilities(const struct sim_
 
 static inline bool sim_lacks_reads(const struct sim_search *search)
 {
-    return search->subject.server != NULL && sim_abilities(search)->lacks_reads;
+    return search->subject.server != nullptr && sim_abilities(search)->lacks_reads;
 }
 
 /* Returns whether a snapshot would show in the messages between the nodes. etcd sends its snapshots
  * over connections that are not decoded. */
 static inline bool sim_sees_snapshots(const struct sim_search *search)
 {
-    if (search->subject.server == NULL) {
+    if (search->subject.server == nullptr) {
         return true;
     }
     return !search->plan.hides_messages && sim_abilities(search)->source != RAFT_GUEST_ETCD;
@@ -104,13 +104,13 @@ int sim_conclude(struct sim_search *search, const char *story);
 bool sim_has_spec(const struct call *call);
 /* Sets search->spec as `up` would, and the parts of the plan that it decides. An error is fatal. */
 void sim_read_spec(struct sim_search *search);
-/* Sets search->subject.program to that of search->spec. If it stays NULL, *end says why. */
+/* Sets search->subject.program to that of search->spec. If it stays nullptr, *end says why. */
 void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end);
 
 /* -- sim_finding.c -- */
 
-/* Gives search->tally.worst its final verdict. If it is a finding with this story (NULL = that of
- * its seed), shrinks and saves it. The caller frees finding->story. */
+/* Gives search->tally.worst its final verdict. If it is a finding with this story (nullptr = that
+ * of its seed), shrinks and saves it. The caller frees finding->story. */
 void sim_settle(struct sim_search *search, const char *story, struct sim_finding *finding);
 
 /* -- sim_listener.c -- */
@@ -143,8 +143,8 @@ int sim_print_findings(const struct sim_search *search, struct raft_json *findin
 int sim_exit_code(const struct sim_search *search);
 /* Prints the result of a search that sim_settle() has ended. Returns the exit code. */
 int sim_print_result(const struct sim_search *search, const struct sim_finding *finding);
-/* Prints the result of a user's story, which must be the last one played. `finding` is NULL unless
- * the story was shrunk. Returns the exit code. */
+/* Prints the result of a user's story, which must be the last one played. `finding` is nullptr
+ * unless the story was shrunk. Returns the exit code. */
 int sim_print_story_result(const struct sim_search *search, const char *name,
                            const struct sim_finding *finding);
 /* Complains that the program cannot run here. Later lines of the text are its stderr. */

@@ -39,7 +39,7 @@ static bool read_stored(const char *path, struct raft_spec_file *file)
 {
     const char *slash = strrchr(path, '/');
     char why[256];
-    if (strcmp(slash != NULL ? slash + 1 : path, "cluster.json") != 0 ||
+    if (strcmp(slash != nullptr ? slash + 1 : path, "cluster.json") != 0 ||
         raft_spec_read(path, &file->spec, why, sizeof why) != RAFT_OK) {
         return false;
     }
@@ -69,7 +69,7 @@ static void read_file(struct up *up)
 
 static const char *keep_unless_empty(const char *text)
 {
-    return text[0] != '\0' ? text : NULL;
+    return text[0] != '\0' ? text : nullptr;
 }
 
 /* A file without a program is of use only for its network. */
@@ -90,7 +90,7 @@ static void fill_spec(const struct up *up, struct raft_spec *spec)
         .links = &up->links,
         .recipe = keep_unless_empty(up->recipe)};
 
-    if (up->file == NULL && options.nodes == 0) {
+    if (up->file == nullptr && options.nodes == 0) {
         options.nodes = SIM_NODES_DEFAULT;
     }
     if (raft_spec_fill(&options, spec, message, sizeof message) != RAFT_OK) {
@@ -110,7 +110,7 @@ static void fill_spec(const struct up *up, struct raft_spec *spec)
         }
     }
 
-    if (up_refuse_names(up, spec) != NULL) {
+    if (up_refuse_names(up, spec) != nullptr) {
         fatal(up->call, EXIT_USAGE, "%s", up_refuse_names(up, spec));
     }
     (void)up_change_names(up, spec, false); /* Nothing is stored. */
@@ -188,7 +188,7 @@ static void plan_own_raft(struct sim_search *search)
     search->survey.may_cut_power = false;
 
     free(search->spec);
-    search->spec = NULL;
+    search->spec = nullptr;
 }
 
 void sim_read_spec(struct sim_search *search)
@@ -204,7 +204,7 @@ void sim_read_spec(struct sim_search *search)
 
     search->spec = raft_malloc(sizeof *search->spec);
     fill_spec(up, search->spec);
-    complete_plan(search, up->file != NULL ? up->file->given : 0);
+    complete_plan(search, up->file != nullptr ? up->file->given : 0);
     free(up);
 
     if (tests_own_raft(search->spec)) {
@@ -222,7 +222,7 @@ void sim_read_spec(struct sim_search *search)
 static void prepare_stdio_node(struct sim_search *search, struct raft_virtual_end *end)
 {
     struct raft_words words;
-    char *argv[RAFT_WORDS_MAX + 1] = {NULL};
+    char *argv[RAFT_WORDS_MAX + 1] = {nullptr};
     *end = (struct raft_virtual_end){.cause = RAFT_VIRTUAL_NO_PROGRAM};
 
     if (raft_words_split(search->spec->program, &(struct raft_words_rules){0}, &words, end->text,
@@ -262,7 +262,7 @@ void sim_prepare_spec(struct sim_search *search, struct raft_virtual_end *end)
     }
 
     search->subject.server = raft_guest_server_prepare(search->spec, &search->watcher, end);
-    if (search->subject.server != NULL) {
+    if (search->subject.server != nullptr) {
         search->subject.program = raft_guest_server_program(search->subject.server);
         search->plan.has_setup = sim_abilities(search)->has_setup;
         search->plan.has_snapshot = sim_abilities(search)->has_snapshot;

@@ -101,7 +101,7 @@ void sim_add_situations(const struct sim_search *search, struct raft_json *json)
             continue;
         }
 
-        struct raft_json *item = raft_json_add_object(list, NULL);
+        struct raft_json *item = raft_json_add_object(list, nullptr);
         raft_json_add_string(item, "name", situations[i].key);
         raft_json_add_string(item, "title", situations[i].words);
         raft_json_add_count(item, "planned", search->tally.planned[i]);

@@ -26,7 +26,7 @@ static const char suffix[] = ".story";
 /* A story is read for its subject before it is played, but a pipe can be read only once. */
 static struct {
     char name[PATH_MAX];
-    char *text; /* NULL = none */
+    char *text; /* nullptr = none */
 } peeked;
 
 static bool has_suffix(const char *name)
@@ -62,7 +62,7 @@ static void find_story(const char *name, char *path, size_t bytes)
 {
     char folder[PATH_MAX];
     (void)snprintf(path, bytes, "%s", name);
-    if (strchr(name, '/') != NULL || access(name, F_OK) == 0 ||
+    if (strchr(name, '/') != nullptr || access(name, F_OK) == 0 ||
         !find_folder(folder, sizeof folder)) {
         return;
     }
@@ -102,9 +102,9 @@ int sim_read_text(const struct call *call, const char *path, size_t bytes_max, c
 
 int sim_read_story(const struct call *call, const char *name, char **text)
 {
-    if (peeked.text != NULL && strcmp(peeked.name, name) == 0) {
+    if (peeked.text != nullptr && strcmp(peeked.name, name) == 0) {
         *text = peeked.text;
-        peeked.text = NULL;
+        peeked.text = nullptr;
         return EXIT_DONE;
     }
 
@@ -121,9 +121,9 @@ int sim_read_story(const struct call *call, const char *name, char **text)
 
 const char *sim_peek_story(const struct call *call, const char *name)
 {
-    char *text = NULL;
+    char *text = nullptr;
     free(peeked.text);
-    peeked.text = NULL;
+    peeked.text = nullptr;
 
     must(sim_read_story(call, name, &text));
     raft_text_format(peeked.name, sizeof peeked.name, "%s", name);
@@ -131,11 +131,12 @@ const char *sim_peek_story(const struct call *call, const char *name)
     return text;
 }
 
-/* Returns whether one of the words of a line begins with one of the prefixes, which NULL ends. */
+/* Returns whether one of the words of a line begins with one of the prefixes, which nullptr ends.
+ */
 static bool has_word(const char *line, const char *const *prefixes)
 {
-    for (const char *word = line; strchr("#\n", *word) == NULL; word += strspn(word, " \t")) {
-        for (const char *const *prefix = prefixes; *prefix != NULL; prefix++) {
+    for (const char *word = line; strchr("#\n", *word) == nullptr; word += strspn(word, " \t")) {
+        for (const char *const *prefix = prefixes; *prefix != nullptr; prefix++) {
             if (raft_text_starts_with(word, *prefix)) {
                 return true;
             }
@@ -149,9 +150,9 @@ static bool has_word(const char *line, const char *const *prefixes)
  * option that only a program has. The option remains if the user rewrites the comments. */
 bool sim_is_for_program(const char *text)
 {
-    static const char *const subjects[] = {"-- ", "-f ", "--file", "--like", "--lab", NULL};
-    static const char *const options[] = {"tries=", NULL};
-    ASSERT(text != NULL);
+    static const char *const subjects[] = {"-- ", "-f ", "--file", "--like", "--lab", nullptr};
+    static const char *const options[] = {"tries=", nullptr};
+    ASSERT(text != nullptr);
 
     for (const char *line = text; *line != '\0'; line += strspn(line, "\n")) {
         line += strspn(line, " \t");
@@ -182,7 +183,7 @@ int sim_read_own_story(const struct call *call, const char *name, char **text)
     }
 
     free(*text);
-    *text = NULL;
+    *text = nullptr;
     return sim_refuse_story(call, name);
 }
 
@@ -225,7 +226,7 @@ int sim_judge_story(const struct call *call, const char *text, const char *name,
     raft_sim_plans_finish(&plans);
 
     /* Without a trace, the player that shows the story prints the same message. */
-    if (out == NULL) {
+    if (out == nullptr) {
         return code;
     }
 
@@ -248,18 +249,18 @@ static void read_title(const char *path, char *title, size_t bytes)
 
     /* A story begins with lines such as "# Two nodes campaign at once. ..". They are joined until
      * one has a full stop. */
-    while (file != NULL && fgets(line, sizeof line, file) != NULL && line[0] == '#' &&
-           strchr(title, '.') == NULL && used < bytes) {
+    while (file != nullptr && fgets(line, sizeof line, file) != nullptr && line[0] == '#' &&
+           strchr(title, '.') == nullptr && used < bytes) {
         line[strcspn(line, "\n")] = '\0';
         used += (size_t)snprintf(title + used, bytes - used, "%s%s", used > 0 ? " " : "",
                                  line + 1 + strspn(line + 1, " "));
     }
-    if (file != NULL) {
+    if (file != nullptr) {
         (void)fclose(file); /* It was only read. */
     }
 
     char *end = strstr(title, ". ");
-    if (end != NULL) {
+    if (end != nullptr) {
         end[1] = '\0';
     }
 
@@ -280,7 +281,7 @@ static int is_story(const struct dirent *entry)
 int sim_stories_list(const struct call *call, bool is_for_shell)
 {
     char folder[PATH_MAX];
-    struct dirent **entries = NULL;
+    struct dirent **entries = nullptr;
     int count =
         find_folder(folder, sizeof folder) ? scandir(folder, &entries, is_story, alphasort) : -1;
     if (count < 0 && !is_for_shell) {
@@ -316,7 +317,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
                         struct raft_json *recordings, int *verdict)
 {
     char message[1024] = "";
-    char *text = NULL;
+    char *text = nullptr;
     struct record_sim sim;
     int code = sim_read_own_story(call, name, &text);
     if (code != EXIT_DONE) {
@@ -324,12 +325,12 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
     }
 
     struct raft_player *player = raft_player_open(text, message, sizeof message);
-    if (player != NULL && *verdict == EXIT_DONE) {
-        *verdict = sim_judge_story(call, text, name, NULL);
+    if (player != nullptr && *verdict == EXIT_DONE) {
+        *verdict = sim_judge_story(call, text, name, nullptr);
     }
 
     free(text);
-    if (player == NULL) {
+    if (player == nullptr) {
         return complain(call, EXIT_FALSE, "%s:%s", name, message);
     }
 
@@ -340,7 +341,7 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
 
     record_sim_play(&sim, player);
     const char *slash = strrchr(name, '/');
-    struct raft_json *list = record_sim_json(&sim, slash != NULL ? slash + 1 : name, bytes_max);
+    struct raft_json *list = record_sim_json(&sim, slash != nullptr ? slash + 1 : name, bytes_max);
     raft_json_extend(recordings, list);
 
     record_sim_free(&sim);
@@ -350,8 +351,8 @@ static int record_story(const struct call *call, const char *name, size_t bytes_
 
 int sim_stories_report(struct call *call, const char *page)
 {
-    const char *story_option = options_text(&call->options, "story", NULL);
-    if (page == NULL) {
+    const char *story_option = options_text(&call->options, "story", nullptr);
+    if (page == nullptr) {
         return complain(
             call, EXIT_USAGE,
             call->argc > 1 && sim_is_story(call->argv[call->argc - 1])
@@ -363,8 +364,8 @@ int sim_stories_report(struct call *call, const char *page)
 
     struct raft_json *recordings = raft_json_array();
     int verdict = EXIT_DONE;
-    size_t count = (size_t)call->argc + (story_option != NULL ? 1 : 0);
-    int code = story_option != NULL
+    size_t count = (size_t)call->argc + (story_option != nullptr ? 1 : 0);
+    int code = story_option != nullptr
                    ? record_story(call, story_option, RECORDING_BYTES / count, recordings, &verdict)
                    : EXIT_DONE;
     for (int i = 0; i < call->argc && code == EXIT_DONE; i++) {

@@ -39,7 +39,7 @@ void sim_warn_always(const struct call *call, const char *text);
 /* Names each planned fault of a story that has had no effect. Returns an exit code. */
 int sim_judge_plans(const struct call *call, const char *name, const struct raft_sim_plans *plans);
 
-/* Plays a story on our Raft, and returns its exit code. out gets the trace; it may be NULL. */
+/* Plays a story on our Raft, and returns its exit code. out gets the trace; it may be nullptr. */
 int sim_judge_story(const struct call *call, const char *text, const char *name, FILE *out);
 
 /* Prints a line for each story: its name and title, or for a shell only its name. */

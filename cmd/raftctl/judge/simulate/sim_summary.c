@@ -16,8 +16,8 @@ struct unchecked_list {
 static void add_item(const struct unchecked_list *list, const char *what, const char *why)
 {
     char text[1024] = "";
-    append(text, sizeof text, list->has_reasons && why != NULL ? "%s (%s)" : "%s", what, why);
-    raft_json_add_string(list->texts, NULL, text);
+    append(text, sizeof text, list->has_reasons && why != nullptr ? "%s (%s)" : "%s", what, why);
+    raft_json_add_string(list->texts, nullptr, text);
 }
 
 /* Appends the seeds that could not make a check, unless no seed could. */
@@ -53,12 +53,12 @@ static void count_rules(const struct unchecked_list *list, const struct sim_sear
     char text[64];
     if (never > 0) {
         raft_text_format(text, sizeof text, "%u rule%s of Raft", never, raft_plural(never));
-        add_item(list, text, NULL);
+        add_item(list, text, nullptr);
     }
     if (sometimes > 0) {
         raft_text_format(text, sizeof text, "%u rule%s of Raft in some runs", sometimes,
                          raft_plural(sometimes));
-        add_item(list, text, NULL);
+        add_item(list, text, nullptr);
     }
 }
 
@@ -90,7 +90,7 @@ static void add_rules(const struct unchecked_list *list, const struct sim_search
 
 static bool lacks_requests(const struct sim_search *search)
 {
-    return search->subject.server != NULL && sim_abilities(search)->no_requests[0] != '\0';
+    return search->subject.server != nullptr && sim_abilities(search)->no_requests[0] != '\0';
 }
 
 static void add_reads(const struct unchecked_list *list, const struct sim_search *search)
@@ -101,7 +101,7 @@ static void add_reads(const struct unchecked_list *list, const struct sim_search
         return;
     }
 
-    if (search->subject.server != NULL && sim_abilities(search)->has_stale_reads) {
+    if (search->subject.server != nullptr && sim_abilities(search)->has_stale_reads) {
         add_item(list, "stale reads", "the recipe does not have reads: linearizable");
     }
 
@@ -121,12 +121,12 @@ static void add_ends(const struct unchecked_list *list, const struct sim_search 
     if (search->tally.verdicts[RAFT_SEARCH_CUT] > 0) {
         (void)snprintf(text, sizeof text, "the ends of %" PRIu64 " runs that needed too much work",
                        search->tally.verdicts[RAFT_SEARCH_CUT]);
-        add_item(list, text, NULL);
+        add_item(list, text, nullptr);
     }
 
     if (search->tally.worst.unchecked[0] !=
         '\0') { /* In a program's story only a wipe ends checks. */
-        add_item(list, "safety after wipe", NULL);
+        add_item(list, "safety after wipe", nullptr);
     }
 
     if (lacks_requests(search)) {
@@ -145,7 +145,7 @@ static void add_skipped(const struct unchecked_list *list, const struct sim_sear
 {
     char why[2 * RAFT_SEARCH_SKIPPED_BYTES] = "";
     const char *end;
-    for (const char *line = search->tally.skipped; (end = strchr(line, '\n')) != NULL;
+    for (const char *line = search->tally.skipped; (end = strchr(line, '\n')) != nullptr;
          line = end + 1) {
         raft_text_join(why, sizeof why, "; ", "%.*s", (int)(end - line), line);
     }
@@ -175,12 +175,12 @@ static void add_cas(const struct unchecked_list *list, const struct sim_search *
         return;
     }
 
-    if (search->subject.server != NULL && sim_abilities(search)->no_cas[0] != '\0') {
+    if (search->subject.server != nullptr && sim_abilities(search)->no_cas[0] != '\0') {
         add_item(list, "cas", sim_abilities(search)->no_cas);
     } else if (is_left_out && search->survey.cas_crash[0] != '\0') {
         add_item(list, list->has_reasons ? "cas" : "cas (a node crashes at it)",
                  search->survey.cas_crash);
-    } else if (is_left_out && search->subject.server == NULL) {
+    } else if (is_left_out && search->subject.server == nullptr) {
         add_item(list, list->has_reasons ? "cas" : "cas (the program lacks it)",
                  "the program does not answer it with cas_ok or error 22");
     } else if (!search->tally.has_cas) {
@@ -225,7 +225,7 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
     uint64_t left_out = sim_omitted_faults(search) | impossible;
     char text[400] = "the faults ";
     if (search->tally.counts.runs == 0) {
-        add_item(&list, "all rules and answers (no run of the search has ended)", NULL);
+        add_item(&list, "all rules and answers (no run of the search has ended)", nullptr);
         return list.texts;
     }
 
@@ -236,11 +236,11 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
 
     if (left_out != 0) {
         raft_sim_faults_text(left_out, text + strlen(text), sizeof text - strlen(text));
-        add_item(&list, text, NULL);
+        add_item(&list, text, nullptr);
     }
     if (search->plan.without[0] != '\0') {
         (void)snprintf(text, sizeof text, "the checkers %s", search->plan.without);
-        add_item(&list, text, NULL);
+        add_item(&list, text, nullptr);
     }
 
     add_size(&list, search, 5, search->survey.without_five);
@@ -251,20 +251,20 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
 
     if (search->tally.unchecked_files[0] != '\0') {
         (void)snprintf(text, sizeof text, "the syncs of %s", search->tally.unchecked_files);
-        add_item(&list, text, NULL);
+        add_item(&list, text, nullptr);
     }
 
-    if (search->subject.guest != NULL && search->survey.lacks_absent && !lacks_requests(search) &&
-        !sim_lacks_reads(search)) {
+    if (search->subject.guest != nullptr && search->survey.lacks_absent &&
+        !lacks_requests(search) && !sim_lacks_reads(search)) {
         add_item(&list, "reads of a missing key",
-                 search->subject.server != NULL ? "no response matched the recipe's missing rule"
-                                                : "none was answered with error 20");
+                 search->subject.server != nullptr ? "no response matched the recipe's missing rule"
+                                                   : "none was answered with error 20");
     }
 
     if (options_given(&search->call->options, "lab")) {
         add_item(&list, "the limits of the lab's tests",
                  "time, number and size of calls, size of the log");
-        add_item(&list, "Kill(), the term from Start()", NULL);
+        add_item(&list, "Kill(), the term from Start()", nullptr);
     }
     if (search->plan.draws_service && search->tally.counts.slow == 0) {
         add_item(&list, "a slow service", "no run had service=slow");
@@ -281,13 +281,13 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
         add_item(&list, "membership changes", "a search does not try them");
     }
 
-    if (search->subject.guest != NULL) {
+    if (search->subject.guest != nullptr) {
         add_cas(&list, search);
         add_item(&list,
                  has_reasons ? "races between threads that make no system call" : "data races",
-                 NULL);
+                 nullptr);
     }
-    if (search->subject.guest != NULL && search->tally.counts.cuts == 0 &&
+    if (search->subject.guest != nullptr && search->tally.counts.cuts == 0 &&
         search->tally.unchecked_files[0] == '\0' && !options_given(&search->call->options, "lab")) {
         add_item(&list, has_reasons ? "a missing fsync" : "fsync", "no power was cut");
     }
@@ -297,13 +297,13 @@ struct raft_json *sim_list_unchecked(const struct sim_search *search, bool has_r
 
 static const char *explain_no_snapshot(const struct sim_search *search)
 {
-    if (search->subject.guest == NULL) {
+    if (search->subject.guest == nullptr) {
         return "search longer";
     }
-    if (search->subject.server != NULL && sim_abilities(search)->has_snapshot) {
+    if (search->subject.server != nullptr && sim_abilities(search)->has_snapshot) {
         return "the recipe's snapshot step never succeeded, or no story had it";
     }
-    if (search->subject.server != NULL) {
+    if (search->subject.server != nullptr) {
         return "none was seen; add a snapshot step to the recipe";
     }
     if (options_given(&search->call->options, "lab")) {
@@ -317,10 +317,10 @@ static const char *explain_no_install(const struct sim_search *search)
     if (search->tally.counts.situations[RAFT_SITUATION_SNAPSHOT_TAKEN] == 0) {
         return explain_no_snapshot(search);
     }
-    if (search->subject.guest == NULL) {
+    if (search->subject.guest == nullptr) {
         return "a follower must fall behind a snapshot: search longer, with all faults";
     }
-    if (search->subject.server != NULL) {
+    if (search->subject.server != nullptr) {
         return "none was seen: search longer, with a server that discards most of its log at a "
                "snapshot";
     }
@@ -341,12 +341,12 @@ struct coverage sim_coverage(const struct sim_search *search)
     if (!is_unknown(search, RAFT_SITUATION_SNAPSHOT_INSTALLED)) {
         advice[RAFT_SITUATION_SNAPSHOT_INSTALLED] = explain_no_install(search);
     }
-    if (search->subject.guest == NULL) {
+    if (search->subject.guest == nullptr) {
         return coverage; /* The checkers see the disks of our own nodes directly. */
     }
 
     /* The votes of a socket server are not probed. */
-    if (search->subject.server == NULL) {
+    if (search->subject.server == nullptr) {
         advice[RAFT_SITUATION_VOTE_PROBED] = coverage_explain_votes(
             search->plan.nodes, (search->plan.faults >> RAFT_SIM_FAULT_CRASH & 1) != 0);
     }
@@ -517,7 +517,7 @@ void sim_print_summary(const struct sim_search *search)
     }
     printf("No finding in %" PRIu64 " run%s", runs, raft_plural(runs));
     print_totals(search);
-    if (search->subject.guest != NULL) {
+    if (search->subject.guest != nullptr) {
         print_caveats(search);
     }
 

@@ -87,15 +87,15 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     model->simulated_rate = (uint64_t)(top->line.rate * REAL_RATE_PPM + 0.5);
 
     const char *comment = raft_player_comment(top->line.player);
-    (void)snprintf(model->caption, sizeof model->caption, "%s", comment != NULL ? comment : "");
+    (void)snprintf(model->caption, sizeof model->caption, "%s", comment != nullptr ? comment : "");
     model->failure[0] = '\0';
-    if (raft_player_failure(top->line.player) != NULL) {
+    if (raft_player_failure(top->line.player) != nullptr) {
         (void)snprintf(model->failure, sizeof model->failure, "%s: %s", raft_sim_failure_check(sim),
                        raft_player_finding(top->line.player));
     }
 
     read_events(top, shm, model);
-    if (sim != NULL) {
+    if (sim != nullptr) {
         show_as_frozen(!top->line.goes, &model->view);
         read_logs(sim, model);
         read_messages_in_flight(sim, &model->details);
@@ -204,9 +204,9 @@ static bool work(void *context, struct top_outcome *outcome)
     memmove(top->waiting[0], top->waiting[1], top->waiting_count * sizeof top->waiting[0]);
 
     free(top->output);
-    top->output = NULL;
+    top->output = nullptr;
     top->line.out = open_memstream(&top->output, &top->output_bytes);
-    ASSERT(top->line.out != NULL);
+    ASSERT(top->line.out != nullptr);
     int code = sim_line_run(&top->line, top->command);
     (void)fclose(top->line.out); /* A failed allocation only loses text. */
 
@@ -219,8 +219,8 @@ static bool work(void *context, struct top_outcome *outcome)
     *outcome =
         (struct top_outcome){.command = top->command,
                              .has_ended = true,
-                             .output = top->output != NULL ? top->output + first : "",
-                             .output_bytes = top->output != NULL ? top->output_bytes - first : 0,
+                             .output = top->output != nullptr ? top->output + first : "",
+                             .output_bytes = top->output != nullptr ? top->output_bytes - first : 0,
                              .exit_code = code};
     return true;
 }
@@ -248,7 +248,7 @@ static void let_time_pass(struct sim_top *top)
         }
 
         top->has_changed = true;
-        if (raft_player_hit(player) != NULL) {
+        if (raft_player_hit(player) != nullptr) {
             top->line.goes = false;
             return;
         }

@@ -24,7 +24,7 @@ void sim_view_read(struct raft_player *player, struct raft_view *view)
     struct raft_sim *sim = raft_player_world(player);
     raft_view_read(raft_player_table(player, &unused_life), view);
 
-    if (sim != NULL) {
+    if (sim != nullptr) {
         raft_story_correct_view(sim, view);
     }
 }
@@ -80,7 +80,7 @@ static bool is_quiet(void *context)
 {
     struct raft_sim_flight next;
     const struct raft_sim *sim = raft_player_world(context);
-    return sim != NULL && (raft_sim_flights(sim, &next, 1) == 0 || next.at == UINT64_MAX);
+    return sim != nullptr && (raft_sim_flights(sim, &next, 1) == 0 || next.at == UINT64_MAX);
 }
 
 bool sim_until_quiet(struct raft_player *player)

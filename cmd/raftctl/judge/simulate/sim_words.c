@@ -20,7 +20,7 @@ static void choose_name(struct sim_search *search, const char *path)
 {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
     const char *slash = strrchr(path, '/');
-    const char *base = slash != NULL ? slash + 1 : path;
+    const char *base = slash != nullptr ? slash + 1 : path;
     if (strspn(base, plain) > 0 && *base != '-') {
         (void)snprintf(search->name, sizeof search->name, "%.*s", (int)strspn(base, plain), base);
     }
@@ -37,11 +37,11 @@ static void add_server_words(struct sim_search *search)
                 {"proto", " --proto", false}, {"link", " --link", false}};
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const char *value = options_text(&search->call->options, rows[i].name, NULL);
-        if (value != NULL) {
+        const char *value = options_text(&search->call->options, rows[i].name, nullptr);
+        if (value != nullptr) {
             add_word(search, rows[i].before, value);
         }
-        if (value != NULL && rows[i].gives_name) {
+        if (value != nullptr && rows[i].gives_name) {
             choose_name(search, value);
         }
     }
@@ -90,7 +90,7 @@ void sim_write_subject(const struct sim_search *search, char *text, size_t bytes
     const struct options *options = &search->call->options;
     text[0] = '\0';
 
-    if (search->spec != NULL) {
+    if (search->spec != nullptr) {
         append(text, bytes, "%s", search->spec->program);
     } else if (options_given(options, "lab")) {
         append(text, bytes, "--lab %s", raft_quote_word(options_text(options, "lab", "")).text);
@@ -108,9 +108,9 @@ void sim_write_command(const struct sim_search *search, uint64_t seed, char *tex
     static const char *const names[] = {"nodes", "time", "faults", "snapshot-every", "without"};
     const struct options *options = &search->call->options;
     /* Without a program, only --for asks for a search. */
-    const char *form = search->subject.guest != NULL ? "raftctl sim --seed %" PRIu64
-                                                     : "raftctl sim --for 1h --seeds %" PRIu64
-                                                       "..%" PRIu64;
+    const char *form = search->subject.guest != nullptr ? "raftctl sim --seed %" PRIu64
+                                                        : "raftctl sim --for 1h --seeds %" PRIu64
+                                                          "..%" PRIu64;
     text[0] = '\0';
     append(text, bytes, form, seed, seed);
 

@@ -171,7 +171,7 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
 {
     enum { FIXED_WORDS = 7 };
     const char *argv[FIXED_WORDS + OPTIONS_MAX] = {PROGRAM_OF_TEST, "up", "--detach"};
-    char *options[OPTIONS_MAX] = {NULL};
+    char *options[OPTIONS_MAX] = {nullptr};
     size_t count = 3;
 
     for (uint32_t i = 0; i < call->options.count; i++) {
@@ -201,7 +201,7 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
 
     /* With the lifeline, the guard removes nothing while `up` is still creating it. */
     const struct self_command up = {.argv = argv,
-                                    .input = file >= 0 ? &file : NULL,
+                                    .input = file >= 0 ? &file : nullptr,
                                     .signals = &signals,
                                     .inherited = &home->lifeline};
     test_home_export(call, PROJECT_TESTS_VARIABLE, ".");
@@ -222,7 +222,7 @@ static int start_cluster(const struct call *call, const struct test_home *home, 
 static int export_addresses(const struct call *call, const struct test_home *home)
 {
     static char addresses[RAFT_NODES_MAX * 1024];
-    const char *port[] = {"raftctl", "port", NULL};
+    const char *port[] = {"raftctl", "port", nullptr};
     const struct test_path path = test_home_file(home, ".test-addresses");
     int code = self_command_run(call, &(struct self_command){.argv = port, .output = path.text});
 
@@ -407,7 +407,7 @@ static int run_test(struct call *call)
 
     /* The command must start with the mask that this process has been given. */
     sigset_t mask;
-    sigprocmask(SIG_SETMASK, NULL, &mask);
+    sigprocmask(SIG_SETMASK, nullptr, &mask);
     int signals = catch_signals();
 
     static struct test_home home;
@@ -417,7 +417,8 @@ static int run_test(struct call *call)
     raft_file_close(&signals);
 
     if (code == EXIT_DONE) {
-        sigprocmask(SIG_SETMASK, &mask, NULL); /* If a signal ends us now, the guard cleans up. */
+        sigprocmask(SIG_SETMASK, &mask,
+                    nullptr); /* If a signal ends us now, the guard cleans up. */
         code = run_command(call, &home, client);
     } else {
         /* After Ctrl-C during the start, no test has run that the logs could explain. */

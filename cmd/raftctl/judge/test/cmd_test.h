@@ -9,10 +9,10 @@
 
 extern const struct command command_test;
 
-/* Returns the options that a command accepts besides those in its table, or NULL. */
+/* Returns the options that a command accepts besides those in its table, or nullptr. */
 static inline const struct option_row *command_further_options(const struct command *command)
 {
-    return command == &command_test ? command_up.options : NULL;
+    return command == &command_test ? command_up.options : nullptr;
 }
 
 #endif

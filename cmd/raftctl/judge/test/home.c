@@ -58,7 +58,7 @@ static bool remove_files(const struct test_home *home)
         if (errno != ENOTEMPTY) {
             return false;
         }
-        (void)poll(NULL, 0, RETRY_MS);
+        (void)poll(nullptr, 0, RETRY_MS);
     }
     return false;
 }
@@ -73,9 +73,9 @@ int test_home_remove(const struct call *call, struct test_home *home)
     }
 
     /* The guard is gone already if this process has had to kill all its children. */
-    if (waitpid(home->guard, NULL, WNOHANG) == 0) {
+    if (waitpid(home->guard, nullptr, WNOHANG) == 0) {
         kill(home->guard, SIGKILL);
-        (void)waitpid(home->guard, NULL, 0);
+        (void)waitpid(home->guard, nullptr, 0);
     }
     raft_file_close(&home->lifeline);
     return code;
@@ -116,14 +116,14 @@ static void start_guard(const struct call *call, struct test_home *home)
 static void make_folder(const struct call *call, struct test_home *home)
 {
     const char *parent = getenv("TMPDIR");
-    if (parent == NULL || parent[0] == '\0') {
+    if (parent == nullptr || parent[0] == '\0') {
         parent = "/tmp";
     }
 
     /* The path must be absolute, because the command may change its directory. */
-    if (realpath(parent, home->path) != NULL) {
+    if (realpath(parent, home->path) != nullptr) {
         append(home->path, sizeof home->path, HOME_PREFIX "XXXXXX");
-        if (mkdtemp(home->path) != NULL) {
+        if (mkdtemp(home->path) != nullptr) {
             return;
         }
     }
@@ -138,7 +138,7 @@ static void replace_default(const struct call *call, const char *name, const cha
 {
     const char *value = getenv(for_tests);
     unsetenv(name);
-    if (value != NULL && value[0] != '\0') {
+    if (value != nullptr && value[0] != '\0') {
         test_home_export(call, name, value);
     }
 }
@@ -180,8 +180,8 @@ static void export_program(const struct call *call, const struct test_home *home
     }
 
     const char *former = getenv("PATH");
-    char *path = NULL;
-    int bytes = asprintf(&path, "%s:%s", folder.text, former != NULL ? former : "/usr/bin:/bin");
+    char *path = nullptr;
+    int bytes = asprintf(&path, "%s:%s", folder.text, former != nullptr ? former : "/usr/bin:/bin");
     ASSERT(bytes > 0);
     test_home_export(call, "PATH", path);
     free(path);
@@ -211,7 +211,7 @@ void test_home_note_use(enum test_use use)
 {
     const char *home = getenv("RAFTCTL_HOME");
     char path[PATH_MAX];
-    if (home != NULL) {
+    if (home != nullptr) {
         raft_text_format(path, sizeof path, "%s/%s", home, unused_files[use]);
         (void)unlink(path); /* Usually there is none. */
     }
@@ -228,13 +228,13 @@ void test_home_save_environment(const struct call *call)
     raft_text_format(path, sizeof path, "%s/" ENVIRONMENT_FILE, getenv("RAFTCTL_HOME"));
 
     FILE *file = fopen(path, "we");
-    for (char **entry = environ; file != NULL && *entry != NULL; entry++) {
+    for (char **entry = environ; file != nullptr && *entry != nullptr; entry++) {
         if (raft_text_starts_with(*entry, "RAFTCTL_")) {
             fprintf(file, "%s%c", *entry, '\0'); /* fclose() reports an error. */
         }
     }
 
-    if (file == NULL || fclose(file) != 0) {
+    if (file == nullptr || fclose(file) != 0) {
         fatal(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 }
@@ -242,7 +242,7 @@ void test_home_save_environment(const struct call *call)
 /* Finds the home of the innermost test. A runner may have put its own directories before it. */
 static bool find_in_path(struct test_home *home)
 {
-    for (const char *at = getenv("PATH"); at != NULL && *at != '\0'; at += strspn(at, ":")) {
+    for (const char *at = getenv("PATH"); at != nullptr && *at != '\0'; at += strspn(at, ":")) {
         int bytes = (int)strcspn(at, ":");
         raft_text_format(home->path, sizeof home->path, "%.*s", bytes, at);
         if (fnmatch("*" HOME_PREFIX "?????\?/bin", home->path, 0) == 0) {
@@ -264,16 +264,16 @@ static void restore_environment(const struct test_home *home)
     }
 
     FILE *file = fopen(test_home_file(home, ENVIRONMENT_FILE).text, "re");
-    if (file == NULL) {
+    if (file == nullptr) {
         return;
     }
 
-    char *entry = NULL;
+    char *entry = nullptr;
     size_t room = 0;
     while (getdelim(&entry, &room, '\0', file) > 0) {
         char *value = entry;
         const char *name = strsep(&value, "=");
-        int result = value != NULL ? setenv(name, value, 0) : 0;
+        int result = value != nullptr ? setenv(name, value, 0) : 0;
         ASSERT(result == 0);
     }
 
@@ -290,8 +290,9 @@ void test_home_rejoin(void)
 
     /* A test may choose another home, or change variables while it keeps these two. */
     const char *chosen = getenv("RAFTCTL_HOME");
-    bool has_home = chosen != NULL && chosen[0] != '\0';
-    if (has_home && (strcmp(chosen, home.path) != 0 || getenv("RAFTCTL_TEST_WARNINGS") != NULL)) {
+    bool has_home = chosen != nullptr && chosen[0] != '\0';
+    if (has_home &&
+        (strcmp(chosen, home.path) != 0 || getenv("RAFTCTL_TEST_WARNINGS") != nullptr)) {
         return;
     }
 

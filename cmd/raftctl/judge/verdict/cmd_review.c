@@ -25,8 +25,8 @@ static int run_review(struct call *call);
 
 static const struct option_row review_options[] = {
     FLAG_OPTION(0, "failed", "the test has failed by its own assertions"),
-    TEXT_OPTION(0, "title", "TEXT", NULL, "the test's name, for the directory of its logs"),
-    TEXT_OPTION(0, "start", "DIR", NULL, "the directory in which the test runner has started"),
+    TEXT_OPTION(0, "title", "TEXT", nullptr, "the test's name, for the directory of its logs"),
+    TEXT_OPTION(0, "start", "DIR", nullptr, "the directory in which the test runner has started"),
     {.kind = OPTION_END},
 };
 
@@ -56,7 +56,7 @@ static int end_test(const struct call *call, const struct test_jobs *jobs)
 
     const struct test_end end = {.has_failed = options_given(&call->options, "failed"),
                                  .name = name,
-                                 .start = options_text(&call->options, "start", NULL),
+                                 .start = options_text(&call->options, "start", nullptr),
                                  .out = stdout,
                                  .jobs = jobs};
     return finish_test(call, &end);
@@ -97,7 +97,7 @@ static int run_review(struct call *call)
 
     /* Without a test's home, this would stop the user's own clusters. */
     const char *home = getenv("RAFTCTL_HOME");
-    if (!test_is_running() || home == NULL || home[0] == '\0') {
+    if (!test_is_running() || home == nullptr || home[0] == '\0') {
         fatal(call, EXIT_REFUSED, "this command is internal to raftctl's test libraries");
     }
 

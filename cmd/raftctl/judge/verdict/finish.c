@@ -39,11 +39,11 @@ static int visit_clusters(const struct call *call, cluster_step *step, const str
     return worst;
 }
 
-/* `end` is NULL before the end, when a breakpoint or a partition may still have an effect. */
+/* `end` is nullptr before the end, when a breakpoint or a partition may still have an effect. */
 static int record_problems(struct call *call, const struct test_end *end)
 {
     int code = review_cluster(call);
-    if (code == EXIT_DONE && call->shm != NULL && end != NULL) {
+    if (code == EXIT_DONE && call->shm != nullptr && end != nullptr) {
         review_effects(call);
     }
     return code;
@@ -51,25 +51,25 @@ static int record_problems(struct call *call, const struct test_end *end)
 
 int finish_review(const struct call *call)
 {
-    return visit_clusters(call, record_problems, NULL);
+    return visit_clusters(call, record_problems, nullptr);
 }
 
 int finish_stop(const struct call *call)
 {
     /* A server that is cut off waits for its peers, which is of no use for data that is deleted. */
-    const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", NULL};
+    const char *down[] = {"raftctl", "-q", "down", "--all", "--timeout", "2", nullptr};
     return self_command_run(call, &(struct self_command){.argv = down});
 }
 
 static int keep_cluster(struct call *call, const struct test_end *end)
 {
     const char *parent = getenv("RAFTCTL_TEST_ARTIFACTS");
-    if (parent == NULL || parent[0] == '\0') {
+    if (parent == nullptr || parent[0] == '\0') {
         parent = "raftctl-failures";
     }
 
     char folder[PATH_MAX] = "";
-    if (parent[0] != '/' && end->start != NULL) {
+    if (parent[0] != '/' && end->start != nullptr) {
         append(folder, sizeof folder, "%s/", end->start);
     }
     append(folder, sizeof folder, "%s/%s/%s", parent, end->name, call->paths.name);
@@ -104,29 +104,29 @@ static int show_cluster(struct call *call, const struct test_end *end)
 
 int finish_test(const struct call *call, const struct test_end *end)
 {
-    if (end->jobs != NULL && end->has_failed) {
+    if (end->jobs != nullptr && end->has_failed) {
         (void)visit_clusters(call, show_cluster, end); /* The review reports any error again. */
     }
 
     /* A background command may record a warning when it exits. */
-    if (end->jobs != NULL) {
+    if (end->jobs != nullptr) {
         leftovers_record_checks(*end->jobs, true);
         leftovers_end_commands();
     }
 
     /* The status of a cluster is worth saving only while it runs. */
     bool is_reviewed = visit_clusters(call, record_problems, end) == EXIT_DONE;
-    bool is_kept = end->has_failed || !is_reviewed || verdict_judge(NULL) != EXIT_DONE;
+    bool is_kept = end->has_failed || !is_reviewed || verdict_judge(nullptr) != EXIT_DONE;
     if (is_kept) {
         finish_keep(call, end);
     }
 
     /* `down` warns of faults that expired or were never healed, if they missed their client. */
     int code = finish_stop(call);
-    if (end->jobs != NULL && !leftovers_check(end->out)) {
+    if (end->jobs != nullptr && !leftovers_check(end->out)) {
         code = EXIT_FALSE;
     }
-    if (!is_kept && (code != EXIT_DONE || verdict_judge(NULL) != EXIT_DONE)) {
+    if (!is_kept && (code != EXIT_DONE || verdict_judge(nullptr) != EXIT_DONE)) {
         finish_keep(call, end);
     }
 

@@ -12,12 +12,13 @@
 #include "verdict/leftovers.h"
 
 struct test_end {
-    bool has_failed;   /* by its own assertions */
-    const char *name;  /* of the directory for its logs */
-    const char *start; /* the directory that a relative RAFTCTL_TEST_ARTIFACTS is in; NULL = ours */
-    FILE *out;         /* for the verdict */
-    /* The jobs of a library's test. NULL for `raftctl test`, which has ended all processes of its
-     * command, and cannot know whose exit codes that has collected. */
+    bool has_failed;  /* by its own assertions */
+    const char *name; /* of the directory for its logs */
+    const char
+        *start; /* the directory that a relative RAFTCTL_TEST_ARTIFACTS is in; nullptr = ours */
+    FILE *out;  /* for the verdict */
+    /* The jobs of a library's test. nullptr for `raftctl test`, which has ended all processes of
+     * its command, and cannot know whose exit codes that has collected. */
     const struct test_jobs *jobs;
 };
 

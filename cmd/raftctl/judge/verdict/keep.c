@@ -33,10 +33,10 @@ static void collect_output(void *stream, struct raft_span piece)
 /* Prints the last lines of a command's output to stderr. */
 static void show_tail(const char *const *argv, size_t lines)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *stream = open_memstream(&text, &bytes);
-    ASSERT(stream != NULL);
+    ASSERT(stream != nullptr);
 
     /* The output has any error. */
     (void)child_run(&(struct child){.kind = CHILD_SELF,
@@ -61,44 +61,44 @@ static void show_tail(const char *const *argv, size_t lines)
 void keep_show(const struct call *call)
 {
     const char *name = call->paths.name;
-    show_tail((const char *[]){"raftctl", "-c", name, "status", NULL}, SIZE_MAX);
+    show_tail((const char *[]){"raftctl", "-c", name, "status", nullptr}, SIZE_MAX);
 
     const char *shows_logs = getenv("RAFTCTL_SHOW_LOGS");
-    if (shows_logs != NULL && shows_logs[0] != '\0') {
-        show_tail((const char *[]){"raftctl", "-c", name, "logs", "-n", "20", NULL}, SIZE_MAX);
-        show_tail((const char *[]){"raftctl", "-c", name, "events", NULL}, 20);
+    if (shows_logs != nullptr && shows_logs[0] != '\0') {
+        show_tail((const char *[]){"raftctl", "-c", name, "logs", "-n", "20", nullptr}, SIZE_MAX);
+        show_tail((const char *[]){"raftctl", "-c", name, "events", nullptr}, 20);
         return;
     }
 
     const char *types = "--type=command,process,fault,role,cause,program";
-    show_tail((const char *[]){"raftctl", "-c", name, "events", types, NULL}, 8);
+    show_tail((const char *[]){"raftctl", "-c", name, "events", types, nullptr}, 8);
 }
 
 /* False: see errno. */
 static bool copy_file(const char *from, const char *to)
 {
     FILE *source = fopen(from, "re");
-    if (source == NULL) {
+    if (source == nullptr) {
         return errno == ENOENT; /* A log may just have been rotated. */
     }
 
     FILE *copy = fopen(to, "we");
     char piece[BUFSIZ];
-    bool is_written = copy != NULL;
+    bool is_written = copy != nullptr;
     while (is_written && !feof(source)) {
         size_t bytes = fread(piece, 1, sizeof piece, source);
         is_written = !ferror(source) && fwrite(piece, 1, bytes, copy) == bytes;
     }
 
     (void)fclose(source); /* It was only read. */
-    return copy != NULL && fclose(copy) == 0 && is_written;
+    return copy != nullptr && fclose(copy) == 0 && is_written;
 }
 
 static int copy_logs(const struct call *call, const char *folder)
 {
     int code = EXIT_DONE;
     DIR *data = opendir(call->paths.data);
-    for (const char *name; (name = raft_file_next(&data)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&data)) != nullptr;) {
         if (fnmatch("*.log", name, FNM_PERIOD) == 0 &&
             !copy_file(join(call->paths.data, name).text, join(folder, name).text)) {
             code = complain(call, exit_of_errno(errno), "cannot copy %s to %s: %s", name, folder,
@@ -119,15 +119,16 @@ int keep_files(const struct call *call, const char *folder)
     const char *name = call->paths.name;
     int code = copy_logs(call, folder);
 
-    const char *status[] = {"raftctl", "-c", name, "status", NULL};
+    const char *status[] = {"raftctl", "-c", name, "status", nullptr};
     int state = save_output(call, status, join(folder, "status.txt").text);
-    const char *run = state == EXIT_NOT_RUNNING ? "--previous" : NULL; /* NULL ends the words. */
+    const char *run =
+        state == EXIT_NOT_RUNNING ? "--previous" : nullptr; /* nullptr ends the words. */
 
-    const char *events[] = {"raftctl", "-c", name, "events", run, NULL};
+    const char *events[] = {"raftctl", "-c", name, "events", run, nullptr};
     (void)save_output(call, events, join(folder, "events.txt").text); /* It has the error. */
 
     const struct file_path page = join(folder, "report.html");
-    const char *report[] = {"raftctl", "-c", name, "-q", "report", page.text, run, NULL};
+    const char *report[] = {"raftctl", "-c", name, "-q", "report", page.text, run, nullptr};
     int report_code = self_command_run(call, &(struct self_command){.argv = report});
     return code != EXIT_DONE ? code : report_code;
 }

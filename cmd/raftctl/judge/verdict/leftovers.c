@@ -23,7 +23,7 @@ enum { WORDS_MAX = 32 }; /* enough for the global options and the command's name
 struct leftover {
     pid_t pid;
     uint64_t start_ticks;
-    const struct command *command; /* NULL = a node, or a line without a valid command */
+    const struct command *command; /* nullptr = a node, or a line without a valid command */
     bool is_raftctl;
     bool is_nested; /* another process of the list has started it, and answers for it */
     char line[256];
@@ -52,12 +52,12 @@ static bool has_our_home(pid_t pid)
     raft_text_format(path, sizeof path, "/proc/%d/environ", pid);
     raft_text_format(wanted, sizeof wanted, "RAFTCTL_HOME=%s", getenv("RAFTCTL_HOME"));
     FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
 
     bool is_found = false;
-    char *entry = NULL;
+    char *entry = nullptr;
     size_t room = 0;
     while (!is_found && getdelim(&entry, &room, '\0', file) > 0) {
         is_found = strcmp(entry, wanted) == 0;
@@ -68,7 +68,7 @@ static bool has_our_home(pid_t pid)
     return is_found;
 }
 
-/* Returns the name of the process's executable if it is one of ours; else NULL. */
+/* Returns the name of the process's executable if it is one of ours; else nullptr. */
 static const char *find_program(pid_t pid)
 {
     static const char *const programs[] = {"raftctl", "raftnode", "raftadapter", "raftserver"};
@@ -76,7 +76,7 @@ static const char *find_program(pid_t pid)
     char path[PATH_MAX] = "";
     raft_text_format(link, sizeof link, "/proc/%d/exe", pid);
     if (readlink(link, path, sizeof path - 1) < 0) {
-        return NULL;
+        return nullptr;
     }
 
     /* The kernel appends " (deleted)" to a file that a build has replaced. */
@@ -87,7 +87,7 @@ static const char *find_program(pid_t pid)
             return programs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void read_command(const char *program, struct leftover *process)
@@ -110,7 +110,7 @@ static void read_command(const char *program, struct leftover *process)
 
     if (process->is_raftctl) {
         int at = command_find_word(argc, argv);
-        process->command = at < argc ? command_find(argv[at]) : NULL;
+        process->command = at < argc ? command_find(argv[at]) : nullptr;
     }
 }
 
@@ -119,11 +119,12 @@ static struct leftovers find_processes(void)
 {
     struct leftovers found = {.count = 0};
     DIR *folder = opendir("/proc");
-    for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
-        struct leftover process = {.pid = (pid_t)strtol(name, NULL, 10)};
-        const char *program = process.pid > 0 ? find_program(process.pid) : NULL;
+    for (const char *name; (name = raft_file_next(&folder)) != nullptr;) {
+        struct leftover process = {.pid = (pid_t)strtol(name, nullptr, 10)};
+        const char *program = process.pid > 0 ? find_program(process.pid) : nullptr;
         char state;
-        if (program == NULL || !has_our_home(process.pid) || descends_from(getpid(), process.pid) ||
+        if (program == nullptr || !has_our_home(process.pid) ||
+            descends_from(getpid(), process.pid) ||
             !raft_process_read_state(process.pid, &state, &process.start_ticks)) {
             continue;
         }
@@ -146,7 +147,8 @@ static struct leftovers find_processes(void)
 /* The supervisor and the guards are hidden commands. */
 static bool is_users_command(const struct leftover *process)
 {
-    bool is_internal = process->command != NULL && (process->command->flags & COMMAND_HIDDEN) != 0;
+    bool is_internal =
+        process->command != nullptr && (process->command->flags & COMMAND_HIDDEN) != 0;
     return process->is_raftctl && !process->is_nested && !is_internal;
 }
 
@@ -158,7 +160,7 @@ static void await_start(pid_t pid)
     uint64_t end = raft_clock_ms() + START_MS;
     while (raft_process_read_state(pid, &state, &ticks) && (state == 'R' || state == 'D') &&
            raft_clock_ms() < end) {
-        (void)poll(NULL, 0, POLL_MS);
+        (void)poll(nullptr, 0, POLL_MS);
     }
 }
 
@@ -191,7 +193,7 @@ static struct test_job read_job(const char *word)
 {
     char *rest;
     pid_t pid = (pid_t)strtol(word, &rest, 10);
-    long code = rest[0] == '=' ? strtol(rest + 1, NULL, 10) : 0;
+    long code = rest[0] == '=' ? strtol(rest + 1, nullptr, 10) : 0;
     return (struct test_job){.pid = pid, .has_failed = code > 0 && code < EXIT_SIGNAL};
 }
 
@@ -200,7 +202,7 @@ static bool is_failure_of(struct test_job job, const char *lineage)
 {
     char pid[16];
     raft_text_format(pid, sizeof pid, "/%d/", job.pid);
-    return job.has_failed ? strstr(lineage, pid) != NULL : raft_text_starts_with(lineage, pid);
+    return job.has_failed ? strstr(lineage, pid) != nullptr : raft_text_starts_with(lineage, pid);
 }
 
 static void record_failed_checks(struct test_jobs jobs)
@@ -209,7 +211,7 @@ static void record_failed_checks(struct test_jobs jobs)
     while (test_read(&lines)) {
         char *message = lines.text;
         const char *lineage = strsep(&message, " ");
-        for (int i = 0; i < jobs.count && message != NULL; i++) {
+        for (int i = 0; i < jobs.count && message != nullptr; i++) {
             if (is_failure_of(read_job(jobs.list[i]), lineage)) {
                 test_record(TEST_WARNINGS, "%s; " ADVICE, message);
             }
@@ -230,7 +232,7 @@ static bool belongs_to_job(const struct leftover *process, struct test_jobs jobs
 static void record_running_checks(struct test_jobs jobs, bool is_last)
 {
     struct leftovers found = find_processes();
-    for (const struct leftover *at = found.list; at != NULL && at < found.list + found.count;
+    for (const struct leftover *at = found.list; at != nullptr && at < found.list + found.count;
          at++) {
         /* chaos runs until the end of many tests, and warns if it has made no fault. */
         bool is_check = at->command == &command_wait || at->command == &command_assert;
@@ -282,7 +284,7 @@ void leftovers_end_commands(void)
     /* A guard undoes the faults of chaos, or deletes the clusters of `bench failover`. */
     for (size_t i = 0; i < found.count; i++) {
         const struct command *command = found.list[i].command;
-        if (command != NULL && command != &command_supervise &&
+        if (command != nullptr && command != &command_supervise &&
             (command->flags & COMMAND_HIDDEN) != 0) {
             (void)await_end(&found.list[i], 0, GUARD_MS); /* The same applies. */
         }

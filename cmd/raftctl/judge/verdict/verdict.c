@@ -59,7 +59,7 @@ static bool record_mark(enum scope_mark mark, enum test_file file)
 {
     /* Only the whole run can be unused. */
     const char *text = getenv("RAFTCTL_TEST_SCOPE");
-    uint64_t id = text != NULL && file != TEST_UNUSED ? strtoull(text, NULL, 10) : NO_SCOPE;
+    uint64_t id = text != nullptr && file != TEST_UNUSED ? strtoull(text, nullptr, 10) : NO_SCOPE;
     if (id == NO_SCOPE && mark != MARK_ALLOW) {
         return true;
     }
@@ -152,7 +152,7 @@ static bool is_allowed(const struct scopes *scopes, uint64_t offset)
     return false;
 }
 
-/* Prints each line of a file once, unless `out` is NULL. Returns whether one is not allowed. */
+/* Prints each line of a file once, unless `out` is nullptr. Returns whether one is not allowed. */
 static bool judge_file(enum test_file file, FILE *out)
 {
     struct scopes scopes = read_scopes(file);
@@ -162,7 +162,7 @@ static bool judge_file(enum test_file file, FILE *out)
     struct test_lines lines = test_open(file);
     while (test_read(&lines)) {
         const char *text = file == TEST_UNKNOWN_NAMES ? mistakes_read_name(lines.text) : lines.text;
-        if (text == NULL) {
+        if (text == nullptr) {
             continue;
         }
 
@@ -171,7 +171,7 @@ static bool judge_file(enum test_file file, FILE *out)
 
         char line[2 * TEST_LINE_BYTES];
         raft_text_format(line, sizeof line, "%s%s", is_excused ? "allowed: " : "", text);
-        if (out != NULL && raft_json_get(printed, line) == NULL) {
+        if (out != nullptr && raft_json_get(printed, line) == nullptr) {
             raft_json_add_bool(printed, line, true);
             fprintf(out, "%s\n", line);
         }
@@ -195,7 +195,7 @@ int verdict_judge(FILE *out)
         if (fails[i] && code == EXIT_DONE) {
             code = kinds[i].code;
         }
-        if (fails[i] && out != NULL) {
+        if (fails[i] && out != nullptr) {
             fprintf(out,
                     "raftctl: the test fails because %s; if it expects that, let it run: raftctl "
                     "allow %s\n",

@@ -22,8 +22,8 @@ bool verdict_allow(const char *word);
 void verdict_begin_scope(void);
 void verdict_end_scope(void);
 
-/* Returns the exit code for the gravest problem that is not allowed. Unless `out` is NULL, prints
- * all problems and notes, and then why the test fails. */
+/* Returns the exit code for the gravest problem that is not allowed. Unless `out` is nullptr,
+ * prints all problems and notes, and then why the test fails. */
 int verdict_judge(FILE *out);
 
 #endif

@@ -65,12 +65,12 @@ static raft_id find_leader(const struct call *call)
 static void count_log(const struct call *call, const struct log_end *end, struct survey *survey)
 {
     const struct raft_view_node *node =
-        view_runs(call->view) ? raft_view_find(call->view, end->node) : NULL;
+        view_runs(call->view) ? raft_view_find(call->view, end->node) : nullptr;
 
     /* A node that waits for its vote has a new directory, or an old copy. */
-    if (!end->is_whole || (node != NULL && raft_view_lacks_vote(node))) {
+    if (!end->is_whole || (node != nullptr && raft_view_lacks_vote(node))) {
         survey->unusable.ids[survey->unusable.count++] = end->node;
-    } else if (node != NULL && raft_view_is_voter(node)) {
+    } else if (node != nullptr && raft_view_is_voter(node)) {
         survey->usable_voters++;
     }
 }
@@ -168,7 +168,7 @@ static int write_backup(const struct call *call, raft_id node)
 
     /* No other log is newer, so it does not matter whether this node runs. */
     char *argv[] = {"raftnode", "--spec", spec,        "--data", directory,
-                    "--backup", file,     "--offline", NULL};
+                    "--backup", file,     "--offline", nullptr};
     return backup_run_raftnode(call, argv, strcmp(file, "-") == 0 ? STDOUT_FILENO : -1);
 }
 

@@ -101,9 +101,9 @@ static void stage(const struct call *call, const struct raft_spec *spec,
     raft_paths_spec(&call->paths, spec_file, sizeof spec_file);
     snprintf(id, sizeof id, "%u", swap->node);
 
-    char *other = options_given(&call->options, "other-cluster") ? "--other-cluster" : NULL;
-    char *argv[] = {"raftnode", "--spec",    spec_file,    "--id", id,  "--data",
-                    swap->log,  "--recover", source->path, other,  NULL};
+    char *other = options_given(&call->options, "other-cluster") ? "--other-cluster" : nullptr;
+    char *argv[] = {"raftnode", "--spec",    spec_file,    "--id", id,     "--data",
+                    swap->log,  "--recover", source->path, other,  nullptr};
     int code = backup_run_raftnode(call, argv, -1);
     if (code != EXIT_DONE) {
         swap_abandon(call);
@@ -196,7 +196,7 @@ static bool has_previous_data(const struct swap *swap)
 
     bool has_log = false;
     DIR *directory = opendir(swap->kept);
-    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
         char path[PATH_MAX];
         raft_text_format(path, sizeof path, "%s/%s", swap->kept, name);
         has_log |= backup_parse_node_name(name) != 0 && raft_paths_has_log(path);
@@ -206,7 +206,7 @@ static bool has_previous_data(const struct swap *swap)
 
 static void add_fact(struct raft_json *json, const char *key, const char *text)
 {
-    raft_json_add_string(json, key, text[0] != 0 ? text : NULL);
+    raft_json_add_string(json, key, text[0] != 0 ? text : nullptr);
 }
 
 static void print_restore(const struct call *call, const struct restore_source *source,
@@ -320,10 +320,10 @@ static int run_restore(struct call *call)
     /* The cluster may have started or stopped while this command waited. */
     call_close(call);
     must(call_open(call, true));
-    if (view_runs(call->view) && call->shm != NULL) {
+    if (view_runs(call->view) && call->shm != nullptr) {
         up.owner = raft_note_owner_read(call->shm);
     }
-    if (view_runs(call->view) || call->shm != NULL) {
+    if (view_runs(call->view) || call->shm != nullptr) {
         must(down_end_processes(call, GRACE_MS));
     }
     call_close(call);
@@ -342,6 +342,6 @@ static int run_restore(struct call *call)
 
     code = await_members(call, &spec);
     print_restore(call, &source, &swap);
-    node_warnings_print(call, NULL);
+    node_warnings_print(call, nullptr);
     return code;
 }

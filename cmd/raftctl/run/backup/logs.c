@@ -66,7 +66,7 @@ static int read_position(const char *source, struct raft_json **json)
     }
 
     char line[1024];
-    char *argv[] = {raftnode, "--dump", path, "--position", NULL};
+    char *argv[] = {raftnode, "--dump", path, "--position", nullptr};
     int code = RAFT_SHM_EXIT_TEMPORARY;
     for (int i = 0; i < READ_TRIES && code == RAFT_SHM_EXIT_TEMPORARY; i++) {
         code = run_for_line(argv, line, sizeof line);
@@ -82,13 +82,13 @@ static int read_position(const char *source, struct raft_json **json)
 
 int log_describe(const char *path, struct log_description *about)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     int code = read_position(path, &json);
     if (code != EXIT_DONE) {
         return code;
     }
 
-    about->cluster = strtoull(raft_json_string(json, "cluster", ""), NULL, 16);
+    about->cluster = strtoull(raft_json_string(json, "cluster", ""), nullptr, 16);
     snprintf(about->name, sizeof about->name, "%s", raft_json_string(json, "name", ""));
     snprintf(about->app, sizeof about->app, "%s", raft_json_string(json, "app", ""));
     snprintf(about->made, sizeof about->made, "%s", raft_json_string(json, "made", ""));
@@ -100,17 +100,18 @@ int log_describe(const char *path, struct log_description *about)
 bool log_end_read(const char *parent, raft_id id, struct log_end *end)
 {
     char directory[PATH_MAX];
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     raft_text_format(directory, sizeof directory, "%s/n%u", parent, id);
     if (!raft_paths_has_log(directory) || read_position(directory, &json) != EXIT_DONE) {
         return false;
     }
 
-    *end = (struct log_end){.node = id,
-                            .index = (raft_index)raft_json_integer(json, "index", 0),
-                            .term = (raft_term)raft_json_integer(json, "term", 0),
-                            .founding = strtoull(raft_json_string(json, "founding", ""), NULL, 16),
-                            .is_whole = raft_json_bool(json, "whole", false)};
+    *end =
+        (struct log_end){.node = id,
+                         .index = (raft_index)raft_json_integer(json, "index", 0),
+                         .term = (raft_term)raft_json_integer(json, "term", 0),
+                         .founding = strtoull(raft_json_string(json, "founding", ""), nullptr, 16),
+                         .is_whole = raft_json_bool(json, "whole", false)};
     raft_json_free(&json);
     return end->index != 0;
 }
@@ -149,7 +150,7 @@ int backup_run_raftnode(const struct call *call, char *const *argv, int output)
                                 .program = raftnode,
                                 .argv = (const char *const *)argv,
                                 .output = &output,
-                                .take_output = output < 0 ? discard_output : NULL};
+                                .take_output = output < 0 ? discard_output : nullptr};
     struct child_end end = child_run(&child);
     if (end.error != 0) {
         return complain(call, EXIT_FALSE, "cannot run raftnode: %s", strerror(end.error));

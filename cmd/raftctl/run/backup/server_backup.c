@@ -25,9 +25,9 @@ static bool serves_read(struct call *call, raft_id id)
     const struct raft_kv_command get = {.op = RAFT_KV_GET, .key = ask_span("raftctl-backup")};
     const struct raft_span encoded = {command, raft_kv_encode(&get, command, sizeof command)};
 
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     struct raft_client_answer answer;
-    must(ask_open_client(call, NULL, &client));
+    must(ask_open_client(call, nullptr, &client));
     ask_send(client, encoded, RAFT_READ_INDEX,
              &(struct raft_client_target){.only = id, .timeout_ms = READ_MS}, &answer);
 
@@ -62,14 +62,15 @@ static raft_id find_leader(struct call *call, const struct raft_recipe *recipe)
 
 static raft_id find_newest(const struct raft_view *view)
 {
-    const struct raft_view_node *newest = NULL;
+    const struct raft_view_node *newest = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (raft_view_is_up(node) && (newest == NULL || node->node.commit > newest->node.commit)) {
+        if (raft_view_is_up(node) &&
+            (newest == nullptr || node->node.commit > newest->node.commit)) {
             newest = node;
         }
     }
-    return newest != NULL ? newest->id : 0;
+    return newest != nullptr ? newest->id : 0;
 }
 
 /* raftctl cannot compare two backups of a server, so an existing file may be the only copy of its
@@ -166,8 +167,8 @@ static int run_step(const struct call *call, const struct raft_spec *spec, raft_
     const struct raft_recipe *recipe = server_require_step(call, spec, "backup");
     const struct raft_recipe_words words = {recipe, spec, raft_spec_find(spec, id), folder,
                                             .file = file};
-    int code = words.node != NULL ? server_run_step(call, &words, &recipe->backup)
-                                  : complain(call, EXIT_FALSE, "the members have changed");
+    int code = words.node != nullptr ? server_run_step(call, &words, &recipe->backup)
+                                     : complain(call, EXIT_FALSE, "the members have changed");
     int fd = open(file, O_RDONLY | O_CLOEXEC);
     swap_abandon(call);
 

@@ -55,8 +55,8 @@ static void refuse_other_program(const struct call *call, const struct raft_spec
     }
 
     const struct raft_view_node *shown =
-        call->shm != NULL ? raft_view_find(call->view, node->id) : NULL;
-    if (shown == NULL || !raft_view_is_up(shown)) {
+        call->shm != nullptr ? raft_view_find(call->view, node->id) : nullptr;
+    if (shown == nullptr || !raft_view_is_up(shown)) {
         return;
     }
 
@@ -152,7 +152,7 @@ static void refuse_other_flags(const struct call *call, const struct raft_recipe
                                words->node->id, flag.name));
     }
 
-    if (words->spec->program_folder[0] != 0 && strstr(command.line, "{folder}") == NULL) {
+    if (words->spec->program_folder[0] != 0 && strstr(command.line, "{folder}") == nullptr) {
         give_up(call, complain(call, EXIT_USAGE,
                                "the servers keep their data in program_folder, but an offline "
                                "restore replaces only the nodes' own directories"));
@@ -220,7 +220,7 @@ static bool has_nodes_of(const struct raft_spec *spec, const struct raft_spec *o
 {
     for (uint32_t i = 0; i < other->nodes_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(spec, other->nodes[i].id);
-        bool is_missing = node == NULL || node->member == RAFT_SPEC_GONE;
+        bool is_missing = node == nullptr || node->member == RAFT_SPEC_GONE;
         if (is_missing && other->nodes[i].member != RAFT_SPEC_GONE) {
             return false;
         }
@@ -253,7 +253,7 @@ static void stage_previous(const struct call *call, const struct raft_spec *pres
 
     const struct backup_path from = backup_join(kept, ".");
     const struct backup_path to = find_staged(call, ".");
-    const char *const argv[] = {"cp", "-a", "--", from.text, to.text, NULL};
+    const char *const argv[] = {"cp", "-a", "--", from.text, to.text, nullptr};
     if (child_run(&(struct child){.kind = CHILD_PLAIN, .argv = argv}).code != 0) {
         give_up(call, complain(call, EXIT_FALSE, "cp could not copy %s", kept));
     }
@@ -323,7 +323,7 @@ static void restore_online(struct call *call, const struct raft_spec *spec, stru
     const struct raft_recipe *recipe = server_require_step(call, spec, "restore");
     const struct raft_recipe_words words = {recipe, spec, raft_spec_find(spec, call->view->leader),
                                             folder, .file = file.text};
-    if (words.node == NULL) {
+    if (words.node == nullptr) {
         give_up(call, complain(call, EXIT_FALSE, "the members have changed"));
     }
 

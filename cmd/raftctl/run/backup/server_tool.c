@@ -40,13 +40,13 @@ const struct raft_recipe *server_require_step(const struct call *call, const str
 static bool find_program(const struct call *call, const struct raft_recipe_words *words,
                          char path[PATH_MAX])
 {
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         raft_text_format(path, PATH_MAX, "%s",
                          raft_note_command_read(call->shm, words->node->slot).program);
     }
 
     char why[WHY_BYTES];
-    return (call->shm != NULL && path[0] != 0) ||
+    return (call->shm != nullptr && path[0] != 0) ||
            raft_command_find_program(words->spec, words->node, words->folder, path, why,
                                      sizeof why) == RAFT_OK;
 }
@@ -55,13 +55,13 @@ static bool find_program(const struct call *call, const struct raft_recipe_words
 static char **make_environment(const struct call *call, const struct raft_recipe_words *words)
 {
     size_t count = 0;
-    while (environ[count] != NULL) {
+    while (environ[count] != nullptr) {
         count++;
     }
 
     char program[PATH_MAX];
     const char *given = getenv("PATH");
-    const char *path = given != NULL ? given : "/usr/bin:/bin";
+    const char *path = given != nullptr ? given : "/usr/bin:/bin";
     size_t bytes = strlen(path) + sizeof program + sizeof "PATH=:";
     char **environment = raft_calloc(count + 2, sizeof *environment);
     environment[0] = raft_malloc(bytes);
@@ -88,12 +88,12 @@ static void read_last_line(int output, char *line, size_t bytes)
     ssize_t got = pread(output, tail, sizeof tail, MAX(0, end - (off_t)sizeof tail));
 
     size_t last = got > 0 ? (size_t)got : 0;
-    while (last > 0 && strchr(" \t\r\n", tail[last - 1]) != NULL) {
+    while (last > 0 && strchr(" \t\r\n", tail[last - 1]) != nullptr) {
         last--;
     }
 
     const char *previous = memrchr(tail, '\n', last);
-    const char *first = previous != NULL ? previous + 1 : tail;
+    const char *first = previous != nullptr ? previous + 1 : tail;
     while (first < tail + last && (*first == ' ' || *first == '\t')) {
         first++;
     }
@@ -148,7 +148,7 @@ static int run_command(const struct call *call, const struct raft_recipe_words *
                                                  .errors = output};
 
     char why[WHY_BYTES];
-    struct raft_program *program = NULL;
+    struct raft_program *program = nullptr;
     int code = raft_program_start(&options, &program, why, sizeof why) == RAFT_OK
                    ? await_program(call, program, output, subject)
                    : complain(call, EXIT_FALSE, "%s: %s", subject, why);

@@ -21,7 +21,7 @@ static raft_id find_newest_node(const struct call *call, const char *parent)
 {
     struct log_end newest = {.node = 0};
     DIR *directory = opendir(parent);
-    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
         struct log_end end;
         raft_id id = backup_parse_node_name(name);
         if (id == 0 || !log_end_read(parent, id, &end)) {
@@ -46,7 +46,7 @@ static raft_id find_newest_node(const struct call *call, const char *parent)
 static bool may_be_backup(const char head[HEAD_BYTES])
 {
     const uint32_t magic = 0xBEEFC0DE;
-    return memmem(head, HEAD_BYTES, &magic, sizeof magic) != NULL;
+    return memmem(head, HEAD_BYTES, &magic, sizeof magic) != nullptr;
 }
 
 /* Copies a stream into a file without a name, which raftnode inherits. Of other data than a backup,
@@ -61,8 +61,8 @@ static void save_stream(const struct call *call, FILE *stream, struct restore_so
         (void)unlink(path); /* If this fails, the file is only left behind. */
     }
 
-    FILE *copy = source->fd >= 0 ? fdopen(dup(source->fd), "w") : NULL;
-    bool is_written = copy != NULL;
+    FILE *copy = source->fd >= 0 ? fdopen(dup(source->fd), "w") : nullptr;
+    bool is_written = copy != nullptr;
     size_t bytes = fread(chunk, 1, sizeof chunk, stream);
     bool wants_all = bytes >= HEAD_BYTES && may_be_backup(chunk);
     while (is_written && bytes > 0) {
@@ -102,7 +102,7 @@ static void locate(const struct call *call, struct restore_source *source)
 
     if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) {
         FILE *stream = fopen(given, "re");
-        if (stream == NULL) {
+        if (stream == nullptr) {
             fatal(call, exit_of_errno(errno), "cannot read %s: %s", given, strerror(errno));
         }
 

@@ -73,7 +73,7 @@ static void clear_run_files(struct call *call)
     char message[256];
     const struct raft_supervisor_start none = {.start_all = false};
 
-    if (raft_supervisor_spawn(&call->paths, NULL, &none, message, sizeof message) != RAFT_OK ||
+    if (raft_supervisor_spawn(&call->paths, nullptr, &none, message, sizeof message) != RAFT_OK ||
         !try_down(call, GRACE_MS)) {
         say(call, "runtime files remain in %s; the next up will replace them", call->paths.run);
     }
@@ -101,7 +101,7 @@ int down_end_processes(struct call *call, uint32_t grace)
 static uint32_t choose_grace(const struct call *call)
 {
     bool has_fault = false;
-    for (uint32_t i = 0; call->view != NULL && i < RAFT_FAULTS_MAX; i++) {
+    for (uint32_t i = 0; call->view != nullptr && i < RAFT_FAULTS_MAX; i++) {
         has_fault |= call->view->faults.list[i].id != 0;
     }
 
@@ -121,22 +121,22 @@ static int stop_cluster(struct call *call)
 
     /* Without a readable table or the supervisor's socket, signals may have to do the work. */
     uint32_t grace = choose_grace(call);
-    if (call->view != NULL && (call->view->is_probed || supervisor_lacks_socket(call))) {
+    if (call->view != nullptr && (call->view->is_probed || supervisor_lacks_socket(call))) {
         code = down_end_processes(call, grace);
         if (code == EXIT_DONE) {
-            print_change(call, call->answer, NULL, "%s is down", call->paths.name);
+            print_change(call, call->answer, nullptr, "%s is down", call->paths.name);
         }
         return code;
     }
 
     if (!view_runs(call->view)) {
         say(call, "cluster %s is not running", call->paths.name);
-        if (call->shm != NULL) { /* All its processes were killed. */
+        if (call->shm != nullptr) { /* All its processes were killed. */
             clear_run_files(call);
         }
 
         if (call->json) {
-            print_change(call, NULL, NULL, "nothing to do");
+            print_change(call, nullptr, nullptr, "nothing to do");
         }
         return EXIT_DONE;
     }
@@ -145,7 +145,7 @@ static int stop_cluster(struct call *call)
     if (code == EXIT_DONE) {
         bool is_here = !raft_view_is_connected(call->view);
         await_supervisor_end(call);
-        print_change(call, call->answer, NULL,
+        print_change(call, call->answer, nullptr,
                      is_here ? "%s is down" : "%s is not watched any more", call->paths.name);
     }
 
@@ -213,14 +213,14 @@ static int down_all(struct call *call)
     return code;
 }
 
-/* Returns the name that the user has typed after -c, or NULL. The option also gets the value of
+/* Returns the name that the user has typed after -c, or nullptr. The option also gets the value of
  * RAFTCTL_CLUSTER. */
 static const char *find_typed_name(const struct call *call)
 {
-    const char *name = options_text(&call->options, "cluster", NULL);
+    const char *name = options_text(&call->options, "cluster", nullptr);
     const char *from_environment = getenv("RAFTCTL_CLUSTER");
-    if (name != NULL && from_environment != NULL && strcmp(name, from_environment) == 0) {
-        return NULL;
+    if (name != nullptr && from_environment != nullptr && strcmp(name, from_environment) == 0) {
+        return nullptr;
     }
     return name;
 }
@@ -235,7 +235,7 @@ static void check_down(struct call *call)
     }
 
     const char *name = find_typed_name(call);
-    if (name != NULL && options_given(&call->options, "all")) {
+    if (name != nullptr && options_given(&call->options, "all")) {
         fatal(call, EXIT_USAGE,
               "-c %s and --all cannot be used together, because --all stops every cluster", name);
     }

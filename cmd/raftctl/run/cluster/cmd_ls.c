@@ -27,7 +27,7 @@ const struct command command_ls = {
 static bool is_unsafe(const struct call *call)
 {
     struct raft_view_checks checks;
-    if (call->shm == NULL || raft_view_can(call->view, RAFT_CAN_REPORT)) {
+    if (call->shm == nullptr || raft_view_can(call->view, RAFT_CAN_REPORT)) {
         return false;
     }
 
@@ -42,7 +42,7 @@ static bool is_unsafe(const struct call *call)
 struct listed_cluster {
     const char *name;
     bool is_current;
-    const struct raft_spec *spec; /* NULL = its file cannot be read */
+    const struct raft_spec *spec; /* nullptr = its file cannot be read */
 
     bool is_state_known; /* else `runs` and `is_frozen` say nothing */
     bool runs;
@@ -82,7 +82,7 @@ static void read_state(struct call *listed, struct listed_cluster *row)
     }
 
     /* A cluster made by `connect` is only watched. Its nodes may run while the watcher does not. */
-    if (row->spec != NULL && raft_spec_is_connected(row->spec)) {
+    if (row->spec != nullptr && raft_spec_is_connected(row->spec)) {
         row->health = RAFT_HEALTH_UNKNOWN;
         row->state = "not watched";
         return;
@@ -112,7 +112,7 @@ static void add_to_table(struct table *table, const struct listed_cluster *row)
     if (row->is_up_known) {
         snprintf(up, sizeof up, "%u", row->up);
     }
-    if (spec != NULL) {
+    if (spec != nullptr) {
         table_add(table, PLAIN, "%s/%u", up, spec->nodes_count);
     } else {
         table_add(table, PLAIN, "%s/?", up);
@@ -120,11 +120,11 @@ static void add_to_table(struct table *table, const struct listed_cluster *row)
 
     table_add(table, PLAIN, row->leader != 0 ? "n%u" : "-", row->leader);
 
-    if (spec != NULL && has_app(spec)) {
+    if (spec != nullptr && has_app(spec)) {
         table_add(table, PLAIN, "%s", spec->app);
         table_add(table, PLAIN, "%s", spec->timing);
     } else {
-        const char *placeholder = spec != NULL ? "-" : "?";
+        const char *placeholder = spec != nullptr ? "-" : "?";
         table_add(table, PLAIN, "%s", placeholder);
         table_add(table, PLAIN, "%s", placeholder);
     }
@@ -133,17 +133,17 @@ static void add_to_table(struct table *table, const struct listed_cluster *row)
 static void add_to_json(struct raft_json *list, const struct listed_cluster *row)
 {
     const struct raft_spec *spec = row->spec;
-    struct raft_json *json = raft_json_add_object(list, NULL);
+    struct raft_json *json = raft_json_add_object(list, nullptr);
     raft_json_add_string(json, "name", row->name);
     raft_json_add_bool(json, "current", row->is_current);
     raft_json_add_bool_or_null(json, "running", row->is_state_known, row->runs);
     raft_json_add_string(json, "health", raft_health_name(row->health));
     raft_json_add_bool_or_null(json, "frozen", row->is_state_known, row->is_frozen);
-    raft_json_add_known(json, "nodes", spec != NULL, spec != NULL ? spec->nodes_count : 0);
+    raft_json_add_known(json, "nodes", spec != nullptr, spec != nullptr ? spec->nodes_count : 0);
     raft_json_add_known(json, "up", row->is_up_known, row->up);
     raft_json_add_id(json, "leader", 'n', row->leader);
 
-    if (spec != NULL && has_app(spec)) {
+    if (spec != nullptr && has_app(spec)) {
         raft_json_add_string(json, "app", spec->app);
         raft_json_add_string(json, "timing", spec->timing);
     } else {
@@ -174,8 +174,9 @@ static int run_ls(struct call *call)
     char message[256] = "";
 
     /* Finds the current cluster as other commands do: -c, the cluster file here, raftctl use. */
-    const char *wanted = options_text(&call->options, "cluster", NULL);
-    if (wanted == NULL && cluster_file_name(call, name_in_file, sizeof name_in_file) == EXIT_DONE &&
+    const char *wanted = options_text(&call->options, "cluster", nullptr);
+    if (wanted == nullptr &&
+        cluster_file_name(call, name_in_file, sizeof name_in_file) == EXIT_DONE &&
         name_in_file[0] != 0) {
         wanted = name_in_file;
     }
@@ -193,11 +194,11 @@ static int run_ls(struct call *call)
 
     must(clusters_list(call, &clusters));
 
-    struct raft_json *json = new_object("raftctl.ls/1", NULL);
+    struct raft_json *json = new_object("raftctl.ls/1", nullptr);
     struct raft_json *list = raft_json_add_array(json, "clusters");
     struct table table;
     table_begin(&table,
-                (const char *[]){"", "NAME", "HEALTH", "UP", "LEADER", "APP", "TIMING", NULL});
+                (const char *[]){"", "NAME", "HEALTH", "UP", "LEADER", "APP", "TIMING", nullptr});
 
     for (uint32_t i = 0; i < clusters.count; i++) {
         struct call listed;

@@ -10,7 +10,8 @@
 static int run_port(struct call *call);
 
 static const struct option_row port_options[] = {
-    TEXT_OPTION(0, "format", "TEXT", NULL, "template for each address, such as '{host}:{port3}'"),
+    TEXT_OPTION(0, "format", "TEXT", nullptr,
+                "template for each address, such as '{host}:{port3}'"),
     {.kind = OPTION_END},
 };
 

@@ -28,7 +28,7 @@ static void warn_if_overridden(const struct call *call)
 {
     char name[RAFT_CLUSTER_NAME_MAX + 1] = "";
     const char *variable = getenv("RAFTCTL_CLUSTER");
-    bool has_variable = variable != NULL && variable[0] != 0;
+    bool has_variable = variable != nullptr && variable[0] != 0;
     if (!has_variable) {
         must(cluster_file_name(call, name, sizeof name));
     }

@@ -17,11 +17,11 @@
 #include "supervisor/owner.h"
 #include "supervisor/supervisor.h"
 
-/* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or NULL. */
+/* Does this name begin with a node's, such as n1 or n1.log? Returns what follows, or nullptr. */
 static const char *skip_node_name(const char *name)
 {
     size_t digits = name[0] == 'n' ? strspn(name + 1, "0123456789") : 0;
-    return digits > 0 ? name + 1 + digits : NULL;
+    return digits > 0 ? name + 1 + digits : nullptr;
 }
 
 /* Does raftctl or raftnode create a file of this name? It is a node's name or one of `names`,
@@ -61,12 +61,12 @@ static bool is_raftctl_file(const char *name)
     }
 
     const char *ending = skip_node_name(name);
-    for (size_t i = 0; ending == NULL && i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; ending == nullptr && i < sizeof names / sizeof names[0]; i++) {
         size_t bytes = strlen(names[i]);
-        ending = strncmp(name, names[i], bytes) == 0 ? name + bytes : NULL;
+        ending = strncmp(name, names[i], bytes) == 0 ? name + bytes : nullptr;
     }
 
-    for (size_t i = 0; ending != NULL && i < sizeof endings / sizeof endings[0]; i++) {
+    for (size_t i = 0; ending != nullptr && i < sizeof endings / sizeof endings[0]; i++) {
         if (strcmp(ending, endings[i]) == 0) {
             return true;
         }
@@ -120,15 +120,15 @@ static int remove_tree(const struct call *call, const char *path, enum tree_kind
 {
     char root[PATH_MAX];
     snprintf(root, sizeof root, "%s", path);
-    char *roots[] = {root, NULL};
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
-    if (walk == NULL) {
+    char *roots[] = {root, nullptr};
+    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, nullptr);
+    if (walk == nullptr) {
         return complain(call, EXIT_FALSE, "cannot remove %s: %s", path, strerror(errno));
     }
 
     int code = EXIT_DONE;
     bool has_user_files = false;
-    for (FTSENT *entry = fts_read(walk); entry != NULL; entry = fts_read(walk)) {
+    for (FTSENT *entry = fts_read(walk); entry != nullptr; entry = fts_read(walk)) {
         if (is_user_file(entry, kind)) {
             if (entry->fts_info != FTS_DP) { /* not the second visit of a directory */
                 say(call, "%s was kept because raftctl did not create it", entry->fts_path);
@@ -158,7 +158,7 @@ static int remove_data(const struct call *call)
 {
     char real[PATH_MAX];
     const char *path = call->paths.data;
-    if (realpath(path, real) == NULL) {
+    if (realpath(path, real) == nullptr) {
         return errno == ENOENT ? EXIT_DONE
                                : complain(call, exit_of_errno(errno), "cannot remove %s: %s", path,
                                           strerror(errno));
@@ -176,11 +176,11 @@ int remove_directory(const struct call *call, const char *path)
 
 bool remove_has_leftovers(const struct call *call)
 {
-    DIR *files = call_exists(call) ? NULL : opendir(call->paths.data);
+    DIR *files = call_exists(call) ? nullptr : opendir(call->paths.data);
     bool is_found = false;
-    for (const char *name; (name = raft_file_next(&files)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&files)) != nullptr;) {
         const char *ending = skip_node_name(name);
-        is_found |= ending != NULL && ending[0] == 0;
+        is_found |= ending != nullptr && ending[0] == 0;
     }
     return is_found;
 }

@@ -55,7 +55,7 @@ static bool sync_directory(const char *path)
 static const char *next_node_directory(DIR **directory)
 {
     const char *name = raft_file_next(directory);
-    while (name != NULL && backup_parse_node_name(name) == 0) {
+    while (name != nullptr && backup_parse_node_name(name) == 0) {
         name = raft_file_next(directory);
     }
     return name;
@@ -67,7 +67,7 @@ static void refuse_mount_points(const struct call *call)
     struct stat parent;
     struct stat node;
     DIR *directory = opendir(call->paths.data);
-    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
+    for (const char *name; (name = next_node_directory(&directory)) != nullptr;) {
         if (fstat(dirfd(directory), &parent) == 0 &&
             fstatat(dirfd(directory), name, &node, AT_SYMLINK_NOFOLLOW) == 0 &&
             node.st_dev != parent.st_dev) {
@@ -84,7 +84,7 @@ static uint32_t find_next_number(const struct call *call)
 {
     uint32_t next = 1;
     DIR *directory = opendir(call->paths.data);
-    for (const char *name; (name = raft_file_next(&directory)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
         uint64_t number = 0;
         if (strncmp(name, RESTORE_KEPT, strlen(RESTORE_KEPT)) == 0 &&
             raft_text_number(name + strlen(RESTORE_KEPT), &number) && number >= next &&
@@ -223,7 +223,7 @@ static void renew_spec(const struct call *call, const char *kept, const char *st
     spec.members_index = 0;
     for (uint32_t i = 0; i < spec.nodes_count; i++) {
         const struct raft_spec_node *node = raft_spec_find(&restored, spec.nodes[i].id);
-        spec.nodes[i].member = node != NULL ? node->member : RAFT_SPEC_GONE;
+        spec.nodes[i].member = node != nullptr ? node->member : RAFT_SPEC_GONE;
     }
     swap_write_spec(call, &spec);
 }
@@ -237,11 +237,11 @@ static void move_data(const struct call *call, const char *from, const char *to)
     }
 
     DIR *directory = opendir(from);
-    if (directory == NULL) {
+    if (directory == nullptr) {
         fail_to_move(call, "read", from);
     }
 
-    for (const char *name; (name = next_node_directory(&directory)) != NULL;) {
+    for (const char *name; (name = next_node_directory(&directory)) != nullptr;) {
         if (rename(backup_join(from, name).text, backup_join(to, name).text) != 0) {
             fail_to_move(call, "move", backup_join(from, name).text);
         }
@@ -275,7 +275,7 @@ static bool find_recovered_log(const char *committed, char name[NAME_MAX + 1])
 {
     DIR *directory = opendir(committed);
     name[0] = 0;
-    for (const char *found; (found = next_node_directory(&directory)) != NULL;) {
+    for (const char *found; (found = next_node_directory(&directory)) != nullptr;) {
         snprintf(name, NAME_MAX + 1, "%s", found);
     }
     return name[0] != 0;

@@ -84,7 +84,7 @@ static bool is_halted(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
     struct raft_shm_service service;
-    return node != NULL && raft_shm_service_read(call->shm, node->slot, &service) &&
+    return node != nullptr && raft_shm_service_read(call->shm, node->slot, &service) &&
            (service.process == RAFT_SHM_PROCESS_DOWN ||
             service.process == RAFT_SHM_PROCESS_BACKOFF ||
             service.process == RAFT_SHM_PROCESS_PAUSED);
@@ -97,7 +97,7 @@ static bool is_dead_end(const void *context, raft_id id)
     const struct call *call = context;
     const struct raft_view_node *node = raft_view_find(call->view, id);
     struct raft_shm_node record;
-    bool follows = node != NULL && !raft_view_is_connected(call->view) &&
+    bool follows = node != nullptr && !raft_view_is_connected(call->view) &&
                    raft_shm_node_read(call->shm, node->slot, &record) &&
                    (record.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER)) == 0 &&
                    record.role == RAFT_ROLE_FOLLOWER;
@@ -190,7 +190,7 @@ bool ask_uses_service(const struct call *call)
     }
 
     const char *app = call->command->app;
-    return app == NULL || strcmp(app, RAFT_SPEC_APP_EMBEDDED) != 0;
+    return app == nullptr || strcmp(app, RAFT_SPEC_APP_EMBEDDED) != 0;
 }
 
 const char *ask_find_app(const struct call *call)
@@ -231,7 +231,7 @@ int ask_open_client(struct call *call, const struct client_id *id, struct raft_c
     }
 
     struct client_id new_id;
-    if (id == NULL) {
+    if (id == nullptr) {
         client_id_make(&new_id);
         id = &new_id;
     } else { /* A client without an id may run in a thread, which must not read the view. */
@@ -270,11 +270,11 @@ const struct ask_verb *ask_find_verb(const struct call *call, const struct ask_v
 {
     const struct command *command = call->command;
     const struct ask_verb *verb = verbs;
-    while (verb->name != NULL && strcmp(verb->name, call->argv[0]) != 0) {
+    while (verb->name != nullptr && strcmp(verb->name, call->argv[0]) != 0) {
         verb++;
     }
 
-    if (verb->name == NULL) {
+    if (verb->name == nullptr) {
         fatal(call, EXIT_USAGE, "unknown subcommand \"%s\"; usage: raftctl %s %s", call->argv[0],
               command->name, command->usage);
     }
@@ -312,13 +312,13 @@ static void list_app_commands(const struct raft_view *view, char *names, size_t 
     unsigned refused = raft_view_can(view, RAFT_CAN_MANAGE) ? 0 : COMMAND_OWN_NODES;
     for (uint32_t i = 0; i < commands_count; i++) {
         const struct command *command = commands[i];
-        bool is_of_app = command->app != NULL && strcmp(command->app, view->cluster.app) == 0;
+        bool is_of_app = command->app != nullptr && strcmp(command->app, view->cluster.app) == 0;
         if (!is_of_app || (command->flags & refused) != 0) {
             continue;
         }
 
         raft_text_join(names, bytes, ", ", "%s", command->name);
-        if (command->completes != NULL) { /* It has verbs. */
+        if (command->completes != nullptr) { /* It has verbs. */
             append(names, bytes, " %s", command->usage);
         }
     }
@@ -333,8 +333,8 @@ static void check_app(const struct call *call)
     }
 
     const char *app = call->view->cluster.app;
-    const char *needed = call->command->app; /* NULL: any app */
-    if (needed == NULL || strcmp(ask_find_app(call), needed) == 0) {
+    const char *needed = call->command->app; /* nullptr: any app */
+    if (needed == nullptr || strcmp(ask_find_app(call), needed) == 0) {
         return;
     }
 
@@ -373,7 +373,7 @@ void ask_check_recipe(struct call *call, const char *verb)
     must(call_spec(call, &spec));
     must_succeed(call, raft_recipe_read(&spec, "recipe", &recipe, why, sizeof why), why);
 
-    const struct raft_recipe_step *step = NULL;
+    const struct raft_recipe_step *step = nullptr;
     if (strcmp(verb, "put") == 0) {
         step = &recipe.put;
     } else if (strcmp(verb, "get") == 0) {
@@ -382,7 +382,7 @@ void ask_check_recipe(struct call *call, const char *verb)
         step = &recipe.cas;
     }
 
-    if (step == NULL || step->source == RAFT_RECIPE_NONE) {
+    if (step == nullptr || step->source == RAFT_RECIPE_NONE) {
         fatal(call, EXIT_USAGE,
               recipe.has_rest
                   ? "cluster %s is remote, and its HTTP API does not support %s"
@@ -393,9 +393,9 @@ void ask_check_recipe(struct call *call, const char *verb)
 
 void ask_check_nodes(struct call *call)
 {
-    const char *at = options_text(&call->options, "at", NULL);
-    const char *via = options_text(&call->options, "via", NULL);
-    if (at != NULL && via != NULL) {
+    const char *at = options_text(&call->options, "at", nullptr);
+    const char *via = options_text(&call->options, "via", nullptr);
+    if (at != nullptr && via != nullptr) {
         fatal(call, EXIT_USAGE, "--at and --via cannot be used together");
     }
     check_node(call, at);
@@ -416,12 +416,12 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
         say_frozen(call, "the request will wait until you run raftctl thaw or step");
     }
 
-    const char *at = options_text(&call->options, "at", NULL);
-    const char *via = options_text(&call->options, "via", NULL);
+    const char *at = options_text(&call->options, "at", nullptr);
+    const char *via = options_text(&call->options, "via", nullptr);
 
-    if (at != NULL) {
+    if (at != nullptr) {
         must(call_node(call, at, &asking->target.only));
-    } else if (via != NULL) {
+    } else if (via != nullptr) {
         must(call_node(call, via, &asking->target.hint));
     }
 
@@ -429,7 +429,7 @@ void ask_open(struct call *call, bool changes, struct asking *asking)
     if (changes) {
         client_id_take(call, &asking->id);
     }
-    must(ask_open_client(call, changes ? &asking->id : NULL, &asking->client));
+    must(ask_open_client(call, changes ? &asking->id : nullptr, &asking->client));
 }
 
 void ask_close(struct asking *asking)
@@ -532,7 +532,7 @@ static void explain_no_leader(const struct call *call, raft_id only)
     raft_id explained = 0;
     if (view->frozen && view->up > 0) {
         explain_freeze(call);
-    } else if (asked == NULL || !explain_asked_node(view, asked)) {
+    } else if (asked == nullptr || !explain_asked_node(view, asked)) {
         explained = explain_cause(call);
 
         /* A node whose failure was quoted would only fail again. */
@@ -630,7 +630,7 @@ void ask(struct call *call, struct asking *asking, struct raft_span command,
         raft_spawn_result_confirm(
             (struct raft_spawn_write){answer->index, answer->term, answer->node});
     }
-    if (asking->watch != NULL) {
+    if (asking->watch != nullptr) {
         write_trace_print(call, asking->watch, answer);
     }
 
@@ -723,7 +723,7 @@ void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span byt
 
 void ask_add_result(struct raft_json *json, const char *key, struct raft_span bytes)
 {
-    if (bytes.data != NULL) {
+    if (bytes.data != nullptr) {
         ask_add_bytes(json, key, bytes);
     } else {
         raft_json_add_null(json, key);

@@ -29,13 +29,13 @@ struct asking {
     struct client_id id;
     enum raft_read_kind kind;
     bool is_never_false; /* A refusal may end with EXIT_FALSE: it tells nothing about the data. */
-    struct raft_watch *watch;         /* for --trace; NULL = the steps are not printed */
+    struct raft_watch *watch;         /* for --trace; nullptr = the steps are not printed */
     struct raft_client_target target; /* --via and --at; the sender adds the timeout */
 };
 
 /* A verb of `bank` or `queue`. */
 struct ask_verb {
-    const char *name;  /* NULL ends a table */
+    const char *name;  /* nullptr ends a table */
     int op;            /* of the app */
     int args;          /* number of arguments */
     const char *takes; /* describes them for an error message: "a topic" */
@@ -63,7 +63,8 @@ int ask_check_output(const struct call *call, const struct asking *asking, int c
 
 void ask_close(struct asking *asking);
 
-/* Opens one more client to the nodes of the view; id NULL = a new one. Complains when it fails. */
+/* Opens one more client to the nodes of the view; id nullptr = a new one. Complains when it fails.
+ */
 int ask_open_client(struct call *call, const struct client_id *id, struct raft_client **client);
 
 /* Sends a change (RAFT_READ_NOT) or a read, and prints nothing. */
@@ -99,7 +100,7 @@ void ask_add_bytes(struct raft_json *json, const char *key, struct raft_span byt
 /* Adds only KEY_base64. */
 void ask_add_base64(struct raft_json *json, const char *key, struct raft_span bytes);
 
-/* Like ask_add_bytes(), but adds null if bytes.data is NULL. */
+/* Like ask_add_bytes(), but adds null if bytes.data is nullptr. */
 void ask_add_result(struct raft_json *json, const char *key, struct raft_span bytes);
 
 /* Adds the node that answered, and the index, term and seq. */

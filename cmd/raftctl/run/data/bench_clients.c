@@ -29,7 +29,7 @@ struct bench_worker {
     uint64_t requests;
     uint64_t changes;                /* writes so far, with the one before the start */
     struct raft_client_answer first; /* the answer to the first change */
-    uint8_t *command; /* RAFT_COMMAND_BYTES_MAX bytes; NULL until its thread starts */
+    uint8_t *command; /* RAFT_COMMAND_BYTES_MAX bytes; nullptr until its thread starts */
 };
 
 struct bench {
@@ -61,7 +61,7 @@ static void sleep_until(const struct bench *bench, uint64_t due_us)
         uint64_t left_us = due_us - now;
         struct timespec left = {.tv_sec = (time_t)(left_us / US_PER_S),
                                 .tv_nsec = (long)(left_us % US_PER_S) * 1000};
-        ready = ppoll(&stop, 1, &left, NULL);
+        ready = ppoll(&stop, 1, &left, nullptr);
     }
 }
 
@@ -144,7 +144,7 @@ static struct bench_worker *prepare_worker(const struct client_thread *thread)
 {
     const struct bench *bench = thread->pool->context;
     struct bench_worker *worker = &bench->workers[thread->number];
-    if (worker->command == NULL) {
+    if (worker->command == nullptr) {
         worker->command = raft_calloc(1, RAFT_COMMAND_BYTES_MAX);
         worker->workload.client = thread->client;
     }
@@ -225,7 +225,7 @@ static void make_first_changes(struct call *call, struct bench *bench)
     client_pool_start(&bench->pool, bench->plan.clients, make_first_change);
     client_pool_join(&bench->pool);
 
-    const char *refusal = NULL;
+    const char *refusal = nullptr;
     for (uint32_t i = 0; i < bench->plan.clients; i++) {
         const struct raft_client_answer *first = &bench->workers[i].first;
 
@@ -240,7 +240,7 @@ static void make_first_changes(struct call *call, struct bench *bench)
         }
     }
 
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         call_warn(call, "a key was not written, so its reads may find no value: %s", refusal);
     }
 }
@@ -271,7 +271,7 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     memset(bench->value, raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? 'x' : '1',
            sizeof bench->value);
 
-    (void)pthread_mutex_init(&bench->lock, NULL); /* Without attributes it cannot fail. */
+    (void)pthread_mutex_init(&bench->lock, nullptr); /* Without attributes it cannot fail. */
     bench->stop = eventfd(0, EFD_CLOEXEC);
     bench->saturation = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (bench->stop < 0 || bench->saturation < 0) {
@@ -352,5 +352,5 @@ void bench_free(struct bench **pointer)
     pthread_mutex_destroy(&bench->lock);
     free(bench->workers);
     free(bench);
-    *pointer = NULL;
+    *pointer = nullptr;
 }

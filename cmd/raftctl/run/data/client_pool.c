@@ -17,7 +17,7 @@ void client_pool_open(struct call *call, struct client_pool *pool, uint32_t coun
                                  .count = count};
     for (uint32_t i = 0; i < count; i++) {
         pool->threads[i] = (struct client_thread){.pool = pool, .number = i};
-        must(ask_open_client(call, NULL, &pool->threads[i].client));
+        must(ask_open_client(call, nullptr, &pool->threads[i].client));
     }
 }
 
@@ -25,7 +25,7 @@ static void *run_thread(void *context)
 {
     struct client_thread *thread = context;
     thread->pool->run(thread);
-    return NULL;
+    return nullptr;
 }
 
 void client_pool_start(struct client_pool *pool, uint32_t count,
@@ -59,7 +59,7 @@ bool client_pool_add(struct client_pool *pool)
     ASSERT(pool->started == pool->count);
     struct client_thread *thread = &pool->threads[pool->count];
     *thread = (struct client_thread){.pool = pool, .number = pool->count};
-    if (ask_open_client(pool->call, NULL, &thread->client) != EXIT_DONE) {
+    if (ask_open_client(pool->call, nullptr, &thread->client) != EXIT_DONE) {
         return false;
     }
 
@@ -76,7 +76,7 @@ bool client_pool_add(struct client_pool *pool)
 void client_pool_join(struct client_pool *pool)
 {
     for (uint32_t i = 0; i < pool->started; i++) {
-        int failed = pthread_join(pool->threads[i].thread, NULL);
+        int failed = pthread_join(pool->threads[i].thread, nullptr);
         ASSERT(failed == 0);
     }
     pool->started = 0;
@@ -99,6 +99,6 @@ void client_pool_close(struct client_pool *pool)
     }
 
     free(pool->threads);
-    pool->threads = NULL;
+    pool->threads = nullptr;
     pool->count = 0;
 }

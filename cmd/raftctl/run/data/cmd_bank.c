@@ -35,7 +35,7 @@ static const struct ask_verb verbs[] = {
     {"query", RAFT_BANK_QUERY, 0, "no arguments", true},
     {"credit", RAFT_BANK_CREDIT, 1, "an amount", false},
     {"debit", RAFT_BANK_DEBIT, 1, "an amount", false},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 /* Reads a whole number. The bank itself refuses an amount that is not positive. */
@@ -47,7 +47,7 @@ static int64_t read_amount(const struct call *call, const char *text)
     }
 
     errno = 0;
-    int64_t amount = strtoll(text, NULL, 10);
+    int64_t amount = strtoll(text, nullptr, 10);
     if (errno != 0) {
         mistakes_note_limit();
         fatal(call, EXIT_USAGE, "%s is too large: the maximum amount is %" PRId64, text, INT64_MAX);
@@ -63,7 +63,7 @@ static void print_json(const struct call *call, const struct raft_bank_command *
     char text[RAFT_BANK_TEXT_BYTES];
     raft_bank_text(command, result, text);
 
-    struct raft_json *json = new_object("raftctl.bank/1", NULL);
+    struct raft_json *json = new_object("raftctl.bank/1", nullptr);
     raft_json_add_string(json, "verb", call->argv[0]);
     raft_json_add_known(json, "amount", command->op != RAFT_BANK_QUERY, command->amount);
     raft_json_add_string(json, "status", statuses[result->status]);

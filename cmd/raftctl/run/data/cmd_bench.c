@@ -171,7 +171,7 @@ static void print_second(const struct call *call, const struct bench_stats *stat
     }
 
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.bench_second/1", NULL);
+        struct raft_json *json = new_object("raftctl.bench_second/1", nullptr);
         raft_json_add_count(json, "requests", all.count);
         raft_json_add_count(json, "failed", stats->failed);
         raft_json_add_number(json, "rate", rate);
@@ -219,7 +219,8 @@ static void print_json(const struct call *call, const struct result *result)
 
     raft_json_add_number(json, "seconds", result->seconds);
     raft_json_add_count(json, "failed", result->stats.failed);
-    raft_json_add_string(json, "last_failure", result->stats.failed > 0 ? result->stats.why : NULL);
+    raft_json_add_string(json, "last_failure",
+                         result->stats.failed > 0 ? result->stats.why : nullptr);
     raft_json_add_count(json, "unsent", result->unsent);
 
     for (uint32_t i = 0; i < BENCH_KINDS; i++) {
@@ -382,7 +383,7 @@ static int measure(struct call *call, struct bench *bench, const struct bench_pl
 
     follow_bench(call, bench, signals, &result);
     close(signals);
-    (void)sigprocmask(SIG_SETMASK, &former, NULL); /* Valid: cannot fail. */
+    (void)sigprocmask(SIG_SETMASK, &former, nullptr); /* Valid: cannot fail. */
 
     uint64_t stop_us = workload_now_us();
     result.unsent = bench_stop(bench);

@@ -59,7 +59,7 @@ const struct command command_ask = {
 static void print_json(const struct call *call, const struct raft_client_answer *answer,
                        struct raft_span result)
 {
-    struct raft_json *json = new_object("raftctl.call/1", NULL);
+    struct raft_json *json = new_object("raftctl.call/1", nullptr);
     raft_json_add_string(json, "verb", call->command->name);
     ask_add_bytes(json, "result", result);
     ask_add_place(call, answer, json);

@@ -137,7 +137,7 @@ static void check_command(const struct call *call, const struct raft_kv_command 
 static void print_json(const struct call *call, const struct raft_client_answer *answer,
                        const char *status, struct raft_span value)
 {
-    struct raft_json *json = new_object("raftctl.kv/1", NULL);
+    struct raft_json *json = new_object("raftctl.kv/1", nullptr);
     raft_json_add_string(json, "verb", call->command->name);
     ask_add_bytes(json, "key", ask_span(call->argv[0]));
     raft_json_add_string(json, "status", status);
@@ -179,7 +179,7 @@ static int explain_refusal(const struct call *call, int code,
                : complain(call, code, "n%u rejected the command as malformed", answer->node);
 }
 
-/* Returns the value in a result, after its status byte; data is NULL if it has none. */
+/* Returns the value in a result, after its status byte; data is nullptr if it has none. */
 static struct raft_span find_value(const struct call *call, enum raft_kv_op op,
                                    struct raft_span result)
 {
@@ -195,7 +195,7 @@ static struct raft_span find_value(const struct call *call, enum raft_kv_op op,
         return value;
     }
 
-    return (struct raft_span){NULL, 0};
+    return (struct raft_span){nullptr, 0};
 }
 
 /* Prints the result of an applied command. Its first byte is the status; a value may follow. */

@@ -83,7 +83,7 @@ static bool is_ended(void)
 static void note_signal(int number)
 {
     caught_signal = number;
-    if (writing_client != NULL) {
+    if (writing_client != nullptr) {
         raft_client_abort(writing_client); /* It only stores an atomic number. */
     }
 }
@@ -92,9 +92,9 @@ static void note_signal(int number)
 static void catch_once(int number)
 {
     struct sigaction action;
-    if (sigaction(number, NULL, &action) == 0 && action.sa_handler != SIG_IGN) {
+    if (sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN) {
         action = (struct sigaction){.sa_handler = note_signal, .sa_flags = (int)SA_RESETHAND};
-        (void)sigaction(number, &action, NULL); /* Valid: cannot fail. */
+        (void)sigaction(number, &action, nullptr); /* Valid: cannot fail. */
     }
 }
 
@@ -166,11 +166,11 @@ static void print_tally(const struct call *call, const struct load_tally *tally)
     double rate = seconds > 0 ? (double)tally->written / seconds : 0;
 
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.load/1", NULL);
+        struct raft_json *json = new_object("raftctl.load/1", nullptr);
         raft_json_add_count(json, "written", tally->written);
         raft_json_add_count(json, "failed", tally->failed);
         raft_json_add_count(json, "unknown", tally->unknown);
-        raft_json_add_string(json, "last_failure", tally->failed > 0 ? tally->why : NULL);
+        raft_json_add_string(json, "last_failure", tally->failed > 0 ? tally->why : nullptr);
         raft_json_add_number(json, "rate", rate);
         raft_json_add_number(json, "slowest_ms", (double)tally->slowest_us / 1000);
         raft_json_add_number(json, "longest_stall_ms", (double)tally->longest_stall_us / 1000);
@@ -313,7 +313,7 @@ static int run_load(struct call *call)
     }
 
     down_watcher_stop(&watcher);
-    writing_client = NULL;
+    writing_client = nullptr;
     ask_close(&asking);
 
     if (sum.written > 0) {

@@ -46,21 +46,21 @@ static const struct ask_verb verbs[] = {
     {"put", RAFT_QUEUE_PUT, 2, "a topic and a message", false},
     {"get", RAFT_QUEUE_GET, 1, "a topic", false},
     {"view", RAFT_QUEUE_VIEW, 0, "no arguments", true},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 struct queue_listing {
     bool has_topic;             /* a topic was listed so far */
     bool is_view;               /* the verb is `view`, which lists the messages too */
     uint32_t inexact_count;     /* --json: strings whose bytes are no UTF-8 */
-    struct raft_json *json;     /* the answer so far; NULL without --json */
+    struct raft_json *json;     /* the answer so far; nullptr without --json */
     struct raft_json *topics;   /* in it; not owned */
     struct raft_json *messages; /* of the topic that came last; not owned */
 };
 
 static struct raft_json *make_json(const struct call *call)
 {
-    struct raft_json *json = new_object("raftctl.queue/1", NULL);
+    struct raft_json *json = new_object("raftctl.queue/1", nullptr);
     raft_json_add_string(json, "verb", call->argv[0]);
     return json;
 }
@@ -114,7 +114,7 @@ static int print_result(const struct call *call, enum raft_queue_op op,
 
     if (call->json) {
         print_json(call, answer, names[status],
-                   has_message ? message : (struct raft_span){NULL, 0});
+                   has_message ? message : (struct raft_span){nullptr, 0});
         return status == RAFT_QUEUE_OK ? EXIT_DONE : EXIT_FALSE;
     }
 
@@ -132,11 +132,11 @@ static void add_json(struct queue_listing *listing, const struct raft_queue_reco
     }
 
     if (!record->is_topic) {
-        raft_json_add_bytes(listing->messages, NULL, bytes.data, bytes.bytes);
+        raft_json_add_bytes(listing->messages, nullptr, bytes.data, bytes.bytes);
     } else if (!listing->is_view) {
-        raft_json_add_bytes(listing->topics, NULL, bytes.data, bytes.bytes);
+        raft_json_add_bytes(listing->topics, nullptr, bytes.data, bytes.bytes);
     } else {
-        struct raft_json *topic = raft_json_add_object(listing->topics, NULL);
+        struct raft_json *topic = raft_json_add_object(listing->topics, nullptr);
         listing->messages = raft_json_array();
         raft_json_add_bytes(topic, "topic", bytes.data, bytes.bytes);
         raft_json_add(topic, "messages", listing->messages);
@@ -167,7 +167,7 @@ static bool add_page(struct queue_listing *listing, struct raft_queue_page *page
         /* A message belongs to a topic that was named, on this page or on an earlier one. */
         listing->has_topic = listing->has_topic || record.is_topic;
         is_good = record.is_topic || (listing->is_view && listing->has_topic);
-        if (is_good && listing->topics != NULL) {
+        if (is_good && listing->topics != nullptr) {
             add_json(listing, &record);
         } else if (is_good) {
             print_record(&record);

@@ -45,7 +45,7 @@ static void *watch(void *context)
             raft_client_abort(watcher->client);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 struct down_watcher *down_watcher_start(const struct call *call, struct raft_client *client)
@@ -55,7 +55,7 @@ struct down_watcher *down_watcher_start(const struct call *call, struct raft_cli
     watcher->client = client;
     (void)sem_init(&watcher->stop, 0, 0); /* Valid: cannot fail. */
 
-    int error = pthread_create(&watcher->thread, NULL, watch, watcher);
+    int error = pthread_create(&watcher->thread, nullptr, watch, watcher);
     if (error != 0) {
         free(watcher);
         fatal(call, EXIT_FALSE, "cannot start a thread: %s", strerror(error));
@@ -72,8 +72,8 @@ void down_watcher_stop(struct down_watcher **watcher)
 {
     /* These cannot fail for a valid semaphore and thread. */
     (void)sem_post(&(*watcher)->stop);
-    (void)pthread_join((*watcher)->thread, NULL);
+    (void)pthread_join((*watcher)->thread, nullptr);
     (void)sem_destroy(&(*watcher)->stop);
     free(*watcher);
-    *watcher = NULL;
+    *watcher = nullptr;
 }

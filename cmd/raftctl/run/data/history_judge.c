@@ -138,7 +138,7 @@ static void list_conflict(const struct history_part *part, const struct raft_his
         char text[LINE_TEXT + 64];
         snprintf(text, sizeof text, "lines %" PRIu64 " to %" PRIu64 ": %s", operation->facts.call,
                  operation->answered, operation->text);
-        raft_json_add_string(conflict, NULL, text);
+        raft_json_add_string(conflict, nullptr, text);
     }
 }
 
@@ -407,7 +407,7 @@ static int print_verdict(const struct call *call, struct totals totals)
     }
 
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.history/1", NULL);
+        struct raft_json *json = new_object("raftctl.history/1", nullptr);
         raft_json_add_bool(json, "ok", illegal == 0 && !is_unknown);
         raft_json_add_string(json, "result", verdict);
         raft_json_add_integer(json, "operations", totals.operations);

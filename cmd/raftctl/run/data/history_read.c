@@ -26,16 +26,16 @@ static uint64_t hash_field(const struct raft_json *json, const char *field)
 {
     char name[32];
     snprintf(name, sizeof name, "%s_base64", field);
-    const char *base64 = raft_json_string(json, name, NULL);
-    const char *text = raft_json_string(json, field, NULL);
-    if (base64 == NULL && text == NULL) {
+    const char *base64 = raft_json_string(json, name, nullptr);
+    const char *text = raft_json_string(json, field, nullptr);
+    if (base64 == nullptr && text == nullptr) {
         return 0;
     }
 
     /* Text is encoded first, so that both forms of the same bytes get the same hash. */
     char *encoded =
-        base64 == NULL ? raft_base64_text((struct raft_span){text, strlen(text)}) : NULL;
-    uint64_t number = hash_text(base64 != NULL ? base64 : encoded);
+        base64 == nullptr ? raft_base64_text((struct raft_span){text, strlen(text)}) : nullptr;
+    uint64_t number = hash_text(base64 != nullptr ? base64 : encoded);
     free(encoded);
 
     /* The hash 0 is reserved for a missing field. */
@@ -48,8 +48,8 @@ static void append_field(struct history_operation *operation, const struct raft_
 {
     char name[32];
     (void)snprintf(name, sizeof name, "%s_base64", field);
-    const char *text = raft_json_string(json, field, raft_json_string(json, name, NULL));
-    if (text != NULL) {
+    const char *text = raft_json_string(json, field, raft_json_string(json, name, nullptr));
+    if (text != nullptr) {
         char escaped[48];
         raft_text_escape((struct raft_span){text, strlen(text)}, escaped, sizeof escaped);
         append(operation->text, sizeof operation->text, " %s", escaped);
@@ -87,7 +87,7 @@ static bool read_number(struct history_operation *operation, const struct raft_j
     return true;
 }
 
-/* Reads the arguments that the verb takes, and adds them to the text. Returns NULL or what is
+/* Reads the arguments that the verb takes, and adds them to the text. Returns nullptr or what is
  * wrong.
  */
 static const char *read_arguments(struct history_operation *operation, const struct raft_json *json)
@@ -106,7 +106,7 @@ static const char *read_arguments(struct history_operation *operation, const str
             !read_number(operation, json, "amount", &facts->argument)) {
             return "this verb needs an amount (an integer)";
         }
-        return NULL;
+        return nullptr;
     }
 
     if (facts->object == 0) {
@@ -122,17 +122,17 @@ static const char *read_arguments(struct history_operation *operation, const str
     if (action == RAFT_HISTORY_CAS && facts->expected == 0) {
         return "this verb needs \"expected\" (a string)";
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Adds a line such as {"call":"71.1","verb":"put","key":"a","value":"1"}. Returns NULL or what is
- * wrong. */
+/* Adds a line such as {"call":"71.1","verb":"put","key":"a","value":"1"}. Returns nullptr or what
+ * is wrong. */
 static const char *read_call(struct history *record, const struct raft_json *json, const char *name)
 {
-    const char *cluster = raft_json_string(json, "cluster", NULL);
+    const char *cluster = raft_json_string(json, "cluster", nullptr);
     struct history_operation operation = {
         .name = hash_text(name),
-        .cluster = cluster != NULL ? hash_text(cluster) : 0,
+        .cluster = cluster != nullptr ? hash_text(cluster) : 0,
         .facts = {.call = record->line, .done = RAFT_HISTORY_NEVER}};
 
     const char *verb = raft_json_string(json, "verb", "");
@@ -142,14 +142,14 @@ static const char *read_call(struct history *record, const struct raft_json *jso
     append(operation.text, sizeof operation.text, "%s", verb);
 
     const char *wrong = read_arguments(&operation, json);
-    if (wrong != NULL) {
+    if (wrong != nullptr) {
         return wrong;
     }
 
     record->operations = raft_array_reserve(record->operations, &record->capacity,
                                             (size_t)record->count + 1, sizeof *record->operations);
     record->operations[record->count++] = operation;
-    return NULL;
+    return nullptr;
 }
 
 /* Reads the value that an operation has found. Returns false if a text is needed but missing: a
@@ -162,12 +162,12 @@ static bool read_result(struct raft_history_operation *facts, const struct raft_
                    strcmp(status, "ok") == 0;
     bool is_mismatch = facts->status == RAFT_HISTORY_MISMATCH;
     facts->result = is_read || is_mismatch ? hash_field(json, "value") : 0;
-    bool is_given = value != NULL && raft_json_kind(value) != RAFT_JSON_NULL;
+    bool is_given = value != nullptr && raft_json_kind(value) != RAFT_JSON_NULL;
     bool needs_text = is_read || (is_mismatch && is_given);
     return facts->result != 0 || !needs_text;
 }
 
-/* Returns the newest call with this name, or NULL. */
+/* Returns the newest call with this name, or nullptr. */
 static struct history_operation *find_call(const struct history *record, const char *name)
 {
     uint64_t hash = hash_text(name);
@@ -176,7 +176,7 @@ static struct history_operation *find_call(const struct history *record, const c
             return &record->operations[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Sets the status of an operation with a known outcome. False: there is no such word. */
@@ -199,13 +199,13 @@ static bool read_status(struct history_operation *operation, const char *word)
     return true;
 }
 
-/* Completes a call with a line such as {"answer":"71.1","status":"ok","index":5}. Returns NULL or
- * what is wrong. */
+/* Completes a call with a line such as {"answer":"71.1","status":"ok","index":5}. Returns nullptr
+ * or what is wrong. */
 static const char *read_answer(struct history *record, const struct raft_json *json,
                                const char *name)
 {
     struct history_operation *operation = find_call(record, name);
-    if (operation == NULL || operation->answered != 0) {
+    if (operation == nullptr || operation->answered != 0) {
         return "this response has no matching call";
     }
 
@@ -216,7 +216,7 @@ static const char *read_answer(struct history *record, const struct raft_json *j
 
     /* It may take effect at any later time, like a call without an answer. */
     if (strcmp(status, "unknown") == 0) {
-        return NULL;
+        return nullptr;
     }
 
     struct raft_history_operation *facts = &operation->facts;
@@ -234,19 +234,20 @@ static const char *read_answer(struct history *record, const struct raft_json *j
         return "a bank response needs the balance (an integer)";
     }
 
-    return is_known ? NULL : "status must be ok, not_found, mismatch, refused, failed or unknown";
+    return is_known ? nullptr
+                    : "status must be ok, not_found, mismatch, refused, failed or unknown";
 }
 
-/* Returns NULL or what is wrong. */
+/* Returns nullptr or what is wrong. */
 static const char *read_line(struct history *record, const char *text, char *message,
                              size_t message_bytes)
 {
     size_t bytes = strlen(text);
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_json_mistake mistake;
     record->line++;
     if (strspn(text, " \t") == bytes) {
-        return NULL;
+        return nullptr;
     }
 
     if (raft_json_read((struct raft_span){text, bytes}, true, &json, &mistake) != RAFT_OK) {
@@ -254,12 +255,12 @@ static const char *read_line(struct history *record, const char *text, char *mes
         return message;
     }
 
-    const char *call = raft_json_string(json, "call", NULL);
-    const char *answer = raft_json_string(json, "answer", NULL);
+    const char *call = raft_json_string(json, "call", nullptr);
+    const char *answer = raft_json_string(json, "answer", nullptr);
     const char *wrong;
-    if (call != NULL) {
+    if (call != nullptr) {
         wrong = read_call(record, json, call);
-    } else if (answer != NULL) {
+    } else if (answer != nullptr) {
         wrong = read_answer(record, json, answer);
     } else {
         wrong = "neither \"call\" nor \"answer\" is a string";
@@ -269,12 +270,13 @@ static const char *read_line(struct history *record, const char *text, char *mes
     return wrong;
 }
 
-/* Reads the result of getline(): several lines if they end in CR. Returns NULL or what is wrong. */
+/* Reads the result of getline(): several lines if they end in CR. Returns nullptr or what is wrong.
+ */
 static const char *read_lines(struct history *record, char *text, size_t bytes,
                               struct raft_input_fault *fault)
 {
     struct raft_span span = {text, bytes};
-    const char *wrong = NULL;
+    const char *wrong = nullptr;
     if (!raft_input_decode(&span, fault)) {
         record->line += fault->line;
         return fault->text;
@@ -282,7 +284,7 @@ static const char *read_lines(struct history *record, char *text, size_t bytes,
 
     text += bytes - span.bytes; /* the byte-order mark */
     text[raft_input_unify_lines(text, span.bytes)] = 0;
-    while (wrong == NULL && text != NULL && text[0] != 0) {
+    while (wrong == nullptr && text != nullptr && text[0] != 0) {
         wrong = read_line(record, strsep(&text, "\n"), fault->text, sizeof fault->text);
     }
     return wrong;
@@ -347,17 +349,17 @@ static void add_clusters(const struct call *call, const char *path, struct histo
 
 void history_read(const struct call *call, const char *path, struct history *record)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t capacity = 0;
     struct raft_input_fault fault;
     FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    if (file == nullptr) {
         fatal(call, exit_of_errno(errno), "cannot read %s: %s", path, strerror(errno));
     }
 
     for (ssize_t bytes; (bytes = getline(&text, &capacity, file)) >= 0;) {
         const char *wrong = read_lines(record, text, (size_t)bytes, &fault);
-        if (wrong != NULL) {
+        if (wrong != nullptr) {
             fatal(call, EXIT_USAGE, "%s, line %" PRIu64 ": %s", path, record->line, wrong);
         }
     }

@@ -32,7 +32,7 @@ static bool is_shorter_in_base64(struct raft_span bytes)
 /* Uses base64 alone if needed: the file's reader accepts no NUL, and limits a line's length. */
 static void add_bytes(struct raft_json *json, const char *key, struct raft_span bytes)
 {
-    if ((bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != NULL) ||
+    if ((bytes.bytes > 0 && memchr(bytes.data, 0, bytes.bytes) != nullptr) ||
         is_shorter_in_base64(bytes)) {
         ask_add_base64(json, key, bytes);
     } else {
@@ -124,7 +124,7 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
 
     /* The bytes for an embedded app may only look like one of our commands. */
     bool is_known = raft_view_kind(call->view) != RAFT_KIND_EMBEDDED || ask_uses_service(call);
-    if (path == NULL || path[0] == 0 || !is_known || may_be_stale(call, asking) ||
+    if (path == nullptr || path[0] == 0 || !is_known || may_be_stale(call, asking) ||
         !add_command(json, command)) {
         raft_json_free(&json);
         return;

@@ -112,10 +112,10 @@ static void print_lines(const struct listing *listing)
 
 static void print_json(const struct listing *listing)
 {
-    struct raft_json *json = new_object("raftctl.keys/1", NULL);
+    struct raft_json *json = new_object("raftctl.keys/1", nullptr);
     struct raft_json *keys = raft_json_add_array(json, "keys");
     for (size_t i = 0; i < listing->count; i++) {
-        struct raft_json *item = raft_json_add_object(keys, NULL);
+        struct raft_json *item = raft_json_add_object(keys, nullptr);
         ask_add_bytes(item, "key", listing->pairs[i].key);
         if (listing->query.with_values) {
             ask_add_bytes(item, "value", listing->pairs[i].value);

@@ -86,7 +86,7 @@ void read_back_run(struct read_back *round, const struct read_back_client *clien
 
     while (!is_time_over(round)) {
         struct raft_acked_write *write = raft_acked_next(round->acked);
-        if (write == NULL || !read_key(round, client, write, &position)) {
+        if (write == nullptr || !read_key(round, client, write, &position)) {
             return;
         }
     }

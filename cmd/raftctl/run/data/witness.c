@@ -39,7 +39,7 @@ struct witness {
     raft_time due;          /* when the next write is to be sent */
     uint64_t took_us;       /* by the last write that was acknowledged */
     uint64_t value;
-    struct raft_client *client; /* whose write is open; NULL = none */
+    struct raft_client *client; /* whose write is open; nullptr = none */
     raft_id acked_by;           /* the node that has acknowledged a copy of it; 0 = none */
 };
 
@@ -60,7 +60,7 @@ static void report(struct witness *witness)
 
     char path[PATH_MAX];
     char message[256];
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     raft_paths_control(&witness->pool.call->paths, path, sizeof path);
     enum raft_error error =
         raft_control_request(path, request, ANSWER_MS, &answer, message, sizeof message);
@@ -72,7 +72,7 @@ static void report(struct witness *witness)
 
 void witness_note_ack(struct witness *witness, uint64_t took_us)
 {
-    if (witness == NULL) {
+    if (witness == nullptr) {
         return;
     }
 
@@ -132,7 +132,7 @@ static void write_if_overdue(struct witness *witness, struct raft_client *client
 
     witness_note_ack(witness, workload_now_us() - begun_us);
     raft_lock(&witness->lock);
-    if (witness->client != NULL && witness->value == value) {
+    if (witness->client != nullptr && witness->value == value) {
         witness->acked_by = node;
         raft_client_abort(witness->client);
     }
@@ -145,7 +145,7 @@ static void run_thread(struct client_thread *thread)
     bool has_told_ack = false;
 
     for (uint32_t turn = 1; !thread->pool->is_over; turn++) {
-        (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
+        (void)poll(nullptr, 0, PAUSE_MS); /* A short pause does no harm. */
 
         /* The first acknowledgement is urgent, because no bound is known until it is reported. */
         bool has_ack = witness->last != 0;
@@ -175,14 +175,14 @@ static bool can_witness(const struct call *call)
 struct witness *witness_start(struct call *call, const char *key, uint64_t pause_us)
 {
     if (!can_witness(call)) {
-        return NULL;
+        return nullptr;
     }
 
     struct witness *witness = raft_calloc(1, sizeof *witness);
     raft_text_format(witness->key, sizeof witness->key, "%s", key);
     witness->pause_us = pause_us;
     witness->due = raft_shm_now(call->shm);
-    (void)pthread_mutex_init(&witness->lock, NULL); /* Valid: cannot fail. */
+    (void)pthread_mutex_init(&witness->lock, nullptr); /* Valid: cannot fail. */
 
     uint32_t count = 1 + call->view->nodes_count;
     client_pool_open(call, &witness->pool, count, witness);
@@ -194,7 +194,7 @@ struct witness *witness_start(struct call *call, const char *key, uint64_t pause
 struct witness *witness_start_for_keys(struct call *call)
 {
     if (!can_witness(call)) {
-        return NULL;
+        return nullptr;
     }
 
     char key[24];
@@ -204,7 +204,7 @@ struct witness *witness_start_for_keys(struct call *call)
 
 void witness_stop(struct witness **witness)
 {
-    if (*witness == NULL) {
+    if (*witness == nullptr) {
         return;
     }
 
@@ -212,12 +212,12 @@ void witness_stop(struct witness **witness)
     report(*witness);
     (void)pthread_mutex_destroy(&(*witness)->lock); /* No thread is left. */
     free(*witness);
-    *witness = NULL;
+    *witness = nullptr;
 }
 
 void witness_begin_write(struct witness *witness, struct raft_client *client, uint64_t value)
 {
-    if (witness != NULL) {
+    if (witness != nullptr) {
         raft_lock(&witness->lock);
         witness->client = client;
         witness->value = value;
@@ -228,13 +228,13 @@ void witness_begin_write(struct witness *witness, struct raft_client *client, ui
 
 raft_id witness_end_write(struct witness *witness)
 {
-    if (witness == NULL) {
+    if (witness == nullptr) {
         return 0;
     }
 
     raft_lock(&witness->lock);
     raft_id node = witness->acked_by;
-    witness->client = NULL;
+    witness->client = nullptr;
     raft_unlock(&witness->lock);
     return node;
 }

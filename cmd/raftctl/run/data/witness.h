@@ -6,7 +6,7 @@
  * such as an isolated leader, long after the others take writes again. So while an acknowledgement
  * is overdue, further threads send a put to all nodes in turn, and give each up soon.
  *
- * All functions accept NULL for a witness.
+ * All functions accept nullptr for a witness.
  */
 #ifndef RAFTCTL_DATA_WITNESS_H
 #define RAFTCTL_DATA_WITNESS_H
@@ -17,7 +17,7 @@
 struct witness;
 
 /* `key` is what the threads overwrite. pause_us: from an acknowledgement to the command's next
- * write. Returns NULL if the nodes report their stalls themselves, or if each write starts a
+ * write. Returns nullptr if the nodes report their stalls themselves, or if each write starts a
  * program, whose start would count as a wait. An error is fatal. */
 struct witness *witness_start(struct call *call, const char *key, uint64_t pause_us);
 /* The same for clients that write keys of client_keys.h, about ten times a second. */

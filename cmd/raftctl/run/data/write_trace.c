@@ -17,7 +17,7 @@ enum { POLL_MS = 10, COLUMNS = 76 };
 void write_trace_begin(struct call *call, struct raft_watch *watch)
 {
     const char *unread = explain_unread_messages(call);
-    if (unread != NULL) {
+    if (unread != nullptr) {
         fatal(call, EXIT_USAGE, "cannot trace the write: %s", unread);
     }
 
@@ -63,7 +63,7 @@ void write_trace_print(struct call *call, struct raft_watch *watch,
         }
 
         raft_watch_renew(watch);
-        (void)poll(NULL, 0, POLL_MS); /* The rings have no bell. */
+        (void)poll(nullptr, 0, POLL_MS); /* The rings have no bell. */
     }
 
     for (uint32_t i = 0; i < script.steps_count; i++) {

@@ -25,9 +25,9 @@ static const struct option_row export_options[] = {
     FILE_OPTION("cluster file to export (default: the current cluster)"),
     ONCE_OPTION('o', "output", "DIR", "files", "output directory, which is created if necessary"),
     FLAG_OPTION(0, "update", "regenerate the directory after the cluster file has changed"),
-    ONCE_OPTION(0, "image", "NAME", NULL, "container image (default: raftctl)"),
-    ONCE_OPTION(0, "namespace", "NAME", NULL, "Kubernetes namespace (default: default)"),
-    ONCE_OPTION(0, "domain", "NAME", NULL, "Kubernetes DNS domain (default: cluster.local)"),
+    ONCE_OPTION(0, "image", "NAME", nullptr, "container image (default: raftctl)"),
+    ONCE_OPTION(0, "namespace", "NAME", nullptr, "Kubernetes namespace (default: default)"),
+    ONCE_OPTION(0, "domain", "NAME", nullptr, "Kubernetes DNS domain (default: cluster.local)"),
     ONCE_OPTION(0, "raftnode", "FILE", "files",
                 "path of raftnode on the hosts (default: in /usr/local/bin or /usr/bin)"),
     {.kind = OPTION_END},
@@ -67,7 +67,7 @@ static const struct export_format *find_format(const char *name)
             return formats[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Moves a file to former/NAME. An older former/NAME is first renamed to NAME.1, NAME.2, ..
@@ -119,7 +119,7 @@ FILE *export_create(const struct export_plan *plan, const char *name)
 
     FILE *file =
         plan->is_rehearsal ? fdopen(memfd_create(name, MFD_CLOEXEC), "w") : fopen(path, "wxe");
-    if (file == NULL) {
+    if (file == nullptr) {
         fatal(plan->call, EXIT_FALSE, "cannot write %s: %s", path, strerror(errno));
     }
     return file;
@@ -238,14 +238,14 @@ static bool is_image_name(const char *name)
 static void check_options(const struct export_plan *plan, const struct export_format *format)
 {
     const struct call *call = plan->call;
-    if (format == NULL) {
+    if (format == nullptr) {
         fatal(call, EXIT_USAGE, "unknown format \"%s\": expected systemd, compose or kubernetes",
               call->argv[0]);
     }
-    if (plan->folder == NULL) {
+    if (plan->folder == nullptr) {
         fatal(call, EXIT_USAGE, "-o is missing; specify the output directory with -o DIR");
     }
-    if (plan->is_update && plan->source == NULL) {
+    if (plan->is_update && plan->source == nullptr) {
         fatal(call, EXIT_USAGE, "--update needs -f with the changed cluster file");
     }
     if (plan->is_update && format != &export_systemd && !options_given(&call->options, "image")) {
@@ -316,8 +316,8 @@ static void warn_of_unlisted(struct call *call)
 static struct export_plan read_plan(struct call *call)
 {
     return (struct export_plan){.call = call,
-                                .folder = options_text(&call->options, "output", NULL),
-                                .source = options_text(&call->options, "file", NULL),
+                                .folder = options_text(&call->options, "output", nullptr),
+                                .source = options_text(&call->options, "file", nullptr),
                                 .is_update = options_given(&call->options, "update"),
                                 .image = options_text(&call->options, "image", "raftctl")};
 }
@@ -334,7 +334,7 @@ static int run_export(struct call *call)
     const struct export_format *format = find_format(call->argv[0]);
 
     struct export_plan plan = read_plan(call);
-    bool is_from_file = plan.source != NULL;
+    bool is_from_file = plan.source != nullptr;
 
     make_plan(&plan, format, is_from_file);
     if (!is_from_file) {

@@ -13,7 +13,7 @@ static bool is_placeholder(const char *text)
     static const char *const marks[][2] = {{"${", "}"}, {"$(", ")"}, {"{{", "}}"}};
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
         const char *begin = strstr(text, marks[i][0]);
-        if (begin != NULL && strstr(begin, marks[i][1]) != NULL) {
+        if (begin != nullptr && strstr(begin, marks[i][1]) != nullptr) {
             return true;
         }
     }

@@ -28,7 +28,7 @@ static void check_node(const struct export_plan *plan, const struct raft_spec *f
                        const struct raft_spec_node *node)
 {
     const struct raft_spec_node *old = raft_spec_find(former, node->id);
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
@@ -103,7 +103,7 @@ static void warn_of_leftover_units(const struct export_plan *plan, const struct 
         char unit[sizeof former->name + 32];
         raft_id id = former->nodes[i].id;
         snprintf(unit, sizeof unit, "%s-n%u.service", former->name, id);
-        if (raft_spec_find(&plan->spec, id) == NULL && has_file(plan, unit)) {
+        if (raft_spec_find(&plan->spec, id) == nullptr && has_file(plan, unit)) {
             call_warn(plan->call,
                       "n%u is not in %s, but %s/%s still exists; after raftctl member remove n%u, "
                       "disable this unit on its host and delete it",

@@ -99,7 +99,7 @@ static void place(struct export_plan *plan)
 {
     struct names names = {.count = 0};
     const char *name = plan->spec.name;
-    if (!is_label(name) || strchr("0123456789", name[0]) != NULL) {
+    if (!is_label(name) || strchr("0123456789", name[0]) != nullptr) {
         fatal(plan->call, EXIT_USAGE,
               "%s: Kubernetes does not accept the name %s: use a-z, 0-9 and -, and begin "
               "with a letter",

@@ -15,7 +15,7 @@ static bool is_valid_path(const char *path)
     struct raft_span text = {path, strlen(path)};
     struct raft_input_fault fault;
     for (const char *at = path; *at != 0; at++) {
-        if ((unsigned char)*at < ' ' || strchr("\"'\\\x7f", *at) != NULL) {
+        if ((unsigned char)*at < ' ' || strchr("\"'\\\x7f", *at) != nullptr) {
             return false;
         }
     }
@@ -27,13 +27,13 @@ static bool is_valid_path(const char *path)
  * nothing, so it uses the plain name, which systemd searches in the standard folders. */
 static void choose_program(struct export_plan *plan)
 {
-    const char *given = options_text(&plan->call->options, "raftnode", NULL);
-    if (given == NULL && !export_is_local(&plan->spec)) {
+    const char *given = options_text(&plan->call->options, "raftnode", nullptr);
+    if (given == nullptr && !export_is_local(&plan->spec)) {
         snprintf(plan->program, sizeof plan->program, "raftnode");
         return;
     }
 
-    if (given != NULL) {
+    if (given != nullptr) {
         snprintf(plan->program, sizeof plan->program, "%s", given);
     } else if (!find_installed("raftnode", plan->program, sizeof plan->program)) {
         fatal(plan->call, EXIT_FALSE, "cannot find raftnode in the same directory as raftctl");

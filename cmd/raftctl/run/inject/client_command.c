@@ -31,7 +31,7 @@ struct client_run {
     struct raft_foreground command;
     struct raft_switchboard *board; /* only for a runner */
     int calls;                      /* the source of socket calls; -1 = none */
-    struct raft_relay *relay;       /* NULL = nothing is intercepted */
+    struct raft_relay *relay;       /* nullptr = nothing is intercepted */
 };
 
 /* Finds a source of socket calls that needs to be ready before the command starts, and sets the
@@ -45,13 +45,13 @@ static bool prepare(struct client_run *run)
 
     /* Under a runner, the filter exists already. If joining fails, a new one is tried. */
     if (run->client->mode == CLIENT_PLAIN) {
-        run->calls = address != NULL ? raft_switchboard_join(address) : -1;
+        run->calls = address != nullptr ? raft_switchboard_join(address) : -1;
         return setenv(CLIENT_VARIABLE, run->client->name, 1) == 0;
     }
 
     /* The empty name tells raftctl's commands that there is a filter, but no client. */
     run->board = raft_switchboard_open(&run->calls);
-    return run->board != NULL && setenv(CLIENT_VARIABLE, "", 1) == 0 &&
+    return run->board != nullptr && setenv(CLIENT_VARIABLE, "", 1) == 0 &&
            setenv(SWITCHBOARD_VARIABLE, raft_switchboard_address(run->board), 1) == 0;
 }
 
@@ -75,12 +75,12 @@ static int start(const struct call *call, struct client_run *run)
                         strerror(errno));
     }
 
-    if (client->before_start != NULL) {
+    if (client->before_start != nullptr) {
         client->before_start(call);
     }
 
     char why[512];
-    bool sets_filter = run->board != NULL || (client->mode == CLIENT_PLAIN && run->calls < 0);
+    bool sets_filter = run->board != nullptr || (client->mode == CLIENT_PLAIN && run->calls < 0);
     if (!raft_foreground_start((char *const *)(uintptr_t)client->argv, sets_filter, &run->command,
                                why, sizeof why)) {
         return complain(call, EXIT_REFUSED,
@@ -88,7 +88,7 @@ static int start(const struct call *call, struct client_run *run)
                         client->name);
     }
 
-    if (run->board != NULL) {
+    if (run->board != nullptr) {
         raft_switchboard_attach(run->board, run->command.calls);
     } else if (sets_filter) {
         run->calls = run->command.calls;
@@ -119,7 +119,7 @@ static void send_before_pause(struct raft_relay *relay)
 
 static void pause_relay(struct raft_relay *relay)
 {
-    if (relay == NULL) {
+    if (relay == nullptr) {
         raft_foreground_pause();
         return;
     }
@@ -134,7 +134,7 @@ static void pause_relay(struct raft_relay *relay)
  * its application under another name, so every client counts. */
 static void note_contacts(const struct call *call, const struct client_command *client)
 {
-    if (client->has_connected != NULL) {
+    if (client->has_connected != nullptr) {
         *client->has_connected |= raft_shm_clients_have_contact(call->shm);
     }
 }
@@ -149,7 +149,7 @@ static void restart_cluster(struct call *call, struct client_run *run, int start
         return;
     }
 
-    if (reply.error == RAFT_OK && run->relay != NULL) {
+    if (reply.error == RAFT_OK && run->relay != nullptr) {
         raft_relay_close(&run->relay);
         note_contacts(call, run->client);
         call_close(call);
@@ -165,7 +165,7 @@ static void restart_cluster(struct call *call, struct client_run *run, int start
 static bool warn_of_stop(const struct call *call, const struct client_run *run)
 {
     struct raft_shm_cluster cluster;
-    if (run->client->starter != NULL || !raft_shm_cluster_read(call->shm, &cluster) ||
+    if (run->client->starter != nullptr || !raft_shm_cluster_read(call->shm, &cluster) ||
         cluster.going_down == 0) {
         return false;
     }
@@ -183,8 +183,8 @@ static void serve(struct call *call, struct client_run *run)
     const int *starter = run->client->starter;
     struct pollfd ready[COUNT] = {
         [RELAY] = {.fd = -1, .events = POLLIN},
-        [STARTER] = {.fd = starter != NULL ? *starter : -1, .events = POLLIN},
-        [BOARD] = {.fd = run->board != NULL ? raft_switchboard_fd(run->board) : -1,
+        [STARTER] = {.fd = starter != nullptr ? *starter : -1, .events = POLLIN},
+        [BOARD] = {.fd = run->board != nullptr ? raft_switchboard_fd(run->board) : -1,
                    .events = POLLIN},
         [SIGNALS] = {.fd = run->command.signals, .events = POLLIN},
         [GUARD] = {.fd = run->command.socket, .events = POLLIN}};
@@ -197,7 +197,7 @@ static void serve(struct call *call, struct client_run *run)
         if (ready[BOARD].revents != 0) {
             raft_switchboard_poll(run->board);
         }
-        if (run->relay != NULL) {
+        if (run->relay != nullptr) {
             (void)raft_relay_poll(run->relay); /* Its result is for servers. */
             ready[RELAY].fd = raft_relay_fd(run->relay);
             has_warned = has_warned || warn_of_stop(call, run);
@@ -220,7 +220,7 @@ static void serve(struct call *call, struct client_run *run)
 static void flush_relay(const struct call *call, const char *name, struct raft_relay *relay)
 {
     enum { RELAY, SIGNALS, COUNT };
-    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0}, NULL);
+    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, SIGHUP, SIGQUIT, 0}, nullptr);
     struct pollfd ready[COUNT] = {[RELAY] = {.fd = raft_relay_fd(relay), .events = POLLIN},
                                   [SIGNALS] = {.fd = signals, .events = POLLIN}};
     uint64_t end_ms = raft_clock_ms() + FLUSH_MS;
@@ -299,7 +299,7 @@ int client_command_run(struct call *call, const struct client_command *client,
         raft_shm_client_note_host(call->shm, client->slot, false);
     }
 
-    if (run.relay != NULL) {
+    if (run.relay != nullptr) {
         flush_relay(call, client->name, run.relay);
         note_contacts(call, client);
     }
@@ -316,7 +316,7 @@ int client_command_code(const struct call *call, const struct client_command *cl
     if (end->start_error == ENOENT) {
         return complain(call, EXIT_NO_COMMAND,
                         "cannot run %s: the command or its interpreter was not found%s", program,
-                        strchr(program, '/') == NULL ? " in PATH" : "");
+                        strchr(program, '/') == nullptr ? " in PATH" : "");
     }
     if (end->start_error != 0) {
         return complain(call, EXIT_NOT_PERMITTED, "cannot run %s: %s", program,
@@ -369,9 +369,9 @@ int client_command_check(const struct call *call, const struct client_command *c
     const char *folders = getenv("PATH");
     struct raft_foreground_end end = {.start_error = 0};
 
-    if (program[0] == '\0' || strchr(program, '/') != NULL) {
+    if (program[0] == '\0' || strchr(program, '/') != nullptr) {
         end.start_error = check_file(program);
-    } else if (folders != NULL) {
+    } else if (folders != nullptr) {
         end.start_error = check_name(program, folders);
     }
     return end.start_error != 0 ? client_command_code(call, client, &end) : EXIT_DONE;

@@ -20,11 +20,11 @@ struct client_command {
     enum client_mode mode;
     const char *name;
     uint32_t slot;           /* from named_client_register() */
-    const char *const *argv; /* ends with NULL */
+    const char *const *argv; /* ends with nullptr */
     bool drops_packets;
-    bool *has_connected; /* is set if any client has tried to connect to a node; may be NULL */
-    void (*before_start)(const struct call *call); /* sees the final environment; may be NULL */
-    const int *starter; /* of children/starter.h, which is served meanwhile; NULL = none */
+    bool *has_connected; /* is set if any client has tried to connect to a node; may be nullptr */
+    void (*before_start)(const struct call *call); /* sees the final environment; may be nullptr */
+    const int *starter; /* of children/starter.h, which is served meanwhile; nullptr = none */
 };
 
 #define DROP_OPTION                                                                                \

@@ -52,14 +52,14 @@ static void write_command(const struct raft_fault *fault, char *text, size_t byt
     }
 }
 
-/* Returns the oldest fault after this id, or NULL. The commands of -v only make the same faults in
- * this order, because a partition replaces those before it. */
+/* Returns the oldest fault after this id, or nullptr. The commands of -v only make the same faults
+ * in this order, because a partition replaces those before it. */
 static const struct raft_fault *find_next(const struct raft_faults *faults, uint64_t id)
 {
-    const struct raft_fault *next = NULL;
+    const struct raft_fault *next = nullptr;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         const struct raft_fault *fault = &faults->list[i];
-        if (fault->id > id && (next == NULL || fault->id < next->id)) {
+        if (fault->id > id && (next == nullptr || fault->id < next->id)) {
             next = fault;
         }
     }
@@ -70,10 +70,10 @@ static void print_faults(const struct call *call)
 {
     struct table table;
     table_begin(&table, (const char *const[]){"ID", "KIND", "TARGET", "AGE", "ENDS",
-                                              call->verbose ? "RULE" : NULL, NULL});
+                                              call->verbose ? "RULE" : nullptr, nullptr});
 
     const struct raft_view *view = call->view;
-    for (const struct raft_fault *fault = find_next(&view->faults, 0); fault != NULL;
+    for (const struct raft_fault *fault = find_next(&view->faults, 0); fault != nullptr;
          fault = find_next(&view->faults, fault->id)) {
         char text[RAFT_SIDES_TEXT];
         table_add(&table, PLAIN, "f%" PRIu64, fault->id);
@@ -110,7 +110,7 @@ static struct raft_json *list_network(const struct raft_view *view)
         char links[RAFT_TOPOLOGY_LINKS_TEXT];
         raft_topology_links_text(rule, view->faults.ids, links);
 
-        struct raft_json *item = raft_json_add_object(list, NULL);
+        struct raft_json *item = raft_json_add_object(list, nullptr);
         raft_json_add_string(item, "target", links);
         status_json_add_link(raft_json_add_object(item, "link"), &rule->link, rule->zeros);
     }
@@ -125,7 +125,7 @@ static void print_network(const struct call *call)
     }
 
     struct table table;
-    table_begin(&table, (const char *const[]){"NETWORK", "NORMAL QUALITY", NULL});
+    table_begin(&table, (const char *const[]){"NETWORK", "NORMAL QUALITY", nullptr});
     for (uint32_t i = 0; i < view->topology.count; i++) {
         const struct raft_topology_rule *rule = &view->topology.rules[i];
         char text[RAFT_TOPOLOGY_LINKS_TEXT];
@@ -155,8 +155,8 @@ static int run_faults(struct call *call)
     } else {
         print_faults(call);
         print_network(call);
-        say_paused_nodes(call, NULL);
-        say_stopped_nodes(call, NULL);
+        say_paused_nodes(call, nullptr);
+        say_stopped_nodes(call, nullptr);
     }
     return EXIT_DONE;
 }

@@ -165,7 +165,7 @@ static int run_heal(struct call *call)
     }
     fault_await_clocks(call, wrong_clocks);
 
-    const struct raft_target *nodes = wanted.nodes.count > 0 ? &wanted.nodes : NULL;
+    const struct raft_target *nodes = wanted.nodes.count > 0 ? &wanted.nodes : nullptr;
     if (healed > 0) {
         print_change(call, call->answer, nodes, "healed %s", heals_all ? "all" : arguments_text);
         print_removed(call, &former, aim.aimed);
@@ -183,7 +183,7 @@ static int run_heal(struct call *call)
 
     lost_faults_check(call, healed > 0);
 
-    if (heals_all || nodes != NULL) {
+    if (heals_all || nodes != nullptr) {
         say_paused_nodes(call, nodes);
         say_stopped_nodes(call, nodes);
     }

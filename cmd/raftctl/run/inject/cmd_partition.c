@@ -73,7 +73,7 @@ const struct command command_partition = {
     /* Names of nodes do not count here: "majority-rings" is a mistyped kind, and no link. */
     static const struct raft_view no_names;
     struct raft_link_lists sides;
-    if (strpbrk(text, "-:>") != NULL && raft_link_lists_read(&sides, text) &&
+    if (strpbrk(text, "-:>") != nullptr && raft_link_lists_read(&sides, text) &&
         raft_target_is_well_formed(sides.from, &no_names) &&
         raft_target_is_well_formed(sides.to, &no_names)) {
         fatal(call, EXIT_USAGE, "\"%s\" is a link; cut it with: raftctl partition %s %s", text,
@@ -95,7 +95,7 @@ const struct command command_partition = {
 static bool are_groups(const struct call *call)
 {
     bool is_group = raft_target_is_well_formed(call->argv[0], call->view);
-    bool is_link = call->argc == 1 && strchr(call->argv[0], '-') != NULL;
+    bool is_link = call->argc == 1 && strchr(call->argv[0], '-') != nullptr;
     return is_group && !is_link;
 }
 
@@ -119,7 +119,7 @@ static void check_partition(struct call *call)
 {
     enum raft_partition shape;
     bool has_shape = raft_partition_parse(call->argv[0], &shape);
-    if (!has_shape && !raft_target_is_well_formed(call->argv[0], NULL)) {
+    if (!has_shape && !raft_target_is_well_formed(call->argv[0], nullptr)) {
         refuse_kind(call);
     }
 

@@ -21,7 +21,7 @@ static void check_proxy(struct call *call);
 static int run_proxy(struct call *call);
 
 static const struct option_row proxy_options[] = {
-    TEXT_OPTION(0, "format", "TEXT", NULL,
+    TEXT_OPTION(0, "format", "TEXT", nullptr,
                 "forward and print this address, such as '{host}:{port3}'"),
     {.kind = OPTION_END},
 };
@@ -84,7 +84,7 @@ static bool uses_port(const char *format, uint32_t index)
     if (index > 0) {
         raft_text_format(word, sizeof word, "{port%u}", index + 1);
     }
-    return strstr(format, word) != NULL;
+    return strstr(format, word) != nullptr;
 }
 
 static bool accepts_any_user(const struct raft_spec *spec)
@@ -132,7 +132,7 @@ static void follow_members(struct call *call, struct raft_relay *relay, struct a
     find_addresses(call, addresses);
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *forwarded = raft_spec_find(&stored, spec->nodes[i].id);
-        if (forwarded != NULL) {
+        if (forwarded != nullptr) {
             spec->nodes[i].server = forwarded->server;
         } else {
             forward_node(call, relay, addresses, &spec->nodes[i]);
@@ -206,7 +206,7 @@ static int run_proxy(struct call *call)
     }
 
     /* The line of addresses tells a script that the proxy is ready, so it comes last. */
-    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, 0}, NULL);
+    int signals = raft_process_catch((const int[]){SIGINT, SIGTERM, 0}, nullptr);
     addresses_print(call, &addresses);
     if (fflush(stdout) != 0) {
         fatal(call, exit_of_errno(errno), "cannot print the addresses: %s", strerror(errno));

@@ -34,7 +34,7 @@ void disk_faults_require(const struct call *call)
 void fault_require(const struct call *call, enum raft_fault_kind kind)
 {
     const char *why = raft_fault_refusal(kind, raft_spec_fault_place(call->view->cluster.lacks));
-    if (why != NULL) {
+    if (why != nullptr) {
         fatal(call, EXIT_USAGE, "%s", why);
     }
 

@@ -13,7 +13,7 @@ static raft_id find_single_node(const struct raft_view *view, const char *word)
 {
     struct raft_target target;
     char why[256];
-    bool is_target = raft_target_parse(word, view, NULL, &target, why, sizeof why) == RAFT_OK;
+    bool is_target = raft_target_parse(word, view, nullptr, &target, why, sizeof why) == RAFT_OK;
     return is_target && target.count == 1 ? target.ids[0] : 0;
 }
 

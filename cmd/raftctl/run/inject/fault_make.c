@@ -55,7 +55,8 @@ static void refuse_stray_word(const struct call *call, const char *text)
     /* The exit code is that of call_target(). */
     char why[256];
     struct raft_target target;
-    enum raft_error error = raft_target_parse_end(text, call->view, NULL, &target, why, sizeof why);
+    enum raft_error error =
+        raft_target_parse_end(text, call->view, nullptr, &target, why, sizeof why);
     mistakes_note_name(call, target.unknown);
     fatal(call, exit_of(error), "\"%s\" is not a target (raftctl help targets)", text);
 }
@@ -164,12 +165,12 @@ static void add_fault(struct raft_json *request, const struct raft_view *view,
     for (uint32_t s = 0; s <= RAFT_FAULT_LATER; s++) {
         char hex[24];
         snprintf(hex, sizeof hex, "%" PRIx64, fault->row[s]);
-        raft_json_add_string(rows, NULL, hex);
+        raft_json_add_string(rows, nullptr, hex);
     }
 
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t s = 0; s < RAFT_NODES_MAX; s++) {
-        raft_json_add_integer(members, NULL, view->faults.ids[s]);
+        raft_json_add_integer(members, nullptr, view->faults.ids[s]);
     }
 
     if (raft_link_is_shaped(&fault->link)) {
@@ -198,7 +199,7 @@ void fault_await_clocks(struct call *call, uint64_t slots)
         char path[PATH_MAX];
         char message[256];
         struct raft_json *request = request_new(call, "ping");
-        struct raft_json *answer = NULL;
+        struct raft_json *answer = nullptr;
         raft_paths_node_socket(&call->paths, node->id, path, sizeof path);
 
         /* A node reads its faults before it answers. One that cannot answer reads them later. */
@@ -213,7 +214,7 @@ void fault_await_clocks(struct call *call, uint64_t slots)
 void fault_find_missed(const struct call *call, struct raft_note_missed *all)
 {
     all->count = 0;
-    for (uint32_t i = 0; i < call->view->nodes_count && call->shm != NULL; i++) {
+    for (uint32_t i = 0; i < call->view->nodes_count && call->shm != nullptr; i++) {
         const struct raft_view_node *node = &call->view->nodes[i];
         struct raft_note_missed note;
         raft_note_missed_read(call->shm, node->slot, &note);
@@ -230,7 +231,7 @@ void fault_find_missed(const struct call *call, struct raft_note_missed *all)
 static bool is_under_runner(void)
 {
     const char *client = getenv(CLIENT_VARIABLE);
-    return client != NULL && client[0] == '\0';
+    return client != nullptr && client[0] == '\0';
 }
 
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
@@ -238,7 +239,7 @@ bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
     struct raft_note_missed missed;
     fault_find_missed(call, &missed);
     const char *cause = raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY);
-    if (cause != NULL && is_under_runner()) {
+    if (cause != nullptr && is_under_runner()) {
         raft_text_format(why, why_bytes,
                          "raftctl test supports network faults only on the servers that it has "
                          "started itself, and not on cluster %s.",
@@ -246,7 +247,7 @@ bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
         return false;
     }
 
-    if (cause != NULL) {
+    if (cause != nullptr) {
         raft_text_format(
             why, why_bytes,
             "%s This was detected when the node started; to check again, run raftctl down and "
@@ -255,7 +256,7 @@ bool fault_test_links(const struct call *call, char *why, size_t why_bytes)
         return false;
     }
 
-    bool has_filter = getenv(CLIENT_VARIABLE) != NULL; /* of `exec`; a second one is refused */
+    bool has_filter = getenv(CLIENT_VARIABLE) != nullptr; /* of `exec`; a second one is refused */
     return raft_view_can(call->view, RAFT_CAN_CUT) || has_filter ||
            raft_sockets_test(why, why_bytes);
 }
@@ -282,7 +283,7 @@ static void check_clients(const struct call *call, const struct raft_fault *faul
     const struct raft_fault_clients *clients = &call->view->clients;
     struct raft_note_missed missed;
     fault_find_missed(call, &missed);
-    if (raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY) == NULL) {
+    if (raft_note_missed_find(&missed, RAFT_NOTE_NO_RELAY) == nullptr) {
         return;
     }
 
@@ -485,7 +486,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
     if (line->kind == RAFT_FAULT_LINK && !raft_link_is_shaped(&line->link)) {
         say(call, "no fault was added, because every impairment is 0. Earlier faults remain "
                   "until you run raftctl heal");
-        print_change(call, NULL, NULL, "no fault");
+        print_change(call, nullptr, nullptr, "no fault");
         return EXIT_DONE;
     }
 
@@ -548,8 +549,8 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
 
     /* The wait adds the successor to the answer, so with --json it comes before the printing.
      * Otherwise the user sees the fault first. */
-    int code = waits && call->json ? successor_wait(call, NULL) : EXIT_DONE;
-    print_change(call, answer, NULL, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
+    int code = waits && call->json ? successor_wait(call, nullptr) : EXIT_DONE;
+    print_change(call, answer, nullptr, "%s %s: %s", raft_json_string(answer, "fault", "f?"),
                  fault.kind, text);
     if (!keeps_cuts) {
         name_replaced(call, &fault);
@@ -558,7 +559,7 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
         print_total(call, &fault);
     }
     effect_explain(call, line, &fault);
-    return waits && !call->json ? successor_wait(call, NULL) : code;
+    return waits && !call->json ? successor_wait(call, nullptr) : code;
 }
 
 void fault_add_links(struct call *call, const char *text, struct raft_fault *fault)

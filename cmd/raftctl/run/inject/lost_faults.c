@@ -30,7 +30,7 @@ static struct worker_step name_step(const struct call *call)
 void lost_faults_expect(const struct call *call)
 {
     /* With the libraries for bats and pytest, each worker has a cluster of its own. */
-    if (getenv(CLIENT_VARIABLE) != NULL) {
+    if (getenv(CLIENT_VARIABLE) != nullptr) {
         (void)test_repeats(name_step(call).name); /* It only takes a note. */
     }
 }

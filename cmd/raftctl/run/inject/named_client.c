@@ -90,7 +90,7 @@ uint32_t named_client_register(struct call *call, const char *name)
     running_name = name;
 
     const char *present = getenv(CLIENT_VARIABLE); /* It is empty under `test`. */
-    if (present != NULL && present[0] != '\0') {
+    if (present != nullptr && present[0] != '\0') {
         fatal(call, EXIT_REFUSED,
               "this process already belongs to client %s; run this command outside raftctl exec",
               present);
@@ -110,7 +110,7 @@ uint32_t named_client_register(struct call *call, const char *name)
 static bool find_note(const struct call *call, const char *name, char path[PATH_MAX])
 {
     const char *home = getenv("RAFTCTL_HOME");
-    if (home == NULL) {
+    if (home == nullptr) {
         return false;
     }
 
@@ -150,7 +150,7 @@ void named_client_refuse_unreached(const struct call *call)
     for (int i = 0; i < call->argc; i++) {
         char names[256];
         raft_text_format(names, sizeof names, "%s", call->argv[i]);
-        for (char *rest = names; rest != NULL;) {
+        for (char *rest = names; rest != nullptr;) {
             refuse_if_unreached(call, strsep(&rest, ",-:>/!| "));
         }
     }

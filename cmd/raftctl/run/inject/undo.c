@@ -82,7 +82,7 @@ static int revive(struct call *call, struct script_child *child, const struct un
     uint64_t nodes = 0;
     for (uint32_t i = 0; i < before->nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
-        nodes |= (uint64_t)(node != NULL && node->process == process) << i;
+        nodes |= (uint64_t)(node != nullptr && node->process == process) << i;
     }
 
     (void)snprintf(line, sizeof line, "%s ", verb);
@@ -101,7 +101,7 @@ static int thaw_nodes(struct call *call, struct script_child *child,
     uint64_t nodes = 0;
     for (uint32_t i = 0; i < before->nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
-        nodes |= (uint64_t)(node != NULL && node->frozen) << i;
+        nodes |= (uint64_t)(node != nullptr && node->frozen) << i;
     }
 
     char line[LINE_BYTES] = "thaw ";
@@ -157,7 +157,7 @@ void undo_guard_start(struct call *call, const struct undo_baseline *before,
     undo_write_nodes(before, UINT64_MAX, nodes, sizeof nodes); /* all of them */
     (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
 
-    char *argv[] = {"raftctl", "-c", call->paths.name, "chaos-guard", nodes, fault, NULL};
+    char *argv[] = {"raftctl", "-c", call->paths.name, "chaos-guard", nodes, fault, nullptr};
     const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
     if (raft_spawn_self(&self, guard, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
@@ -177,7 +177,7 @@ static void continue_servers(const struct call *call, const struct undo_baseline
 {
     for (uint32_t i = 0; i < before->nodes.count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, before->nodes.ids[i]);
-        if (node != NULL && raft_view_is_up(node) && raft_view_has_servers(call->view)) {
+        if (node != nullptr && raft_view_is_up(node) && raft_view_has_servers(call->view)) {
             raft_process_signal_below((pid_t)node->service.pid, SIGCONT);
         }
     }
@@ -186,7 +186,7 @@ static void continue_servers(const struct call *call, const struct undo_baseline
 static int run_guard(struct call *call)
 {
     struct undo_baseline before;
-    struct script_child child = {.shown = NULL};
+    struct script_child child = {.shown = nullptr};
     struct pollfd reader = output_reader();
 
     must(call_open(call, false));

@@ -295,7 +295,7 @@ static void run_replace(struct member_run *run)
     struct call *call = run->call;
     raft_id old = run->node;
     const struct raft_view_node *node = raft_view_find(call->view, old);
-    if (node == NULL || !raft_view_is_voter(node)) {
+    if (node == nullptr || !raft_view_is_voter(node)) {
         fatal(call, EXIT_FALSE, "n%u is not a voter; use member remove and member add instead",
               old);
     }
@@ -334,7 +334,7 @@ static enum raft_spec_member find_stored(const struct call *call, raft_id id)
     static struct raft_spec spec;
     must(call_spec(call, &spec));
     const struct raft_spec_node *node = raft_spec_find(&spec, id);
-    return node != NULL ? node->member : RAFT_SPEC_GONE;
+    return node != nullptr ? node->member : RAFT_SPEC_GONE;
 }
 
 static bool is_unfinished(const struct call *call, raft_id id)
@@ -489,7 +489,7 @@ static const struct local_verb {
     bool works_stopped;
     const char *options; /* those that only some verbs take */
     void (*run)(struct member_run *run);
-    void (*run_servers)(struct member_run *run); /* NULL = no step can do it */
+    void (*run_servers)(struct member_run *run); /* nullptr = no step can do it */
 } verbs[] = {
     {"ls", .works_stopped = true, .options = "", .run = run_list, .run_servers = run_list},
     {"add", .options = "learner force", .run = run_add, .run_servers = run_server_add},
@@ -500,7 +500,7 @@ static const struct local_verb {
     {"demote", .takes_node = true, .options = "force", .run = run_demote},
     {"replace", .takes_node = true, .options = "wipe force", .run = run_replace,
      .run_servers = run_server_replace},
-    {"move", .takes_node = true, .options = "force", .run = NULL}, /* on other hosts only */
+    {"move", .takes_node = true, .options = "force", .run = nullptr}, /* on other hosts only */
 };
 
 static const struct local_verb *find_verb(const char *name)
@@ -510,25 +510,25 @@ static const struct local_verb *find_verb(const char *name)
             return &verbs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns an option that is given, but belongs to other verbs; NULL = none. */
+/* Returns an option that is given, but belongs to other verbs; nullptr = none. */
 static const char *find_wrong_option(const struct call *call, const struct local_verb *verb)
 {
     static const char *const names[] = {"learner", "wipe", "force"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (options_given(&call->options, names[i]) && strstr(verb->options, names[i]) == NULL) {
+        if (options_given(&call->options, names[i]) && strstr(verb->options, names[i]) == nullptr) {
             return names[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Refuses what only a cluster on other hosts takes. */
 static void check_local_arguments(const struct call *call, const struct local_verb *verb)
 {
-    if (verb->run == NULL) {
+    if (verb->run == nullptr) {
         fatal(call, EXIT_USAGE,
               "move requires a cluster on other hosts (see raftctl help connect)");
     }
@@ -553,7 +553,7 @@ static void check_local_arguments(const struct call *call, const struct local_ve
 static void run_server_verb(struct member_run *run, const struct local_verb *verb)
 {
     struct call *call = run->call;
-    if (verb->run_servers == NULL) {
+    if (verb->run_servers == nullptr) {
         fatal(call, EXIT_USAGE,
               "cluster %s runs socket servers, but member %s requires built-in nodes",
               call->paths.name, verb->name);
@@ -566,7 +566,7 @@ static void run_server_verb(struct member_run *run, const struct local_verb *ver
     /* An interrupted command may have removed the node already. */
     raft_id named = verb->takes_node ? raft_text_node(call->argv[1]) : 0;
     bool is_resumed = verb->run == run_replace && named != 0 &&
-                      raft_view_find(call->view, named) == NULL && find_unfinished(run) > named;
+                      raft_view_find(call->view, named) == nullptr && find_unfinished(run) > named;
     if (is_resumed) {
         run->node = named;
     } else if (verb->takes_node) {
@@ -581,11 +581,11 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
     check_local_arguments(call, verb);
 
     if (!view_runs(call->view)) { /* ls opens the cluster here; the others end with an error. */
-        must(call->view != NULL ? call_stopped(call) : call_open(call, verb->works_stopped));
+        must(call->view != nullptr ? call_stopped(call) : call_open(call, verb->works_stopped));
     }
 
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
-    if (call->view != NULL && raft_view_has_servers(call->view)) {
+    if (call->view != nullptr && raft_view_has_servers(call->view)) {
         run_server_verb(&run, verb);
     } else {
         if (verb->takes_node) {
@@ -601,7 +601,7 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
 static void check_member(struct call *call)
 {
     const struct local_verb *verb = find_verb(call->argv[0]);
-    if (verb == NULL) {
+    if (verb == nullptr) {
         fatal(
             call, EXIT_USAGE,
             "unknown subcommand \"%s\": expected ls, add, remove, promote, demote, replace or move",
@@ -609,14 +609,14 @@ static void check_member(struct call *call)
     }
 
     const char *wrong_option = find_wrong_option(call, verb);
-    if (wrong_option != NULL) {
+    if (wrong_option != nullptr) {
         fatal(call, EXIT_USAGE, "%s does not take --%s", verb->name, wrong_option);
     }
 
     /* A real call first finds out whether the nodes run on other hosts, where the verbs differ. */
     if (call->is_rehearsal) {
         check_local_arguments(call, verb);
-        check_node(call, verb->takes_node ? call->argv[1] : NULL);
+        check_node(call, verb->takes_node ? call->argv[1] : nullptr);
     }
 }
 

@@ -88,7 +88,8 @@ static void wait_for_vote(struct call *call, raft_id id)
                               .needs_vote = true,
                               .late = "the node cannot vote yet, so the transfer was not started"};
 
-    if (node != NULL && call->view->leader != 0 && raft_condition_awaits_vote(call->view, node)) {
+    if (node != nullptr && call->view->leader != 0 &&
+        raft_condition_awaits_vote(call->view, node)) {
         must(waiting_for(call, &waiting, "leader"));
     }
 }
@@ -124,8 +125,8 @@ static int run_transfer(struct call *call)
 
     raft_id leader = call->view->leader;
     uint64_t after = call->view->seq;
-    const struct raft_view_node *node = to != 0 ? raft_view_find(call->view, to) : NULL;
-    if (node != NULL && node->is_silent) {
+    const struct raft_view_node *node = to != 0 ? raft_view_find(call->view, to) : nullptr;
+    if (node != nullptr && node->is_silent) {
         return complain(call, EXIT_FALSE, "n%u is not responding, so the transfer was not started",
                         to);
     }
@@ -136,7 +137,7 @@ static int run_transfer(struct call *call)
                         call->view->health == RAFT_HEALTH_UNKNOWN ? "known " : "");
     }
 
-    if (node != NULL && node->process != RAFT_SHM_PROCESS_UP) {
+    if (node != nullptr && node->process != RAFT_SHM_PROCESS_UP) {
         return complain(call, EXIT_FALSE, "n%u is %s and cannot become the leader", to,
                         raft_shm_process_name(node->process));
     }
@@ -171,7 +172,7 @@ static void start_campaign(struct call *call, raft_id id)
         must_send_to_node(call, id, request_new(call, "campaign"), call_timeout(call, TIMEOUT_MS));
 
     /* Only a frozen node answers with "input": it has made one step of its election. */
-    if (raft_json_get(answer, "input") != NULL) {
+    if (raft_json_get(answer, "input") != nullptr) {
         parked_print(call, id, answer);
     } else {
         struct raft_target target = {.count = 1, .ids = {id}};
@@ -190,7 +191,7 @@ static int run_campaign(struct call *call)
         const struct raft_view_node *node = raft_view_find(call->view, target.ids[i]);
 
         /* While time runs, the first election would be over before the second one begins. */
-        if (target.count > 1 && (node == NULL || !node->frozen)) {
+        if (target.count > 1 && (node == nullptr || !node->frozen)) {
             return complain(call, EXIT_USAGE,
                             "\"%s\" selects %u nodes, which can campaign together only while time "
                             "is frozen; first run: raftctl freeze",

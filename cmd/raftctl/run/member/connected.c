@@ -30,7 +30,7 @@ enum { ARG_VERB, ARG_NODE, ARG_ADDRESS, ARG_HTTP }; /* positions in call->argv *
 enum { ADD, ADD_LEARNER, MOVE, REMOVE, PROMOTE, DEMOTE, VERBS };
 static const struct member_verb {
     const char *name;
-    const char *as;   /* the kind of member in the request; NULL = it does not change */
+    const char *as;   /* the kind of member in the request; nullptr = it does not change */
     const char *kind; /* the kind in the view at the end: a "joining" node becomes a "voter" */
     const char *done; /* printed after the node's name */
     bool takes_address, is_new, gives_vote; /* is_new: the node is not a member yet */
@@ -59,10 +59,10 @@ static int send_to_leader(struct call *call, const char *route, const struct raf
 {
     char *why = told->why;
     struct client_id id;
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     struct raft_client_answer answer;
     struct raft_kv_result result = {.status = RAFT_KV_BAD, .value = {"", 0}};
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     uint8_t bytes[2048] = {RAFT_RECIPE_REST_MARK};
 
     char *text = raft_json_text(body);
@@ -162,11 +162,11 @@ static void await_member(struct call *call, raft_id id, const char *kind, int64_
         const char *present = raft_view_member_name(flags);
         bool is_committed =
             view->config_committed && !view->joint && view->config_index >= (raft_index)index;
-        bool has_watcher = raft_view_find(view, id) != NULL;
+        bool has_watcher = raft_view_find(view, id) != nullptr;
 
         /* An old configuration can be committed too, so the index is compared. A member must have a
          * watcher, and a removed node must have lost its own. */
-        if (is_committed && (kind == NULL || strcmp(present, kind) == 0) &&
+        if (is_committed && (kind == nullptr || strcmp(present, kind) == 0) &&
             (index == 0 || has_watcher == (flags != 0))) {
             return;
         }
@@ -202,7 +202,7 @@ static int64_t request_change(struct call *call, const struct raft_json *body, u
 static bool is_node_answering(const struct call *call, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    return node != NULL && !node->is_silent && raft_view_knows(node, RAFT_KNOWN_TERM);
+    return node != nullptr && !node->is_silent && raft_view_knows(node, RAFT_KNOWN_TERM);
 }
 
 static bool is_probed_at(const struct raft_spec_node *node, const struct raft_endpoint *at)
@@ -226,7 +226,8 @@ static void check_address(struct call *call, raft_id id)
     }
 
     const struct raft_spec_node *own = raft_spec_find(&spec, id);
-    if (call->argc <= ARG_HTTP && own != NULL) { /* No HTTP port is given: keeps the known one. */
+    if (call->argc <= ARG_HTTP &&
+        own != nullptr) { /* No HTTP port is given: keeps the known one. */
         http.port = own->server.ports[0];
     }
 
@@ -253,12 +254,12 @@ static bool find_probed_address(struct call *call, raft_id id, char text[ADDRESS
     must(call_spec(call, &spec));
     const struct raft_spec_node *node = raft_spec_find(&spec, id);
 
-    if (node != NULL) {
+    if (node != nullptr) {
         memcpy(http.host, node->server.host, sizeof node->server.host);
         http.port = node->server.ports[0];
     }
     raft_endpoint_text(&http, text, ADDRESS_BYTES);
-    return node != NULL;
+    return node != nullptr;
 }
 
 /* Adds the node's HTTP address to the request, so that the leader need not guess it. */
@@ -268,7 +269,7 @@ static void add_http(struct call *call, const struct member_verb *verb, raft_id 
     bool is_forced = options_given(&call->options, "force");
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
     struct raft_note_probed note;
-    bool has_note = leader != NULL && raft_note_probed_read(call->shm, leader->slot, &note);
+    bool has_note = leader != nullptr && raft_note_probed_read(call->shm, leader->slot, &note);
     char probed[ADDRESS_BYTES];
 
     bool is_answering = find_probed_address(call, id, probed) && is_node_answering(call, id);
@@ -299,10 +300,10 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
     }
 
     struct raft_json *body = raft_json_object();
-    struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), NULL);
+    struct raft_json *member = raft_json_add_object(raft_json_add_array(body, "members"), nullptr);
     raft_json_add_bool(body, "force", is_forced);
     raft_json_add_integer(member, "id", id);
-    if (verb->as != NULL) {
+    if (verb->as != nullptr) {
         raft_json_add_string(member, "as", verb->as);
     }
     for (int i = ARG_ADDRESS; i < call->argc; i++) {
@@ -310,7 +311,7 @@ static void change_member(struct call *call, const struct member_verb *verb, raf
                             strnlen(call->argv[i], ADDRESS_BYTES));
     }
 
-    if ((verb->takes_address || verb->gives_vote) && raft_json_get(member, "http") == NULL) {
+    if ((verb->takes_address || verb->gives_vote) && raft_json_get(member, "http") == nullptr) {
         add_http(call, verb, id, member);
     }
 
@@ -342,13 +343,13 @@ static void await_probes(struct call *call, raft_id id)
     for (uint64_t end_ms = raft_clock_ms() + PROBED_MS; raft_clock_ms() < end_ms;
          pause_and_refresh(call)) {
         const struct raft_view_node *node = raft_view_find(call->view, id);
-        if (node == NULL || !has_warning(node)) {
+        if (node == nullptr || !has_warning(node)) {
             return;
         }
     }
 }
 
-/* Returns the verb of the command line, or NULL. */
+/* Returns the verb of the command line, or nullptr. */
 static const struct member_verb *find_verb(const struct call *call)
 {
     /* Two rows are named "add". With --learner the search begins at the second. */
@@ -358,7 +359,7 @@ static const struct member_verb *find_verb(const struct call *call)
             return &verbs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_right_arguments(const struct call *call, const struct member_verb *verb)
@@ -399,7 +400,7 @@ static raft_id read_node(struct call *call, const struct member_verb *verb)
 int connected_member(struct call *call, uint64_t timeout_ms)
 {
     const struct member_verb *verb = find_verb(call);
-    if (verb == NULL || !has_right_arguments(call, verb)) {
+    if (verb == nullptr || !has_right_arguments(call, verb)) {
         fatal(call, EXIT_USAGE,
               "for nodes on other hosts, expected one of: add NODE HOST:PORT, move NODE HOST:PORT, "
               "remove NODE, promote NODE, demote NODE (raftctl help hosts)");

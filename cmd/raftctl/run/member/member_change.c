@@ -73,7 +73,7 @@ static struct raft_json *make_request(const struct member_change *change)
 
     struct raft_json *members = raft_json_add_array(request, "members");
     for (uint32_t i = 0; i < change->count; i++) {
-        struct raft_json *member = raft_json_add_object(members, NULL);
+        struct raft_json *member = raft_json_add_object(members, nullptr);
         raft_json_add_integer(member, "id", change->goals[i].id);
         raft_json_add_string(member, "as", change->goals[i].as);
     }
@@ -167,7 +167,7 @@ static int send_request(struct member_change *change, char *why, size_t why_byte
     struct call *call = change->call;
     char path[PATH_MAX];
     char message[160] = "";
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     struct raft_json *request = make_request(change);
 
     uint32_t left = member_left_ms(change->deadline);
@@ -265,7 +265,7 @@ int member_change_run(struct member_change *change)
 static raft_index find_match(const struct raft_view *view, raft_id id)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    for (uint32_t i = 0; leader != NULL && i < leader->node.peers_count; i++) {
+    for (uint32_t i = 0; leader != nullptr && i < leader->node.peers_count; i++) {
         if (leader->node.peers[i].id == id) {
             return leader->node.peers[i].match;
         }
@@ -276,7 +276,7 @@ static raft_index find_match(const struct raft_view *view, raft_id id)
 static int report_lag(struct call *call, raft_id id, raft_index goal)
 {
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    if (node != NULL && node->process == RAFT_SHM_PROCESS_DOWN) {
+    if (node != nullptr && node->process == RAFT_SHM_PROCESS_DOWN) {
         return complain(call, EXIT_TIMEOUT,
                         "n%u has not caught up, because it is down; see raftctl logs n%u", id, id);
     }

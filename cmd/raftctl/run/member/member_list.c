@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* member ls: prints the members from the status table, or of a stopped cluster from its file.
- * call->view is NULL without a table. */
+ * call->view is nullptr without a table. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,8 +16,8 @@
 static const char *name_member(const struct call *call, const struct raft_spec_node *stored)
 {
     const struct raft_view_node *node =
-        call->view != NULL ? raft_view_find(call->view, stored->id) : NULL;
-    if (node == NULL) {
+        call->view != nullptr ? raft_view_find(call->view, stored->id) : nullptr;
+    if (node == nullptr) {
         return raft_spec_member_name(stored->member);
     }
 
@@ -36,8 +36,9 @@ static const char *name_member(const struct call *call, const struct raft_spec_n
 
 static const char *name_process(const struct call *call, const struct raft_spec *spec, raft_id id)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    if (node != NULL) {
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
+    if (node != nullptr) {
         return raft_view_process_name(node);
     }
     return raft_spec_is_connected(spec) ? "unknown" : raft_shm_process_name(RAFT_SHM_PROCESS_DOWN);
@@ -49,7 +50,7 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
     struct raft_json *members = raft_json_array();
     raft_json_add_integer(json, "next_id", spec->next_id);
 
-    if (call->view != NULL) {
+    if (call->view != nullptr) {
         raft_json_add(json, "config", status_json_config(call->view));
     } else {
         raft_json_add_null(json, "config");
@@ -57,10 +58,10 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
 
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         const struct raft_spec_node *node = &spec->nodes[i];
-        struct raft_json *row = raft_json_add_object(members, NULL);
+        struct raft_json *row = raft_json_add_object(members, nullptr);
         char endpoint[80];
         raft_json_add_id(row, "id", 'n', node->id);
-        raft_json_add_string(row, "name", node->name[0] != 0 ? node->name : NULL);
+        raft_json_add_string(row, "name", node->name[0] != 0 ? node->name : nullptr);
         raft_json_add_string(row, "member", name_member(call, node));
         raft_json_add_string(row, "process", name_process(call, spec, node->id));
         raft_json_add_integer(row, "slot", node->slot);
@@ -72,8 +73,8 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
         if (is_connected) {
             raft_json_add_string(row, "http", endpoint);
         }
-        raft_json_add_string(row, "udp", is_tcp || is_connected ? NULL : endpoint);
-        raft_json_add_string(row, "tcp", is_tcp ? endpoint : NULL);
+        raft_json_add_string(row, "udp", is_tcp || is_connected ? nullptr : endpoint);
+        raft_json_add_string(row, "tcp", is_tcp ? endpoint : nullptr);
     }
 
     raft_json_add(json, "members", members);
@@ -83,12 +84,12 @@ static struct raft_json *render_json(const struct call *call, const struct raft_
 static void print_headline(const struct call *call, const struct raft_spec *spec)
 {
     const struct raft_view *view = call->view;
-    if (view == NULL && raft_spec_kind(spec) == RAFT_KIND_SERVER) {
+    if (view == nullptr && raft_spec_kind(spec) == RAFT_KIND_SERVER) {
         printf("%s: not running\n", spec->name);
         return;
     }
 
-    if (view == NULL) {
+    if (view == nullptr) {
         printf("%s: not %s, members as of entry %" PRIu64 "\n", spec->name,
                raft_spec_is_connected(spec) ? "watched" : "running", spec->members_index);
         return;
@@ -120,15 +121,15 @@ static bool has_names(const struct raft_spec *spec)
 static void add_row(struct table *table, const struct call *call, const struct raft_spec *spec,
                     const struct raft_spec_node *node)
 {
-    bool leads = call->view != NULL && call->view->leader == node->id;
+    bool leads = call->view != nullptr && call->view->leader == node->id;
     char endpoint[80];
     table_add(table, PLAIN, "n%u", node->id);
     table_add(table, PLAIN, "%s", node->name[0] != 0 ? node->name : "-");
 
     const struct raft_view_node *shown_node =
-        call->view != NULL ? raft_view_find(call->view, node->id) : NULL;
+        call->view != nullptr ? raft_view_find(call->view, node->id) : nullptr;
     bool lacks_vote =
-        shown_node != NULL && raft_view_is_voter(shown_node) && raft_view_lacks_vote(shown_node);
+        shown_node != nullptr && raft_view_is_voter(shown_node) && raft_view_lacks_vote(shown_node);
     const char *vote_remark = lacks_vote ? ", no vote" : "";
     table_add(table, leads ? GREEN : PLAIN, "%s%s", name_member(call, node),
               leads ? ", leader" : vote_remark);
@@ -151,7 +152,7 @@ static void print_members(const struct call *call, const struct raft_spec *spec)
     }
 
     table_begin(&table,
-                (const char *[]){"ID", "NAME", "MEMBER", "PROCESS", "SLOT", transport, NULL});
+                (const char *[]){"ID", "NAME", "MEMBER", "PROCESS", "SLOT", transport, nullptr});
     table.hidden = has_names(spec) ? 0 : UINT64_C(1) << 1; /* the column NAME */
     table.right = UINT64_C(1) << 4;                        /* the column SLOT */
 

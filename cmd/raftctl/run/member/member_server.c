@@ -86,7 +86,7 @@ void member_server_lock(struct call *call, uint64_t deadline)
             fatal(call, EXIT_TIMEOUT,
                   "the change was not made, because another command is changing the members");
         }
-        (void)poll(NULL, 0, POLL_MS);
+        (void)poll(nullptr, 0, POLL_MS);
     }
     call_refresh(call);
 }
@@ -117,11 +117,11 @@ static enum outcome send_order(struct member_attempt *attempt, raft_id to,
     /* A step that had no time for its response would make the outcome unknown. */
     uint32_t left_ms = MAX(member_left_ms(attempt->change->deadline), LAST_STEP_MS);
     const struct raft_client_target target = {.only = to, .timeout_ms = MIN(left_ms, STEP_MS)};
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     struct raft_client_answer answer;
     uint8_t bytes[RAFT_RECIPE_ORDER_BYTES];
 
-    must(ask_open_client(attempt->change->call, NULL, &client));
+    must(ask_open_client(attempt->change->call, nullptr, &client));
     ask_send(client, raft_recipe_order_encode(order, bytes), RAFT_READ_NOT, &target, &answer);
     enum outcome outcome = read_outcome(&answer, attempt);
     raft_client_close(&client);
@@ -202,7 +202,7 @@ static bool read_list(const struct member_attempt *attempt, struct raft_note_pro
 {
     const struct call *call = attempt->change->call;
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
-    return leader != NULL && raft_note_probed_read(call->shm, leader->slot, note) &&
+    return leader != nullptr && raft_note_probed_read(call->shm, leader->slot, note) &&
            note->listed.count > 0 && note->listed_ms >= attempt->since_ms;
 }
 
@@ -239,7 +239,7 @@ static int take_outcome(struct member_attempt *attempt, enum outcome outcome)
     }
 
     call_refresh(change->call);
-    if (outcome == STEP_FAILED && raft_view_find(change->call->view, attempt->id) != NULL) {
+    if (outcome == STEP_FAILED && raft_view_find(change->call->view, attempt->id) != nullptr) {
         return complain(change->call, EXIT_FALSE, "the %s step failed: %s", name, attempt->text);
     }
     return PENDING;
@@ -300,7 +300,7 @@ static int advance(struct member_attempt *attempt, bool starts_node)
     struct raft_note_probed note;
     bool is_removal = attempt->step == RAFT_RECIPE_REMOVE;
 
-    bool has_left = raft_view_find(call->view, attempt->id) == NULL;
+    bool has_left = raft_view_find(call->view, attempt->id) == nullptr;
     if (has_left && !is_removal) {
         return complain(call, EXIT_FALSE, "n%u was removed from the cluster", attempt->id);
     }
@@ -351,7 +351,7 @@ static int reach(struct member_change *change, enum raft_recipe_member_step step
             }
             return member_change_report_timeout(change, attempt.text);
         }
-        (void)poll(NULL, 0, POLL_MS); /* A probe's list causes no event. */
+        (void)poll(nullptr, 0, POLL_MS); /* A probe's list causes no event. */
     }
 }
 
@@ -381,7 +381,7 @@ int member_server_remove(struct member_change *change)
 
     /* This gives up the cluster that raftctl has started, in favour of the one that still runs. */
     bool is_abandoned = options_given(&call->options, "force") && call->view->leader == 0 &&
-                        call->view->health == RAFT_HEALTH_SPLIT && node != NULL &&
+                        call->view->health == RAFT_HEALTH_SPLIT && node != nullptr &&
                         raft_view_is_down(node);
     if (is_abandoned) {
         return EXIT_DONE;

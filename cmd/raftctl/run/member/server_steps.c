@@ -36,18 +36,18 @@ static bool lacks_self(const struct raft_client_answer *answer)
 static void run_step(struct call *call, raft_id id, struct raft_span command, uint32_t timeout_ms)
 {
     const struct raft_client_target target = {.only = id, .timeout_ms = timeout_ms};
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     struct raft_client_answer answer;
     uint64_t seq = call->view->seq;
     if (call->view->frozen) {
         say_frozen(call, "the request will wait until you run raftctl thaw or step");
     }
 
-    must(ask_open_client(call, NULL, &client));
+    must(ask_open_client(call, nullptr, &client));
     uint64_t end_ms = raft_clock_ms() + timeout_ms;
     ask_send(client, command, RAFT_READ_NOT, &target, &answer);
     while (lacks_self(&answer) && raft_clock_ms() < end_ms) {
-        poll(NULL, 0, PROBE_WAIT_MS);
+        poll(nullptr, 0, PROBE_WAIT_MS);
         ask_send(client, command, RAFT_READ_NOT, &target, &answer);
     }
 
@@ -80,7 +80,7 @@ void server_steps_snapshot(struct call *call, raft_id id, uint32_t timeout_ms)
     }
 
     const struct raft_view_node *node = raft_view_find(call->view, id);
-    if (node != NULL && node->process != RAFT_SHM_PROCESS_UP) {
+    if (node != nullptr && node->process != RAFT_SHM_PROCESS_UP) {
         fatal(call, EXIT_FALSE, "n%u is %s and cannot take a snapshot", id,
               raft_shm_process_name(node->process));
     }

@@ -55,8 +55,8 @@ static void read_loss(const struct call *call, const struct raft_view_node *node
     raft_paths_node_data(&call->paths, node->id, directory, sizeof directory);
     snprintf(what, sizeof what, "read the log of n%u in %s", node->id, directory);
 
-    char *argv[] = {"raftnode", "--dump", directory, "--lost", NULL};
-    struct raft_json *lines = NULL;
+    char *argv[] = {"raftnode", "--dump", directory, "--lost", nullptr};
+    struct raft_json *lines = nullptr;
     must(run_raftnode(call, argv, what, &lines));
 
     *loss = decode_loss(raft_json_at(lines, 0), node);
@@ -111,18 +111,18 @@ static bool has_newer_log(const struct raft_shm_node *node, const struct raft_sh
     return node->last > other->last;
 }
 
-/* Returns the most up-to-date node besides `id` that may have lost entries of it, or NULL. */
+/* Returns the most up-to-date node besides `id` that may have lost entries of it, or nullptr. */
 static const struct raft_view_node *find_holder(const struct raft_view *view, raft_id id,
                                                 const struct loss *loss)
 {
-    const struct raft_view_node *holder = NULL;
+    const struct raft_view_node *holder = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node->id == id || !node->has_record || node->node.last <= loss->last) {
             continue;
         }
 
-        if (holder == NULL || has_newer_log(&node->node, &holder->node)) {
+        if (holder == nullptr || has_newer_log(&node->node, &holder->node)) {
             holder = node;
         }
     }
@@ -133,7 +133,7 @@ static const struct raft_view_node *find_holder(const struct raft_view *view, ra
 static void warn_of_holder(struct call *call, raft_id id, const struct loss *loss)
 {
     const struct raft_view_node *holder = find_holder(call->view, id, loss);
-    if (holder == NULL) {
+    if (holder == nullptr) {
         return;
     }
 
@@ -169,7 +169,7 @@ static void forget_loss(const struct call *call, raft_id id)
     char table[PATH_MAX];
     char number[16];
     char what[PATH_MAX + 64];
-    struct raft_json *lines = NULL;
+    struct raft_json *lines = nullptr;
     raft_paths_node_data(&call->paths, id, directory, sizeof directory);
     raft_paths_spec(&call->paths, spec, sizeof spec);
     raft_paths_table(&call->paths, table, sizeof table);
@@ -177,7 +177,7 @@ static void forget_loss(const struct call *call, raft_id id)
     snprintf(what, sizeof what, "change the log of n%u in %s", id, directory);
 
     char *argv[] = {"raftnode", "--accept-loss", "--spec", spec,      "--id", number,
-                    "--table",  table,           "--data", directory, NULL};
+                    "--table",  table,           "--data", directory, nullptr};
     must(run_raftnode(call, argv, what, &lines));
     raft_json_free(&lines);
 }
@@ -214,7 +214,8 @@ void accept_loss(struct call *call)
 
     /* A leader that has the entries can send them again, so nothing has to be given up. */
     const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
-    bool is_needless = leader != NULL && (loss.is_unknown || leader->node.last >= loss.lost_last);
+    bool is_needless =
+        leader != nullptr && (loss.is_unknown || leader->node.last >= loss.lost_last);
     if (is_needless && loss.is_whole) {
         call_warn(call,
                   "n%u is the leader and can send its log: move the directory of n%u away, then "

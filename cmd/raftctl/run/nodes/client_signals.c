@@ -25,7 +25,8 @@ int client_signals_target(const struct call *call, const char *text, struct raft
     char message[256];
     bool takes_clients = call->command != &command_start && call->command != &command_restart;
     if (takes_clients &&
-        raft_target_parse_end(text, call->view, NULL, target, message, sizeof message) == RAFT_OK &&
+        raft_target_parse_end(text, call->view, nullptr, target, message, sizeof message) ==
+            RAFT_OK &&
         target->clients != 0) {
         return EXIT_DONE;
     }
@@ -177,7 +178,7 @@ static bool await_hosts(const struct client_change *change,
         if (raft_clock_ms() >= end_ms) {
             return false;
         }
-        (void)poll(NULL, 0, 2); /* No descriptor tells that another's child has stopped. */
+        (void)poll(nullptr, 0, 2); /* No descriptor tells that another's child has stopped. */
     }
     return true;
 }
@@ -208,7 +209,7 @@ const struct raft_json *client_signals_send(struct call *call, const struct raft
     for (uint64_t left = target->clients; left != 0; left &= left - 1) {
         uint32_t slot = (uint32_t)__builtin_ctzll(left);
         if (check_client(call, slot)) {
-            raft_json_add_string(names, NULL, call->view->clients.names[slot]);
+            raft_json_add_string(names, nullptr, call->view->clients.names[slot]);
         }
     }
 

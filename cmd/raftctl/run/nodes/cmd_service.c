@@ -239,7 +239,7 @@ static void describe_change(const struct call *call, const struct raft_target *t
     for (uint32_t i = 0; i < target->count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, target->ids[i]);
         struct raft_target *list =
-            node != NULL && is_unchanged(call->command->name, node) ? &unchanged : &changed;
+            node != nullptr && is_unchanged(call->command->name, node) ? &unchanged : &changed;
         list->ids[list->count++] = target->ids[i];
     }
 
@@ -275,7 +275,7 @@ static void await_program_ends(const struct call *call, const struct raft_target
                clock_gettime(CLOCK_REALTIME_COARSE, &now) == 0 &&
                (end.st_size == 0 ||
                 (now.tv_sec == end.st_ctim.tv_sec && now.tv_nsec <= end.st_ctim.tv_nsec))) {
-            (void)poll(NULL, 0, 1);
+            (void)poll(nullptr, 0, 1);
         }
     }
 }
@@ -294,7 +294,7 @@ static void add_signal(struct call *call, struct raft_json *request, int signal)
 {
     raft_json_add_integer(request, "signal", signal);
 
-    for (const struct option_row *row = kill_options; row->name != NULL; row++) {
+    for (const struct option_row *row = kill_options; row->name != nullptr; row++) {
         enum raft_fault_kind kind = raft_fault_kind_named(row->name);
         if (kind != RAFT_FAULT_KINDS && options_given(&call->options, row->name)) {
             fault_require(call, kind);
@@ -360,7 +360,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
     }
 
     char text[1100] = "";
-    const struct raft_json *answer = NULL;
+    const struct raft_json *answer = nullptr;
     if (target.count > 0) {
         describe_change(call, &target, done, text, sizeof text);
     }
@@ -377,7 +377,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
     }
 
     /* A power cut is also a cut for the clients of `exec --drop`. */
-    if (raft_json_get(answer, "lost") != NULL) {
+    if (raft_json_get(answer, "lost") != nullptr) {
         raft_shm_faults_await_subscribers(call->shm);
     }
 
@@ -440,7 +440,7 @@ static bool has_paused(const struct call *call, const struct raft_target *nodes)
     bool is_found = false;
     for (uint32_t i = 0; i < nodes->count; i++) {
         const struct raft_view_node *node = raft_view_find(call->view, nodes->ids[i]);
-        is_found |= node != NULL && node->process == RAFT_SHM_PROCESS_PAUSED;
+        is_found |= node != nullptr && node->process == RAFT_SHM_PROCESS_PAUSED;
     }
     return is_found;
 }
@@ -490,7 +490,7 @@ const char *signal_name(int signal)
         [SIGXFSZ] = "XFSZ", [SIGVTALRM] = "VTALRM", [SIGPROF] = "PROF", [SIGWINCH] = "WINCH",
         [SIGPOLL] = "POLL", [SIGPWR] = "PWR",       [SIGSYS] = "SYS",
     };
-    return signal > 0 && signal < (int)(sizeof names / sizeof names[0]) ? names[signal] : NULL;
+    return signal > 0 && signal < (int)(sizeof names / sizeof names[0]) ? names[signal] : nullptr;
 }
 
 /* "KILL", "SIGKILL", "9"; 0 if there is no such signal. */
@@ -507,7 +507,7 @@ static int parse_signal(const char *text)
 
     for (int i = 1; i < 32; i++) {
         const char *name = signal_name(i);
-        if (name != NULL && strcasecmp(name, text) == 0) {
+        if (name != nullptr && strcasecmp(name, text) == 0) {
             return i;
         }
     }

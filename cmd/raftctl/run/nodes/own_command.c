@@ -21,12 +21,12 @@ static void require_support(struct call *call)
 void own_command_add(struct call *call, struct raft_json *request)
 {
     const struct options *options = &call->options;
-    const char *program = options_text(options, "program", NULL);
+    const char *program = options_text(options, "program", nullptr);
     bool has_arguments = options->has_dashes && options->plain > 0;
     struct raft_spec_node node = {.id = 0};
     char message[PATH_MAX + 256];
 
-    if (program != NULL) {
+    if (program != nullptr) {
         if (raft_command_set_program(&node, program, ".", message, sizeof message) != RAFT_OK) {
             fatal(call, EXIT_USAGE, "--program: %s", message);
         }
@@ -42,7 +42,7 @@ void own_command_add(struct call *call, struct raft_json *request)
         raft_json_add_string(request, "arguments", node.arguments);
     }
 
-    if (program != NULL || has_arguments) {
+    if (program != nullptr || has_arguments) {
         require_support(call);
     }
 }

@@ -13,21 +13,21 @@
 #include "dialect/names.h"
 #include "project/recipes.h"
 
-const char *const cluster_file_names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml", NULL};
+const char *const cluster_file_names[] = {CLUSTER_FILE_DEFAULT, "raftctl.yml", nullptr};
 
 static struct raft_spec_file last_file; /* the file that was read last */
 
-/* Returns the cluster file in the working directory, or NULL. It also returns a broken symbolic
+/* Returns the cluster file in the working directory, or nullptr. It also returns a broken symbolic
  * link, so that the user gets an error about it. */
 static const char *find_default(void)
 {
     struct stat about;
-    for (const char *const *name = cluster_file_names; *name != NULL; name++) {
+    for (const char *const *name = cluster_file_names; *name != nullptr; name++) {
         if (lstat(*name, &about) == 0) {
             return *name;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *cluster_file_path(const struct call *call)
@@ -37,8 +37,8 @@ const char *cluster_file_path(const struct call *call)
 
 const char *cluster_file_like(const struct call *call)
 {
-    const char *like = options_text(&call->options, "like", NULL);
-    if (like == NULL || options_given(&call->options, "file")) {
+    const char *like = options_text(&call->options, "like", nullptr);
+    if (like == nullptr || options_given(&call->options, "file")) {
         return cluster_file_path(call);
     }
     return cluster_file_recipe(call, like);
@@ -69,11 +69,11 @@ bool cluster_file_load_project(const char *path, struct raft_spec_file *file)
 
     char names[RECIPES_TEXT];
     char recipe[PATH_MAX];
-    char *rest = NULL;
+    char *rest = nullptr;
     recipes_list(" ", names);
 
-    for (char *name = strtok_r(names, " ", &rest); name != NULL;
-         name = strtok_r(NULL, " ", &rest)) {
+    for (char *name = strtok_r(names, " ", &rest); name != nullptr;
+         name = strtok_r(nullptr, " ", &rest)) {
         raft_spec_file_finish(file);
         if (recipes_find(name, recipe) &&
             raft_spec_load_with_recipe(path, recipe, file, message, sizeof message) == RAFT_OK) {
@@ -86,16 +86,16 @@ bool cluster_file_load_project(const char *path, struct raft_spec_file *file)
 static enum raft_error load_spec(const char *path, const char *recipe, bool has_hosts,
                                  char *message, size_t bytes)
 {
-    if (recipe != NULL) {
+    if (recipe != nullptr) {
         return raft_spec_load_with_recipe(path, recipe, &last_file, message, bytes);
     }
     return has_hosts ? raft_spec_load_hosts(path, &last_file, message, bytes)
                      : raft_spec_load(path, &last_file, message, bytes);
 }
 
-/* Reads a file into last_file, and checks its setting program_fields. `recipe` is NULL, or the path
- * of one that completes the file. With has_hosts, its nodes may be on other hosts. Returns an exit
- * code. */
+/* Reads a file into last_file, and checks its setting program_fields. `recipe` is nullptr, or the
+ * path of one that completes the file. With has_hosts, its nodes may be on other hosts. Returns an
+ * exit code. */
 static int load(const struct call *call, const char *path, const char *recipe, bool has_hosts)
 {
     char message[1024] = "";
@@ -124,21 +124,21 @@ static const struct raft_spec_file *print_notices(const struct call *call)
 const struct raft_spec_file *cluster_file_read(const struct call *call, const char *path,
                                                bool has_hosts)
 {
-    must(load(call, path, NULL, has_hosts));
+    must(load(call, path, nullptr, has_hosts));
     return print_notices(call);
 }
 
 const struct raft_spec_file *cluster_file_read_like(const struct call *call, const char *path,
                                                     bool has_hosts)
 {
-    const char *like = options_text(&call->options, "like", NULL);
-    if (like == NULL || !options_given(&call->options, "file")) {
+    const char *like = options_text(&call->options, "like", nullptr);
+    if (like == nullptr || !options_given(&call->options, "file")) {
         return cluster_file_read(call, path, has_hosts);
     }
 
     /* The recipe is read alone first, so that its errors name the right file. */
     const char *recipe = cluster_file_recipe(call, like);
-    must(load(call, recipe, NULL, false));
+    must(load(call, recipe, nullptr, false));
     must(load(call, path, recipe, false));
     return print_notices(call);
 }
@@ -150,15 +150,15 @@ static int load_project(const struct call *call, const char *path)
     if (cluster_file_load_project(path, &last_file) && last_file.spec.program_fields[0] == 0) {
         return EXIT_DONE;
     }
-    return load(call, path, NULL, true); /* It checks that setting, and prints the error. */
+    return load(call, path, nullptr, true); /* It checks that setting, and prints the error. */
 }
 
 int cluster_file_name(const struct call *call, char *name, size_t bytes)
 {
     const char *path = find_default();
-    int code = path != NULL ? load_project(call, path) : EXIT_DONE;
+    int code = path != nullptr ? load_project(call, path) : EXIT_DONE;
     bool has_name =
-        path != NULL && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
+        path != nullptr && code == EXIT_DONE && (last_file.given & RAFT_SPEC_GIVEN_NAME) != 0;
     snprintf(name, bytes, "%s", has_name ? last_file.spec.name : "");
     return code;
 }
@@ -166,7 +166,7 @@ int cluster_file_name(const struct call *call, char *name, size_t bytes)
 void cluster_file_warn_unused(const struct call *call)
 {
     const char *path = find_default();
-    if (path == NULL || load_project(call, path) != EXIT_DONE) {
+    if (path == nullptr || load_project(call, path) != EXIT_DONE) {
         return;
     }
 
@@ -187,7 +187,7 @@ void cluster_file_remember(const struct call *call, const char *path)
     const char *own = find_default();
     snprintf(note, sizeof note, "%s/origin", call->paths.data);
 
-    if (own != NULL && raft_file_is_same(own, path) && realpath(own, origin) != NULL &&
+    if (own != nullptr && raft_file_is_same(own, path) && realpath(own, origin) != nullptr &&
         !raft_file_replace(note, (struct raft_span){origin, strlen(origin)}, 0)) {
         call_warn(call, "cannot write %s: %s", note, strerror(errno));
     }
@@ -199,7 +199,7 @@ bool cluster_file_is_foreign(const struct call *call, char origin[PATH_MAX])
     const char *own = find_default();
     snprintf(note, sizeof note, "%s/origin", call->paths.data);
 
-    return own != NULL && !options_given(&call->options, "cluster") &&
+    return own != nullptr && !options_given(&call->options, "cluster") &&
            raft_file_read(note, origin, PATH_MAX) > 0 && access(origin, F_OK) == 0 &&
            !raft_file_is_same(own, origin);
 }

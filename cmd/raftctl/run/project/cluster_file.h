@@ -11,7 +11,7 @@
 
 #define CLUSTER_FILE_DEFAULT "raftctl.yaml"
 
-/* The names under which a directory's cluster file is found. NULL ends the list. */
+/* The names under which a directory's cluster file is found. nullptr ends the list. */
 extern const char *const cluster_file_names[];
 
 /* Reads the file and prints its notices. With has_hosts its nodes may be on other hosts. An error
@@ -44,13 +44,14 @@ void cluster_file_protect(const struct call *call, const char *verb);
 
 #define LIKE_OPTION ONCE_OPTION(0, "like", "SERVER", "recipes", "use an installed recipe")
 
-/* Returns the path of -f, else ./raftctl.yaml; NULL = none. */
+/* Returns the path of -f, else ./raftctl.yaml; nullptr = none. */
 const char *cluster_file_path(const struct call *call);
 
 /* Returns the path of an installed recipe, valid until the next call. An error is fatal. */
 const char *cluster_file_recipe(const struct call *call, const char *like);
 
-/* Returns the path of -f, else that of the recipe of --like, else ./raftctl.yaml; NULL = none. */
+/* Returns the path of -f, else that of the recipe of --like, else ./raftctl.yaml; nullptr = none.
+ */
 const char *cluster_file_like(const struct call *call);
 
 /* Reads that path as cluster_file_read() does. The recipe of --like completes the file of -f. */

@@ -20,9 +20,9 @@ int clusters_call(const struct call *from, const char *name, struct call *call)
     *call = *from;
 
     /* The copy must not share what call_close() frees. */
-    call->shm = NULL;
-    call->view = NULL;
-    call->answer = NULL;
+    call->shm = nullptr;
+    call->view = nullptr;
+    call->answer = nullptr;
     return call_choose(call, name);
 }
 
@@ -41,12 +41,12 @@ static int list_folder(const struct call *call, const char *folder, struct clust
 {
     struct call one;
     DIR *dir = opendir(folder);
-    if (dir == NULL && exit_of_errno(errno) == EXIT_NOT_PERMITTED) {
+    if (dir == nullptr && exit_of_errno(errno) == EXIT_NOT_PERMITTED) {
         return complain(call, EXIT_NOT_PERMITTED, "cannot read directory %s: %s", folder,
                         strerror(errno));
     }
 
-    for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&dir)) != nullptr;) {
         if (raft_paths_is_name(name) && !has_name(clusters, name) &&
             clusters_call(call, name, &one) == EXIT_DONE && call_exists(&one)) {
             clusters->names = raft_array_reserve(clusters->names, &clusters->room,

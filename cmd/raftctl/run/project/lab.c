@@ -28,7 +28,7 @@ static int run_script(const struct call *call, const char *mode, const char *fol
         return complain(call, EXIT_FALSE, "cannot find " SCRIPT " (reinstall raftctl)");
     }
 
-    const char *argv[] = {"/bin/sh", script, mode, folder, program, NULL};
+    const char *argv[] = {"/bin/sh", script, mode, folder, program, nullptr};
     int code = run_for_line((char *const *)argv, output, PATH_MAX);
     if (code == 0) {
         return EXIT_DONE;
@@ -42,7 +42,7 @@ static void warn_if_beside(const struct call *call, const char *folder, const ch
 {
     char given[PATH_MAX];
     char real[PATH_MAX];
-    if (realpath(folder, given) == NULL || realpath(found, real) == NULL) {
+    if (realpath(folder, given) == nullptr || realpath(found, real) == nullptr) {
         return;
     }
 
@@ -57,7 +57,7 @@ static void warn_if_beside(const struct call *call, const char *folder, const ch
 static void warn_of_others(const struct call *call, const char *folder, const char *found)
 {
     char others[PATH_MAX] = "";
-    if (run_script(call, "--others", folder, NULL, others) == EXIT_DONE && others[0] != '\0') {
+    if (run_script(call, "--others", folder, nullptr, others) == EXIT_DONE && others[0] != '\0') {
         call_warn(call,
                   "using only the Raft implementation in %s; to run a different one, pass its "
                   "directory: %s",
@@ -70,8 +70,8 @@ bool lab_folder(const char *line, char folder[PATH_MAX])
 {
     char message[256];
     struct raft_words words;
-    bool is_lab = raft_words_split(line, &(struct raft_words_rules){.value = NULL}, &words, message,
-                                   sizeof message) &&
+    bool is_lab = raft_words_split(line, &(struct raft_words_rules){.value = nullptr}, &words,
+                                   message, sizeof message) &&
                   words.count == 2 && strcmp(words.words[0], "../" PROGRAM) == 0;
 
     if (is_lab) {
@@ -89,7 +89,7 @@ void lab_plan(const struct call *call, const char *folder, bool is_new,
         say(call, "building the lab in %s", folder);
     }
 
-    must(run_script(call, is_new ? "--check" : "--find", folder, NULL, found));
+    must(run_script(call, is_new ? "--check" : "--find", folder, nullptr, found));
     warn_if_beside(call, folder, found);
     warn_of_others(call, folder, found);
 
@@ -146,7 +146,7 @@ int lab_build_cached(const struct call *call, const char *folder, char program[P
     char message[512] = "";
     struct raft_paths paths;
 
-    must(run_script(call, "--find", folder, NULL, found));
+    must(run_script(call, "--find", folder, nullptr, found));
     warn_if_beside(call, folder, found);
     warn_of_others(call, folder, found);
 

@@ -25,7 +25,7 @@ static void find_project(const struct link_hint *hint, char folder[PATH_MAX])
     char file[PATH_MAX];
     raft_text_format(file, sizeof file, "%s", options_text(&hint->call->options, "file", "."));
 
-    if (hint->spec != NULL && hint->spec->project_links.names[0] != 0) {
+    if (hint->spec != nullptr && hint->spec->project_links.names[0] != 0) {
         raft_text_format(folder, PATH_MAX, "%s", hint->spec->project_links.folder);
     } else {
         bool is_stored = strcmp(basename(file), "cluster.json") == 0;
@@ -44,7 +44,7 @@ void link_hint_init(struct link_hint *hint, const struct call *call, const struc
 
     char folder[PATH_MAX];
     find_project(hint, folder);
-    if (realpath(folder, hint->project) == NULL) {
+    if (realpath(folder, hint->project) == nullptr) {
         hint->project[0] = 0;
     }
 }
@@ -79,7 +79,7 @@ static bool exists(const char *folder, const char *name)
 
 static void add_literal(char pattern[PATTERN_BYTES], char letter)
 {
-    append(pattern, PATTERN_BYTES, strchr("\\*?[", letter) != NULL ? "\\%c" : "%c", letter);
+    append(pattern, PATTERN_BYTES, strchr("\\*?[", letter) != nullptr ? "\\%c" : "%c", letter);
 }
 
 /* The nodes differ only in numbers. So if n1 needs node1.json, the others need their own. */
@@ -130,7 +130,7 @@ static void add_matches(const char *project, const char *path, struct link_hint_
     write_pattern(project, name, pattern);
 
     glob_t found;
-    if (glob(pattern, 0, NULL, &found) == 0) {
+    if (glob(pattern, 0, nullptr, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++) {
             const char *match = found.gl_pathv[i] + strlen(project) + 1;
             if (differs_in_numbers(match, name)) {
@@ -150,7 +150,7 @@ static void note_write(struct link_hint *hint, const char *path)
         return;
     }
 
-    for (char *end = name + strlen(name); end != NULL; end = strrchr(name, '/')) {
+    for (char *end = name + strlen(name); end != nullptr; end = strrchr(name, '/')) {
         *end = 0;
         add_matches(hint->project, name, &hint->written);
     }
@@ -200,13 +200,13 @@ static void add_errors(const struct link_hint *hint, const char *errors,
                        struct link_hint_paths *paths)
 {
     char *copy = raft_strdup(errors);
-    for (char *lines = copy, *line; (line = strsep(&lines, "\n")) != NULL;) {
+    for (char *lines = copy, *line; (line = strsep(&lines, "\n")) != nullptr;) {
         if (isspace((unsigned char)line[0])) {
             continue;
         }
 
-        bool names_module = strstr(line, "No module named ") != NULL;
-        for (const char *word; (word = strsep(&line, " \t'\"`:;,=()[]{}")) != NULL;) {
+        bool names_module = strstr(line, "No module named ") != nullptr;
+        for (const char *word; (word = strsep(&line, " \t'\"`:;,=()[]{}")) != nullptr;) {
             add_matches(hint->project, skip_node_folder(hint, word), paths);
             if (names_module) {
                 add_module(hint, word, paths);
@@ -221,8 +221,8 @@ static void add_argument(const struct link_hint *hint, const char *argument,
                          struct link_hint_paths *paths)
 {
     const char *equals = strchr(argument, '=');
-    char *copy = raft_strdup(equals != NULL ? equals + 1 : argument);
-    for (char *rest = copy, *part; (part = strsep(&rest, ":")) != NULL;) {
+    char *copy = raft_strdup(equals != nullptr ? equals + 1 : argument);
+    for (char *rest = copy, *part; (part = strsep(&rest, ":")) != nullptr;) {
         part[strcspn(part, "*")] = 0;
         add_matches(hint->project, part, paths);
     }
@@ -267,7 +267,7 @@ static bool add_links(const struct link_hint *hint, const struct link_hint_paths
     for (uint32_t i = 0; i < paths->count; i++) {
         const char *path = paths->list[i];
         char why[128];
-        if (strchr(path, ',') == NULL && !may_be_written(hint, path) &&
+        if (strchr(path, ',') == nullptr && !may_be_written(hint, path) &&
             !raft_project_links_cover(links, path)) {
             has_new |= raft_project_links_add(links, hint->project, path, why, sizeof why);
         }
@@ -277,8 +277,8 @@ static bool add_links(const struct link_hint *hint, const struct link_hint_paths
 
 static struct raft_project_links copy_links(const struct link_hint *hint)
 {
-    return hint->spec != NULL ? hint->spec->project_links
-                              : (struct raft_project_links){.names = ""};
+    return hint->spec != nullptr ? hint->spec->project_links
+                                 : (struct raft_project_links){.names = ""};
 }
 
 bool link_hint_has_missed(const struct link_hint *hint)

@@ -23,7 +23,7 @@ struct link_hint_paths {
 
 struct link_hint {
     const struct call *call;
-    const struct raft_spec *spec; /* NULL = the program is only on the command line */
+    const struct raft_spec *spec; /* nullptr = the program is only on the command line */
     char project[PATH_MAX];       /* "" = no link can help */
     bool has_folders;             /* the nodes are those of the call's cluster, on disk */
     struct link_hint_paths missed;

@@ -28,7 +28,7 @@ static bool needs_full_path(const char *base, const char *path)
     char whole[PATH_MAX];
     raft_text_format(whole, sizeof whole, "%s/%s", base, path);
     char *open_end = strpbrk(whole + strlen(base), "{*");
-    if (open_end != NULL) {
+    if (open_end != nullptr) {
         *open_end = '\0';
         *strrchr(whole, '/') = '\0';
     }
@@ -138,7 +138,8 @@ bool path_hint_applies(const struct call *call, const struct raft_spec *spec)
     if (options_given(options, "like") || options_given(options, "lab")) {
         return false;
     }
-    return !options_given(options, "folder") && (spec == NULL || spec->program_folder[0] == '\0');
+    return !options_given(options, "folder") &&
+           (spec == nullptr || spec->program_folder[0] == '\0');
 }
 
 bool path_hint_split_program(const struct call *call, const struct raft_spec *spec,
@@ -149,12 +150,12 @@ bool path_hint_split_program(const struct call *call, const struct raft_spec *sp
     char why[128];
     *words = (struct raft_words){.count = 0};
 
-    if (spec == NULL && raft_spec_program_make((char *const *)options->argv + options->plain,
-                                               (size_t)(options->argc - options->plain), ".", line,
-                                               why, sizeof why) != RAFT_OK) {
+    if (spec == nullptr && raft_spec_program_make((char *const *)options->argv + options->plain,
+                                                  (size_t)(options->argc - options->plain), ".",
+                                                  line, why, sizeof why) != RAFT_OK) {
         return false;
     }
-    return raft_words_split(spec != NULL ? spec->program : line, &(struct raft_words_rules){0},
+    return raft_words_split(spec != nullptr ? spec->program : line, &(struct raft_words_rules){0},
                             words, why, sizeof why);
 }
 
@@ -164,7 +165,7 @@ static bool write_run(struct path_search *search, const char *file, const char *
 {
     char copy[PATH_MAX];
     raft_text_format(copy, sizeof copy, "%s", file);
-    if (realpath(dirname(copy), search->base) == NULL) {
+    if (realpath(dirname(copy), search->base) == nullptr) {
         return false;
     }
 
@@ -190,9 +191,9 @@ bool path_hint_print(const struct call *call, const struct raft_spec *spec, FILE
 
     bool is_found = false;
     if (options_given(options, "file")) {
-        is_found = spec != NULL &&
+        is_found = spec != nullptr &&
                    write_run(&search, options_text(options, "file", ""), spec->program, line);
-    } else if (realpath(".", search.base) != NULL) {
+    } else if (realpath(".", search.base) != nullptr) {
         write_call(call, "", before);
         append(before, sizeof before, " --");
         is_found = write_line(&search, options->argv + options->plain,
@@ -211,15 +212,15 @@ bool path_hint_print(const struct call *call, const struct raft_spec *spec, FILE
 bool path_hint_print_placeholder(const struct call *call, const struct raft_spec *spec, FILE *out)
 {
     const struct options *options = &call->options;
-    if (spec != NULL && raft_spec_has_recipe(spec)) {
+    if (spec != nullptr && raft_spec_has_recipe(spec)) {
         return false;
     }
 
-    const char *word = spec != NULL ? raft_recipe_find_node_word(spec->program) : NULL;
-    for (int i = options->plain; spec == NULL && word == NULL && i < options->argc; i++) {
+    const char *word = spec != nullptr ? raft_recipe_find_node_word(spec->program) : nullptr;
+    for (int i = options->plain; spec == nullptr && word == nullptr && i < options->argc; i++) {
         word = raft_recipe_find_node_word(options->argv[i]);
     }
-    if (word == NULL) {
+    if (word == nullptr) {
         return false;
     }
 

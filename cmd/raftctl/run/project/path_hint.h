@@ -13,7 +13,7 @@
 #include "command/command.h"
 #include "spec/spec.h"
 
-/* In these functions, `spec` may be NULL if the call names no file. */
+/* In these functions, `spec` may be nullptr if the call names no file. */
 
 /* False: the nodes run in the user's directory already, or the command is not the user's. */
 bool path_hint_applies(const struct call *call, const struct raft_spec *spec);

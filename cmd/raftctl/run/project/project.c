@@ -21,7 +21,7 @@ static void write_record(const struct call *call, const char *name, const char *
     snprintf(record, sizeof record, "%s/%s", call->paths.data, name);
 
     /* A pipe has no path, and neither has a working directory that was deleted. */
-    if (realpath(path, real) == NULL) {
+    if (realpath(path, real) == nullptr) {
         return;
     }
 
@@ -40,7 +40,7 @@ static bool read_record(const struct raft_paths *paths, const char *name, char p
 void project_record_creation(const struct call *call, const char *file)
 {
     write_record(call, "created-in", ".");
-    if (file != NULL) {
+    if (file != nullptr) {
         write_record(call, "created-from", file);
     }
 }
@@ -48,7 +48,7 @@ void project_record_creation(const struct call *call, const char *file)
 /* Finds the cluster file in a directory, whose path has no trailing slash. */
 static bool find_file_in(const char *directory, char file[PATH_MAX])
 {
-    for (const char *const *name = cluster_file_names; *name != NULL; name++) {
+    for (const char *const *name = cluster_file_names; *name != nullptr; name++) {
         raft_text_format(file, PATH_MAX, "%s/%s", directory, *name);
         if (access(file, F_OK) == 0) {
             return true;
@@ -60,7 +60,7 @@ static bool find_file_in(const char *directory, char file[PATH_MAX])
 /* Finds the cluster file of the nearest parent that has one. It overwrites `directory`. */
 static bool find_file_in_parents(char *directory, char file[PATH_MAX])
 {
-    for (char *slash; (slash = strrchr(directory, '/')) != NULL;) {
+    for (char *slash; (slash = strrchr(directory, '/')) != nullptr;) {
         *slash = 0;
         if (find_file_in(directory, file)) {
             return true;
@@ -72,7 +72,7 @@ static bool find_file_in_parents(char *directory, char file[PATH_MAX])
 static bool find_file_above(char file[PATH_MAX])
 {
     char directory[PATH_MAX];
-    if (getcwd(directory, sizeof directory) == NULL || find_file_in(directory, file)) {
+    if (getcwd(directory, sizeof directory) == nullptr || find_file_in(directory, file)) {
         return false;
     }
     return find_file_in_parents(directory, file);
@@ -190,7 +190,7 @@ void project_choose(struct call *call)
     must(call_choose(call, project.cluster));
 
     /* A script's commands must not print it, because `let` and `expect` read their stderr. */
-    if (call->quiet || getenv("RAFTCTL_IN_RUN") != NULL) {
+    if (call->quiet || getenv("RAFTCTL_IN_RUN") != nullptr) {
         return;
     }
 
@@ -215,7 +215,7 @@ static bool was_created_here(const struct call *call, const struct project *proj
 {
     char here[PATH_MAX];
     char there[PATH_MAX];
-    if (getcwd(here, sizeof here) == NULL || !read_record(&call->paths, "created-in", there)) {
+    if (getcwd(here, sizeof here) == nullptr || !read_record(&call->paths, "created-in", there)) {
         return false;
     }
 
@@ -258,7 +258,7 @@ static void spell_as_shell(const char *path, char spelled[PATH_MAX])
 {
     char here[PATH_MAX];
     char *logical = get_current_dir_name();
-    if (logical != NULL && getcwd(here, sizeof here) != NULL && is_within(path, here)) {
+    if (logical != nullptr && getcwd(here, sizeof here) != nullptr && is_within(path, here)) {
         raft_text_format(spelled, PATH_MAX, "%s%s", logical, path + strlen(here));
     } else {
         raft_text_format(spelled, PATH_MAX, "%s", path);
@@ -270,7 +270,7 @@ bool project_is_nested(const char *inner, const char *outer)
 {
     char inner_real[PATH_MAX];
     char outer_real[PATH_MAX];
-    if (realpath(inner, inner_real) == NULL || realpath(outer, outer_real) == NULL ||
+    if (realpath(inner, inner_real) == nullptr || realpath(outer, outer_real) == nullptr ||
         strcmp(inner_real, outer_real) == 0) {
         return false;
     }
@@ -282,7 +282,7 @@ bool project_is_nested(const char *inner, const char *outer)
 static bool find_file_of_directory(const char *tests, char file[PATH_MAX])
 {
     char real[PATH_MAX];
-    if (realpath(tests, real) == NULL) {
+    if (realpath(tests, real) == nullptr) {
         return false;
     }
 

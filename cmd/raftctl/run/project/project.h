@@ -19,7 +19,7 @@ struct project {
     char cluster[RAFT_CLUSTER_NAME_MAX + 1];
 };
 
-/* Records where the new cluster of the call was created, and from which file (NULL = none). */
+/* Records where the new cluster of the call was created, and from which file (nullptr = none). */
 void project_record_creation(const struct call *call, const char *file);
 
 /* Finds the cluster file from which the cluster was created. False: none is recorded. */

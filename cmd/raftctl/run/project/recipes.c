@@ -17,22 +17,22 @@ bool recipes_find(const char *name, char path[PATH_MAX])
     char installed[PATH_MAX];
     raft_text_format(relative, sizeof relative, RECIPES_FOLDER "/%.32s.yaml", name);
     return raft_paths_is_name(name) && find_installed(relative, installed, sizeof installed) &&
-           realpath(installed, path) != NULL;
+           realpath(installed, path) != nullptr;
 }
 
 void recipes_list(const char *joint, char text[RECIPES_TEXT])
 {
     char folder[PATH_MAX];
-    struct dirent **entries = NULL;
+    struct dirent **entries = nullptr;
     int count = find_installed(RECIPES_FOLDER, folder, sizeof folder)
-                    ? scandir(folder, &entries, NULL, alphasort)
+                    ? scandir(folder, &entries, nullptr, alphasort)
                     : -1;
 
     text[0] = '\0';
     for (int i = 0; i < count; i++) {
         char *name = entries[i]->d_name;
         char *suffix = strrchr(name, '.');
-        if (suffix != NULL && strcmp(suffix, ".yaml") == 0) {
+        if (suffix != nullptr && strcmp(suffix, ".yaml") == 0) {
             *suffix = '\0';
             if (raft_paths_is_name(name)) {
                 raft_text_join(text, RECIPES_TEXT, joint, "%s", name);

@@ -18,7 +18,7 @@ static bool find_file(const struct call *call, const char *directory, char path[
 {
     const char *local = cluster_file_path(call);
     bool is_found = project_find_file_of_test(directory, path);
-    if (local == NULL) {
+    if (local == nullptr) {
         return is_found;
     }
 
@@ -34,7 +34,7 @@ static bool find_file(const struct call *call, const char *directory, char path[
     return true;
 }
 
-/* Returns the name of the cluster in the project's file, or NULL. The command that uses the file
+/* Returns the name of the cluster in the project's file, or nullptr. The command that uses the file
  * reports its errors. */
 static const char *take_project(const struct call *call, const char *directory,
                                 struct subject *subject)
@@ -42,17 +42,17 @@ static const char *take_project(const struct call *call, const char *directory,
     static struct raft_spec_file file; /* too large for a stack */
     char message[256];
     if (!find_file(call, directory, subject->path)) {
-        return NULL;
+        return nullptr;
     }
 
     subject->origin = SUBJECT_PROJECT;
     raft_spec_file_finish(&file);
     if (raft_spec_load_hosts(subject->path, &file, message, sizeof message) != RAFT_OK) {
-        return NULL;
+        return nullptr;
     }
 
     subject->spec = &file.spec;
-    return (file.given & RAFT_SPEC_GIVEN_NAME) != 0 ? file.spec.name : NULL;
+    return (file.given & RAFT_SPEC_GIVEN_NAME) != 0 ? file.spec.name : nullptr;
 }
 
 /* Returns false if the cluster does not exist. */
@@ -80,8 +80,8 @@ static void take_asked(struct call *call, const char *directory, struct subject 
     }
 
     const char *name = take_project(call, directory, subject);
-    bool is_invalid = subject->origin == SUBJECT_PROJECT && subject->spec == NULL;
-    if (!is_invalid && (name == NULL || strcmp(name, asked) != 0)) {
+    bool is_invalid = subject->origin == SUBJECT_PROJECT && subject->spec == nullptr;
+    if (!is_invalid && (name == nullptr || strcmp(name, asked) != 0)) {
         must(call_open(call, false)); /* It reports that the cluster does not exist. */
     }
 }
@@ -131,7 +131,7 @@ void subject_find(struct call *call, const struct subject_query *query, struct s
 
     /* The file may only name a cluster that got its program from the command line of `up`. */
     const char *name = take_project(call, query->directory, subject);
-    if (name == NULL || subject_has_program(subject)) {
+    if (name == nullptr || subject_has_program(subject)) {
         return;
     }
 
@@ -145,5 +145,5 @@ bool subject_has_program(const struct subject *subject)
     if (subject->origin != SUBJECT_CLUSTER && subject->origin != SUBJECT_PROJECT) {
         return false;
     }
-    return subject->spec == NULL || raft_spec_kind(subject->spec) != RAFT_KIND_BUILT_IN;
+    return subject->spec == nullptr || raft_spec_kind(subject->spec) != RAFT_KIND_BUILT_IN;
 }

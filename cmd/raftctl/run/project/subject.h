@@ -30,7 +30,7 @@ struct subject {
 
     /* The rest is set only for a cluster and a project. */
     char path[PATH_MAX];          /* the cluster file, or the cluster's stored description */
-    const struct raft_spec *spec; /* valid until the next search; NULL = the file is invalid */
+    const struct raft_spec *spec; /* valid until the next search; nullptr = the file is invalid */
 };
 
 /* The project's file is that of the working directory, else the nearest one in or above the test's

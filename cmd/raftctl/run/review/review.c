@@ -34,7 +34,7 @@ static struct step_name name_skip(uint64_t run)
 
 void review_skip(const struct call *call)
 {
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         (void)test_repeats(name_skip(raft_shm_run(call->shm)).text); /* It only takes a note. */
     }
 }
@@ -169,7 +169,7 @@ static void record_doubts(const struct call *call, const struct raft_view_checks
 void review_doubts(const struct call *call)
 {
     /* Only a Raft that is observed from outside leaves doubts. */
-    if (!test_is_running() || call->shm == NULL || raft_view_can(call->view, RAFT_CAN_REPORT) ||
+    if (!test_is_running() || call->shm == nullptr || raft_view_can(call->view, RAFT_CAN_REPORT) ||
         test_has_taken(name_skip(raft_shm_run(call->shm)).text)) {
         return;
     }
@@ -240,7 +240,7 @@ int review_cluster(struct call *call)
     review_finished_runs(call);
 
     int code = call_open(call, true);
-    if (code == EXIT_DONE && call->shm != NULL) {
+    if (code == EXIT_DONE && call->shm != nullptr) {
         await_exit_events(call);
         review_present_run(call);
     }

@@ -22,7 +22,7 @@ static const struct option_row break_options[] = {
     LIST_OPTION('n', "node", "TARGET", "targets", "break only at these nodes"),
     LIST_OPTION('p', "peer", "TARGET", "targets", "match only messages from or to these nodes"),
     LIST_OPTION(0, "type", "TYPE,..", "message-types", "match only these message types"),
-    ONCE_OPTION(0, "if", "COND", NULL,
+    ONCE_OPTION(0, "if", "COND", nullptr,
                 "break only if COND is true, such as 'term>3 & role=leader'"),
     ONCE_OPTION(0, "then", "ACTION", "break-actions", "action to take on a hit (default: freeze)"),
     COUNT_OPTION(0, "skip", "N", 0, INT64_MAX, "ignore the first N hits"),
@@ -70,8 +70,8 @@ static struct raft_break check_add_arguments(const struct call *call)
 {
     struct raft_break breakpoint = {.id = 0};
     char message[512] = "";
-    const char *type = options_text(&call->options, "type", NULL);
-    const char *condition = options_text(&call->options, "if", NULL);
+    const char *type = options_text(&call->options, "type", nullptr);
+    const char *condition = options_text(&call->options, "if", nullptr);
     const char *action = options_text(&call->options, "then", "freeze");
 
     if (call->argc < 2) {
@@ -89,11 +89,11 @@ static struct raft_break check_add_arguments(const struct call *call)
 
     must_succeed(call, raft_break_read_point(&breakpoint, call->argv[1], message, sizeof message),
                  message);
-    if (type != NULL) {
+    if (type != nullptr) {
         must_succeed(call, raft_break_read_types(&breakpoint, type, message, sizeof message),
                      message);
     }
-    if (condition != NULL) {
+    if (condition != nullptr) {
         must_succeed(call, raft_break_read_terms(&breakpoint, condition, message, sizeof message),
                      message);
     }
@@ -126,7 +126,7 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
 {
     const uint64_t of_clients = 1U << RAFT_BREAK_REQUEST | 1U << RAFT_BREAK_REPLY;
     const char *unread = explain_unread_messages(call);
-    if (unread == NULL && raft_view_reads_traffic(call->view)) {
+    if (unread == nullptr && raft_view_reads_traffic(call->view)) {
         unread = "raftctl reads the messages of this server, but cannot hold them back";
     }
 
@@ -150,9 +150,9 @@ static void warn_of_unseen_point(const struct call *call, const struct raft_brea
             test_warn(call, "this breakpoint will never trigger: the recipe has no probe (raftctl "
                             "help servers)");
         }
-    } else if (unread != NULL && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
+    } else if (unread != nullptr && (point == RAFT_POINT_TERM || point == RAFT_POINT_COMMIT)) {
         test_warn(call, "this breakpoint will never trigger: %s", unread);
-    } else if (unread != NULL && !sees_types) {
+    } else if (unread != nullptr && !sees_types) {
         test_warn(call, "this breakpoint will never trigger on a message between nodes: %s",
                   unread);
     }
@@ -193,7 +193,7 @@ static void add_nodes(const struct call *call, struct raft_json *request, const 
     must(call_target(call, options_text(&call->options, option, ""), &nodes));
     struct raft_json *ids = raft_json_add_array(request, key);
     for (uint32_t i = 0; i < nodes.count; i++) {
-        raft_json_add_integer(ids, NULL, nodes.ids[i]);
+        raft_json_add_integer(ids, nullptr, nodes.ids[i]);
     }
 
     snprintf(later, sizeof later, "%s_later", key);
@@ -227,7 +227,7 @@ static int add_break(struct call *call)
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
     /* Confirms with the arguments as they were typed, or else with the point alone. */
     bool begins_with_verb = strncmp(call->typed, verb, strlen(verb)) == 0;
-    print_change(call, answer, NULL, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
+    print_change(call, answer, nullptr, "b%" PRId64 " %s", raft_json_integer(answer, "id", 0),
                  begins_with_verb ? call->typed + strlen(verb) : call->argv[1]);
 
     if (options_given(&call->options, "once") && !options_given(&call->options, "count") &&
@@ -305,7 +305,7 @@ static int remove_breaks(struct call *call)
     }
 
     raft_json_add_integer(call->answer, "removed", removed); /* the sum of all answers */
-    print_change(call, call->answer, NULL, "removed %" PRId64 " breakpoint%s", removed,
+    print_change(call, call->answer, nullptr, "removed %" PRId64 " breakpoint%s", removed,
                  raft_plural((uint64_t)removed));
     return EXIT_DONE;
 }
@@ -313,7 +313,7 @@ static int remove_breaks(struct call *call)
 static void print_breaks(const struct call *call)
 {
     struct table table;
-    table_begin(&table, (const char *[]){"ID", "HITS", "BREAKPOINT", NULL});
+    table_begin(&table, (const char *[]){"ID", "HITS", "BREAKPOINT", nullptr});
     table.right = 1 << 1; /* HITS */
 
     for (uint32_t i = 0; i < RAFT_BREAKS_MAX; i++) {
@@ -378,8 +378,8 @@ static void check_break(struct call *call)
     const struct break_verb *verb = find_verb(call);
     if (verb->run == add_break) {
         (void)check_add_arguments(call);
-        check_target(call, options_text(&call->options, "node", NULL));
-        check_target(call, options_text(&call->options, "peer", NULL));
+        check_target(call, options_text(&call->options, "node", nullptr));
+        check_target(call, options_text(&call->options, "peer", nullptr));
         return;
     }
 

@@ -59,7 +59,7 @@ static void print_hit(const struct call *call, uint64_t after)
     struct raft_shm_cursor cursor = {.next = after + 1};
     struct raft_shm_event event;
     while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        if (!is_freezing_hit(&event, NULL)) {
+        if (!is_freezing_hit(&event, nullptr)) {
             continue;
         }
 
@@ -91,7 +91,7 @@ static int run_continue(struct call *call)
         must_send_to_supervisor(call, request_new(call, "thaw"), TIMEOUT_MS);
 
     if (!waits) {
-        print_change(call, answer, NULL, "%s",
+        print_change(call, answer, nullptr, "%s",
                      raft_json_bool(answer, "already", false) ? "not frozen" : "thawed");
         return EXIT_DONE;
     }

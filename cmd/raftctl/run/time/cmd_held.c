@@ -128,7 +128,7 @@ static void pass_all(struct call *call, const char *target)
         struct raft_json *held = raft_json_take(parked_ask(call, nodes.ids[n], "held"), "held");
         for (size_t i = 0; i < raft_json_count(held); i++) {
             const struct raft_json *row = raft_json_at(held, i);
-            if (raft_json_string(row, "type", NULL) != NULL) {
+            if (raft_json_string(row, "type", nullptr) != nullptr) {
                 pass_one(call, (struct message_name){nodes.ids[n],
                                                      (uint64_t)raft_json_integer(row, "id", 0)});
                 is_passed = true;
@@ -148,7 +148,7 @@ static void pass_messages(struct call *call)
 
     must(call_open(call, false));
     for (int i = 1; i < call->argc; i++) {
-        if (strchr(call->argv[i], '.') == NULL) {
+        if (strchr(call->argv[i], '.') == nullptr) {
             pass_all(call, call->argv[i]);
             continue;
         }
@@ -176,9 +176,9 @@ static void add_messages(struct table *table, raft_id id, const struct raft_json
         table_add(table, PLAIN, "%s", name);
 
         bool is_outgoing = raft_json_bool(message, "out", false);
-        const char *title = raft_json_string(message, "title", NULL);
+        const char *title = raft_json_string(message, "title", nullptr);
         table_add(table, PLAIN, "%s", is_outgoing ? "out" : "in");
-        if (title != NULL && !parked_is_scripted()) {
+        if (title != nullptr && !parked_is_scripted()) {
             table_add(table, PLAIN, "%s %s %s: %s", title, is_outgoing ? "to" : "from",
                       raft_json_string(message, "peer", "?"),
                       raft_json_string(message, "summary", ""));
@@ -278,11 +278,11 @@ static void list_held(struct call *call)
     (void)raft_target_join(call->argc, call->argv, target,
                            sizeof target); /* A longer list is cut. */
     must(call_open(call, false));
-    parked_find(call, call->argc > 0 ? target : NULL, true, &nodes);
+    parked_find(call, call->argc > 0 ? target : nullptr, true, &nodes);
 
     struct raft_json *json = new_object("raftctl.held/1", call->paths.name);
     struct raft_json *all = raft_json_add_array(json, "nodes");
-    table_begin(&table, (const char *[]){"ID", "WAY", "INPUT", NULL});
+    table_begin(&table, (const char *[]){"ID", "WAY", "INPUT", nullptr});
 
     for (uint32_t i = 0; i < nodes.count; i++) {
         struct raft_json *answer = parked_ask(call, nodes.ids[i], "held");
@@ -291,7 +291,7 @@ static void list_held(struct call *call)
         }
         add_node(&table, nodes.ids[i], answer);
         if (call->json) {
-            raft_json_add(all, NULL, node_json(nodes.ids[i], answer));
+            raft_json_add(all, nullptr, node_json(nodes.ids[i], answer));
         }
     }
 
@@ -318,7 +318,7 @@ static void check_held(struct call *call)
     }
 
     for (int i = 1; i < call->argc; i++) {
-        if (strchr(call->argv[i], '.') != NULL) {
+        if (strchr(call->argv[i], '.') != nullptr) {
             (void)parse_name(call, call->argv[i]);
         } else {
             check_target(call, call->argv[i]);

@@ -87,7 +87,7 @@ static int run_poke(struct call *call)
     }
 
     /* An edit marks the cluster for ever, so one that changes nothing is not sent. */
-    if (edit.term < 0 && edit.vote < 0 && raft_json_get(request, "truncate") == NULL &&
+    if (edit.term < 0 && edit.vote < 0 && raft_json_get(request, "truncate") == nullptr &&
         raft_json_count(raft_json_get(request, "append")) == 0) {
         raft_json_free(&request);
         say(call, "n%u already has this log", id);
@@ -101,7 +101,7 @@ static int run_poke(struct call *call)
 
 static void read_field(const struct call *call, const char *text, struct edit *edit)
 {
-    int64_t *field = NULL;
+    int64_t *field = nullptr;
     if (strncmp(text, "term=", 5) == 0) {
         field = &edit->term;
     } else if (strncmp(text, "vote=", 5) == 0) {
@@ -110,7 +110,7 @@ static void read_field(const struct call *call, const char *text, struct edit *e
         field = &edit->first;
     }
 
-    if (field == NULL) {
+    if (field == nullptr) {
         fatal(call, EXIT_USAGE,
               "invalid edit \"%s\": expected a form such as term=5, vote=n3 or log=1,1,2 (see "
               "raftctl help poke)",
@@ -155,9 +155,9 @@ static int64_t read_number(const struct call *call, const char *text, const char
 static void read_log(const struct call *call, const char *text, struct edit *edit)
 {
     const char *colon = strchr(text, ':');
-    const char *at = colon != NULL ? colon + 1 : text;
+    const char *at = colon != nullptr ? colon + 1 : text;
     edit->first =
-        colon != NULL ? read_number(call, text, text, (size_t)(colon - text), "index") : 1;
+        colon != nullptr ? read_number(call, text, text, (size_t)(colon - text), "index") : 1;
 
     for (bool has_more = *at != 0; has_more;) {
         size_t bytes = strcspn(at, ",");
@@ -202,7 +202,7 @@ static struct raft_json *make_log_request(struct call *call, raft_id id, struct 
     struct raft_json *request = request_new(call, "poke");
     struct raft_json *terms = raft_json_add_array(request, "append");
     for (uint32_t i = same; i < edit->count; i++) {
-        raft_json_add_integer(terms, NULL, edit->terms[i]);
+        raft_json_add_integer(terms, nullptr, edit->terms[i]);
     }
     if (edit->first + same <= last) {
         raft_json_add_integer(request, "truncate", edit->first + same);

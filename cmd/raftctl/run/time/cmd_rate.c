@@ -34,7 +34,7 @@ static int64_t read_ppm(const struct call *call)
 {
     const char *text = call->argv[0];
     const double rate_max = 1e6; /* against overflow; the supervisor checks the real limits */
-    char *end = NULL;
+    char *end = nullptr;
     double rate = strtod(text, &end);
     if (end != text && *end == 'x') {
         end++;
@@ -97,7 +97,7 @@ static int run_rate(struct call *call)
     struct raft_json *request = request_new(call, "rate");
     raft_json_add_integer(request, "ppm", ppm);
     const struct raft_json *answer = must_send_to_supervisor(call, request, TIMEOUT_MS);
-    print_change(call, answer, NULL, "rate %g, it was %g", (double)ppm / REAL_RATE_PPM,
+    print_change(call, answer, nullptr, "rate %g, it was %g", (double)ppm / REAL_RATE_PPM,
                  (double)raft_json_integer(answer, "former", REAL_RATE_PPM) / REAL_RATE_PPM);
     return EXIT_DONE;
 }

@@ -118,13 +118,13 @@ static void print_passed(const struct call *call, const struct passed *passed)
 static void note_passed(const struct call *call, const struct next_step *choice,
                         struct raft_json *answer, struct passed *passed)
 {
-    const char *command = raft_json_string(raft_json_get(answer, "input"), "content", NULL);
+    const char *command = raft_json_string(raft_json_get(answer, "input"), "content", nullptr);
     bool has_changed = has_items(answer, "changes");
     passed->has_changed |= has_changed;
 
     if (call->json) {
         parked_print(call, choice->id, answer);
-    } else if (choice->is_client && command != NULL && has_changed) {
+    } else if (choice->is_client && command != nullptr && has_changed) {
         append(passed->text, sizeof passed->text, "%s %.60s at n%u",
                passed->text[0] != '\0' ? "," : ":", command, choice->id);
     }
@@ -191,7 +191,7 @@ static bool reaches_a_node(const struct call *call, raft_id from, const struct r
     for (size_t i = 0; i < raft_json_count(receivers); i++) {
         raft_id to = (raft_id)raft_json_integer_at(receivers, i, 0);
         const struct raft_view_node *node = raft_view_find(view, to);
-        if (node != NULL && raft_view_is_up(node) &&
+        if (node != nullptr && raft_view_is_up(node) &&
             !raft_faults_is_cut(&view->faults, view->now, from, to)) {
             return true;
         }
@@ -308,7 +308,7 @@ static uint64_t find_idle_max(const struct call *call)
 /* Steps until the condition is true. */
 static int step_until(struct call *call, const struct raft_target *nodes, const char *text)
 {
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     struct raft_shm_cursor cursor = {.next = 1};
     uint64_t steps_max = options_number(&call->options, "count", MANY_STEPS);
     uint64_t idle_max = find_idle_max(call);
@@ -337,21 +337,21 @@ static int step_until(struct call *call, const struct raft_target *nodes, const 
 
 static void check_step(struct call *call)
 {
-    const char *until = options_text(&call->options, "until", NULL);
+    const char *until = options_text(&call->options, "until", nullptr);
     bool is_all = options_given(&call->options, "all");
-    if (until != NULL && is_all) {
+    if (until != nullptr && is_all) {
         fatal(call, EXIT_USAGE, "--all and --until cannot be used together");
     }
-    if (options_given(&call->options, "message") && (until != NULL || is_all)) {
+    if (options_given(&call->options, "message") && (until != nullptr || is_all)) {
         fatal(call, EXIT_USAGE, "--message cannot be used with --all or --until");
     }
-    if (options_given(&call->options, "change") && (until != NULL || is_all)) {
+    if (options_given(&call->options, "change") && (until != nullptr || is_all)) {
         fatal(call, EXIT_USAGE, "--change cannot be used with --all or --until");
     }
 
     check_targets(call);
-    if (until != NULL) {
-        struct raft_condition *condition = NULL;
+    if (until != nullptr) {
+        struct raft_condition *condition = nullptr;
         waiting_parse(call, 1, &until, 0, "--until: ", &condition);
         raft_condition_free(&condition);
     }
@@ -359,16 +359,16 @@ static void check_step(struct call *call)
 
 static int run_step(struct call *call)
 {
-    const char *until = options_text(&call->options, "until", NULL);
+    const char *until = options_text(&call->options, "until", nullptr);
     struct raft_target nodes;
     bool is_all = options_given(&call->options, "all");
     bool to_message = options_given(&call->options, "message");
     bool to_change = options_given(&call->options, "change");
 
     must(call_open(call, false));
-    parked_find(call, call->argc > 0 ? call->argv[0] : NULL, false, &nodes);
+    parked_find(call, call->argc > 0 ? call->argv[0] : nullptr, false, &nodes);
 
-    if (until != NULL || is_all) {
+    if (until != nullptr || is_all) {
         return is_all ? step_all(call, &nodes) : step_until(call, &nodes, until);
     }
 

@@ -29,12 +29,12 @@ void parked_find(struct call *call, const char *target, bool or_holding, struct 
     struct raft_target named;
     uint32_t frozen_count = 0;
 
-    must(call_target(call, target != NULL ? target : "all", &named));
+    must(call_target(call, target != nullptr ? target : "all", &named));
     *nodes = (struct raft_target){.count = 0};
     for (uint32_t i = 0; i < named.count; i++) {
         raft_id id = named.ids[i];
         const struct raft_view_node *node = raft_view_find(call->view, id);
-        bool is_up = node != NULL && node->process == RAFT_SHM_PROCESS_UP;
+        bool is_up = node != nullptr && node->process == RAFT_SHM_PROCESS_UP;
         if (is_up && raft_shm_is_gated(call->shm, node->slot)) {
             append(condition, sizeof condition, "%sn%u", frozen_count++ > 0 ? "," : "", id);
             nodes->ids[nodes->count++] = id;
@@ -77,7 +77,7 @@ static void print_json(const struct call *call, raft_id id, struct raft_json *an
     raft_json_add_id(json, "node", 'n', id);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         struct raft_json *value = raft_json_take(answer, keys[i]);
-        raft_json_add(json, keys[i], value != NULL ? value : raft_json_array());
+        raft_json_add(json, keys[i], value != nullptr ? value : raft_json_array());
     }
     print_object(json);
 }
@@ -116,7 +116,7 @@ static void print_compact(raft_id id, const struct raft_json *answer)
 
 bool parked_is_scripted(void)
 {
-    return getenv("RAFTCTL_IN_RUN") != NULL;
+    return getenv("RAFTCTL_IN_RUN") != nullptr;
 }
 
 void parked_print(const struct call *call, raft_id id, struct raft_json *answer)

@@ -10,8 +10,8 @@
 
 enum { PARKED_TIMEOUT_MS = 30000 };
 
-/* Finds the frozen nodes that are up among those of a target (NULL = all) and waits until they have
- * parked. There must be one. With or_holding, running nodes count too if a breakpoint holds
+/* Finds the frozen nodes that are up among those of a target (nullptr = all) and waits until they
+ * have parked. There must be one. With or_holding, running nodes count too if a breakpoint holds
  * messages there. The cluster must be open. */
 void parked_find(struct call *call, const char *target, bool or_holding, struct raft_target *nodes);
 

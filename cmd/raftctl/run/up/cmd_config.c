@@ -72,7 +72,7 @@ static struct raft_json *render_start_state(const struct raft_start_state *start
 
     struct raft_json *terms = raft_json_add_array(json, "log");
     for (size_t i = 0; i < start->entries_count; i++) {
-        raft_json_add_count(terms, NULL, start->entries[i].term);
+        raft_json_add_count(terms, nullptr, start->entries[i].term);
     }
     return json;
 }
@@ -83,19 +83,19 @@ static void add_endpoint(struct raft_json *to, const char *key,
 {
     char text[96];
     raft_endpoint_text(endpoint, text, sizeof text);
-    raft_json_add_string(to, key, is_used && endpoint->port != 0 ? text : NULL);
+    raft_json_add_string(to, key, is_used && endpoint->port != 0 ? text : nullptr);
 }
 
-/* Returns the name of the cluster; NULL if the file has none. */
+/* Returns the name of the cluster; nullptr if the file has none. */
 static const char *find_name(const struct raft_spec_file *file)
 {
-    return (file->given & RAFT_SPEC_GIVEN_NAME) != 0 ? file->spec.name : NULL;
+    return (file->given & RAFT_SPEC_GIVEN_NAME) != 0 ? file->spec.name : nullptr;
 }
 
 static void add_links(struct raft_json *array, const struct raft_spec_fault *list, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        struct raft_json *item = raft_json_add_object(array, NULL);
+        struct raft_json *item = raft_json_add_object(array, nullptr);
         raft_json_add_string(item, "target", list[i].links);
         status_json_add_link(raft_json_add_object(item, "link"), &list[i].link, list[i].zeros);
     }
@@ -104,12 +104,12 @@ static void add_links(struct raft_json *array, const struct raft_spec_fault *lis
 static void print_json(struct call *call, const char *path, const struct raft_spec_file *file,
                        const struct raft_spec *spec)
 {
-    struct raft_json *json = new_object("raftctl.config/1", NULL);
+    struct raft_json *json = new_object("raftctl.config/1", nullptr);
     raft_json_add_string(json, "file", path);
     raft_json_add_string(json, "cluster", find_name(file));
     raft_json_add_bool(json, "local", export_is_local(spec));
     raft_json_add_string(json, "app", spec->app);
-    raft_json_add_string(json, "program", spec->program[0] != 0 ? spec->program : NULL);
+    raft_json_add_string(json, "program", spec->program[0] != 0 ? spec->program : nullptr);
     raft_json_add_bool(json, "recipe", spec->recipe[0] != 0);
     raft_json_add(json, "probes", probes_fetch(call, spec, find_name(file)));
 
@@ -133,10 +133,10 @@ static void print_json(struct call *call, const char *path, const struct raft_sp
 
     struct raft_json *nodes = raft_json_add_array(json, "nodes");
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        struct raft_json *node = raft_json_add_object(nodes, NULL);
+        struct raft_json *node = raft_json_add_object(nodes, nullptr);
         const char *name = spec->nodes[i].name;
         raft_json_add_id(node, "id", 'n', spec->nodes[i].id);
-        raft_json_add_string(node, "name", name[0] != 0 ? name : NULL);
+        raft_json_add_string(node, "name", name[0] != 0 ? name : nullptr);
         add_endpoint(node, "udp", &spec->nodes[i].endpoint, spec->transport == RAFT_TRANSPORT_UDP);
         add_endpoint(node, "tcp", &spec->nodes[i].endpoint, spec->transport == RAFT_TRANSPORT_TCP);
         add_endpoint(node, "http", &spec->nodes[i].http, true);
@@ -172,7 +172,7 @@ static void print_nodes(const struct call *call, const struct raft_spec_file *fi
     }
 
     const char *transport = spec->transport == RAFT_TRANSPORT_TCP ? "TCP" : "UDP";
-    table_begin(&table, (const char *[]){"ID", "NAME", transport, "HTTP", "START", NULL});
+    table_begin(&table, (const char *[]){"ID", "NAME", transport, "HTTP", "START", nullptr});
     table.hidden = has_names ? 0 : UINT64_C(1) << 1; /* the column NAME */
 
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
@@ -228,7 +228,7 @@ static void print_cluster(const struct call *call, const char *path,
 {
     char timing[RAFT_TIMING_TEXT];
     printf("%s: cluster %s, %u node%s, app %s, timing %s (%s ms)", path,
-           find_name(file) != NULL ? spec->name : "of any name", spec->nodes_count,
+           find_name(file) != nullptr ? spec->name : "of any name", spec->nodes_count,
            raft_plural(spec->nodes_count), spec->app, spec->timing,
            raft_timing_numbers(spec, timing));
     print_settings(spec);
@@ -311,7 +311,7 @@ static int print_schema(const struct call *call)
     char installed[PATH_MAX];
     char path[PATH_MAX];
     if (!find_installed("../share/raftctl/cluster.schema.json", installed, sizeof installed) ||
-        realpath(installed, path) == NULL) {
+        realpath(installed, path) == nullptr) {
         return complain(call, EXIT_FALSE,
                         "the schema is not installed; write a copy with: raftctl config --schema "
                         "--json > cluster.schema.json");
@@ -321,7 +321,7 @@ static int print_schema(const struct call *call)
     return EXIT_DONE;
 }
 
-/* Without FILE: that of -f or --like, or the default file; NULL = there is none. */
+/* Without FILE: that of -f or --like, or the default file; nullptr = there is none. */
 static const char *find_path(const struct call *call)
 {
     return call->argc > 0 ? call->argv[0] : cluster_file_like(call);
@@ -329,7 +329,7 @@ static const char *find_path(const struct call *call)
 
 static const struct raft_spec_file *read_file(const struct call *call, const char *path)
 {
-    if (path == NULL) {
+    if (path == nullptr) {
         fatal(call, EXIT_USAGE, "./%s does not exist; specify a cluster file with -f FILE",
               CLUSTER_FILE_DEFAULT);
     }
@@ -368,7 +368,8 @@ static int run_config(struct call *call)
     struct export_plan plan = {.call = call, .source = path}; /* `export` has the checks we need. */
 
     /* Without a file, prints what the probes of the running cluster have read. */
-    struct raft_json *probes = path == NULL && !call->json ? probes_fetch(call, NULL, NULL) : NULL;
+    struct raft_json *probes =
+        path == nullptr && !call->json ? probes_fetch(call, nullptr, nullptr) : nullptr;
     if (raft_json_count(probes) > 0) {
         probes_print(call, probes);
         return EXIT_DONE;
@@ -380,7 +381,7 @@ static int run_config(struct call *call)
         fatal(call, EXIT_USAGE,
               "%s: app: expected one of " RAFT_APP_NAMES
               "; for a program that embeds a node, write embedded: true",
-              path != NULL ? path : CLUSTER_FILE_DEFAULT);
+              path != nullptr ? path : CLUSTER_FILE_DEFAULT);
     }
 
     if (!raft_spec_has_servers(&file->spec)) {

@@ -140,7 +140,7 @@ static const struct raft_spec_file *read_file(const struct call *call, const cha
     char message[PATH_MAX + 256];
     const char *slash = strrchr(path, '/');
     enum raft_error error = raft_spec_read(path, &exported, message, sizeof message);
-    bool has_export_name = strcmp(slash != NULL ? slash + 1 : path, "cluster.json") == 0;
+    bool has_export_name = strcmp(slash != nullptr ? slash + 1 : path, "cluster.json") == 0;
 
     /* A file with the name of an export is no recipe, so its own error is reported. */
     if (error == RAFT_OK || has_export_name) {
@@ -168,7 +168,7 @@ static void warn_of_addresses(const struct call *call, const struct raft_spec *c
     for (uint32_t i = 0; i < wanted->nodes_count; i++) {
         const struct raft_spec_server *server = &wanted->nodes[i].server;
         const struct raft_spec_node *node = raft_spec_find(connected, wanted->nodes[i].id);
-        if (node == NULL || strcmp(node->server.host, server->host) != 0 ||
+        if (node == nullptr || strcmp(node->server.host, server->host) != 0 ||
             node->server.ports[0] != server->ports[0]) {
             call_warn(call,
                       "cluster %s is not watching n%u at %s, port %u; to use the addresses in the "
@@ -235,7 +235,7 @@ static void start_watchers(struct up *up)
 
     raft_paths_spec(&call->paths, path, sizeof path);
     must_succeed(call, raft_spec_write(path, &spec, message, sizeof message), message);
-    project_record_creation(call, NULL);
+    project_record_creation(call, nullptr);
     up_start_supervisor(up, false);
 }
 
@@ -247,7 +247,7 @@ static int run_connect(struct call *call)
                              strcmp(up.file->spec.name, call->paths.name) != 0;
 
     const char *refusal = up_refuse_proto(&up, &up.file->spec);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         fatal(call, EXIT_USAGE, "%s", refusal);
     }
 
@@ -268,13 +268,13 @@ static int run_connect(struct call *call)
     int code = waiting_settle(call, &waiting, waiting_for(call, &waiting, "leader"));
 
     if (call->json) {
-        print_object(status_json(call->view, NULL));
+        print_object(status_json(call->view, nullptr));
     } else if (!call->quiet) {
-        status_print(call, NULL, false, false);
+        status_print(call, nullptr, false, false);
     }
 
     if (code != EXIT_DONE && !call->json) {
-        probes_print(call, probes_fetch(call, NULL, call->paths.name));
+        probes_print(call, probes_fetch(call, nullptr, call->paths.name));
         say(call, "raftctl is still watching the cluster; disconnect with: raftctl down");
     } else if (code == EXIT_DONE) {
         print_seq(call, "connected", call->view->seq);

@@ -30,7 +30,7 @@ const struct command command_supervise = {
 };
 
 static const struct option_row rows[] = {
-    TEXT_OPTION(0, "cluster", "NAME", NULL, ""),
+    TEXT_OPTION(0, "cluster", "NAME", nullptr, ""),
     COUNT_OPTION(0, "ready-fd", "N", 0, 1024, ""),
     COUNT_OPTION(0, "sockets", "N", 0, RAFT_SPEC_SOCKETS_MAX, ""),
     FLAG_OPTION(0, "start-all", ""),
@@ -42,7 +42,7 @@ static const struct option_row rows[] = {
 
 struct helper_start {
     struct raft_program_options options;
-    struct raft_program *program; /* NULL = it has not started */
+    struct raft_program *program; /* nullptr = it has not started */
     char *why;
     size_t why_bytes;
 };
@@ -55,7 +55,7 @@ static void launch_helper(void *context)
     struct helper_start *start = context;
     if (raft_program_start(&start->options, &start->program, start->why, start->why_bytes) !=
         RAFT_OK) {
-        start->program = NULL;
+        start->program = nullptr;
     }
 }
 
@@ -63,13 +63,13 @@ static void launch_helper_with_door(struct helper_start *start)
 {
     int calls =
         raft_sockets_watch_guarded(launch_helper, start, false, start->why, start->why_bytes);
-    if (start->program == NULL) {
+    if (start->program == nullptr) {
         raft_file_close(&calls);
         return;
     }
 
     helper_door = raft_door_open(calls, refused_marker);
-    if (helper_door == NULL) {
+    if (helper_door == nullptr) {
         raft_text_format(start->why, start->why_bytes,
                          "cannot start the process that guards its ports: %s", strerror(errno));
         raft_program_end(&start->program);
@@ -89,7 +89,7 @@ static struct raft_program *start_helper(const struct raft_helper_launch *how, c
                                  .why_bytes = bytes};
     if (start.options.input < 0) {
         raft_text_format(why, bytes, "cannot open /dev/null: %s", strerror(errno));
-        return NULL;
+        return nullptr;
     }
 
     /* Where no door works, the nodes say that the ports are open. */

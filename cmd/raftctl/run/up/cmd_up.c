@@ -221,13 +221,13 @@ static void check_up(struct call *call)
 {
     up_tuning_check(call);
 
-    const char *app = options_text(&call->options, "app", NULL);
-    if (app != NULL && !raft_app_exists(app)) {
+    const char *app = options_text(&call->options, "app", nullptr);
+    if (app != nullptr && !raft_app_exists(app)) {
         fatal(call, EXIT_USAGE, "unknown app \"%s\": expected one of " RAFT_APP_NAMES, app);
     }
 
-    const char *command = options_text(&call->options, "write", NULL);
-    if (command != NULL && (command[0] == 0 || strlen(command) >= RAFT_SPEC_WRITE_BYTES)) {
+    const char *command = options_text(&call->options, "write", nullptr);
+    if (command != nullptr && (command[0] == 0 || strlen(command) >= RAFT_SPEC_WRITE_BYTES)) {
         fatal(call, EXIT_USAGE, "--write requires a command of 1 to %d bytes",
               RAFT_SPEC_WRITE_BYTES - 1);
     }
@@ -257,8 +257,8 @@ static void read_wanted(struct up *up)
 
     /* If the current cluster is an exercise of `raftctl lab`, a plain `up` resumes it. An `up` that
      * describes a cluster switches to the cluster "default". */
-    bool is_described = call->argc > 0 || up->nodes != 0 || up->path != NULL ||
-                        options_text(&call->options, "lab", NULL) != NULL;
+    bool is_described = call->argc > 0 || up->nodes != 0 || up->path != nullptr ||
+                        options_text(&call->options, "lab", nullptr) != nullptr;
     if (is_described && clusters_leave_exercise(call, "default")) {
         (void)unlink(call->paths.current);
     }
@@ -296,7 +296,7 @@ static bool open_or_delete(struct up *up)
 static void warn_of_other_file(const struct up *up)
 {
     char origin[PATH_MAX];
-    if (cluster_file_is_foreign(up->call, origin) && up->file != NULL) {
+    if (cluster_file_is_foreign(up->call, origin) && up->file != nullptr) {
         call_warn(up->call,
                   "cluster %s was created from %s; for a separate cluster, set name: in %s",
                   up->call->paths.name, origin, up->path);
@@ -307,7 +307,7 @@ static void warn_of_other_file(const struct up *up)
  * them, so it gets no message. */
 static void say_logs_are_kept(const struct up *up)
 {
-    if (up->file != NULL && up->file->has_starts && up->program[0] == 0) {
+    if (up->file != nullptr && up->file->has_starts && up->program[0] == 0) {
         say(up->call,
             "cluster %s keeps its logs, because the logs in the file apply only to a new cluster; "
             "to use them, first delete the cluster with: raftctl -c %s down --wipe",
@@ -328,8 +328,8 @@ static int run_up(struct call *call)
         up_check_unstarted(&up);
     }
 
-    const char *lab = options_text(&call->options, "lab", NULL);
-    if (lab != NULL) {
+    const char *lab = options_text(&call->options, "lab", nullptr);
+    if (lab != nullptr) {
         lab_plan(call, lab, is_fresh || !call_exists(call), up.program);
     }
 
@@ -338,11 +338,11 @@ static int run_up(struct call *call)
     up_refuse_other_owner(&up);
     warn_of_other_file(&up);
     up_prepare_data(&up);
-    if (is_new && up.file != NULL) {
+    if (is_new && up.file != nullptr) {
         cluster_file_remember(call, up.path);
     }
     if (is_new) {
-        project_record_creation(call, up.file != NULL ? up.path : NULL);
+        project_record_creation(call, up.file != nullptr ? up.path : nullptr);
     }
 
     lab_build(call);
@@ -396,7 +396,7 @@ static uint64_t read_node_count(const struct call *call, int count)
 /* Does the file choose the cluster? -c overrides it. */
 static bool is_named_by_file(const struct up *up)
 {
-    return up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
+    return up->file != nullptr && (up->file->given & RAFT_SPEC_GIVEN_NAME) != 0 &&
            !options_given(&up->call->options, "cluster");
 }
 
@@ -404,9 +404,9 @@ static bool is_named_by_file(const struct up *up)
  */
 static bool is_named_by_user(const struct call *call)
 {
-    const char *name = options_text(&call->options, "cluster", NULL);
+    const char *name = options_text(&call->options, "cluster", nullptr);
     const char *of_test = getenv(TEST_CLUSTER_VARIABLE);
-    return name != NULL && (of_test == NULL || strcmp(name, of_test) != 0);
+    return name != nullptr && (of_test == nullptr || strcmp(name, of_test) != 0);
 }
 
 /* Has the user asked for a cluster that has nothing to do with the project? */
@@ -429,7 +429,7 @@ static void take_file_of_test(struct up *up)
     const struct subject_query query = {.directory = getenv(PROJECT_TESTS_VARIABLE),
                                         .creates_cluster = true};
     bool is_kept = call_exists(call) && !options_given(&call->options, "fresh");
-    if (query.directory == NULL || is_kept) {
+    if (query.directory == nullptr || is_kept) {
         return;
     }
 
@@ -439,7 +439,7 @@ static void take_file_of_test(struct up *up)
     }
 
     /* A cluster with another name ignores the project's settings, but never its program. */
-    bool is_needed = is_named_by_user(call) ? subject_has_program(&subject) : up->path == NULL;
+    bool is_needed = is_named_by_user(call) ? subject_has_program(&subject) : up->path == nullptr;
     if (is_needed) {
         say(call, "using %s", subject.path);
         options_set(&call->options, "file", subject.path);
@@ -478,11 +478,11 @@ static void read_file(struct up *up)
     struct call *call = up->call;
     take_file_of_test(up);
 
-    if (up->path != NULL && (is_file_given(call) || uses_default_file(up))) {
+    if (up->path != nullptr && (is_file_given(call) || uses_default_file(up))) {
         up->file = cluster_file_read_like(call, up->path, false);
     }
 
-    if (up->file != NULL && raft_spec_is_connected(&up->file->spec) && up->program[0] == 0) {
+    if (up->file != nullptr && raft_spec_is_connected(&up->file->spec) && up->program[0] == 0) {
         fatal(call, EXIT_USAGE,
               "%s: run is missing: expected the command line of the server (for remote servers, "
               "use raftctl connect)",
@@ -512,7 +512,7 @@ static void make_current(const struct up *up)
     char message[256] = "";
     char name[RAFT_CLUSTER_NAME_MAX + 1];
     if (is_named_by_file(up) && options_given(&call->options, "file") &&
-        (raft_paths_choose(NULL, name, sizeof name, message, sizeof message) != RAFT_OK ||
+        (raft_paths_choose(nullptr, name, sizeof name, message, sizeof message) != RAFT_OK ||
          strcmp(name, call->paths.name) != 0)) {
         clusters_use(call);
         say(call, "%s is now the current cluster instead of %s; switch back with: raftctl use %s",
@@ -526,7 +526,7 @@ static void warn_of_data_folder(const struct call *call)
 {
     const char *home = getenv("HOME");
     struct stat about;
-    if (geteuid() == 0 && home != NULL && home[0] == '/' && home[1] != 0 &&
+    if (geteuid() == 0 && home != nullptr && home[0] == '/' && home[1] != 0 &&
         strncmp(call->paths.data, home, strlen(home)) == 0 && stat(home, &about) == 0 &&
         about.st_uid != 0) {
         say(call,
@@ -564,7 +564,7 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
     seq = MAX(seq, call->view->seq);
 
     if (call->json) {
-        print_object(status_json(call->view, NULL));
+        print_object(status_json(call->view, nullptr));
     }
 
     if (call->json || call->quiet) {
@@ -572,12 +572,12 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
         return up_explain_nodes(call);
     }
 
-    status_print(call, NULL, false, false);
+    status_print(call, nullptr, false, false);
     if (!was_running) {
         up_tuning_print(call);
     }
     print_seq(call, was_running ? "runs" : "up", seq);
-    node_warnings_print(call, NULL);
+    node_warnings_print(call, nullptr);
     int code = up_explain_nodes(call);
 
     if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||

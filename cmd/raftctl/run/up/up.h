@@ -18,7 +18,7 @@ struct up {
     struct call *call;
     uint64_t nodes;                        /* 0 = not given */
     const char *path;                      /* of the cluster file */
-    const struct raft_spec_file *file;     /* its content; NULL = none */
+    const struct raft_spec_file *file;     /* its content; nullptr = none */
     char program[RAFT_SPEC_PROGRAM_BYTES]; /* as in raft_spec; "" = none */
     char folder[PATH_MAX];                 /* where the program runs; "" = not given */
     struct raft_project_links links;       /* of --link */
@@ -67,7 +67,7 @@ bool up_recipe_differs(const struct up *up, const struct raft_spec *stored, char
 
 /* Checks --fields and the .proto file. Call it after the cluster file is read. */
 void up_read_names(struct up *up);
-/* Returns why these options do not fit the cluster; NULL = they do. */
+/* Returns why these options do not fit the cluster; nullptr = they do. */
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec);
 /* The part of that check that concerns the .proto file and the recipe's steps. */
 const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec);

@@ -15,7 +15,7 @@ enum { MESSAGE_BYTES = PATH_MAX + 256 };
 static bool has_new_file(const struct up *up, const struct raft_spec *stored)
 {
     char origin[PATH_MAX];
-    return up->file != NULL && up->file->digest != stored->file &&
+    return up->file != nullptr && up->file->digest != stored->file &&
            !cluster_file_is_foreign(up->call, origin);
 }
 
@@ -75,7 +75,7 @@ bool up_commands_apply(const struct up *up, struct raft_spec *spec)
     bool file_has_commands = false;
     for (uint32_t i = 0; has_new_file(up, spec) && i < spec->nodes_count; i++) {
         const struct raft_spec_node *wanted = raft_spec_find(&up->file->spec, spec->nodes[i].id);
-        file_has_commands |= wanted != NULL && apply_node(wanted, &spec->nodes[i]);
+        file_has_commands |= wanted != nullptr && apply_node(wanted, &spec->nodes[i]);
     }
 
     /* The digest of such a file is stored even if it changes nothing, or it would stay new. */
@@ -87,9 +87,10 @@ static void refuse_fixed_flags(const struct up *up, const struct raft_spec *form
                                const struct raft_spec *wanted)
 {
     static struct raft_spec marked; /* large */
-    const struct raft_spec_file *file = up->like.installed != NULL ? up->like.installed : up->file;
+    const struct raft_spec_file *file =
+        up->like.installed != nullptr ? up->like.installed : up->file;
     marked = *wanted;
-    if (file != NULL && raft_spec_has_recipe(&file->spec)) {
+    if (file != nullptr && raft_spec_has_recipe(&file->spec)) {
         memcpy(marked.recipe, file->spec.recipe, sizeof marked.recipe);
     }
 

@@ -70,22 +70,22 @@ static void write_spec(const struct call *call, const struct raft_spec *spec)
 
 static bool wants_restarts(const struct up *up)
 {
-    const char *given = options_text(&up->call->options, "restart", NULL);
-    if (given != NULL) {
+    const char *given = options_text(&up->call->options, "restart", nullptr);
+    if (given != nullptr) {
         return strcmp(given, "crash") == 0;
     }
 
-    return up->file != NULL && up->file->spec.restart_crash;
+    return up->file != nullptr && up->file->spec.restart_crash;
 }
 
 static bool has_start_states(const struct up *up)
 {
-    return up->file != NULL && up->file->has_starts;
+    return up->file != nullptr && up->file->has_starts;
 }
 
 static const char *keep_unless_empty(const char *text)
 {
-    return text[0] != 0 ? text : NULL;
+    return text[0] != 0 ? text : nullptr;
 }
 
 static struct raft_spec_options read_spec_options(struct up *up)
@@ -94,7 +94,7 @@ static struct raft_spec_options read_spec_options(struct up *up)
 
     /* With a cluster file, 0 leaves the number to the file. */
     uint32_t nodes = (uint32_t)up->nodes;
-    if (nodes == 0 && up->file == NULL) {
+    if (nodes == 0 && up->file == nullptr) {
         nodes = NODES_DEFAULT;
     }
 
@@ -102,10 +102,10 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .name = up->call->paths.name,
         .file = up->file,
         .nodes = nodes,
-        .app = options_text(given, "app", NULL),
-        .timing = options_text(given, "timing", NULL),
+        .app = options_text(given, "app", nullptr),
+        .timing = options_text(given, "timing", nullptr),
         .is_timing_inherited = !options_typed(given, "timing"),
-        .transport = options_text(given, "transport", NULL),
+        .transport = options_text(given, "transport", nullptr),
         .seed = options_number(given, "seed", 0),
         .restart_crash = wants_restarts(up),
         .base_port = (uint16_t)options_number(given, "base-port", 0),
@@ -119,7 +119,7 @@ static struct raft_spec_options read_spec_options(struct up *up)
         .links = &up->links,
         .recipe = keep_unless_empty(up->recipe),
         .is_embedded = options_given(given, "embedded"),
-        .write = options_text(given, "write", NULL),
+        .write = options_text(given, "write", nullptr),
         .sockets = &up->sockets,
     };
 }
@@ -136,7 +136,7 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
 {
     const struct call *call = up->call;
     const struct raft_spec_options options = read_spec_options(up);
-    if (options.program != NULL && has_start_states(up)) {
+    if (options.program != nullptr && has_start_states(up)) {
         call_warn(call, RAFT_STARTS_IGNORED);
     }
 
@@ -165,7 +165,7 @@ static enum raft_error make_spec(struct up *up, struct raft_spec *spec, char *me
     }
 
     const char *refusal = up_refuse_names(up, spec);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", refusal);
     }
     (void)up_change_names(up, spec, false); /* It is written in any case. */
@@ -236,13 +236,13 @@ static void make_cluster(struct up *up)
 
 /* -- a stored cluster ---------------------------------------------------------------------------*/
 
-/* Returns --timing as raft_timing_text() writes it; NULL if it is not typed. */
+/* Returns --timing as raft_timing_text() writes it; nullptr if it is not typed. */
 static const char *describe_wanted_timing(const struct options *options,
                                           char text[RAFT_TIMING_TEXT])
 {
     static struct raft_spec wanted;
     if (!options_typed(options, "timing")) {
-        return NULL;
+        return nullptr;
     }
 
     const char *timing = options_text(options, "timing", "");
@@ -281,20 +281,20 @@ static bool has_other_word(const struct options *options, const struct raft_spec
     char stored_timing[RAFT_TIMING_TEXT];
     const struct {
         const char *name;
-        const char *wanted; /* NULL = any */
+        const char *wanted; /* nullptr = any */
         const char *stored;
     } words[] = {
-        {"app", options_text(options, "app", NULL), spec->app},
+        {"app", options_text(options, "app", nullptr), spec->app},
         {"timing", describe_wanted_timing(options, wanted_timing),
          raft_timing_text(spec, stored_timing)},
-        {"transport", options_text(options, "transport", NULL),
+        {"transport", options_text(options, "transport", nullptr),
          raft_transport_name(spec->transport)},
-        {"--restart", options_text(options, "restart", NULL),
+        {"--restart", options_text(options, "restart", nullptr),
          spec->restart_crash ? "crash" : "never"},
     };
 
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (words[i].wanted != NULL && strcmp(words[i].wanted, words[i].stored) != 0) {
+        if (words[i].wanted != nullptr && strcmp(words[i].wanted, words[i].stored) != 0) {
             snprintf(text, bytes, "%s %s, not %s", words[i].name, words[i].stored, words[i].wanted);
             return true;
         }
@@ -302,7 +302,7 @@ static bool has_other_word(const struct options *options, const struct raft_spec
     return false;
 }
 
-/* Describes a flag that is given, and that the stored cluster lacks; NULL = none. */
+/* Describes a flag that is given, and that the stored cluster lacks; nullptr = none. */
 static const char *find_missing_flag(const struct up *up, const struct raft_spec *spec)
 {
     const struct options *options = &up->call->options;
@@ -322,7 +322,7 @@ static const char *find_missing_flag(const struct up *up, const struct raft_spec
         return "pre-vote or check quorum disabled";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Describes the first difference between the stored and the wanted cluster; false = none. */
@@ -348,7 +348,7 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
     }
 
     const char *missing = find_missing_flag(up, spec);
-    if (missing != NULL) {
+    if (missing != nullptr) {
         snprintf(text, bytes, "%s", missing);
         return true;
     }
@@ -357,7 +357,7 @@ static bool find_difference(const struct up *up, const struct raft_spec *spec, c
         return true;
     }
 
-    if (up->file != NULL && file_differs(up, spec, text, bytes)) {
+    if (up->file != nullptr && file_differs(up, spec, text, bytes)) {
         append(text, bytes, ", so it does not match %s", up->path);
         return true;
     }
@@ -380,7 +380,7 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
-    if (up->file == NULL || !up_recipe_fits(&up->file->spec, spec)) {
+    if (up->file == nullptr || !up_recipe_fits(&up->file->spec, spec)) {
         return false;
     }
 
@@ -398,7 +398,7 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
     }
 
     const char *refusal = up_refuse_names(up, &edited);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         fatal(call, EXIT_USAGE, "%s", refusal);
     }
 
@@ -413,7 +413,7 @@ static bool update_recipe(const struct up *up, struct raft_spec *spec)
 static void update_names(const struct up *up, struct raft_spec *spec, bool is_file_new)
 {
     const struct call *call = up->call;
-    if (up_refuse_names(up, spec) != NULL) {
+    if (up_refuse_names(up, spec) != nullptr) {
         fatal(call, EXIT_USAGE, "%s", up_refuse_names(up, spec));
     }
 
@@ -439,7 +439,7 @@ static void update_http_open(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[256] = "";
-    bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_HTTP_OPEN) != 0;
+    bool is_in_file = up->file != nullptr && (up->file->given & RAFT_SPEC_GIVEN_HTTP_OPEN) != 0;
     bool is_open = options_given(&call->options, "http-open") ||
                    (is_in_file ? up->file->spec.http_open : spec->http_open);
     is_open &= !options_given(&call->options, "no-http-open");
@@ -467,7 +467,7 @@ static void update_disk_faults(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
-    bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_DISK_FAULTS) != 0;
+    bool is_in_file = up->file != nullptr && (up->file->given & RAFT_SPEC_GIVEN_DISK_FAULTS) != 0;
     bool is_on = options_given(&call->options, "disk-faults") ||
                  (is_in_file ? up->file->spec.disk_faults : spec->disk_faults);
     is_on &= !options_given(&call->options, "no-disk-faults");
@@ -495,7 +495,7 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
     char message[MESSAGE_BYTES] = "";
 
     /* An unchanged file must not undo the --fast-failover of an earlier `up`. */
-    bool is_in_new_file = up->file != NULL && up->file->digest != spec->file &&
+    bool is_in_new_file = up->file != nullptr && up->file->digest != spec->file &&
                           (up->file->given & RAFT_SPEC_GIVEN_FAST_FAILOVER) != 0;
     bool is_on = options_given(&call->options, "fast-failover") ||
                  (is_in_new_file ? up->file->spec.fast_failover : spec->fast_failover);
@@ -521,7 +521,7 @@ static void update_fast_failover(const struct up *up, struct raft_spec *spec)
 
 static void store_tuning(const struct up *up, struct raft_spec *spec)
 {
-    if (up->file != NULL) {
+    if (up->file != nullptr) {
         spec->file = up->file->digest;
     }
     write_spec(up->call, spec);
@@ -532,7 +532,7 @@ static void update_write(const struct up *up, struct raft_spec *spec)
 {
     const struct call *call = up->call;
     char message[MESSAGE_BYTES] = "";
-    bool is_in_file = up->file != NULL && (up->file->given & RAFT_SPEC_GIVEN_WRITE) != 0;
+    bool is_in_file = up->file != nullptr && (up->file->given & RAFT_SPEC_GIVEN_WRITE) != 0;
     const char *command =
         options_text(&call->options, "write", is_in_file ? up->file->spec.write : spec->write);
     if (strcmp(command, spec->write) == 0) {
@@ -682,7 +682,7 @@ void up_prepare_data(struct up *up)
     up_like_adopt(up, &spec);
 
     /* This is decided first, because a changed recipe updates spec.file. */
-    bool is_file_new = up->file != NULL && up->file->digest != spec.file &&
+    bool is_file_new = up->file != nullptr && up->file->digest != spec.file &&
                        (up->file->given & RAFT_SPEC_GIVEN_PROGRAM) != 0;
 
     const struct raft_spec former = spec;

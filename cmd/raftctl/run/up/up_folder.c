@@ -55,7 +55,7 @@ static bool is_skipped(const char *path, const char *name)
             return true;
         }
     }
-    return name[0] == '.' || strpbrk(name, "0123456789") != NULL ||
+    return name[0] == '.' || strpbrk(name, "0123456789") != nullptr ||
            raft_text_starts_with(path, walk.own_home);
 }
 
@@ -91,7 +91,7 @@ void up_warn_of_shared_files(const struct call *call, uint64_t since_ns)
     memset(&walk, 0, sizeof walk);
     walk.since_ns = since_ns;
     walk.folder_bytes = strlen(spec.program_folder);
-    if (realpath(call->paths.data, walk.own_home) == NULL) {
+    if (realpath(call->paths.data, walk.own_home) == nullptr) {
         return;
     }
 

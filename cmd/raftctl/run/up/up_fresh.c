@@ -113,7 +113,7 @@ static void add_program(struct dropped *dropped, const struct raft_spec *stored,
     compare_text(dropped, "proto", stored->proto, wanted->proto);
 
     char why[256];
-    struct raft_json *recipe = NULL;
+    struct raft_json *recipe = nullptr;
     if (stored->file == 0 && raft_json_parse(stored->recipe, strlen(stored->recipe), &recipe, why,
                                              sizeof why) == RAFT_OK) {
         compare_text(dropped, "each", raft_json_string(recipe, "each", ""), "");
@@ -132,7 +132,7 @@ static void add_program(struct dropped *dropped, const struct raft_spec *stored,
 }
 
 /* Adds the recipe or the file from which the cluster was created, and returns its content. Returns
- * NULL if that file is not known or not valid any more. */
+ * nullptr if that file is not known or not valid any more. */
 static const struct raft_spec_file *add_origin(struct dropped *dropped, const struct call *call)
 {
     static struct raft_spec_file file;
@@ -141,12 +141,12 @@ static const struct raft_spec_file *add_origin(struct dropped *dropped, const st
     if (!project_find_origin(&call->paths, path) ||
         raft_spec_load(path, &file, why, sizeof why) != RAFT_OK) {
         append(dropped->options, TEXT_BYTES, " -f FILE");
-        return NULL;
+        return nullptr;
     }
 
     char installed[PATH_MAX];
     char name[NAME_MAX + 1];
-    const char *base = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
+    const char *base = strrchr(path, '/') != nullptr ? strrchr(path, '/') + 1 : path;
     raft_text_format(name, sizeof name, RECIPES_FOLDER "/%s", base);
     if (find_installed(name, installed, sizeof installed) && raft_file_is_same(installed, path)) {
         append(dropped->options, TEXT_BYTES, " --like %.*s", (int)strcspn(base, "."), base);
@@ -164,7 +164,7 @@ static void find_dropped(const struct up *up, const struct raft_spec *stored,
     keeping = *up;
 
     /* With a program or a file, the user describes the kind of the new cluster. */
-    bool is_described = up->program[0] != '\0' || up->file != NULL;
+    bool is_described = up->program[0] != '\0' || up->file != nullptr;
     if (!is_described && stored->file != 0) {
         keeping.file = add_origin(dropped, up->call);
     }
@@ -184,7 +184,7 @@ static void find_dropped(const struct up *up, const struct raft_spec *stored,
 
     compare_settings(dropped, stored, &wanted);
     if (!has_same_program && stored->program[0] != '\0' &&
-        (stored->file == 0 || keeping.file != NULL)) {
+        (stored->file == 0 || keeping.file != nullptr)) {
         add_program(dropped, stored, &wanted);
     }
 }
@@ -215,7 +215,7 @@ static void write_command(const struct up *up, const struct dropped *dropped, ch
     }
 
     /* With -c and a number of nodes, `up` reads ./raftctl.yaml only if -f names it. */
-    if (up->file != NULL && !options_given(options, "file") && !options_given(options, "like")) {
+    if (up->file != nullptr && !options_given(options, "file") && !options_given(options, "like")) {
         append(text, TEXT_BYTES, " -f %s", raft_quote_word(up->path).text);
     }
 

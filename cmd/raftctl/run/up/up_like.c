@@ -52,9 +52,9 @@ bool up_runs_same_server(const char *wanted, const char *stored)
 
     /* The value of one of the user's flags may precede the main class. */
     const char *main_class = strchr(wanted_name, ' ');
-    if (main_class != NULL) {
+    if (main_class != nullptr) {
         return strncmp(wanted_name, stored_name, (size_t)(main_class - wanted_name)) == 0 &&
-               strstr(stored, main_class) != NULL;
+               strstr(stored, main_class) != nullptr;
     }
     return strcmp(wanted_name, stored_name) == 0;
 }
@@ -86,7 +86,7 @@ static bool has_flags(const char *command, const char *flags)
 void up_like_adopt(struct up *up, const struct raft_spec *stored)
 {
     static struct raft_spec_file rest; /* `up` keeps a pointer to it. */
-    if (up->file == NULL || !options_given(&up->call->options, "like") ||
+    if (up->file == nullptr || !options_given(&up->call->options, "like") ||
         !raft_spec_has_servers(stored)) {
         return;
     }

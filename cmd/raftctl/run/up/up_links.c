@@ -8,7 +8,7 @@
 static bool describes_links(const struct up *up)
 {
     const struct options *options = &up->call->options;
-    if (up->file == NULL) {
+    if (up->file == nullptr) {
         return false;
     }
 

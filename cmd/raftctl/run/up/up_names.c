@@ -29,7 +29,7 @@ static void check_proto(const struct call *call, const char *path)
     }
 
     struct raft_proto *parsed = raft_proto_load(path, why, sizeof why);
-    if (parsed == NULL) {
+    if (parsed == nullptr) {
         fatal(call, EXIT_USAGE, "%s", why);
     }
     raft_proto_free(&parsed);
@@ -41,7 +41,7 @@ static void save_piped_proto(const struct call *call, const char *pipe, char pat
 {
     enum { BYTES_MAX = 16 * 1024 * 1024 };
     char why[PATH_MAX + 256];
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     if (raft_input_read(pipe, BYTES_MAX, &text, &bytes, why, sizeof why) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "--proto: %s", why);
@@ -65,7 +65,7 @@ void up_read_names(struct up *up)
 {
     const struct call *call = up->call;
     const char *fields = options_text(&call->options, "fields", "");
-    const char *proto = options_text(&call->options, "proto", NULL);
+    const char *proto = options_text(&call->options, "proto", nullptr);
     struct raft_program_names names = {0};
     char why[PATH_MAX + 256];
 
@@ -77,13 +77,13 @@ void up_read_names(struct up *up)
     }
 
     struct stat status;
-    if (proto != NULL && stat(proto, &status) == 0 && S_ISFIFO(status.st_mode)) {
+    if (proto != nullptr && stat(proto, &status) == 0 && S_ISFIFO(status.st_mode)) {
         save_piped_proto(call, proto, up->proto);
-    } else if (proto != NULL && !raft_spec_find_file(".", proto, up->proto)) {
+    } else if (proto != nullptr && !raft_spec_find_file(".", proto, up->proto)) {
         fatal(call, EXIT_USAGE, "--proto: cannot find %s", proto);
     }
 
-    check_proto(call, proto == NULL && up->file != NULL ? up->file->spec.proto : up->proto);
+    check_proto(call, proto == nullptr && up->file != nullptr ? up->file->spec.proto : up->proto);
 }
 
 /* Checks the recipe with the .proto file that the cluster is going to have. */
@@ -96,20 +96,20 @@ static const char *refuse_steps(const struct up *up, const struct raft_spec *spe
     struct raft_spec named = *spec;
     if (up->proto[0] != 0) {
         memcpy(named.proto, up->proto, sizeof named.proto);
-    } else if (up->file != NULL && up->file->spec.proto[0] != 0) {
+    } else if (up->file != nullptr && up->file->spec.proto[0] != 0) {
         memcpy(named.proto, up->file->spec.proto, sizeof named.proto);
     }
 
-    if (!raft_probe_check(&named, recipe, up->path != NULL ? up->path : "recipe", &findings)) {
+    if (!raft_probe_check(&named, recipe, up->path != nullptr ? up->path : "recipe", &findings)) {
         return findings.error;
     }
 
-    char *rest = has_warned ? NULL : findings.warnings;
-    for (const char *line; (line = strsep(&rest, "\n")) != NULL && line[0] != 0;) {
+    char *rest = has_warned ? nullptr : findings.warnings;
+    for (const char *line; (line = strsep(&rest, "\n")) != nullptr && line[0] != 0;) {
         call_warn(up->call, "%s", line);
         has_warned = true;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *up_refuse_names(const struct up *up, const struct raft_spec *spec)
@@ -131,7 +131,7 @@ const char *up_refuse_proto(const struct up *up, const struct raft_spec *spec)
     bool is_read = raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK;
     bool has_grpc = is_read && raft_grpc_is_used(recipe);
     bool is_decoded = is_read && raft_spec_kind(spec) == RAFT_KIND_SERVER && recipe->taps_traffic;
-    const char *refusal = is_read ? refuse_steps(up, spec, recipe) : NULL;
+    const char *refusal = is_read ? refuse_steps(up, spec, recipe) : nullptr;
     free(recipe);
 
     if (up->proto[0] != 0 && !has_grpc && !is_decoded) {
@@ -149,7 +149,7 @@ void up_check_recipe(struct call *call, const char *path, const struct raft_spec
     check_proto(call, file->spec.proto);
 
     const char *refusal = up_refuse_proto(&up, spec);
-    if (refusal != NULL) {
+    if (refusal != nullptr) {
         fatal(call, EXIT_USAGE, "%s", refusal);
     }
 }
@@ -157,8 +157,8 @@ void up_check_recipe(struct call *call, const char *path, const struct raft_spec
 /* Precedence: the option, a value in the file, the stored value. */
 static bool change_text(char *stored, const char *option, const char *in_file)
 {
-    const char *wanted = option != NULL ? option : in_file;
-    if (wanted == NULL || strcmp(stored, wanted) == 0) {
+    const char *wanted = option != nullptr ? option : in_file;
+    if (wanted == nullptr || strcmp(stored, wanted) == 0) {
         return false;
     }
     memcpy(stored, wanted, strlen(wanted) + 1);
@@ -168,10 +168,10 @@ static bool change_text(char *stored, const char *option, const char *in_file)
 bool up_change_names(const struct up *up, struct raft_spec *spec, bool is_file_new)
 {
     bool is_changed =
-        change_text(spec->program_fields, options_text(&up->call->options, "fields", NULL),
-                    is_file_new ? up->file->spec.program_fields : NULL);
+        change_text(spec->program_fields, options_text(&up->call->options, "fields", nullptr),
+                    is_file_new ? up->file->spec.program_fields : nullptr);
 
-    is_changed |= change_text(spec->proto, up->proto[0] != 0 ? up->proto : NULL,
-                              is_file_new ? up->file->spec.proto : NULL);
+    is_changed |= change_text(spec->proto, up->proto[0] != 0 ? up->proto : nullptr,
+                              is_file_new ? up->file->spec.proto : nullptr);
     return is_changed;
 }

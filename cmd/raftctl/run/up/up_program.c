@@ -24,7 +24,7 @@ static int count_program_words(const struct options *options)
     return words;
 }
 
-/* Names what the user has given besides --lab to describe a program; NULL = nothing. */
+/* Names what the user has given besides --lab to describe a program; nullptr = nothing. */
 static const char *find_surplus(const struct options *options, int words)
 {
     if (words > 0) {
@@ -36,7 +36,7 @@ static const char *find_surplus(const struct options *options, int words)
     if (options_given(options, "like")) {
         return "--like";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* `sim` reads its program here too, and has no such option. */
@@ -78,15 +78,15 @@ static void read_words(struct up *up, int words)
     }
 
     /* This is only a warning, because the program may give the braces a meaning of its own. */
-    if (has_placeholders && strstr(up->program, "{dir}") != NULL) {
+    if (has_placeholders && strstr(up->program, "{dir}") != nullptr) {
         call_warn(call, "{dir} is not a placeholder; did you mean {folder}?");
     }
 }
 
 static void read_folder(struct up *up, int words)
 {
-    const char *folder = options_text(&up->call->options, "folder", NULL);
-    if (folder == NULL) {
+    const char *folder = options_text(&up->call->options, "folder", nullptr);
+    if (folder == nullptr) {
         return;
     }
 
@@ -97,16 +97,16 @@ static void read_folder(struct up *up, int words)
               raft_quote_word(folder).text);
     }
 
-    if (realpath(folder, up->folder) == NULL) {
+    if (realpath(folder, up->folder) == nullptr) {
         fatal(up->call, exit_of_errno(errno), "cannot use %s: %s", folder, strerror(errno));
     }
 }
 
 static void read_links(struct up *up)
 {
-    const char *names = options_text(&up->call->options, "link", NULL);
+    const char *names = options_text(&up->call->options, "link", nullptr);
     char why[512];
-    if (names != NULL && !raft_project_links_add(&up->links, ".", names, why, sizeof why)) {
+    if (names != nullptr && !raft_project_links_add(&up->links, ".", names, why, sizeof why)) {
         fatal(up->call, EXIT_USAGE, "--link: %s", why);
     }
 }
@@ -117,7 +117,7 @@ int up_read_program(struct up *up)
     int words = count_program_words(options);
 
     const char *surplus = find_surplus(options, words);
-    if (surplus != NULL && options_given(options, "lab")) {
+    if (surplus != nullptr && options_given(options, "lab")) {
         fatal(up->call, EXIT_USAGE, "--lab builds the program itself; omit %s", surplus);
     }
 
@@ -150,7 +150,7 @@ static bool links_differ(const struct up *up, const struct raft_project_links *s
                          size_t bytes)
 {
     const struct raft_project_links *wanted = &up->links;
-    if (wanted->names[0] == 0 && up->file != NULL) {
+    if (wanted->names[0] == 0 && up->file != nullptr) {
         wanted = &up->file->spec.project_links;
     }
     if (wanted->names[0] == 0) {

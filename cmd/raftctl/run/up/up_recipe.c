@@ -17,12 +17,12 @@ enum { SYNC_MS = 30000 };
 static void add_option(const struct up *up, struct raft_json *recipe, const char *name,
                        size_t bytes)
 {
-    const char *text = options_text(&up->call->options, name, NULL);
-    if (text == NULL) {
+    const char *text = options_text(&up->call->options, name, nullptr);
+    if (text == nullptr) {
         return;
     }
 
-    if (up->file != NULL && raft_spec_has_recipe(&up->file->spec)) {
+    if (up->file != nullptr && raft_spec_has_recipe(&up->file->spec)) {
         fatal(up->call, EXIT_USAGE,
               "%s contains a recipe; omit --%s, and set the field %s in the file instead", up->path,
               name, name);

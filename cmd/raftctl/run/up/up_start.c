@@ -33,8 +33,8 @@ static struct raft_target find_down(const struct call *call)
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_spec_node *stored =
-            has_servers ? raft_spec_find(&spec, view->nodes[i].id) : NULL;
-        bool is_new = stored != NULL && stored->member == RAFT_SPEC_NEW;
+            has_servers ? raft_spec_find(&spec, view->nodes[i].id) : nullptr;
+        bool is_new = stored != nullptr && stored->member == RAFT_SPEC_NEW;
         if (raft_view_is_down(&view->nodes[i]) && !is_new) {
             down.ids[down.count++] = view->nodes[i].id;
         }
@@ -147,7 +147,8 @@ static void report_missing_fields(struct call *call, uint64_t start_seq)
         }
 
         if (list[0] != '\0') {
-            raft_text_append(text, sizeof text, strchr(list, ' ') != NULL ? " %s=\"%s\"" : " %s=%s",
+            raft_text_append(text, sizeof text,
+                             strchr(list, ' ') != nullptr ? " %s=\"%s\"" : " %s=%s",
                              raft_program_field_name((enum raft_program_field)i), list);
         }
     }
@@ -420,7 +421,7 @@ static void finish_handshakes(struct call *call)
 static raft_index find_first_commit(const struct raft_view *view)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    return leader != NULL && leader->node.last_term == leader->node.term ? leader->node.last : 0;
+    return leader != nullptr && leader->node.last_term == leader->node.term ? leader->node.last : 0;
 }
 
 /* A leader shows its role before its first entry is on disk. Until that entry commits, the next
@@ -439,7 +440,7 @@ static void wait_for_first_commit(struct call *call)
         /* Clients may already be extending the log, and their entries are not awaited. */
         awaited = MIN(awaited, find_first_commit(call->view));
         const struct raft_view_node *leader = raft_view_find(call->view, call->view->leader);
-        if (leader == NULL || leader->node.commit >= awaited) {
+        if (leader == nullptr || leader->node.commit >= awaited) {
             return;
         }
 
@@ -470,7 +471,7 @@ static void finish_cold_start(struct call *call)
         finish_handshakes(call);
     }
     struct raft_target parked;
-    parked_find(call, NULL, false, &parked); /* Waits until the nodes have parked. */
+    parked_find(call, nullptr, false, &parked); /* Waits until the nodes have parked. */
 }
 
 /* For servers whose roles come from their traffic, `up` succeeds without a leader. */
@@ -495,7 +496,7 @@ int up_start(struct up *up, uint64_t *seq)
 {
     struct call *call = up->call;
     bool wants_frozen = options_given(&call->options, "frozen");
-    uint64_t start_seq = call->view != NULL ? call->view->seq : 0;
+    uint64_t start_seq = call->view != nullptr ? call->view->seq : 0;
     uint64_t start_date = raft_clock_read(CLOCK_REALTIME);
     const struct raft_project_state linked = up_survey_links(call);
 

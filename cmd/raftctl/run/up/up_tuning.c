@@ -25,8 +25,8 @@ void up_tuning_check(const struct call *call)
         }
     }
 
-    const char *timing = options_text(options, "timing", NULL);
-    if (timing == NULL) {
+    const char *timing = options_text(options, "timing", nullptr);
+    if (timing == nullptr) {
         return;
     }
 
@@ -52,7 +52,7 @@ bool up_tuning_is_open(const struct up *up, const struct raft_spec *stored)
 {
     /* The file of one project must not change the cluster of another. */
     char origin[PATH_MAX];
-    bool is_foreign = up->file != NULL && cluster_file_is_foreign(up->call, origin);
+    bool is_foreign = up->file != nullptr && cluster_file_is_foreign(up->call, origin);
     return !is_foreign &&
            (raft_spec_kind(stored) == RAFT_KIND_BUILT_IN || raft_recipe_can_change_timing(stored));
 }
@@ -100,7 +100,7 @@ bool up_tuning_apply(const struct up *up, struct raft_spec *spec)
 
     /* An unchanged file must not undo the options of an earlier `up`. */
     const struct raft_spec former = *spec;
-    if (up->file != NULL && up->file->digest != spec->file) {
+    if (up->file != nullptr && up->file->digest != spec->file) {
         apply_file(up->file, spec);
     }
 
@@ -148,7 +148,7 @@ static void report_on_servers(const struct up *up, const struct raft_spec *spec)
 {
     const struct call *call = up->call;
     if (!options_typed(&call->options, "timing") &&
-        (up->file == NULL || !up->file->asks_for_timing)) {
+        (up->file == nullptr || !up->file->asks_for_timing)) {
         return;
     }
 

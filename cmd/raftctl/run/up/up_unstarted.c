@@ -42,15 +42,15 @@ static bool has_changed_after(char *folder, uint64_t ns)
         return false;
     }
 
-    FTS *walk = fts_open((char *[]){folder, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    if (walk == NULL) {
+    FTS *walk = fts_open((char *[]){folder, nullptr}, FTS_PHYSICAL | FTS_NOCHDIR, nullptr);
+    if (walk == nullptr) {
         return true;
     }
 
     /* Moving a directory changes its own time, but not that of its files. */
     bool has_changed = false;
     bool has_file = false;
-    for (const FTSENT *entry; (entry = fts_read(walk)) != NULL;) {
+    for (const FTSENT *entry; (entry = fts_read(walk)) != nullptr;) {
         has_changed |= entry->fts_errno != 0 || change_ns(entry->fts_statp) > ns;
         has_file |= entry->fts_info != FTS_D && entry->fts_info != FTS_DP;
     }
@@ -107,7 +107,7 @@ static bool read_spec(const struct call *call, struct raft_spec *spec)
 
 static bool names_program(const struct up *up)
 {
-    return up->program[0] != 0 || up->file != NULL || options_given(&up->call->options, "lab");
+    return up->program[0] != 0 || up->file != nullptr || options_given(&up->call->options, "lab");
 }
 
 /* A plain `up` retries the stored program instead, because the user may have repaired it. */
@@ -146,7 +146,7 @@ void up_check_unstarted(struct up *up)
     }
     raft_shm_close(&call->shm);
     free(call->view);
-    call->view = NULL;
+    call->view = nullptr;
 
     /* A node may have become ready meanwhile. */
     for (uint32_t i = 0; i < spec.nodes_count; i++) {

@@ -116,16 +116,17 @@ static bool is_useful(struct draft_search *search, struct draft *draft)
 /* Takes the first useful draft of this cost, and those that are as likely. */
 static void collect(struct draft_search *search, int cost, struct advice *advice)
 {
-    const struct draft *first = NULL;
+    const struct draft *first = nullptr;
     struct draft noted = {.count = 0};
     for (size_t i = 0; i < search->count && advice->count < ADVICE_LINES_MAX; i++) {
         struct draft draft = search->drafts[i];
-        bool is_wanted = first == NULL || (first->choice != NULL && draft.choice == first->choice);
+        bool is_wanted =
+            first == nullptr || (first->choice != nullptr && draft.choice == first->choice);
         if (draft.cost != cost || !is_wanted || !is_useful(search, &draft)) {
             continue;
         }
 
-        if (first == NULL) {
+        if (first == nullptr) {
             first = &search->drafts[i];
         }
         for (int k = 0; k < draft.notes.count; k++) {
@@ -160,7 +161,8 @@ static void name_nearest(const struct draft_search *search, struct advice *advic
     for (int cost = 1; cost <= NEAREST_COST_MAX; cost++) {
         for (size_t i = 0; i < search->count; i++) {
             struct draft draft = search->drafts[i];
-            if (draft.cost == cost && draft_command(&draft) != NULL && weigh_harm(search, &draft)) {
+            if (draft.cost == cost && draft_command(&draft) != nullptr &&
+                weigh_harm(search, &draft)) {
                 advice->nearest = draft_command(&draft);
                 advice->notes = draft.notes;
                 return;
@@ -191,7 +193,7 @@ static void search_advice(struct draft_search *search, const struct draft *origi
         collect(search, cost, advice);
     }
 
-    bool is_command_unknown = typed.call->command == NULL && !typed.call->options.has_unknown;
+    bool is_command_unknown = typed.call->command == nullptr && !typed.call->options.has_unknown;
     if (advice_is_empty(advice) && is_command_unknown) {
         name_nearest(search, advice);
     }
@@ -205,12 +207,12 @@ static bool needs_advice(const struct call *call)
     }
 
     const struct command *command = call->command;
-    if (command == NULL) {
+    if (command == nullptr) {
         return true;
     }
 
     /* Without a check, the line may be valid. Internal commands have none. */
-    if (command->check == NULL) {
+    if (command->check == nullptr) {
         return false;
     }
 
@@ -228,7 +230,7 @@ const struct advice *advice_find(void)
 
     typed.is_found = true;
     typed.advice = (struct advice){.count = 0};
-    if (typed.call != NULL && needs_advice(typed.call)) {
+    if (typed.call != nullptr && needs_advice(typed.call)) {
         struct draft original;
         draft_read(&original, typed.argc, typed.argv);
         lookup_prepare(typed.call);
@@ -242,17 +244,17 @@ const struct advice *advice_find(void)
 
 bool advice_is_empty(const struct advice *advice)
 {
-    return advice->count == 0 && advice->notes.count == 0 && advice->nearest == NULL;
+    return advice->count == 0 && advice->notes.count == 0 && advice->nearest == nullptr;
 }
 
 bool advice_is_shown(void)
 {
-    return getenv("RAFTCTL_IN_RUN") == NULL && getenv("RAFTCTL_IN_TOP") == NULL;
+    return getenv("RAFTCTL_IN_RUN") == nullptr && getenv("RAFTCTL_IN_TOP") == nullptr;
 }
 
 static void print_options(const struct command *command)
 {
-    if (command->options == NULL) {
+    if (command->options == nullptr) {
         fprintf(stderr, "  %s has no options of its own; usage: raftctl %s%s%s\n", command->name,
                 command->name, command->usage[0] != '\0' ? " " : "", command->usage);
         return;
@@ -272,7 +274,7 @@ static void print_examples(const struct command *command)
     raft_text_format(start, sizeof start, "\n  raftctl %s", command->name);
 
     const char *at = command->details;
-    for (int i = 0; i < EXAMPLES_MAX && at != NULL && (at = strstr(at, start)) != NULL; i++) {
+    for (int i = 0; i < EXAMPLES_MAX && at != nullptr && (at = strstr(at, start)) != nullptr; i++) {
         at += strlen("\n  ");
         fprintf(stderr, "  example: %.*s\n", (int)strcspn(at, "\n"), at);
     }
@@ -282,7 +284,7 @@ static void print_examples(const struct command *command)
 static void print_command_help(const struct call *call)
 {
     const struct command *command = call->command;
-    bool is_parsed = call->argv != NULL;
+    bool is_parsed = call->argv != nullptr;
     bool has_surplus = command->args_max >= 0 && call->argc > command->args_max;
 
     if (call->options.has_unknown) {
@@ -306,7 +308,7 @@ static bool repeats(const struct advice *advice, const char *complaint)
     snprintf(line, sizeof line, "raftctl %s", advice->lines[0]);
 
     /* A bare command at the end of the message is part of its usage, and no advice. */
-    if (strchr(advice->lines[0], ' ') == NULL) {
+    if (strchr(advice->lines[0], ' ') == nullptr) {
         return false;
     }
 
@@ -318,7 +320,7 @@ static bool repeats(const struct advice *advice, const char *complaint)
 
 void advice_print(int code, const char *complaint)
 {
-    if (typed.call == NULL || !advice_is_shown() || !is_mistake(code)) {
+    if (typed.call == nullptr || !advice_is_shown() || !is_mistake(code)) {
         return;
     }
 
@@ -335,10 +337,10 @@ void advice_print(int code, const char *complaint)
     }
 
     const struct command *nearest = advice->nearest;
-    if (nearest != NULL) {
+    if (nearest != nullptr) {
         fprintf(stderr, "  did you mean %s? It takes %s (raftctl help %s)\n", nearest->name,
                 nearest->usage[0] != '\0' ? nearest->usage : "no argument", nearest->name);
-    } else if (advice_is_empty(advice) && typed.call->command != NULL) {
+    } else if (advice_is_empty(advice) && typed.call->command != nullptr) {
         print_command_help(typed.call);
     }
 }

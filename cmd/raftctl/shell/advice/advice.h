@@ -19,7 +19,8 @@ struct advice {
     int count;
     char lines[ADVICE_LINES_MAX][DRAFT_TEXT]; /* equally likely; without the program's name */
     struct draft_notes notes;                 /* There may be notes without lines. */
-    const struct command *nearest; /* without lines: the command that was probably meant, or NULL */
+    const struct command
+        *nearest; /* without lines: the command that was probably meant, or nullptr */
 };
 
 /* Keeps the words after the program's name, which must outlive the call. */

@@ -78,19 +78,19 @@ int draft_end(const struct draft *draft)
 
 const struct command *draft_command(const struct draft *draft)
 {
-    const struct command *command = draft->count > 0 ? command_find(draft->words[0]) : NULL;
-    return command != NULL && (command->flags & COMMAND_HIDDEN) == 0 ? command : NULL;
+    const struct command *command = draft->count > 0 ? command_find(draft->words[0]) : nullptr;
+    return command != nullptr && (command->flags & COMMAND_HIDDEN) == 0 ? command : nullptr;
 }
 
 bool draft_parse(const struct draft *draft, struct draft_parsed *parsed)
 {
     *parsed = (struct draft_parsed){.command = draft_command(draft)};
-    if (parsed->command == NULL || draft->is_cut) {
+    if (parsed->command == nullptr || draft->is_cut) {
         return false;
     }
 
     int first = 1;
-    if (draft->count > 1 && command_find_verb(parsed->command, draft->words[1]) != NULL) {
+    if (draft->count > 1 && command_find_verb(parsed->command, draft->words[1]) != nullptr) {
         parsed->command = command_find_verb(parsed->command, draft->words[first++]);
     }
 
@@ -121,7 +121,7 @@ bool draft_parse(const struct draft *draft, struct draft_parsed *parsed)
 void draft_add_note(struct draft *draft, const char *note)
 {
     struct draft_notes *notes = &draft->notes;
-    bool is_new = note != NULL;
+    bool is_new = note != nullptr;
     for (int i = 0; i < notes->count; i++) {
         is_new &= notes->texts[i] != note;
     }
@@ -206,7 +206,7 @@ void draft_text(const struct draft *draft, char text[DRAFT_TEXT])
 bool draft_is_listed(const char *list, const char *word)
 {
     size_t length = strlen(word);
-    for (const char *at = list; at != NULL && *at != '\0'; at += strspn(at, "|")) {
+    for (const char *at = list; at != nullptr && *at != '\0'; at += strspn(at, "|")) {
         size_t bytes = strcspn(at, "|");
         if (bytes == length && memcmp(at, word, bytes) == 0) {
             return true;
@@ -218,7 +218,7 @@ bool draft_is_listed(const char *list, const char *word)
 
 bool draft_next_listed(const char **list, char word[DRAFT_WORD_BYTES])
 {
-    if (*list == NULL || **list == '\0') {
+    if (*list == nullptr || **list == '\0') {
         return false;
     }
 

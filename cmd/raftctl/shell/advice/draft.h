@@ -25,13 +25,14 @@ struct draft {
     int cost;                                  /* how far it is from what the user typed */
     bool is_respelled;       /* a word was taken for a misspelling, which is a guess */
     bool is_cluster_guessed; /* the cluster that the user has named does not exist */
-    const void *choice; /* drafts with the same one are equally likely; NULL = there is no other */
+    const void
+        *choice; /* drafts with the same one are equally likely; nullptr = there is no other */
     struct draft_notes notes; /* without words, the notes are the whole advice */
 };
 
 /* A draft as the parser of options reads it. */
 struct draft_parsed {
-    const struct command *command; /* NULL = none */
+    const struct command *command; /* nullptr = none */
     struct options options;        /* only whether each is given */
     struct draft arguments;
 };
@@ -49,13 +50,13 @@ void draft_read(struct draft *draft, int argc, char *const *argv);
 /* Returns the number of words before "--". The words after it belong to another program. */
 int draft_end(const struct draft *draft);
 
-/* Returns the command that the first word names; NULL = none. */
+/* Returns the command that the first word names; nullptr = none. */
 const struct command *draft_command(const struct draft *draft);
 
 /* False: there is no command, or an option is wrong. */
 bool draft_parse(const struct draft *draft, struct draft_parsed *parsed);
 
-void draft_add_note(struct draft *draft, const char *note); /* NULL is ignored */
+void draft_add_note(struct draft *draft, const char *note); /* nullptr is ignored */
 void draft_insert(struct draft *draft, int at, const char *word);
 void draft_remove(struct draft *draft, int at, int count);
 

@@ -16,20 +16,20 @@ static const char *const asking_words[] = {
 /* The first row that fits a line applies. */
 static const struct {
     const char *commands;
-    const char *verbs;  /* the first argument; NULL = any */
-    const char *option; /* NULL = none is needed */
+    const char *verbs;  /* the first argument; nullptr = any */
+    const char *option; /* nullptr = none is needed */
     enum harm harm;
     const char *note;
 } effects[] = {
-    {"down", NULL, "wipe", HARM_DELETES, "down --wipe deletes all data of the cluster"},
-    {"up", NULL, "fresh", HARM_DELETES,
+    {"down", nullptr, "wipe", HARM_DELETES, "down --wipe deletes all data of the cluster"},
+    {"up", nullptr, "fresh", HARM_DELETES,
      "up --fresh deletes all data of the cluster, and forgets its size and settings"},
-    {"restore", NULL, NULL, HARM_DELETES, "restore replaces all data of the cluster"},
-    {"start", NULL, "accept-loss", HARM_DELETES, NULL},
-    {"member", NULL, "wipe", HARM_DELETES, NULL},
-    {"del", NULL, NULL, HARM_DELETES, NULL},
-    {"member", "remove|replace", NULL, HARM_STOPS, NULL},
-    {"kill|stop|restart|pause|down|chaos|bench failover", NULL, NULL, HARM_STOPS, NULL},
+    {"restore", nullptr, nullptr, HARM_DELETES, "restore replaces all data of the cluster"},
+    {"start", nullptr, "accept-loss", HARM_DELETES, nullptr},
+    {"member", nullptr, "wipe", HARM_DELETES, nullptr},
+    {"del", nullptr, nullptr, HARM_DELETES, nullptr},
+    {"member", "remove|replace", nullptr, HARM_STOPS, nullptr},
+    {"kill|stop|restart|pause|down|chaos|bench failover", nullptr, nullptr, HARM_STOPS, nullptr},
 };
 
 /* One wrong letter often makes another word, such as "wide" of "wipe" or "fill" of "kill". */
@@ -71,7 +71,7 @@ static bool may_be_harmless_command(const char *word)
             return true;
         }
     }
-    return command_find(word) != NULL;
+    return command_find(word) != nullptr;
 }
 
 static bool asks_for(const char *word, enum harm harm)
@@ -81,7 +81,7 @@ static bool asks_for(const char *word, enum harm harm)
     }
 
     char known[DRAFT_WORD_BYTES];
-    const char *list = may_be_harmless_command(word) ? NULL : asking_words[harm];
+    const char *list = may_be_harmless_command(word) ? nullptr : asking_words[harm];
     while (draft_next_listed(&list, known)) {
         if (is_slip_of(word, known, harm)) {
             return true;
@@ -119,17 +119,17 @@ enum harm harm_done(const struct draft *draft, const char **note)
     /* A line that does not parse is judged by the part that does. */
     struct draft_parsed parsed;
     (void)draft_parse(draft, &parsed);
-    *note = NULL;
+    *note = nullptr;
 
-    for (size_t i = 0; parsed.command != NULL && i < sizeof effects / sizeof effects[0]; i++) {
+    for (size_t i = 0; parsed.command != nullptr && i < sizeof effects / sizeof effects[0]; i++) {
         if (!draft_is_listed(effects[i].commands, parsed.command->name)) {
             continue;
         }
-        if (effects[i].verbs != NULL &&
+        if (effects[i].verbs != nullptr &&
             !draft_is_listed(effects[i].verbs, parsed.arguments.words[0])) {
             continue;
         }
-        if (effects[i].option == NULL || options_given(&parsed.options, effects[i].option)) {
+        if (effects[i].option == nullptr || options_given(&parsed.options, effects[i].option)) {
             *note = effects[i].note;
             return effects[i].harm;
         }

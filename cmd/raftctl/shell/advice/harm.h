@@ -20,7 +20,7 @@ enum harm {
 enum harm harm_asked(const struct draft *typed);
 
 /* Returns what the line would do. *note gets a sentence if the line alone does not show how much it
- * deletes, and otherwise NULL. */
+ * deletes, and otherwise nullptr. */
 enum harm harm_done(const struct draft *draft, const char **note);
 
 #endif

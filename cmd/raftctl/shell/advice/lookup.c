@@ -52,7 +52,7 @@ static bool choose_cluster(const struct draft *draft, char name[RAFT_CLUSTER_NAM
 
     char why[MESSAGE_BYTES];
     return !lookup_is_file(CLUSTER_FILE_DEFAULT) &&
-           raft_paths_choose(NULL, name, RAFT_CLUSTER_NAME_MAX + 1, why, sizeof why) == RAFT_OK;
+           raft_paths_choose(nullptr, name, RAFT_CLUSTER_NAME_MAX + 1, why, sizeof why) == RAFT_OK;
 }
 
 static void add_node(struct raft_view *view, raft_id id, const char *name)
@@ -83,7 +83,7 @@ struct raft_view *lookup_nodes(const struct draft *draft)
     memcpy(cache.cluster, draft->cluster, sizeof cache.cluster);
     view->nodes_count = 0;
     memset(&view->clients, 0, sizeof view->clients);
-    if (cache.call->view != NULL) {
+    if (cache.call->view != nullptr) {
         view->clients = cache.call->view->clients;
     }
 
@@ -117,9 +117,9 @@ const char *lookup_clusters(void)
 
     cache.has_clusters = true;
     cache.clusters[0] = '\0';
-    DIR *dir =
-        raft_paths_for("default", &paths, why, sizeof why) == RAFT_OK ? opendir(paths.datas) : NULL;
-    for (const char *name; (name = raft_file_next(&dir)) != NULL;) {
+    DIR *dir = raft_paths_for("default", &paths, why, sizeof why) == RAFT_OK ? opendir(paths.datas)
+                                                                             : nullptr;
+    for (const char *name; (name = raft_file_next(&dir)) != nullptr;) {
         char path[PATH_MAX];
         if (find_spec_path(name, path) && lookup_is_file(path)) {
             raft_text_join(cache.clusters, sizeof cache.clusters, "|", "%s", name);
@@ -149,14 +149,14 @@ bool lookup_is_recipe(const char *word)
 
 const char *lookup_values(const struct option_row *row)
 {
-    if (row->completes == NULL) {
+    if (row->completes == nullptr) {
         return row->choices;
     }
 
     if (strcmp(row->completes, "recipes") == 0) {
         return lookup_recipes();
     }
-    return strchr(row->completes, '|') != NULL ? row->completes : row->choices;
+    return strchr(row->completes, '|') != nullptr ? row->completes : row->choices;
 }
 
 bool lookup_is_file(const char *word)
@@ -230,7 +230,7 @@ static bool respell_item(const char *word, char target[DRAFT_WORD_BYTES])
     size_t prefix = strcspn(word, "/@");
     raft_text_format(name, sizeof name, "%s", word[prefix] != '\0' ? word + prefix + 1 : word);
     char *suffix = strstr(name, ".service");
-    if (suffix != NULL) {
+    if (suffix != nullptr) {
         *suffix = '\0';
     }
 

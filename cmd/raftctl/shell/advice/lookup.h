@@ -22,7 +22,7 @@ const char *lookup_clusters(void); /* as a list: "default|shop" */
 bool lookup_is_recipe(const char *word);
 const char *lookup_recipes(void); /* as a list */
 
-/* Returns the values of an option as a list; NULL = it has no fixed ones. */
+/* Returns the values of an option as a list; nullptr = it has no fixed ones. */
 const char *lookup_values(const struct option_row *row);
 
 bool lookup_is_file(const char *word);

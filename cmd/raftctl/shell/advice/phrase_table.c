@@ -71,10 +71,10 @@ static const char by_cas[] =
 static const char no_count[] = "a number selects one node, as 2 selects n2; for several, name "
                                "each, or use minority or majority";
 
-#define LINE(pattern, translation)                         {NULL, pattern, translation, NULL}
-#define NOTED(pattern, translation, note)                  {NULL, pattern, translation, note}
-#define NOTE(pattern, note)                                {NULL, pattern, "", note}
-#define WITHIN(commands, pattern, translation)             {commands, pattern, translation, NULL}
+#define LINE(pattern, translation)                         {nullptr, pattern, translation, nullptr}
+#define NOTED(pattern, translation, note)                  {nullptr, pattern, translation, note}
+#define NOTE(pattern, note)                                {nullptr, pattern, "", note}
+#define WITHIN(commands, pattern, translation)             {commands, pattern, translation, nullptr}
 #define NOTED_WITHIN(commands, pattern, translation, note) {commands, pattern, translation, note}
 
 const struct phrase phrases[] = {

@@ -33,7 +33,7 @@ static bool is_key(const struct draft *draft, const char *word)
         lookup_respell_target(word, other)) {
         return false;
     }
-    if (lookup_is_cluster(word) || lookup_is_file(word) || strchr(word, '*') != NULL) {
+    if (lookup_is_cluster(word) || lookup_is_file(word) || strchr(word, '*') != nullptr) {
         return false;
     }
 
@@ -67,7 +67,7 @@ static bool is_of_class(const struct draft *draft, const char *class, const char
         return lookup_is_recipe(word);
     }
     if (strcmp(class, "%command") == 0) {
-        return command_find(word) != NULL;
+        return command_find(word) != nullptr;
     }
     if (strcmp(class, "%file") == 0) {
         return lookup_is_file(word);
@@ -92,7 +92,7 @@ static bool is_of_class(const struct draft *draft, const char *class, const char
     }
 
     /* A blank would split the word in the translation. */
-    return word[0] != '-' && word[0] != '\0' && strchr(word, ' ') == NULL;
+    return word[0] != '-' && word[0] != '\0' && strchr(word, ' ') == nullptr;
 }
 
 static bool match_word(const char *wanted, const char *word, struct match *match)
@@ -129,7 +129,7 @@ static bool match_phrase(const struct phrase *phrase, const struct draft *draft,
                          struct match *match)
 {
     /* Most rows fail at their first word, which spares the copy of the draft. */
-    if (phrase->pattern[0] != '%' && strstr(phrase->pattern, draft->words[start]) == NULL) {
+    if (phrase->pattern[0] != '%' && strstr(phrase->pattern, draft->words[start]) == nullptr) {
         return false;
     }
 
@@ -153,7 +153,7 @@ static bool match_phrase(const struct phrase *phrase, const struct draft *draft,
         }
 
         bool is_option = wanted[0] == '-' || strcmp(wanted, "%count") == 0;
-        if (phrase->commands == NULL && next != phrase->pattern && !is_option) {
+        if (phrase->commands == nullptr && next != phrase->pattern && !is_option) {
             at = skip_options(rest, at);
         }
         if (at >= draft_end(rest) || !match_word(wanted, rest->words[at], match)) {
@@ -182,7 +182,7 @@ static void fill_in(const char *translation, size_t bytes, const struct match *m
 static void offer_translations(const struct phrase *phrase, struct match *match,
                                const struct draft_sink *sink)
 {
-    if (strchr(phrase->translation, '|') != NULL) {
+    if (strchr(phrase->translation, '|') != nullptr) {
         match->rest.choice = phrase;
     }
     draft_add_note(&match->rest, phrase->note);
@@ -202,7 +202,7 @@ static void offer_translations(const struct phrase *phrase, struct match *match,
 
 static bool applies_to(const struct phrase *phrase, const struct command *command)
 {
-    return command != NULL &&
+    return command != nullptr &&
            (strcmp(phrase->commands, "*") == 0 || draft_is_listed(phrase->commands, command->name));
 }
 
@@ -213,12 +213,12 @@ void phrases_translate(const struct draft *draft, const struct draft_sink *sink)
 
     for (const struct phrase *phrase = phrases; phrase < phrases + phrases_count; phrase++) {
         /* At the start of a line, "down" is the command and not the target. */
-        if (phrase->commands == NULL && command != NULL &&
+        if (phrase->commands == nullptr && command != nullptr &&
             raft_text_starts_with(phrase->pattern, "%node")) {
             continue;
         }
 
-        if (phrase->commands == NULL) {
+        if (phrase->commands == nullptr) {
             if (match_phrase(phrase, draft, 0, &match)) {
                 offer_translations(phrase, &match, sink);
             }
@@ -235,7 +235,7 @@ void phrases_translate(const struct draft *draft, const struct draft_sink *sink)
 
 void phrase_first_words(const struct phrase *phrase, char list[PHRASE_LIST_BYTES])
 {
-    bool has_words = phrase->commands == NULL && phrase->pattern[0] != '%';
+    bool has_words = phrase->commands == nullptr && phrase->pattern[0] != '%';
     int bytes = has_words ? (int)strcspn(phrase->pattern, " ") : 0;
     snprintf(list, PHRASE_LIST_BYTES, "%.*s", bytes, phrase->pattern);
 }
@@ -248,14 +248,14 @@ const char *phrases_synonym(const char *word)
         phrase_first_words(phrase, list);
         bool is_alone =
             strspn(phrase->pattern + strlen(list), " .") == strlen(phrase->pattern + strlen(list));
-        bool is_exact = phrase->note == NULL && phrase->translation[0] != '\0';
+        bool is_exact = phrase->note == nullptr && phrase->translation[0] != '\0';
         if (is_alone && is_exact && draft_is_listed(list, word)) {
             const char *other = strstr(phrase->translation, " | ");
-            size_t bytes =
-                other != NULL ? (size_t)(other - phrase->translation) : strlen(phrase->translation);
+            size_t bytes = other != nullptr ? (size_t)(other - phrase->translation)
+                                            : strlen(phrase->translation);
             snprintf(text, sizeof text, "%.*s", (int)bytes, phrase->translation);
             return text;
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -30,12 +30,12 @@
 #include "advice/draft.h"
 
 struct phrase {
-    /* The commands in whose arguments the pattern may occur; "*" = all. NULL: the pattern begins
+    /* The commands in whose arguments the pattern may occur; "*" = all. nullptr: the pattern begins
      * the line, and options may come between its words. */
     const char *commands;
     const char *pattern;
     const char *translation;
-    const char *note; /* how the effect differs; NULL = it is the same */
+    const char *note; /* how the effect differs; nullptr = it is the same */
 };
 
 extern const struct phrase phrases[];
@@ -51,7 +51,7 @@ void phrases_translate(const struct draft *draft, const struct draft_sink *sink)
 enum { PHRASE_LIST_BYTES = 512 };
 void phrase_first_words(const struct phrase *phrase, char list[PHRASE_LIST_BYTES]);
 
-/* Returns what this word alone means, such as "put" for "set", if that needs no note; else NULL.
+/* Returns what this word alone means, such as "put" for "set", if that needs no note; else nullptr.
  * The text is valid until the next call. */
 const char *phrases_synonym(const char *word);
 

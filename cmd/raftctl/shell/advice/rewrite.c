@@ -17,10 +17,10 @@ enum { LIKELY = 2, POSSIBLE = 3, UNLIKELY = 4 };
 struct place {
     const struct draft *draft;
     const struct draft_sink *sink;
-    const struct command *command; /* NULL = the first word is none */
+    const struct command *command; /* nullptr = the first word is none */
     int at;
     const char *word;
-    const char *next; /* NULL = the word is the last before "--" or the end */
+    const char *next; /* nullptr = the word is the last before "--" or the end */
 };
 
 /* Offers the draft in which `count` words from this place on are replaced. */
@@ -94,7 +94,7 @@ static void lower_case(const struct place *place)
 static void replace_sign(const struct place *place, const char *sign, const char *by, int cost)
 {
     const char *found = strstr(place->word, sign);
-    if (found != NULL) {
+    if (found != nullptr) {
         offer(place, 1, cost, "%.*s%s%s", (int)(found - place->word), place->word, by,
               found + strlen(sign));
     }
@@ -138,7 +138,7 @@ static void correct_by_list(const struct place *place, const char *list)
 
 static void correct_value(const struct place *place, const struct option_row *rows)
 {
-    for (const struct option_row *row = rows; row != NULL && row->kind != OPTION_END; row++) {
+    for (const struct option_row *row = rows; row != nullptr && row->kind != OPTION_END; row++) {
         correct_by_list(place, lookup_values(row));
     }
 }
@@ -158,7 +158,7 @@ static void correct_argument(const struct place *place)
     }
 
     const char *subcommands = place->command->completes;
-    if (subcommands != NULL && strchr(subcommands, '|') != NULL) {
+    if (subcommands != nullptr && strchr(subcommands, '|') != nullptr) {
         correct_by_list(place, subcommands);
     }
 
@@ -182,9 +182,9 @@ static void correct_quantity(const struct place *place)
                                            {"m", "m|min|mins|minute|minutes"},
                                            {"h", "h|hr|hour|hours"}};
     const char *equals = strchr(place->word, '=');
-    const char *value = equals != NULL ? equals + 1 : place->word;
+    const char *value = equals != nullptr ? equals + 1 : place->word;
     const char *unit = value + strspn(value, "0123456789.");
-    bool is_apart = unit[0] == '\0' && place->next != NULL;
+    bool is_apart = unit[0] == '\0' && place->next != nullptr;
 
     for (size_t i = 0; unit != value && i < sizeof units / sizeof units[0]; i++) {
         if (draft_is_listed(units[i][1], is_apart ? place->next : unit)) {
@@ -242,7 +242,7 @@ static void move_to_front(const struct place *place)
     bool is_first_known = first[0] == '-' || lookup_is_cluster(first) || lookup_is_recipe(first) ||
                           lookup_is_target(place->draft, first) ||
                           lookup_respell_target(first, target);
-    if (!is_first_known || place->word[0] == '-' || command_nearest(place->word) == NULL) {
+    if (!is_first_known || place->word[0] == '-' || command_nearest(place->word) == nullptr) {
         return;
     }
 
@@ -257,16 +257,16 @@ static void move_to_front(const struct place *place)
 static void correct_option_name(const struct place *place, const struct option_row *rows)
 {
     const char *name = place->word + strspn(place->word, "-");
-    for (const struct option_row *row = rows; row != NULL && row->kind != OPTION_END; row++) {
+    for (const struct option_row *row = rows; row != nullptr && row->kind != OPTION_END; row++) {
         bool is_name =
-            strcmp(name, row->name) == 0 || (row->also != NULL && strcmp(name, row->also) == 0);
+            strcmp(name, row->name) == 0 || (row->also != nullptr && strcmp(name, row->also) == 0);
         if (is_name) { /* The word has one dash, or none. */
             offer(place, 1, LIKELY, "--%s", row->name);
         }
 
         /* --port is more likely to mean --base-port than to be a misspelling. */
         const char *last_part = strrchr(row->name, '-');
-        if (place->word[0] == '-' && last_part != NULL && strcmp(last_part + 1, name) == 0) {
+        if (place->word[0] == '-' && last_part != nullptr && strcmp(last_part + 1, name) == 0) {
             offer(place, 1, POSSIBLE, "--%s", row->name);
         }
 
@@ -305,7 +305,7 @@ static bool takes_quantity(const struct command *command, const struct option_ro
 static bool may_be_value(const struct option_row *row, const char *word)
 {
     static const char named_kinds[] = "apps|signals|fields|event-types|trace-types";
-    if (row->completes != NULL && draft_is_listed(named_kinds, row->completes)) {
+    if (row->completes != nullptr && draft_is_listed(named_kinds, row->completes)) {
         return isalpha((unsigned char)word[0]) && raft_text_node(word) == 0;
     }
     return draft_is_listed(lookup_values(row), word);
@@ -315,7 +315,7 @@ static bool may_be_value(const struct option_row *row, const char *word)
 static void name_value(const struct place *place)
 {
     for (const struct option_row *row = place->command->options;
-         row != NULL && row->kind != OPTION_END; row++) {
+         row != nullptr && row->kind != OPTION_END; row++) {
         bool is_file = strcmp(row->name, "file") == 0 && lookup_is_file(place->word) &&
                        access(place->word, X_OK) != 0;
         if (is_file) {
@@ -329,12 +329,12 @@ static void name_value(const struct place *place)
 
 static bool is_own_option(const struct command *command, const char *word)
 {
-    if (command == NULL || !raft_text_starts_with(word, "--")) {
+    if (command == nullptr || !raft_text_starts_with(word, "--")) {
         return false;
     }
 
     const struct option_row *row = command->options;
-    for (; row != NULL && row->kind != OPTION_END; row++) {
+    for (; row != nullptr && row->kind != OPTION_END; row++) {
         if (strcmp(word + strlen("--"), row->name) == 0) {
             return true;
         }
@@ -366,7 +366,7 @@ static bool would_name_file(const struct place *place, const char *name)
     }
 
     const char *kind = parsed.command->completes;
-    bool needs_file = parsed.command->args_min > 0 && kind != NULL && strcmp(kind, "files") == 0;
+    bool needs_file = parsed.command->args_min > 0 && kind != nullptr && strcmp(kind, "files") == 0;
     return needs_file && strcmp(parsed.arguments.words[0], name) == 0;
 }
 
@@ -408,7 +408,7 @@ static void drop_filler(const struct place *place)
     /* Without its noun, the count in "kill 2 nodes" would name a node. */
     bool follows_number = place->at > 0 && lookup_is_number(place->draft->words[place->at - 1]);
     bool is_beside_number =
-        follows_number || (place->next != NULL && lookup_is_number(place->next));
+        follows_number || (place->next != nullptr && lookup_is_number(place->next));
     if (!is_beside_number || takes_node_count(place->command)) {
         offer(place, 1, LIKELY, "%s", "");
     }
@@ -477,7 +477,7 @@ static void mark_program(const struct place *place)
                       raft_spec_program_is_installed(place->word);
     }
     if (draft_is_listed("python|python3|node|go|java|ruby|cargo|npm", place->word)) {
-        is_program = place->next != NULL;
+        is_program = place->next != nullptr;
     }
 
     if (is_program) {
@@ -491,14 +491,14 @@ static void correct_assignment(const struct place *place)
     if (!draft_is_listed("link|disk|clock|poke|wait|assert", place->command->name)) {
         const char *equals = strchr(place->word, '=');
         replace_sign(place, "=", " ", LIKELY);
-        if (equals != NULL && lookup_is_number(equals + 1) && takes_node_count(place->command)) {
+        if (equals != nullptr && lookup_is_number(equals + 1) && takes_node_count(place->command)) {
             offer(place, 1, POSSIBLE, "%s", equals + 1); /* as in --scale node=5 */
         }
         return;
     }
 
     bool is_name = isalpha((unsigned char)place->word[0]) && raft_text_node(place->word) == 0;
-    if (place->next != NULL && is_name && strpbrk(place->next, "0123456789") != NULL) {
+    if (place->next != nullptr && is_name && strpbrk(place->next, "0123456789") != nullptr) {
         offer(place, 2, 1, "%s=%s", place->word, place->next);
     }
     replace_sign(place, ":", "=", LIKELY);
@@ -513,10 +513,10 @@ static void correct_assignment(const struct place *place)
         replace_sign(place, "latency=", "delay=", LIKELY);
         replace_sign(place, "lag=", "delay=", LIKELY);
         replace_sign(place, "drop=", "loss=", LIKELY);
-        if (strchr(place->word, '%') != NULL && strchr(place->word, '=') == NULL) {
+        if (strchr(place->word, '%') != nullptr && strchr(place->word, '=') == nullptr) {
             offer(place, 1, LIKELY, "loss=%s", place->word);
         }
-        if (place->at == 1 && strchr(place->word, '=') != NULL) {
+        if (place->at == 1 && strchr(place->word, '=') != nullptr) {
             offer(place, 0, POSSIBLE, "all");
         }
     }
@@ -558,7 +558,7 @@ static void swap_with_next(const struct place *place)
         return;
     }
 
-    if (place->next != NULL && place->next[0] != '-' &&
+    if (place->next != nullptr && place->next[0] != '-' &&
         place->draft->words[place->at - 1][0] != '-') {
         offer(place, 2, POSSIBLE, "%s %s", place->next, place->word);
     }
@@ -568,7 +568,7 @@ static void swap_with_next(const struct place *place)
 static void correct_data(const struct place *place)
 {
     const struct draft *draft = place->draft;
-    if (place->command->completes != NULL && place->at == 1) { /* It has subcommands. */
+    if (place->command->completes != nullptr && place->at == 1) { /* It has subcommands. */
         correct_by_list(place, place->command->completes);
     }
 
@@ -584,7 +584,7 @@ static void correct_data(const struct place *place)
     }
 
     /* A value with blanks needs quotes. */
-    if (place->at == 2 && place->next != NULL && place->next[0] != '-' &&
+    if (place->at == 2 && place->next != nullptr && place->next[0] != '-' &&
         draft->words[1][0] != '-') {
         char value[2 * DRAFT_WORD_BYTES];
         snprintf(value, sizeof value, "%s", place->word);
@@ -623,25 +623,25 @@ static void rewrite_option(const struct place *place)
     correct_option_name(place, command_further_options(place->command));
     correct_option_name(place, global_options);
     lower_case(place);
-    if (place->command->app == NULL) {
+    if (place->command->app == nullptr) {
         remove_dashes(place);
     }
 }
 
 static void rewrite_word(const struct place *place)
 {
-    if (place->command == NULL && place->at == 0) {
+    if (place->command == nullptr && place->at == 0) {
         lower_case(place);
         remove_dashes(place);
         correct_command(place);
         drop_filler(place);
-    } else if (place->command == NULL) {
+    } else if (place->command == nullptr) {
         move_to_front(place);
     } else if (place->at == 0 || place->command == &command_help) {
         return;
     } else if (place->word[0] == '-') {
         rewrite_option(place);
-    } else if (place->command->app != NULL) {
+    } else if (place->command->app != nullptr) {
         correct_data(place);
     } else {
         rewrite_argument(place);
@@ -679,7 +679,7 @@ void rewrite_draft(const struct draft *draft, const struct draft_sink *sink)
     int end = draft_end(draft);
     for (place.at = 0; place.at < end; place.at++) {
         place.word = draft->words[place.at];
-        place.next = place.at + 1 < end ? draft->words[place.at + 1] : NULL;
+        place.next = place.at + 1 < end ? draft->words[place.at + 1] : nullptr;
         rewrite_word(&place);
     }
 

@@ -91,7 +91,7 @@ const char *exit_text(int code)
 static int count_options(const struct option_row *rows)
 {
     int count = 0;
-    while (rows != NULL && rows[count].kind != OPTION_END) {
+    while (rows != nullptr && rows[count].kind != OPTION_END) {
         count++;
     }
     return count;
@@ -102,10 +102,10 @@ static void print_options(const struct option_row *rows, int count)
     for (int i = 0; i < count; i++, rows++) {
         char name[OPTION_COLUMNS];
         char help[300 + RECIPES_TEXT];
-        const char *metavar = rows->metavar != NULL ? rows->metavar : "";
+        const char *metavar = rows->metavar != nullptr ? rows->metavar : "";
         snprintf(name, sizeof name, "--%s %s", rows->name, metavar);
-        snprintf(help, sizeof help, rows->env != NULL ? "%s [%s]" : "%s", rows->help, rows->env);
-        if (rows->completes != NULL && strcmp(rows->completes, "recipes") == 0) {
+        snprintf(help, sizeof help, rows->env != nullptr ? "%s [%s]" : "%s", rows->help, rows->env);
+        if (rows->completes != nullptr && strcmp(rows->completes, "recipes") == 0) {
             char names[RECIPES_TEXT];
             recipes_list(", ", names);
             append(help, sizeof help, "%s%s", names[0] != 0 ? ": " : "", names);
@@ -123,7 +123,7 @@ static size_t measure_paragraphs(const char *text, int count)
     const char *end = text;
     for (int i = 0; i < count; i++) {
         end = strstr(end + strspn(end, "\n"), "\n\n");
-        if (end == NULL) {
+        if (end == nullptr) {
             return strlen(text);
         }
     }
@@ -132,7 +132,7 @@ static size_t measure_paragraphs(const char *text, int count)
 
 static bool mentions_option(const char *text, size_t length, const struct option_row *row)
 {
-    for (const char *at = strstr(text, "--"); at != NULL && at < text + length;
+    for (const char *at = strstr(text, "--"); at != nullptr && at < text + length;
          at = strstr(at + 2, "--")) {
         size_t name_length = strspn(at + 2, "abcdefghijklmnopqrstuvwxyz-");
         if (name_length == strlen(row->name) && strncmp(at + 2, row->name, name_length) == 0) {
@@ -167,12 +167,12 @@ static void print_command(const struct command *command, bool wants_all)
 {
     char usage[200];
     snprintf(usage, sizeof usage, "raftctl [-c NAME] %s%s%s%s", command->name,
-             command->options != NULL ? " [options]" : "", command->usage[0] != 0 ? " " : "",
+             command->options != nullptr ? " [options]" : "", command->usage[0] != 0 ? " " : "",
              command->usage);
     print_wrapped(usage, printf("usage: "));
 
     printf("\n%s", command->summary);
-    if (command->alias != NULL) {
+    if (command->alias != nullptr) {
         printf(" (also: %s)", command->alias);
     }
     printf("\n");
@@ -183,10 +183,10 @@ static void print_command(const struct command *command, bool wants_all)
         return;
     }
 
-    if (command->details != NULL) {
+    if (command->details != nullptr) {
         printf("\n%s\n", command->details);
     }
-    if (command->options != NULL) {
+    if (command->options != nullptr) {
         printf("\noptions:\n");
         print_options(command->options, options_count);
     }
@@ -219,7 +219,7 @@ static bool is_in_overview(const struct command *command)
     char clause[32];
     snprintf(line, sizeof line, "\n  %s ", command->name);
     snprintf(clause, sizeof clause, "; %s ", command->name);
-    return strstr(overview, line) != NULL || strstr(overview, clause) != NULL;
+    return strstr(overview, line) != nullptr || strstr(overview, clause) != nullptr;
 }
 
 static void print_overview(void)
@@ -272,7 +272,7 @@ static void print_keys(void)
     const struct top_key *keys = top_keys(&count);
     for (const struct top_key *key = keys; key < keys + count; key++) {
         char letter[2];
-        if (key->section != NULL) {
+        if (key->section != nullptr) {
             printf("%s\n", key->section);
         }
         printf("  %-6s %s%s\n", top_key_label(key->key, letter), key->help,
@@ -342,7 +342,7 @@ static const char bats_example[] =
 static void find_own_folder(const struct call *call, const char *relative, char folder[PATH_MAX])
 {
     char beside[PATH_MAX] = "";
-    if (!find_installed(relative, beside, sizeof beside) || realpath(beside, folder) == NULL) {
+    if (!find_installed(relative, beside, sizeof beside) || realpath(beside, folder) == nullptr) {
         fatal(call, EXIT_FALSE, "directory %s does not exist; reinstall raftctl", beside);
     }
 }
@@ -353,7 +353,7 @@ static void print_bats(const struct call *call)
     const char *chosen = getenv("RAFTCTL_BIN");
     printf("# Needs raftctl in PATH, or its path in RAFTCTL_BIN. See raftctl help guide.\n"
            "# To cut off your own client in a test, see raftctl help exec.\n");
-    if ((chosen == NULL || chosen[0] == 0) && !raft_spec_program_is_installed("raftctl")) {
+    if ((chosen == nullptr || chosen[0] == 0) && !raft_spec_program_is_installed("raftctl")) {
         char folder[PATH_MAX];
         find_own_folder(call, ".", folder);
         printf("PATH=$PATH:%s # only for this machine, where raftctl is in neither\n",
@@ -409,16 +409,16 @@ static void print_system(const char *topic)
     printf("%s  to learn how to install raftctl, run: raftctl help install\n", sections);
 }
 
-/* Returns the command that a topic probably stands for, or NULL if the manual answers better. */
+/* Returns the command that a topic probably stands for, or nullptr if the manual answers better. */
 static const char *guess_command(const char *topic, const struct manual_hits *hits)
 {
     if (hits->is_exact || topic[0] == '\0') {
-        return NULL;
+        return nullptr;
     }
 
     /* A word that the manual uses is no misspelling, but may be another tool's command. */
-    if (hits->count > 0 && phrases_synonym(topic) == NULL) {
-        return NULL;
+    if (hits->count > 0 && phrases_synonym(topic) == nullptr) {
+        return nullptr;
     }
     return command_nearest(topic);
 }
@@ -427,7 +427,7 @@ static int refuse_topic(const struct call *call, const char *topic, const char *
                         const struct manual_hits *hits)
 {
     char advice[96] = "";
-    if (guess != NULL) {
+    if (guess != nullptr) {
         append(advice, sizeof advice, "; did you mean %s?", guess);
     }
 
@@ -445,7 +445,7 @@ static int search_manual(const struct call *call, const char *words)
     manual_find(words, MANUAL_TEXT, &hits);
 
     const char *guess = guess_command(words, &hits);
-    if (guess != NULL || hits.count == 0) {
+    if (guess != nullptr || hits.count == 0) {
         return refuse_topic(call, words, guess, &hits);
     }
 
@@ -456,14 +456,14 @@ static int search_manual(const struct call *call, const char *words)
     manual_list_hits(&hits, 1, footer, sizeof footer);
 
     const struct command *command = manual_section_command(&hits.sections[0]);
-    if (command != NULL) {
+    if (command != nullptr) {
         print_command(command, true);
         printf("\n%s", footer);
         return EXIT_DONE;
     }
 
     if (!manual_show_section(&hits.sections[0], footer)) {
-        return refuse_topic(call, words, NULL, &hits);
+        return refuse_topic(call, words, nullptr, &hits);
     }
     return EXIT_DONE;
 }
@@ -505,8 +505,8 @@ static int run_help(struct call *call)
         print_library_path(call, "load.bash");
     } else if (strcmp(topic, "pytest-library") == 0) {
         print_library_path(call, "raftctl_pytest.py");
-    } else if (command != NULL &&
-               ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != NULL)) {
+    } else if (command != nullptr &&
+               ((command->flags & COMMAND_HIDDEN) == 0 || strchr(topic, ' ') != nullptr)) {
         print_command(command, wants_all);
     } else if (is_system_name(topic)) {
         print_system(topic);

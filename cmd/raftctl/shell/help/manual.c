@@ -16,7 +16,7 @@ enum { FOOTER_LINES = 6 }; /* below a section: the related sections, and the she
 static void print_summary(const struct manual *manual, const struct manual_page *page)
 {
     FILE *file = manual_open_page(page, "manual", "md");
-    if (file == NULL) {
+    if (file == nullptr) {
         return;
     }
 
@@ -70,14 +70,14 @@ static bool is_called(const struct manual_page *page, const char *name)
 /* Opens the formatted text of a page for a terminal, and otherwise its Markdown. */
 static FILE *open_for_reader(const struct manual_page *page)
 {
-    FILE *file = isatty(STDOUT_FILENO) ? manual_open_page(page, "manual-text", "txt") : NULL;
-    return file != NULL ? file : manual_open_page(page, "manual", "md");
+    FILE *file = isatty(STDOUT_FILENO) ? manual_open_page(page, "manual-text", "txt") : nullptr;
+    return file != nullptr ? file : manual_open_page(page, "manual", "md");
 }
 
 static bool show_page(const struct manual_page *page)
 {
     FILE *file = open_for_reader(page);
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
 
@@ -118,19 +118,19 @@ static bool needs_pager(const struct manual_section *section, FILE *page, FILE *
 bool manual_show_section(const struct manual_section *section, const char *footer)
 {
     FILE *page = open_for_reader(&section->page);
-    if (page == NULL) {
+    if (page == nullptr) {
         return false;
     }
 
-    FILE *copy = isatty(STDOUT_FILENO) ? tmpfile() : NULL;
-    if (copy != NULL && needs_pager(section, page, copy)) {
+    FILE *copy = isatty(STDOUT_FILENO) ? tmpfile() : nullptr;
+    if (copy != nullptr && needs_pager(section, page, copy)) {
         rewind(copy);
         pager_show(copy);
     } else {
         (void)copy_section(section, page, stdout); /* Its length does not matter. */
     }
 
-    if (copy != NULL) {
+    if (copy != nullptr) {
         fclose(copy);
     }
     fclose(page);
@@ -143,7 +143,7 @@ bool manual_show_section(const struct manual_section *section, const char *foote
 static bool find_section(const char *heading, struct manual_section *section)
 {
     FILE *file = manual_open_page(&section->page, "manual", "md");
-    if (file == NULL) {
+    if (file == nullptr) {
         return false;
     }
 

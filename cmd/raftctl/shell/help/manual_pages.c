@@ -30,7 +30,7 @@ static const struct manual_part parts[] = {
      {"raftctl-hosts.7", "raftctl-rest.7", "raftnode.8", "raftctl-security.7",
       "raftctl-troubleshooting.7"}},
     {"Libraries", 0.8, {"raftctl-embed.7", "raftctl-node.3", "raftctl.3", "raftctl-test.3"}},
-    {"Other pages", 1, {NULL}},
+    {"Other pages", 1, {nullptr}},
 };
 
 static void place_page(struct manual_page *page)
@@ -40,7 +40,7 @@ static void place_page(struct manual_page *page)
 
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         page->part = &parts[i];
-        for (page->place = 0; parts[i].pages[page->place] != NULL; page->place++) {
+        for (page->place = 0; parts[i].pages[page->place] != nullptr; page->place++) {
             if (strcmp(parts[i].pages[page->place], name) == 0) {
                 return;
             }
@@ -70,12 +70,12 @@ void manual_list_pages(struct manual *manual)
     }
 
     DIR *directory = opendir(path);
-    if (directory == NULL) {
+    if (directory == nullptr) {
         return;
     }
 
     const struct dirent *entry;
-    while (manual->count < MANUAL_PAGES_MAX && (entry = readdir(directory)) != NULL) {
+    while (manual->count < MANUAL_PAGES_MAX && (entry = readdir(directory)) != nullptr) {
         if (fnmatch("raft*.[1-8].md", entry->d_name, 0) == 0) {
             struct manual_page *page = &manual->pages[manual->count++];
             size_t length = strlen(entry->d_name) - strlen(".N.md");
@@ -93,7 +93,7 @@ FILE *manual_open_page(const struct manual_page *page, const char *directory, co
 {
     char path[PATH_MAX];
     if (!find_installed("../share/raftctl", path, sizeof path)) {
-        return NULL;
+        return nullptr;
     }
 
     append(path, sizeof path, "/%s/%s.%c.%s", directory, page->name, page->section, extension);
@@ -102,7 +102,7 @@ FILE *manual_open_page(const struct manual_page *page, const char *directory, co
 
 bool manual_read_line(FILE *file, char line[MANUAL_LINE_BYTES])
 {
-    if (fgets(line, MANUAL_LINE_BYTES, file) == NULL) {
+    if (fgets(line, MANUAL_LINE_BYTES, file) == nullptr) {
         return false;
     }
     line[strcspn(line, "\n")] = '\0';
@@ -153,12 +153,12 @@ void manual_write_anchor(const char *heading, char anchor[MANUAL_HEADING_BYTES])
 const struct command *manual_section_command(const struct manual_section *section)
 {
     if (section->page.section != '1') {
-        return NULL;
+        return nullptr;
     }
 
     const struct command *command = command_find(section->heading);
-    if (command == NULL || strcmp(command->name, section->heading) != 0) {
-        return NULL;
+    if (command == nullptr || strcmp(command->name, section->heading) != 0) {
+        return nullptr;
     }
     return command;
 }
@@ -168,7 +168,7 @@ void manual_write_section_topic(const struct manual_section *section,
 {
     static const char prefix[] = "raftctl-";
 
-    if (manual_section_command(section) != NULL) {
+    if (manual_section_command(section) != nullptr) {
         raft_text_format(topic, MANUAL_TOPIC_BYTES, "%s", section->heading);
         return;
     }

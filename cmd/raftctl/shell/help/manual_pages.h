@@ -18,13 +18,13 @@ enum { MANUAL_SUMMARY_LINE = 3 };  /* the line of a page that states its purpose
 struct manual_part {
     const char *heading;
     double weight;         /* of a match in a search: a tutorial is a better answer than a table */
-    const char *pages[12]; /* with their sections; ends with NULL */
+    const char *pages[12]; /* with their sections; ends with nullptr */
 };
 
 struct manual_page {
     char name[MANUAL_NAME_BYTES];   /* "raftctl-guide" */
     char section;                   /* '7' */
-    const struct manual_part *part; /* never NULL */
+    const struct manual_part *part; /* never nullptr */
     size_t place;                   /* within its part */
 };
 
@@ -43,7 +43,7 @@ struct manual {
 /* The list is empty if the manual is not installed. */
 void manual_list_pages(struct manual *manual);
 
-/* Opens the page in a directory of share/raftctl; NULL if it is not there. */
+/* Opens the page in a directory of share/raftctl; nullptr if it is not there. */
 FILE *manual_open_page(const struct manual_page *page, const char *directory,
                        const char *extension);
 
@@ -61,7 +61,7 @@ bool manual_read_heading(const char *line, struct manual_section *section);
 /* Converts a heading as a git host does for a link: "Go's net/rpc" becomes "gos-netrpc". */
 void manual_write_anchor(const char *heading, char anchor[MANUAL_HEADING_BYTES]);
 
-/* Returns the command that a section of raftctl(1) describes, or NULL. */
+/* Returns the command that a section of raftctl(1) describes, or nullptr. */
 const struct command *manual_section_command(const struct manual_section *section);
 
 /* Writes the arguments of `help` that open a section. */

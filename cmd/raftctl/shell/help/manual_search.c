@@ -102,7 +102,7 @@ static void read_title(const struct manual_query *query, const char *title,
 static void read_index_terms(const struct manual_query *query, char *terms,
                              struct candidate *candidate)
 {
-    for (const char *term; (term = strsep(&terms, ",")) != NULL;) {
+    for (const char *term; (term = strsep(&terms, ",")) != nullptr;) {
         read_title(query, term, candidate);
     }
 }
@@ -158,7 +158,7 @@ static struct candidate *begin_section(struct manual_search *search,
 
     /* The manual omits a command's summary, which says best what the command is for. */
     const struct command *command = manual_section_command(section);
-    if (command != NULL) {
+    if (command != nullptr) {
         read_title(&search->query, command->summary, candidate);
     }
     return candidate;
@@ -169,7 +169,7 @@ static void read_page(struct manual_search *search, const struct manual_page *pa
     static const char index_mark[] = "<!-- help:";
 
     FILE *file = manual_open_page(page, "manual", "md");
-    if (file == NULL) {
+    if (file == nullptr) {
         return;
     }
 
@@ -315,7 +315,7 @@ void manual_find(const char *words, enum manual_scope scope, struct manual_hits 
 {
     *hits = (struct manual_hits){.count = 0};
     struct manual_search *search = calloc(1, sizeof *search);
-    if (search == NULL) {
+    if (search == nullptr) {
         return;
     }
 
@@ -343,7 +343,7 @@ void manual_list_hits(const struct manual_hits *hits, size_t first, char *text, 
 
         char line[MANUAL_LINE_BYTES];
         raft_text_format(line, sizeof line, "  see: raftctl help %s\n", topic);
-        if (strstr(text, line) == NULL) {
+        if (strstr(text, line) == nullptr) {
             append(text, bytes, "%s", line);
         }
     }
@@ -354,7 +354,7 @@ static void print_row(const struct manual_query *query, char *row)
 {
     char text[MANUAL_LINE_BYTES] = "";
     char *rest = row + 1;
-    for (int i = 0; rest != NULL; i++) {
+    for (int i = 0; rest != nullptr; i++) {
         const char *cell = strsep(&rest, "|");
         double matches[MANUAL_TERMS_MAX];
         if (i == 0 && (match_text(query, cell, matches) == 0 || matches[0] == 0)) {
@@ -379,7 +379,7 @@ void manual_print_rows(const char *page_name, const char *word)
     raft_text_format(page.name, sizeof page.name, "%s", page_name);
 
     FILE *file = manual_open_page(&page, "manual", "md");
-    if (file == NULL) {
+    if (file == nullptr) {
         return;
     }
 

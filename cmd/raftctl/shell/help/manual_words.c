@@ -59,11 +59,11 @@ static const char *const synonyms[] = {
     "write put store",
 };
 
-/* Removes the first of these endings that leaves a long enough stem. The list ends with NULL. */
+/* Removes the first of these endings that leaves a long enough stem. The list ends with nullptr. */
 static void cut_ending(char *word, const char *const *endings)
 {
     size_t length = strlen(word);
-    for (; *endings != NULL; endings++) {
+    for (; *endings != nullptr; endings++) {
         size_t cut = strlen(*endings);
         if (length >= cut + STEM_LENGTH_MIN && strcmp(word + length - cut, *endings) == 0) {
             word[length - cut] = '\0';
@@ -86,11 +86,11 @@ static void reduce_to_stem(char *word)
         }
     }
 
-    cut_ending(word, (const char *const[]){"s", NULL});
-    cut_ending(word, (const char *const[]){"ing", "ed", NULL});
-    cut_ending(word,
-               (const char *const[]){"ation", "ion", "ment", "ability", "able", "ate", "at", NULL});
-    cut_ending(word, (const char *const[]){"ie", "e", "y", "i", NULL});
+    cut_ending(word, (const char *const[]){"s", nullptr});
+    cut_ending(word, (const char *const[]){"ing", "ed", nullptr});
+    cut_ending(word, (const char *const[]){"ation", "ion", "ment", "ability", "able", "ate", "at",
+                                           nullptr});
+    cut_ending(word, (const char *const[]){"ie", "e", "y", "i", nullptr});
 
     /* "stopped" has lost its ending, but still has one letter more than "stop". */
     size_t length = strlen(word);
@@ -108,7 +108,7 @@ static int compare_words(const void *word, const void *item)
 static bool is_filler(const char *word)
 {
     size_t count = sizeof fillers / sizeof fillers[0];
-    return bsearch(word, fillers, count, sizeof fillers[0], compare_words) != NULL;
+    return bsearch(word, fillers, count, sizeof fillers[0], compare_words) != nullptr;
 }
 
 static bool read_word(const char **text, char word[MANUAL_WORD_BYTES])

@@ -19,7 +19,7 @@ static void ignore_signal(int signal)
 /* Returns false if there is no pager, or it has failed before reading the text. */
 static bool run_pager(FILE *file)
 {
-    const char *pager = getenv("PAGER") != NULL ? getenv("PAGER") : "less";
+    const char *pager = getenv("PAGER") != nullptr ? getenv("PAGER") : "less";
     if (pager[0] == '\0') {
         return false;
     }
@@ -29,7 +29,7 @@ static bool run_pager(FILE *file)
     signal(SIGINT, ignore_signal);
 
     /* The trap keeps the shell waiting for the pager after Ctrl-C. */
-    const char *argv[] = {"sh", "-c", "trap : INT; eval \"$1\"", "sh", pager, NULL};
+    const char *argv[] = {"sh", "-c", "trap : INT; eval \"$1\"", "sh", pager, nullptr};
     const int text = fileno(file);
     const struct child_end end =
         child_run(&(struct child){.program = "/bin/sh", .argv = argv, .input = &text});
@@ -69,8 +69,8 @@ static bool capture(void (*print)(void), FILE *file)
 
 void pager_show_output(void (*print)(void))
 {
-    FILE *file = isatty(STDOUT_FILENO) ? tmpfile() : NULL;
-    if (file == NULL) {
+    FILE *file = isatty(STDOUT_FILENO) ? tmpfile() : nullptr;
+    if (file == nullptr) {
         print();
         return;
     }

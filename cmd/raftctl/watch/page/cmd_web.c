@@ -20,9 +20,10 @@ static int run_web(struct call *call);
 
 static const struct option_row web_options[] = {
     COUNT_OPTION('p', "port", "P", 1, 65535, "listen on this port (default: a free port)"),
-    TEXT_OPTION(0, "listen", "ADDRESS", NULL, "listen on this IPv4 address (default: 127.0.0.1)"),
+    TEXT_OPTION(0, "listen", "ADDRESS", nullptr,
+                "listen on this IPv4 address (default: 127.0.0.1)"),
     FLAG_OPTION(0, "share", "let others on the network watch"),
-    TEXT_OPTION(0, "share-on", "ADDRESS", NULL, "like --share, but only on this IPv4 address"),
+    TEXT_OPTION(0, "share-on", "ADDRESS", nullptr, "like --share, but only on this IPv4 address"),
     {.kind = OPTION_END},
 };
 
@@ -98,7 +99,7 @@ static struct in_addr read_address(const struct call *call, const char *option,
 static void open_web(struct web *web)
 {
     const struct options *options = &web->call->options;
-    const char *share_on = options_text(options, "share-on", NULL);
+    const char *share_on = options_text(options, "share-on", nullptr);
     const char *own_text = options_text(options, "listen", "127.0.0.1");
     struct in_addr shared = read_address(web->call, "share-on", "0.0.0.0");
     struct in_addr own = read_address(web->call, "listen", own_text);
@@ -111,14 +112,14 @@ static void open_web(struct web *web)
     }
     printf("http://%s:%u/#key=%s\n", own.s_addr != 0 ? own_text : "127.0.0.1", own_port, web->key);
 
-    if (share_on != NULL || options_given(options, "share")) {
+    if (share_on != nullptr || options_given(options, "share")) {
         uint16_t port = 0;
         web->shared = listen_on(ntohl(shared.s_addr), &port);
         if (web->shared < 0) {
             fatal(web->call, exit_of_errno(errno), "cannot listen for viewers: %s",
                   strerror(errno));
         }
-        printf("http://%s:%u/\n", share_on != NULL ? share_on : "ADDRESS-OF-THIS-MACHINE", port);
+        printf("http://%s:%u/\n", share_on != nullptr ? share_on : "ADDRESS-OF-THIS-MACHINE", port);
         say(web->call, "anyone on the network can watch at the second address, but cannot send "
                        "commands or see stored values");
     }

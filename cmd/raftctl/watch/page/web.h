@@ -48,7 +48,7 @@ struct web_stream {
     uint64_t run;                            /* id of this recording */
     struct raft_summary summary;
     struct raft_recording_table table;
-    struct raft_view_checks checks; /* of that table; live is NULL before the first one */
+    struct raft_view_checks checks; /* of that table; live is nullptr before the first one */
     struct raft_archive *events;    /* of that table, for the timeline; owned */
     struct raft_timeline timeline;
     struct raft_recording_stream *lines;

@@ -65,12 +65,12 @@ static bool find_message(struct web *web, uint64_t number, char *name, size_t by
 {
     const struct raft_recording *recording = web->stream.table.recording;
     const struct raft_message *message =
-        recording != NULL ? raft_recording_find(recording, number) : NULL;
-    struct raft_json *answer = NULL;
+        recording != nullptr ? raft_recording_find(recording, number) : nullptr;
+    struct raft_json *answer = nullptr;
     bool is_found = false;
 
-    if (message == NULL || send_to_node(web->call, message->to, request_new(web->call, "held"),
-                                        PARKED_TIMEOUT_MS, &answer) != EXIT_DONE) {
+    if (message == nullptr || send_to_node(web->call, message->to, request_new(web->call, "held"),
+                                           PARKED_TIMEOUT_MS, &answer) != EXIT_DONE) {
         return false;
     }
 
@@ -101,7 +101,7 @@ static bool is_name(const char *text, const char *letters)
            text[1 + strspn(text + 1, letters)] == '\0' && strlen(text) < WEB_COMMAND_BYTES / 2;
 }
 
-/* Writes the command line for a request into act->command. Returns NULL, or what is wrong. */
+/* Writes the command line for a request into act->command. Returns nullptr, or what is wrong. */
 static const char *read_request(struct web *web, struct web_act *act,
                                 const struct raft_json *request)
 {
@@ -142,19 +142,19 @@ static const char *read_request(struct web *web, struct web_act *act,
         /* The key is "written", and the value counts the writes. */
         append(act->command, sizeof act->command, " written %" PRIu64, ++web->writes);
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool spawn_command(struct web *web, struct web_act *act, char *message, size_t message_bytes)
 {
     char line[sizeof act->command];
     char *argv[WORDS_MAX + 1] = {"raftctl", "-c", web->call->paths.name};
-    char *rest = NULL;
+    char *rest = nullptr;
     size_t count = 3;
     (void)snprintf(line, sizeof line, "%s", act->command);
 
-    for (char *word = strtok_r(line, " ", &rest); word != NULL && count < WORDS_MAX;
-         word = strtok_r(NULL, " ", &rest)) {
+    for (char *word = strtok_r(line, " ", &rest); word != nullptr && count < WORDS_MAX;
+         word = strtok_r(nullptr, " ", &rest)) {
         argv[count++] = word;
     }
 
@@ -173,32 +173,32 @@ static struct raft_json *render(const struct web_act *act)
     return json;
 }
 
-/* Returns an unused place, or that of the oldest command that has ended; NULL = too many run.
+/* Returns an unused place, or that of the oldest command that has ended; nullptr = too many run.
  * Writes get only half of the places: they wait in a frozen cluster, and `thaw` needs a place. */
 static struct web_act *find_free_act(struct web *web, bool is_write)
 {
-    struct web_act *oldest = NULL;
+    struct web_act *oldest = nullptr;
     uint32_t writes = 0;
     for (struct web_act *act = web->acts; act < web->acts + WEB_ACTS_MAX; act++) {
         if (act->is_running && act->is_write) {
             writes++;
         }
-        bool is_older = oldest == NULL || act->number < oldest->number;
+        bool is_older = oldest == nullptr || act->number < oldest->number;
         if (!act->is_running && is_older) {
             oldest = act;
         }
     }
-    return is_write && writes >= WEB_ACTS_MAX / 2 ? NULL : oldest;
+    return is_write && writes >= WEB_ACTS_MAX / 2 ? nullptr : oldest;
 }
 
 void web_act_begin(struct web *web, struct web_connection *connection)
 {
     char message[200] = "";
-    struct raft_json *request = NULL;
+    struct raft_json *request = nullptr;
     const struct raft_buffer *body = &connection->reader.body;
     struct web_act act = {.number = ++web->acts_count, .is_running = true};
 
-    if (raft_json_parse(body->data != NULL ? body->data : "", body->bytes, &request, message,
+    if (raft_json_parse(body->data != nullptr ? body->data : "", body->bytes, &request, message,
                         sizeof message) != RAFT_OK) {
         web_refuse(connection, "400 Bad Request", message);
         return;
@@ -206,20 +206,20 @@ void web_act_begin(struct web *web, struct web_connection *connection)
 
     const char *error = read_request(web, &act, request);
     struct web_act *place = find_free_act(web, act.is_write);
-    act.client = raft_json_bool(request, "wait", true) ? connection : NULL;
+    act.client = raft_json_bool(request, "wait", true) ? connection : nullptr;
     raft_json_free(&request);
 
-    if (error == NULL && place == NULL) {
+    if (error == nullptr && place == nullptr) {
         error = "too many commands wait already";
     }
-    if (error != NULL || !spawn_command(web, &act, message, sizeof message)) {
-        web_refuse(connection, "400 Bad Request", error != NULL ? error : message);
+    if (error != nullptr || !spawn_command(web, &act, message, sizeof message)) {
+        web_refuse(connection, "400 Bad Request", error != nullptr ? error : message);
         return;
     }
 
     *place = act;
     connection->phase = WEB_ACTING;
-    if (act.client == NULL) {
+    if (act.client == nullptr) {
         web_answer(connection, "202 Accepted", render(place));
     }
 }
@@ -244,7 +244,7 @@ void web_act_continue(struct web *web)
         if (act->is_running && reap_command(act)) {
             act->is_running = false;
             web->nodes_valid_ms = 0; /* The cached state of the nodes is out of date. */
-            if (act->client != NULL) {
+            if (act->client != nullptr) {
                 web_answer(act->client, "200 OK", render(act));
             }
         }
@@ -255,7 +255,7 @@ void web_act_list(const struct web *web, struct raft_json *list)
 {
     for (const struct web_act *act = web->acts; act < web->acts + WEB_ACTS_MAX; act++) {
         if (act->number != 0) {
-            raft_json_add(list, NULL, render(act));
+            raft_json_add(list, nullptr, render(act));
         }
     }
 }
@@ -274,7 +274,7 @@ void web_act_leave(struct web *web, const struct web_connection *client)
 {
     for (uint32_t i = 0; i < WEB_ACTS_MAX; i++) {
         if (web->acts[i].client == client) {
-            web->acts[i].client = NULL;
+            web->acts[i].client = nullptr;
         }
     }
 }

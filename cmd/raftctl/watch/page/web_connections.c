@@ -26,14 +26,14 @@ void web_close(struct web *web, struct web_connection *connection)
 /* Returns a free connection. If all are in use, closes the one that has been idle longest. */
 static struct web_connection *make_free_connection(struct web *web)
 {
-    struct web_connection *oldest = NULL;
+    struct web_connection *oldest = nullptr;
     for (uint32_t i = 0; i < WEB_CONNECTIONS_MAX; i++) {
         struct web_connection *one = &web->connections[i];
         if (one->phase == WEB_FREE) {
             return one;
         }
         bool can_end = one->phase != WEB_ACTING; /* At most WEB_ACTS_MAX wait for a command. */
-        if (can_end && (oldest == NULL || one->active < oldest->active)) {
+        if (can_end && (oldest == nullptr || one->active < oldest->active)) {
             oldest = one;
         }
     }
@@ -44,7 +44,7 @@ static struct web_connection *make_free_connection(struct web *web)
 void web_accept(struct web *web, int listener)
 {
     int fd;
-    while ((fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
+    while ((fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) >= 0) {
         *make_free_connection(web) = (struct web_connection){.phase = WEB_READING,
                                                              .fd = fd,
                                                              .is_shared = listener == web->shared,
@@ -99,17 +99,17 @@ void web_refuse(struct web_connection *connection, const char *status, const cha
 static uint64_t find_number(const struct web_connection *connection, const char *name)
 {
     const char *found = strstr(connection->reader.target, name);
-    return found != NULL ? strtoull(found + strlen(name), NULL, 10) : 0;
+    return found != nullptr ? strtoull(found + strlen(name), nullptr, 10) : 0;
 }
 
 /* Answers /now (is_finite) or /recording. Only /now begins with a line for the present state. The
  * lines that the client has already ("from=") are left out, unless they are of another run. */
 static void begin_stream(struct web *web, struct web_connection *connection, bool has_key)
 {
-    char *present = connection->is_finite ? web_present(web, has_key) : NULL;
-    size_t bytes = present != NULL ? strlen(present) + 1 : 0;
-    bool is_same_run = present == NULL || find_number(connection, "run=") == web->stream.run;
-    if (present != NULL) {
+    char *present = connection->is_finite ? web_present(web, has_key) : nullptr;
+    size_t bytes = present != nullptr ? strlen(present) + 1 : 0;
+    bool is_same_run = present == nullptr || find_number(connection, "run=") == web->stream.run;
+    if (present != nullptr) {
         present[bytes - 1] = '\n'; /* replaces the NUL */
     }
 

@@ -20,7 +20,7 @@ static void add_held(const struct call *call, raft_id id, struct raft_json *node
     char path[PATH_MAX];
     char message[256];
     struct raft_json *request = request_new(call, "held");
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
 
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     if (raft_control_request(path, request, HELD_TIMEOUT_MS, &answer, message, sizeof message) ==
@@ -41,7 +41,7 @@ static struct raft_json *render_nodes(const struct call *call)
     struct raft_json *nodes = raft_json_array();
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
         const struct raft_view_node *state = &call->view->nodes[i];
-        struct raft_json *node = raft_json_add_object(nodes, NULL);
+        struct raft_json *node = raft_json_add_object(nodes, nullptr);
         bool is_up = state->process == RAFT_SHM_PROCESS_UP;
         bool hears_leader = is_up && state->heartbeat_age_ms >= 0 && !state->overdue;
 
@@ -65,7 +65,7 @@ static void add_logs(const struct raft_view *view, struct raft_json *logs)
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (raft_view_knows(node, RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT)) {
-            struct raft_json *log = raft_json_add_object(logs, NULL);
+            struct raft_json *log = raft_json_add_object(logs, nullptr);
             raft_json_add_id(log, "id", 'n', node->id);
             raft_json_add_count(log, "last", node->node.last);
             raft_json_add_count(log, "last_term", node->node.last_term);
@@ -87,7 +87,7 @@ static void add_faults(const struct raft_view *view, struct raft_json *faults)
         const struct raft_shm_event event =
             raft_shm_event_of_fault(&view->faults, view->now, fault, RAFT_SHM_CHANGE_MADE);
         raft_shm_event_fault_text(&event, text, sizeof text);
-        raft_json_add_string(faults, NULL, text);
+        raft_json_add_string(faults, nullptr, text);
     }
 }
 
@@ -104,7 +104,7 @@ char *web_present(struct web *web, bool has_key)
     }
 
     raft_json_add_count(json, "run", web->stream.run);
-    raft_json_add_bool(json, "runs", web->stream.table.shm != NULL && view_runs(view));
+    raft_json_add_bool(json, "runs", web->stream.table.shm != nullptr && view_runs(view));
     raft_json_add_count(json, "started_ms", view->cluster.created / NS_PER_MS);
     raft_json_add_bool(json, "exists", call_exists(web->call));
     raft_json_add_bool(json, "is_elsewhere", raft_view_is_connected(view));

@@ -4,7 +4,7 @@
  * members of struct web_stream, in this order:
  *
  *   file    the cluster's status table, mapped; each `up` makes a new one
- *   table   reads the events of `file` into a recording; table.shm NULL = it reads none
+ *   table   reads the events of `file` into a recording; table.shm nullptr = it reads none
  *   lines   turns the finished steps of this recording into JSON
  *   data    the text of these lines, which the browsers get
  *
@@ -73,13 +73,13 @@ static void add_new_lines(struct web_stream *stream, const struct raft_view *vie
     bool is_busy = view->commit > stream->commit + BUSY_ENTRIES &&
                    raft_clock_ms() > stream->last_line_ms + BUSY_MS;
 
-    if (stream->table.shm != NULL) {
+    if (stream->table.shm != nullptr) {
         raft_view_checks_read(&stream->checks, stream->table.shm);
         raft_recording_table_read(&stream->table, view, is_last || !view_runs(view));
         read_timeline(stream);
     }
 
-    if (is_busy || stream->table.shm == NULL) {
+    if (is_busy || stream->table.shm == nullptr) {
         raft_recording_end_idle_step(stream->table.recording, UINT64_MAX); /* ends it at once */
     }
 
@@ -104,7 +104,7 @@ static void follow_exercise(struct web_stream *stream, struct call *call)
     char name[sizeof stream->current];
     struct raft_paths paths;
     if (options_given(&call->options, "cluster") ||
-        raft_paths_choose(NULL, name, sizeof name, why, sizeof why) != RAFT_OK) {
+        raft_paths_choose(nullptr, name, sizeof name, why, sizeof why) != RAFT_OK) {
         return;
     }
 
@@ -143,20 +143,20 @@ bool web_stream_read(struct web_stream *stream, struct call *call)
     follow_exercise(stream, call);
     bool is_same_table = followed_table_is_current(file); /* Else this is its last read. */
 
-    if (file->shm != NULL) {
+    if (file->shm != nullptr) {
         raft_view_read(file->shm, call->view);
     }
-    if (stream->lines != NULL) {
+    if (stream->lines != nullptr) {
         add_new_lines(stream, call->view, !is_same_table);
     }
 
     if (!is_same_table) {
-        followed_table_check(file); /* Maps the new status table, if there is one. */
-        stream->table.shm = NULL;   /* until a new cluster runs */
+        followed_table_check(file);  /* Maps the new status table, if there is one. */
+        stream->table.shm = nullptr; /* until a new cluster runs */
     }
 
     /* The lines begin again for a new status table, and when there are too many. */
-    if (stream->table.shm == NULL && file->shm != NULL) {
+    if (stream->table.shm == nullptr && file->shm != nullptr) {
         raft_view_read(file->shm, call->view);
         if (!view_runs(call->view)) {
             return false;

@@ -37,7 +37,7 @@ void client_acts_print(const struct call *call, const struct client_acts *acts, 
     }
 
     struct table table;
-    table_begin(&table, (const char *const[]){"AT", "CLIENT", "ACTION", NULL});
+    table_begin(&table, (const char *const[]){"AT", "CLIENT", "ACTION", nullptr});
     for (size_t i = first; i < acts->count; i++) {
         char at[48];
         print_clock(acts->list[i].at, at, sizeof at);
@@ -55,7 +55,7 @@ void client_acts_add_json(const struct client_acts *acts, uint64_t from, struct 
     struct raft_json *rows = raft_json_add_array(json, "clients");
     for (size_t i = find_first(acts, from); i < acts->count; i++) {
         char at[48];
-        struct raft_json *row = raft_json_add_object(rows, NULL);
+        struct raft_json *row = raft_json_add_object(rows, nullptr);
         print_timestamp(acts->list[i].at, at, sizeof at);
         raft_json_add_string(row, "name", acts->list[i].name);
         raft_json_add_string(row, "action", acts->list[i].action);

@@ -72,7 +72,7 @@ static void read_cluster(struct call *call, struct report *report, struct raft_v
         }
     }
 
-    if (call->shm != NULL) {
+    if (call->shm != nullptr) {
         raft_view_checks_read(checks, call->shm);
         call_refresh(call);
         report_sample(report, call->view, raft_shm_wall(call->shm));
@@ -134,7 +134,7 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
     }
 
     /* A run that has ended has no status table, so its results come from its files. */
-    if (source->shm == NULL) {
+    if (source->shm == nullptr) {
         load_results(source, checks, results);
     }
 
@@ -144,7 +144,7 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
         raft_json_add_string(json, "meaning", has_text ? results[i].text : raft_live_meaning(i));
         raft_json_add_string(json, "demands", raft_live_meaning(i));
         raft_json_add_count(json, "zero_us", checks->verdicts[i].zero_us);
-        raft_json_add(list, NULL, json);
+        raft_json_add(list, nullptr, json);
     }
     return list;
 }
@@ -153,7 +153,7 @@ static struct raft_json *list_checks(const struct raft_archive_source *source,
 static void require_writable(const struct call *call, const char *path)
 {
     FILE *file = fopen(path, "ae");
-    if (file == NULL || fclose(file) != 0) {
+    if (file == nullptr || fclose(file) != 0) {
         fatal(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 }
@@ -202,13 +202,13 @@ static int run_report(struct call *call)
     struct raft_json *results = list_checks(&source, &checks); /* It loads stored verdicts. */
     raft_recording_table_read(&recording, call->view, true); /* the last read: ends the recording */
     raft_json_add(
-        report.recordings, NULL,
-        raft_recording_json(recording.recording, call->paths.name, NULL, RECORDING_BYTES));
+        report.recordings, nullptr,
+        raft_recording_json(recording.recording, call->paths.name, nullptr, RECORDING_BYTES));
 
     raft_recording_table_free(&recording);
 
     /* The note of the situations is that of the present run, and not of a previous one. */
-    if (call->shm != NULL && !options_given(&call->options, "previous")) {
+    if (call->shm != nullptr && !options_given(&call->options, "previous")) {
         report.situations = raft_note_situations_read(call->shm);
     }
 

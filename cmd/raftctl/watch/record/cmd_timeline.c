@@ -60,7 +60,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
 
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
-        struct raft_json *row = raft_json_add_object(nodes, NULL);
+        struct raft_json *row = raft_json_add_object(nodes, nullptr);
         raft_json_add_id(row, "id", 'n', node->id);
         struct raft_json *spans = raft_json_add_array(row, "spans");
         for (uint32_t s = 0; s < node->count; s++) {
@@ -71,7 +71,7 @@ static void print_json(const struct call *call, const struct raft_timeline *time
                 continue;
             }
 
-            struct raft_json *piece = raft_json_add_object(spans, NULL);
+            struct raft_json *piece = raft_json_add_object(spans, nullptr);
             print_timestamp(span->begin > timeline->begin ? span->begin : timeline->begin, when,
                             sizeof when);
             raft_json_add_string(piece, "from", when);
@@ -160,7 +160,7 @@ static int write_outages(const struct call *call, const struct raft_timeline *ti
     }
 
     FILE *file = fopen(path, "we");
-    if (file == NULL) {
+    if (file == nullptr) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 
@@ -181,8 +181,8 @@ static int write_outages(const struct call *call, const struct raft_timeline *ti
 
 static void check_timeline(struct call *call)
 {
-    const char *report = options_text(&call->options, "report", NULL);
-    if (report != NULL && !csv_is_path(report)) {
+    const char *report = options_text(&call->options, "report", nullptr);
+    if (report != nullptr && !csv_is_path(report)) {
         fatal(call, EXIT_USAGE,
               "%s: unsupported report format; use .csv, or raftctl report for a page", report);
     }
@@ -199,7 +199,7 @@ static int run_timeline(struct call *call)
     struct timeline_freezes freezes = {.count = 0};
     struct client_acts acts = {.count = 0};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
-    const char *report = options_text(&call->options, "report", NULL);
+    const char *report = options_text(&call->options, "report", nullptr);
 
     read_run(call, &timeline, &freezes, &acts, last_ns);
 
@@ -211,7 +211,7 @@ static int run_timeline(struct call *call)
         timeline.begin = timeline.end - last_ns;
     }
 
-    int code = report != NULL ? write_outages(call, &timeline, report) : EXIT_DONE;
+    int code = report != nullptr ? write_outages(call, &timeline, report) : EXIT_DONE;
     if (call->json) {
         print_json(call, &timeline, &acts);
     } else if (timeline.nodes_count > 0) {

@@ -75,15 +75,15 @@ struct trace {
     uint64_t end;                /* wall time of its end, in ns; 0 = it goes on */
     bool is_empty;               /* no message was shown yet */
     bool has_hidden;             /* heartbeats or successful replies were hidden */
-    struct diagram *diagram;     /* NULL = print */
+    struct diagram *diagram;     /* nullptr = print */
 };
 
 static bool is_on_link(const struct trace *trace, const struct raft_message *message)
 {
     const struct raft_view_node *from = raft_view_find(trace->call->view, message->from);
     const struct raft_view_node *to = raft_view_find(trace->call->view, message->to);
-    return trace->links.kind[0] == 0 ||
-           (from != NULL && to != NULL && (trace->links.row[from->slot] >> to->slot & 1) != 0);
+    return trace->links.kind[0] == 0 || (from != nullptr && to != nullptr &&
+                                         (trace->links.row[from->slot] >> to->slot & 1) != 0);
 }
 
 /* Reads the view. Updates the wanted links when nodes join or leave. */
@@ -152,7 +152,7 @@ static void add_fields(struct raft_json *json, const struct raft_message *messag
 
 static void print_json(const struct raft_message_flow *flow, const char *text)
 {
-    struct raft_json *json = new_object("raftctl.message/1", NULL);
+    struct raft_json *json = new_object("raftctl.message/1", nullptr);
     char when[48];
     print_timestamp(flow->sent != 0 ? flow->sent : flow->received, when, sizeof when);
     raft_json_add_string(json, "time", when);
@@ -264,7 +264,7 @@ static void show_flow(void *context, const struct raft_message_flow *flow)
         return;
     }
 
-    if (trace->diagram == NULL) {
+    if (trace->diagram == nullptr) {
         print_message(trace->call, *flow);
     } else if (!diagram_add_message(trace->diagram, flow)) {
         return; /* A message that cannot be drawn does not count. */
@@ -312,7 +312,7 @@ static bool was_contested(const struct raft_timeline *timeline, raft_term term)
 static void read_election(struct trace *trace, struct raft_timeline *timeline)
 {
     const char *unread = explain_unread_messages(trace->call);
-    if (unread != NULL) {
+    if (unread != nullptr) {
         fatal(trace->call, EXIT_FALSE, "cannot show messages: %s", unread);
     }
 
@@ -342,10 +342,11 @@ static void read_election(struct trace *trace, struct raft_timeline *timeline)
 /* Returns the mask of --type. Of the types from RAFT_BREAK_REQUEST on, only heartbeat is shown. */
 static uint32_t read_types(const struct call *call)
 {
-    const char *text = options_text(&call->options, "type", NULL);
+    const char *text = options_text(&call->options, "type", nullptr);
     struct raft_break wanted = {.types = 0};
     char message[512];
-    if (text != NULL && raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
+    if (text != nullptr &&
+        raft_break_read_types(&wanted, text, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_USAGE, "%s", message);
     }
 
@@ -361,7 +362,8 @@ static uint32_t read_types(const struct call *call)
 /* Says why there is no message. Returns false if it is too early to know. */
 static bool explain_silence(const struct trace *trace, bool is_last)
 {
-    const char *more = trace->diagram != NULL ? "; press Ctrl-C to draw the messages so far" : "";
+    const char *more =
+        trace->diagram != nullptr ? "; press Ctrl-C to draw the messages so far" : "";
     if (trace->call->view->frozen) {
         say(trace->call,
             "the cluster is frozen, so no messages arrive; continue with: raftctl thaw");
@@ -439,11 +441,11 @@ static void follow(struct trace *trace, struct raft_flows *flows, struct raft_sh
     uint64_t explain_ms = raft_clock_ms() + SILENCE_MS;
     struct pollfd ends[] = {
         [OUTPUT] = output_reader(),
-        [SIGNALS] = {.fd = trace->diagram != NULL ? catch_signals() : -1, .events = POLLIN}};
+        [SIGNALS] = {.fd = trace->diagram != nullptr ? catch_signals() : -1, .events = POLLIN}};
 
     const char *unread = explain_unread_messages(trace->call);
-    bool is_explained = unread != NULL;
-    if (unread != NULL) {
+    bool is_explained = unread != nullptr;
+    if (unread != nullptr) {
         call_warn(trace->call, "cannot show messages: %s", unread);
     }
 
@@ -492,21 +494,21 @@ static void check_trace(struct call *call)
 
 static int run_trace(struct call *call)
 {
-    const char *svg = options_text(&call->options, "svg", NULL);
-    const char *link = options_text(&call->options, "link", NULL);
+    const char *svg = options_text(&call->options, "svg", nullptr);
+    const char *link = options_text(&call->options, "link", nullptr);
     struct trace trace = {.call = call, .is_empty = true};
     struct raft_flows flows = {.count = 0};
     struct raft_timeline timeline = {.nodes_count = 0};
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     char path[PATH_MAX];
     char message[PATH_MAX + 128];
     bool is_past = options_given(&call->options, "election");
-    trace.messages_left = options_number(&call->options, "count",
-                                         svg != NULL && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
+    trace.messages_left = options_number(
+        &call->options, "count", svg != nullptr && !is_past ? DIAGRAM_MESSAGES : UINT64_MAX);
 
     trace.types = read_types(call);
     must(call_open(call, false));
-    if (link != NULL) {
+    if (link != nullptr) {
         snprintf(trace.links.kind, sizeof trace.links.kind, "link");
         fault_add_links(call, link, &trace.links);
     }
@@ -514,7 +516,7 @@ static int run_trace(struct call *call)
     memcpy(trace.ids, call->view->faults.ids, sizeof trace.ids);
     raft_paths_table(&call->paths, path, sizeof path);
     must_succeed(call, raft_shm_open(path, true, &shm, message, sizeof message), message);
-    trace.diagram = svg != NULL ? diagram_create(call->view) : NULL;
+    trace.diagram = svg != nullptr ? diagram_create(call->view) : nullptr;
 
     if (is_past) {
         read_election(&trace, &timeline);
@@ -523,7 +525,7 @@ static int run_trace(struct call *call)
         (void)read_roles(call, 0, &timeline); /* Only a diagram needs them. */
     }
 
-    if (trace.diagram != NULL) {
+    if (trace.diagram != nullptr) {
         raft_timeline_end(&timeline, call->view, raft_shm_wall(shm));
         diagram_add_roles_of_messages(trace.diagram, &timeline);
         must(diagram_save(call, trace.diagram, svg));

@@ -34,12 +34,12 @@ struct diagram *diagram_create(const struct raft_view *view)
 
 void diagram_free(struct diagram **diagram)
 {
-    if (*diagram != NULL) {
+    if (*diagram != nullptr) {
         free((*diagram)->items);
         free((*diagram)->arrows);
     }
     free(*diagram);
-    *diagram = NULL;
+    *diagram = nullptr;
 }
 
 void diagram_set_begin(struct diagram *diagram, uint64_t time)
@@ -93,8 +93,8 @@ static bool merge_repeated_loss(struct diagram *diagram, const struct raft_messa
                                 const char *text)
 {
     uint32_t count = diagram->arrows_count;
-    struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : NULL;
-    if (last == NULL || flow->received != 0 || !last->is_lost ||
+    struct arrow *last = count > 0 ? &diagram->arrows[count - 1] : nullptr;
+    if (last == nullptr || flow->received != 0 || !last->is_lost ||
         last->is_unknown != flow->is_unknown || last->type != flow->message.type ||
         diagram->ids[last->to] != flow->message.to ||
         diagram->ids[last->from] != flow->message.from || strcmp(last->text, text) != 0) {
@@ -176,7 +176,7 @@ static void add_roles_of_lane(struct diagram *diagram, uint32_t lane,
     /* Without pre-votes, a candidate's term rises just after its role: both become one item. */
     enum { SAME_STEP_NS = 100000 };
     struct raft_timeline_span shown = {.state = diagram->states[lane]};
-    struct drawn_item *item = NULL;
+    struct drawn_item *item = nullptr;
     for (uint32_t i = 0; i < node->count && node->spans[i].begin < end; i++) {
         struct raft_timeline_span span = node->spans[i];
         const char *name = raft_timeline_role_name(span.state);
@@ -188,7 +188,7 @@ static void add_roles_of_lane(struct diagram *diagram, uint32_t lane,
         if (span.begin < begin) {
             diagram->states[lane] = span.state; /* the state at the start of the diagram */
         } else {
-            if (!is_same_role || item == NULL || span.begin > shown.begin + SAME_STEP_NS) {
+            if (!is_same_role || item == nullptr || span.begin > shown.begin + SAME_STEP_NS) {
                 item = add_item(diagram, span.begin, ROLE, lane);
             }
             bool has_term =
@@ -208,11 +208,11 @@ void diagram_add_roles(struct diagram *diagram, const struct raft_timeline *time
         const struct raft_timeline_node *node = raft_timeline_find(timeline, diagram->ids[lane]);
         if (timeline->reading.is_complete) {
             diagram->states[lane] = RAFT_TIMELINE_DOWN; /* until it starts */
-        } else if (node != NULL && node->count == 1 &&
+        } else if (node != nullptr && node->count == 1 &&
                    node->spans[0].state == RAFT_TIMELINE_UNKNOWN) {
             continue; /* The events of its role are lost, so it keeps the state from the view. */
         }
-        if (node != NULL) {
+        if (node != nullptr) {
             add_roles_of_lane(diagram, lane, node, begin, end);
         }
     }
@@ -238,7 +238,7 @@ int diagram_save(const struct call *call, struct diagram *diagram, const char *p
     }
 
     FILE *file = strcmp(path, "-") == 0 ? stdout : fopen(path, "we");
-    if (file == NULL) {
+    if (file == nullptr) {
         return complain(call, exit_of_errno(errno), "cannot write %s: %s", path, strerror(errno));
     }
 

@@ -14,7 +14,7 @@ struct diagram;
 
 /* For the nodes of this view, in their present roles until a timeline tells more. */
 struct diagram *diagram_create(const struct raft_view *view);
-void diagram_free(struct diagram **diagram); /* NULL is fine */
+void diagram_free(struct diagram **diagram); /* nullptr is fine */
 
 /* Shows times since this one; else since the first message. */
 void diagram_set_begin(struct diagram *diagram, uint64_t time);

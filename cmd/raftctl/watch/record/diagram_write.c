@@ -52,19 +52,19 @@ static bool has_room(const struct diagram *diagram, struct row *row, uint32_t ro
 {
     const struct drawn_item *on_lane = row->lanes[item->lane];
     const struct drawn_item *in_gap = *find_gap(diagram, row, item);
-    bool is_free = on_lane == NULL || (diagram->is_tight && on_lane->kind == RECEIVED);
+    bool is_free = on_lane == nullptr || (diagram->is_tight && on_lane->kind == RECEIVED);
     if (item->kind == RECEIVED) {
         return is_free && diagram->arrows[item->arrow].begin < row_number;
     }
     return (is_free || is_broadcast(diagram, on_lane, item)) &&
-           (in_gap == NULL || is_broadcast(diagram, in_gap, item));
+           (in_gap == nullptr || is_broadcast(diagram, in_gap, item));
 }
 
 /* Items that follow each other share a row if they do not cover each other. Returns the number of
  * rows. */
 static uint32_t place_items(struct diagram *diagram)
 {
-    struct row row = {.lanes = {NULL}};
+    struct row row = {.lanes = {nullptr}};
     uint32_t row_number = 0;
     for (uint32_t i = 0; i < diagram->items_count; i++) {
         struct drawn_item *item = &diagram->items[i];
@@ -72,7 +72,7 @@ static uint32_t place_items(struct diagram *diagram)
         /* A comment gets a separate row. */
         bool is_alone = item->kind == COMMENT || (i > 0 && item[-1].kind == COMMENT);
         if (i > 0 && (is_alone || !has_room(diagram, &row, row_number, item))) {
-            row = (struct row){.lanes = {NULL}};
+            row = (struct row){.lanes = {nullptr}};
             row_number++;
         }
 
@@ -132,7 +132,7 @@ static void write_text(FILE *file, const char *text, const char *markup)
     for (const char *end = text + strlen(text); text < end;) {
         uint32_t code = 0;
         size_t bytes = raft_text_decode((const uint8_t *)text, (size_t)(end - text), &code);
-        if (strchr("<>&\"'", *text) != NULL) {
+        if (strchr("<>&\"'", *text) != nullptr) {
             fprintf(file, "&#%d;", *text);
         } else if (bytes == 0 || code < ' ' || code == 0x7f || code == 0xfffe || code == 0xffff) {
             fputs("&#65533;", file); /* XML does not allow these. */
@@ -197,15 +197,15 @@ static void write_lane(const struct diagram *diagram, uint32_t lane, uint32_t ro
             raft_timeline_role_name(state));
 
     for (uint32_t i = 0; i <= diagram->items_count; i++) {
-        const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : NULL;
-        bool is_role = item != NULL && item->kind == ROLE;
+        const struct drawn_item *item = i < diagram->items_count ? &diagram->items[i] : nullptr;
+        bool is_role = item != nullptr && item->kind == ROLE;
         bool is_up_again =
-            item != NULL && is_stopped(state) && (item->kind == SENT || item->kind == RECEIVED);
-        if (item != NULL && (item->lane != lane || (!is_role && !is_up_again))) {
+            item != nullptr && is_stopped(state) && (item->kind == SENT || item->kind == RECEIVED);
+        if (item != nullptr && (item->lane != lane || (!is_role && !is_up_again))) {
             continue;
         }
 
-        uint32_t end = row_y(diagram, item != NULL ? item->row : rows);
+        uint32_t end = row_y(diagram, item != nullptr ? item->row : rows);
         fprintf(file, "<path class=\"%s\" d=\"M%u %uV%u\"/>\n",
                 is_stopped(state) ? "down" : raft_timeline_role_name(state), x, y, end);
         y = end;

@@ -37,8 +37,8 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
 
     for (uint32_t i = 0; i < voters->count; i++) {
         const struct raft_answered *vote = raft_elections_answer(candidacy, voters->ids[i], is_pre);
-        enum raft_answer answer = vote != NULL ? vote->answer : RAFT_ANSWER_NONE;
-        struct raft_json *json = raft_json_add_object(votes, NULL);
+        enum raft_answer answer = vote != nullptr ? vote->answer : RAFT_ANSWER_NONE;
+        struct raft_json *json = raft_json_add_object(votes, nullptr);
         char why[TEXT_BYTES];
         raft_json_add_id(json, "voter", 'n', voters->ids[i]);
         raft_json_add_string(json, "answer", answers[answer]);
@@ -47,7 +47,7 @@ static struct raft_json *list_votes(const struct raft_elections *elections,
             raft_json_add_string(
                 json, "reason", vote->has_reason ? raft_vote_reason_text(vote->reason) : "unknown");
             raft_reasons_refusal(elections, candidacy, vote, why, sizeof why);
-            raft_json_add_string(json, "why", why[0] != '\0' ? why : NULL);
+            raft_json_add_string(json, "why", why[0] != '\0' ? why : nullptr);
         }
     }
     return votes;
@@ -70,7 +70,7 @@ static struct raft_json *describe_candidacy(const struct raft_elections *electio
     add_ms(json, "end_ms", candidacy->end, begin);
     add_ms(json, "until_ms", raft_elections_saw_end(candidacy) ? candidacy->until : 0, begin);
     raft_json_add_string(json, "why", why);
-    raft_json_add_string(json, "timer", timer[0] != '\0' ? timer : NULL);
+    raft_json_add_string(json, "timer", timer[0] != '\0' ? timer : nullptr);
     raft_json_add_string(json, "former", former);
     raft_json_add_integer(json, "tries", candidacy->tries);
     raft_json_add_bool(json, "elected", candidacy->is_elected);
@@ -171,7 +171,7 @@ static struct raft_json *describe_round(const struct raft_elections *elections,
     raft_json_add_string(json, "result", results[result]);
     raft_json_add_string(json, "title", title);
     raft_json_add_string(json, "text", text);
-    raft_json_add_string(json, "why", why[0] != '\0' ? why : NULL);
+    raft_json_add_string(json, "why", why[0] != '\0' ? why : nullptr);
     raft_json_add(json, "candidates", candidates);
     return json;
 }
@@ -187,8 +187,8 @@ static bool has_taken_part(const struct raft_elections *elections,
             (other->term != candidacy->term || other->changes != candidacy->changes)) {
             continue;
         }
-        if (raft_elections_answer(other, id, true) != NULL ||
-            raft_elections_answer(other, id, false) != NULL) {
+        if (raft_elections_answer(other, id, true) != nullptr ||
+            raft_elections_answer(other, id, false) != nullptr) {
             return true;
         }
     }
@@ -204,8 +204,8 @@ static bool is_later_voter(const struct raft_elections *elections,
         const struct raft_elections_node *node = &elections->nodes[i];
         is_later |= node->id == id && node->voter_since > candidacy->changes;
     }
-    return is_later && raft_elections_answer(candidacy, id, true) == NULL &&
-           raft_elections_answer(candidacy, id, false) == NULL;
+    return is_later && raft_elections_answer(candidacy, id, true) == nullptr &&
+           raft_elections_answer(candidacy, id, false) == nullptr;
 }
 
 /* Finds the nodes that existed when a candidate last asked, and that are voters or have voted. */
@@ -216,7 +216,7 @@ static void find_voters(const struct raft_elections *elections, const struct raf
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
         const struct raft_timeline_node *node = &timeline->nodes[i];
         const struct raft_view_node *seen = raft_view_find(view, node->id);
-        bool votes = (seen != NULL && raft_view_is_voter(seen)) ||
+        bool votes = (seen != nullptr && raft_view_is_voter(seen)) ||
                      has_taken_part(elections, candidacy, node->id);
         votes &= !is_later_voter(elections, candidacy, node->id);
         if (votes && node->count > 0 && node->spans[0].begin <= candidacy->asked) {
@@ -247,7 +247,7 @@ struct raft_json *elections_json(const struct raft_elections *elections,
             struct raft_target voters = {.count = 0};
             if (candidacy->asked >= begin) { /* Its first pre-votes may be older. */
                 find_voters(elections, view, timeline, candidacy, &voters);
-                raft_json_add(candidates, NULL,
+                raft_json_add(candidates, nullptr,
                               describe_candidacy(elections, candidacy, &voters, begin));
             }
         }
@@ -258,7 +258,7 @@ struct raft_json *elections_json(const struct raft_elections *elections,
         }
 
         raft_id leader = raft_timeline_leader(timeline, term);
-        raft_json_add(json, NULL,
+        raft_json_add(json, nullptr,
                       describe_round(elections, &round, leader, has_unread, candidates));
     }
     return json;

@@ -25,7 +25,7 @@ struct cells {
 };
 
 static const char *const coverage_notes[] = {
-    [RAFT_INCIDENTS_COMPLETE] = NULL,
+    [RAFT_INCIDENTS_COMPLETE] = nullptr,
     [RAFT_INCIDENTS_CONNECTED] = "Failovers and outages are not measured in a connected cluster.",
     [RAFT_INCIDENTS_NEVER_READY] =
         "Outages were not measured, because no leader was seen accepting writes.",
@@ -53,12 +53,12 @@ static struct cells make_cells(const struct raft_incident *incident)
     raft_incident_describe(incident, cells.cause);
 
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    if (outage != NULL) {
+    if (outage != nullptr) {
         write_duration(raft_outage_us(outage), outage->is_approximate ? "~" : "", cells.outage);
     }
 
     const struct raft_failover *failover = incident->failover;
-    if (failover == NULL) {
+    if (failover == nullptr) {
         return cells;
     }
 
@@ -138,7 +138,7 @@ static void explain_precision(const struct raft_incidents *incidents, const stru
     bool is_approximate = incidents->failover_summary.approximate_count > 0;
     for (size_t i = 0; i < incidents->count; i++) {
         is_approximate |=
-            incidents->list[i].outage != NULL && incidents->list[i].outage->is_approximate;
+            incidents->list[i].outage != nullptr && incidents->list[i].outage->is_approximate;
     }
     if (is_approximate) {
         raft_text_append(
@@ -147,7 +147,7 @@ static void explain_precision(const struct raft_incidents *incidents, const stru
     }
 
     bool is_probed = false;
-    for (uint32_t i = 0; view != NULL && i < view->nodes_count; i++) {
+    for (uint32_t i = 0; view != nullptr && i < view->nodes_count; i++) {
         is_probed |= raft_view_is_polled(&view->nodes[i]);
     }
     if (is_probed && incidents->count > 0) {
@@ -173,7 +173,7 @@ static void add_row(struct table *table, const struct raft_incident *incident)
     table_add(table, PLAIN, "%s", cells.term);
     table_add(table, PLAIN, "%s", cells.failover);
     table_add(table, PLAIN, "%7s", cells.outage);
-    table_add(table, outage != NULL && outage->cause.no_majority_us > 0 ? YELLOW : PLAIN, "%s",
+    table_add(table, outage != nullptr && outage->cause.no_majority_us > 0 ? YELLOW : PLAIN, "%s",
               cells.cause);
 }
 
@@ -182,7 +182,7 @@ void incident_table_print_rows(const struct call *call, const struct raft_incide
 {
     struct table table;
     table_begin(&table, (const char *const[]){"AT", "OLD LEADER", "NEW", "TERM", "FAILOVER",
-                                              "OUTAGE", "CAUSE", NULL});
+                                              "OUTAGE", "CAUSE", nullptr});
     table.right = 1 << 3 | 1 << 4 | 1 << 5;
 
     size_t first = call->verbose ? 0 : incidents->count - MIN(incidents->count, TERMINAL_ROWS);
@@ -191,7 +191,7 @@ void incident_table_print_rows(const struct call *call, const struct raft_incide
     /* The summary refers to the longest outage, and the first row may continue an earlier one. */
     for (size_t i = 0; i < first; i++) {
         const struct raft_outage *outage = raft_incident_own_outage(&incidents->list[i]);
-        if (outage == NULL) {
+        if (outage == nullptr) {
             continue;
         }
 
@@ -264,18 +264,18 @@ static void add_position(const struct raft_incident *incident, uint64_t zero,
 static bool is_leaderless(const struct raft_incident *incident)
 {
     const struct raft_outage *outage = raft_incident_own_outage(incident);
-    if (outage == NULL) {
+    if (outage == nullptr) {
         return false;
     }
     return !outage->cause.is_stall || outage->cause.no_majority_us > 0 ||
-           incident->failover != NULL;
+           incident->failover != nullptr;
 }
 
 static void add_json_row(const struct raft_incident *incident, uint64_t zero, struct raft_json *row)
 {
     const struct cells cells = make_cells(incident);
     add_position(incident, zero, row);
-    raft_json_add_bool(row, "has_outage", raft_incident_own_outage(incident) != NULL);
+    raft_json_add_bool(row, "has_outage", raft_incident_own_outage(incident) != nullptr);
     raft_json_add_string(row, "old_leader", cells.old_leader);
     raft_json_add_string(row, "new_leader", cells.new_leader);
     raft_json_add_string(row, "term", cells.term);
@@ -291,7 +291,7 @@ static void add_headline(const struct raft_incidents *incidents, struct raft_jso
     summarize_outages(incidents, text);
 
     const struct raft_incident longest = {.outage = raft_incidents_longest(incidents)};
-    if (longest.outage != NULL) {
+    if (longest.outage != nullptr) {
         const struct cells cells = make_cells(&longest);
         raft_text_append(text, sizeof text, " (%s)", cells.cause);
     }
@@ -329,10 +329,10 @@ static void add_leaderless(const struct raft_incidents *incidents, uint64_t zero
 
     for (size_t i = 0; i < MIN(count, LEADERLESS_MAX); i++) {
         const struct cells cells = make_cells(&list[i]);
-        struct raft_json *row = raft_json_add_object(rows, NULL);
+        struct raft_json *row = raft_json_add_object(rows, nullptr);
         add_position(&list[i], zero, row);
         raft_json_add_string(row, "outage", cells.outage);
-        raft_json_add_string(raft_json_add_array(row, "reasons"), NULL, cells.cause);
+        raft_json_add_string(raft_json_add_array(row, "reasons"), nullptr, cells.cause);
     }
     free(list);
 }
@@ -347,7 +347,7 @@ void incident_table_add_json(const struct raft_timeline *timeline, const struct 
     struct raft_json *table = raft_json_add_object(json, "incidents");
     struct raft_json *rows = raft_json_add_array(table, "rows");
     for (size_t i = 0; i < incidents.count; i++) {
-        add_json_row(&incidents.list[i], timeline->begin, raft_json_add_object(rows, NULL));
+        add_json_row(&incidents.list[i], timeline->begin, raft_json_add_object(rows, nullptr));
     }
 
     char summary[SUMMARY_TEXT] = "";
@@ -373,5 +373,5 @@ void incident_table_add_last_outage(const struct raft_timeline *timeline,
     struct raft_json *outage = raft_json_add_object(json, "outage");
     raft_json_add_string(outage, "length", cells.outage);
     raft_json_add_string(outage, "cause", cells.cause);
-    raft_json_add_bool(outage, "is_ongoing", raft_outage_find_present(&list) != NULL);
+    raft_json_add_bool(outage, "is_ongoing", raft_outage_find_present(&list) != nullptr);
 }

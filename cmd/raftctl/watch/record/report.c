@@ -244,7 +244,7 @@ static struct raft_json *list_nodes(const struct report *report)
     struct raft_json *nodes = raft_json_array();
     for (uint32_t i = 0; i < report->timeline.nodes_count; i++) {
         const struct raft_timeline_node *node = &report->timeline.nodes[i];
-        struct raft_json *json = raft_json_add_object(nodes, NULL);
+        struct raft_json *json = raft_json_add_object(nodes, nullptr);
         raft_json_add_id(json, "id", 'n', node->id);
         struct raft_json *spans = raft_json_add_array(json, "spans");
 
@@ -253,13 +253,13 @@ static struct raft_json *list_nodes(const struct report *report)
                 continue; /* It ends before the report begins. */
             }
 
-            struct raft_json *span = raft_json_add_array(spans, NULL);
-            raft_json_add_number(span, NULL, report_ms(report, node->spans[s].begin));
-            raft_json_add_string(span, NULL, raft_timeline_role_name(node->spans[s].state));
-            raft_json_add_count(span, NULL, node->spans[s].term);
-            raft_json_add_string(span, NULL, raft_timeline_state_name(node->spans[s].state));
+            struct raft_json *span = raft_json_add_array(spans, nullptr);
+            raft_json_add_number(span, nullptr, report_ms(report, node->spans[s].begin));
+            raft_json_add_string(span, nullptr, raft_timeline_role_name(node->spans[s].state));
+            raft_json_add_count(span, nullptr, node->spans[s].term);
+            raft_json_add_string(span, nullptr, raft_timeline_state_name(node->spans[s].state));
             if (node->spans[s].is_silent) {
-                raft_json_add_bool(span, NULL, true);
+                raft_json_add_bool(span, nullptr, true);
             }
         }
     }
@@ -271,15 +271,17 @@ static size_t first_kept(const struct report_events *ring)
     return ring->count > REPORT_EVENTS ? ring->count - REPORT_EVENTS : 0;
 }
 
-/* Returns the next event of both rings in the order of seq; NULL = there is none. */
+/* Returns the next event of both rings in the order of seq; nullptr = there is none. */
 static const struct report_event *next_event(const struct report *report, size_t *notable,
                                              size_t *routine)
 {
-    const struct report_event *one =
-        *notable < report->notable.count ? &report->notable.list[*notable % REPORT_EVENTS] : NULL;
-    const struct report_event *other =
-        *routine < report->routine.count ? &report->routine.list[*routine % REPORT_EVENTS] : NULL;
-    bool is_notable = one != NULL && (other == NULL || one->seq < other->seq);
+    const struct report_event *one = *notable < report->notable.count
+                                         ? &report->notable.list[*notable % REPORT_EVENTS]
+                                         : nullptr;
+    const struct report_event *other = *routine < report->routine.count
+                                           ? &report->routine.list[*routine % REPORT_EVENTS]
+                                           : nullptr;
+    bool is_notable = one != nullptr && (other == nullptr || one->seq < other->seq);
     if (is_notable) {
         (*notable)++;
     }
@@ -303,16 +305,16 @@ static struct raft_json *list_events(const struct report *report, bool only_fail
     size_t routine = first_kept(&report->routine);
     const struct report_event *event;
 
-    while ((event = next_event(report, &notable, &routine)) != NULL) {
+    while ((event = next_event(report, &notable, &routine)) != nullptr) {
         if (event->time < report->timeline.begin || (only_failures && !event->is_failure)) {
             continue;
         }
 
-        struct raft_json *json = raft_json_add_array(events, NULL);
-        raft_json_add_number(json, NULL, report_ms(report, event->time));
-        raft_json_add_id(json, NULL, 'n', event->node);
-        raft_json_add_string(json, NULL, raft_shm_event_type_name(event->type));
-        raft_json_add_string(json, NULL, event->text);
+        struct raft_json *json = raft_json_add_array(events, nullptr);
+        raft_json_add_number(json, nullptr, report_ms(report, event->time));
+        raft_json_add_id(json, nullptr, 'n', event->node);
+        raft_json_add_string(json, nullptr, raft_shm_event_type_name(event->type));
+        raft_json_add_string(json, nullptr, event->text);
     }
     return events;
 }
@@ -331,11 +333,11 @@ static void add_logs(const struct report *report, const struct report_sample *sa
         }
 
         if (place < sample->count) {
-            raft_json_add_count(last, NULL, sample->last[place]);
-            raft_json_add_count(terms, NULL, sample->last_term[place]);
+            raft_json_add_count(last, nullptr, sample->last[place]);
+            raft_json_add_count(terms, nullptr, sample->last_term[place]);
         } else {
-            raft_json_add_null(last, NULL);
-            raft_json_add_null(terms, NULL);
+            raft_json_add_null(last, nullptr);
+            raft_json_add_null(terms, nullptr);
         }
     }
 }
@@ -345,7 +347,7 @@ static struct raft_json *list_samples(const struct report *report)
     struct raft_json *samples = raft_json_array();
     for (uint32_t i = 0; i < report->samples_count; i++) {
         const struct report_sample *sample = &report->samples[i];
-        struct raft_json *json = raft_json_add_object(samples, NULL);
+        struct raft_json *json = raft_json_add_object(samples, nullptr);
         raft_json_add_number(json, "ms", report_ms(report, sample->time));
         raft_json_add_known(json, "commit", sample->has_commit, (int64_t)sample->commit);
         raft_json_add_count(json, "term", sample->term);
@@ -366,7 +368,7 @@ struct raft_json *report_list_network(const struct raft_view *view)
         raft_topology_quality_text(&rule->link, rule->zeros, quality);
         raft_topology_links_text(rule, view->faults.ids, text);
         raft_text_append(text, sizeof text, " %s", quality[0] != '\0' ? quality : "delay=0");
-        raft_json_add_string(list, NULL, text);
+        raft_json_add_string(list, nullptr, text);
     }
     return list;
 }
@@ -380,7 +382,7 @@ static struct raft_json *list_faults(const struct report *report)
             continue;
         }
 
-        struct raft_json *json = raft_json_add_object(faults, NULL);
+        struct raft_json *json = raft_json_add_object(faults, nullptr);
         raft_json_add_string(json, "text", fault->text);
         raft_json_add_number(json, "begin_ms", report_ms(report, fault->begin));
         raft_json_add_number(json, "end_ms", fault->end != 0 ? report_ms(report, fault->end) : NAN);
@@ -410,7 +412,7 @@ static void add_outages(const struct report *report, const struct raft_view *vie
 {
     const struct raft_timeline *timeline = &report->timeline;
     const struct raft_outage_list list =
-        raft_timeline_outages(timeline, report->is_simulated ? NULL : view);
+        raft_timeline_outages(timeline, report->is_simulated ? nullptr : view);
     raft_timeline_add_outages(timeline, &list, json);
 
     /* It covers the whole run, also if the report leaves out its beginning. */
@@ -421,7 +423,7 @@ static void add_outages(const struct report *report, const struct raft_view *vie
 static struct raft_json *make_data(const struct report *report, const struct raft_view *view,
                                    const char *title, struct raft_json *checks)
 {
-    struct raft_json *json = new_object("raftctl.report/1", NULL);
+    struct raft_json *json = new_object("raftctl.report/1", nullptr);
     char when[48];
     print_timestamp(report->timeline.begin, when, sizeof when);
 
@@ -431,7 +433,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_string(json, "timing", report->summary.timing);
     raft_json_add(json, "network", report_list_network(view));
     raft_json_add_bool(json, "simulated", report->is_simulated);
-    raft_json_add_string(json, "begin", report->is_simulated ? NULL : when);
+    raft_json_add_string(json, "begin", report->is_simulated ? nullptr : when);
     raft_json_add_count(json, "zero_us", report->timeline.begin / 1000);
     raft_json_add_number(json, "length_ms", report_ms(report, report->timeline.end));
     raft_json_add_integer(json, "voters", view->voters);
@@ -450,7 +452,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add_bool(json, "other_voters", report->timeline.has_others);
     raft_json_add_bool(json, "watched", is_connected(report, view));
     raft_json_add_number(json, "shortest_gap_ms", find_shortest_gap_ms(report, view));
-    incident_table_add_json(&report->timeline, report->is_simulated ? NULL : view, json);
+    incident_table_add_json(&report->timeline, report->is_simulated ? nullptr : view, json);
     raft_failovers_add_json(&report->timeline.failovers, report->timeline.begin, json);
     add_outages(report, view, json);
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
@@ -466,7 +468,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
 
     struct raft_json *anew = raft_json_add_array(json, "anew_ms");
     for (size_t i = 0; i < report->anew_count; i++) {
-        raft_json_add_number(anew, NULL, report_ms(report, report->anew[i]));
+        raft_json_add_number(anew, nullptr, report_ms(report, report->anew[i]));
     }
     return json;
 }
@@ -492,7 +494,7 @@ static void write_page(const char *page, const struct raft_json *json, FILE *fil
     static const char place[] = "@DATA@";
     const char *data = strstr(page, place);
     char *text = raft_json_text(json);
-    ASSERT(data != NULL && text != NULL);
+    ASSERT(data != nullptr && text != nullptr);
     (void)fwrite(page, 1, (size_t)(data - page), file); /* The caller checks ferror(). */
     write_data(text, file);
     (void)fputs(data + sizeof place - 1, file);
@@ -504,7 +506,7 @@ int report_save_page(const struct call *call, const char *page, struct raft_json
 {
     bool is_stdout = strcmp(path, "-") == 0;
     FILE *file = is_stdout ? stdout : fopen(path, "we");
-    bool is_written = file != NULL;
+    bool is_written = file != nullptr;
 
     if (is_written) {
         write_page(page, json, file);
@@ -530,10 +532,10 @@ int report_save(const struct call *call, struct report *report, const struct raf
 
     struct raft_json *json = make_data(report, view, title, checks);
     raft_json_add(json, "situations",
-                  report->situations != NULL ? report->situations : raft_json_array());
-    report->situations = NULL;
+                  report->situations != nullptr ? report->situations : raft_json_array());
+    report->situations = nullptr;
     raft_json_add(json, "recordings", report->recordings);
-    report->recordings = NULL;
+    report->recordings = nullptr;
     return report_save_page(call, (const char *)report_page, json, path);
 }
 

@@ -61,7 +61,7 @@ struct report {
     bool is_simulated;
     struct raft_summary summary;
     struct raft_json *recordings; /* for the player of the page; owned */
-    struct raft_json *situations; /* of the last `chaos`, or NULL; report_save() takes it */
+    struct raft_json *situations; /* of the last `chaos`, or nullptr; report_save() takes it */
     struct raft_timeline timeline;
     struct raft_elections elections;
     uint64_t interval; /* of the samples */

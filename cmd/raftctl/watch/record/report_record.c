@@ -105,7 +105,7 @@ void report_item(struct report *report, const struct raft_archive_item *item)
 static void add_gap_json(struct raft_json *gaps, double begin_ms, double end_ms, const char *text)
 {
     char sentence[RAFT_ARCHIVE_GAP_TEXT + 1];
-    struct raft_json *json = raft_json_add_object(gaps, NULL);
+    struct raft_json *json = raft_json_add_object(gaps, nullptr);
     raft_text_format(sentence, sizeof sentence, "%c%s.", toupper(text[0]), text + 1);
     raft_json_add_number(json, "begin_ms", begin_ms);
     raft_json_add_number(json, "end_ms", end_ms);
@@ -118,7 +118,7 @@ static void add_freezes(const struct report *report, struct raft_json *list)
         const struct report_freeze *freeze = &report->freezes[i];
         uint64_t end = freeze->end != 0 ? freeze->end : report->timeline.end;
         if (end > report->timeline.begin) {
-            struct raft_json *json = raft_json_add_object(list, NULL);
+            struct raft_json *json = raft_json_add_object(list, nullptr);
             raft_json_add_number(json, "begin_ms", report_ms(report, freeze->begin));
             raft_json_add_number(json, "end_ms", report_ms(report, end));
         }
@@ -152,9 +152,9 @@ void report_add_record(const struct report *report, struct raft_json *json)
     for (size_t i = (report->commits_count + step - 1) % step; i < report->commits_count;
          i += step) {
         if (report->commits[i].time >= report->timeline.begin) {
-            struct raft_json *point = raft_json_add_array(commits, NULL);
-            raft_json_add_number(point, NULL, report_ms(report, report->commits[i].time));
-            raft_json_add_count(point, NULL, report->commits[i].index);
+            struct raft_json *point = raft_json_add_array(commits, nullptr);
+            raft_json_add_number(point, nullptr, report_ms(report, report->commits[i].time));
+            raft_json_add_count(point, nullptr, report->commits[i].index);
         }
     }
 }

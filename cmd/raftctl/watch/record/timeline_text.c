@@ -231,7 +231,7 @@ void timeline_print_strips(const struct call *call, const struct raft_timeline *
     uint32_t states = 0;
 
     for (uint32_t i = 0; i < timeline->nodes_count; i++) {
-        int columns = snprintf(NULL, 0, "n%u ", timeline->nodes[i].id);
+        int columns = snprintf(nullptr, 0, "n%u ", timeline->nodes[i].id);
         name_columns = MAX(name_columns, columns);
     }
 

@@ -83,7 +83,7 @@ static void follow(struct call *call, struct raft_view_checks *checks)
              (for_ms == 0 || raft_clock_ms() < end));
 }
 
-/* Names the nodes that are down: only their past was checked. list NULL = print them instead. */
+/* Names the nodes that are down: only their past was checked. list nullptr = print them instead. */
 static void report_down_nodes(const struct call *call, struct raft_json *list)
 {
     for (uint32_t i = 0; i < call->view->nodes_count; i++) {
@@ -92,8 +92,8 @@ static void report_down_nodes(const struct call *call, struct raft_json *list)
         if (!raft_view_is_down(node)) {
             continue;
         }
-        if (list != NULL) {
-            raft_json_add_id(list, NULL, 'n', node->id);
+        if (list != nullptr) {
+            raft_json_add_id(list, nullptr, 'n', node->id);
         } else {
             say(call, "n%u is down, so only its earlier state was checked%s%s", node->id,
                 why[0] != 0 ? ": " : "", why);
@@ -105,14 +105,14 @@ static void report_down_nodes(const struct call *call, struct raft_json *list)
 static int conclude(struct call *call, const struct raft_view_checks *checks)
 {
     enum raft_live_state worst = check_worst(checks);
-    const char *path = options_text(&call->options, "save", NULL);
+    const char *path = options_text(&call->options, "save", nullptr);
 
     if (call->json) {
         struct raft_json *json = new_object("raftctl.check/1", call->view->name);
         raft_json_add_bool(json, "ok", worst == RAFT_LIVE_OK);
         raft_json_add(json, "checks", status_json_checks(checks));
         report_down_nodes(call, raft_json_add_array(json, "down"));
-        node_warnings_add(call, NULL, json);
+        node_warnings_add(call, nullptr, json);
         print_object(json);
     } else {
         check_print(call, checks);
@@ -122,8 +122,8 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
             check_print_broken(checks);
         }
         (void)fflush(stdout); /* The table comes first. The end of the program reports an error. */
-        report_down_nodes(call, NULL);
-        node_warnings_print(call, NULL);
+        report_down_nodes(call, nullptr);
+        node_warnings_print(call, nullptr);
     }
 
     unsigned long long lost = checks->cursor.lost;
@@ -146,7 +146,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
         say(call, "the cluster is frozen (continue with: raftctl thaw)");
     }
 
-    if (path != NULL) {
+    if (path != nullptr) {
         (void)check_save(call, checks, path); /* It prints its error. */
     }
     return EXIT_VIOLATED;
@@ -154,15 +154,15 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
 
 static void check_paths(struct call *call)
 {
-    check_file(call, options_text(&call->options, "history", NULL));
+    check_file(call, options_text(&call->options, "history", nullptr));
     output_check_option(call, "save", OUTPUT_EVIDENCE);
 }
 
 static int run_check(struct call *call)
 {
     struct raft_view_checks checks;
-    const char *history = options_text(&call->options, "history", NULL);
-    if (history != NULL) {
+    const char *history = options_text(&call->options, "history", nullptr);
+    if (history != nullptr) {
         call_warn_ignored(call, "--history", "follow for freeze save");
         return history_judge(call, history);
     }

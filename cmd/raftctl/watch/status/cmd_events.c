@@ -16,7 +16,7 @@ static int run_events(struct call *call);
 
 static const struct option_row events_options[] = {
     FLAG_OPTION('f', "follow", "keep printing events as they happen"),
-    TEXT_OPTION(0, "since", "SEQ|TIME", NULL,
+    TEXT_OPTION(0, "since", "SEQ|TIME", nullptr,
                 "start at this sequence number, or at a time such as 5m (ago) or 14:30"),
     LIST_OPTION(0, "type", "TYPES", "event-types",
                 "show only these event types, such as role,leader"),
@@ -69,9 +69,9 @@ static void read_start(const struct call *call, struct selection *selection)
 /* Reads --type "role,leader" as a mask of bits 1 << type. */
 static uint64_t read_types(const struct call *call)
 {
-    const char *types = options_text(&call->options, "type", NULL);
-    uint64_t mask = types == NULL ? UINT64_MAX : 0;
-    while (types != NULL) {
+    const char *types = options_text(&call->options, "type", nullptr);
+    uint64_t mask = types == nullptr ? UINT64_MAX : 0;
+    while (types != nullptr) {
         size_t bytes = strcspn(types, ",");
         char names[256] = "";
         uint64_t bit = 0;
@@ -90,7 +90,7 @@ static uint64_t read_types(const struct call *call)
         }
 
         mask |= bit;
-        types = types[bytes] == ',' ? types + bytes + 1 : NULL;
+        types = types[bytes] == ',' ? types + bytes + 1 : nullptr;
     }
     return mask;
 }
@@ -209,7 +209,7 @@ static int run_events(struct call *call)
     struct raft_archive_source source = run_open(call);
     source.since = selection.seq;
     struct raft_archive *archive = raft_archive_open(&source);
-    if (options_given(&call->options, "follow") && call->shm != NULL) {
+    if (options_given(&call->options, "follow") && call->shm != nullptr) {
         follow_events(call, &selection, archive);
     } else {
         print_events(call, &selection, archive);

@@ -34,13 +34,13 @@ const struct command command_inspect = {
 
 enum { TIMEOUT_MS = 5000 };
 
-/* Asks the node for the fields that the status table lacks; NULL if it does not answer. */
+/* Asks the node for the fields that the status table lacks; nullptr if it does not answer. */
 static struct raft_json *fetch_self(struct call *call, raft_id id)
 {
     char path[PATH_MAX];
     char message[256] = "";
-    struct raft_json *answer = NULL;
-    struct raft_json *self = NULL;
+    struct raft_json *answer = nullptr;
+    struct raft_json *self = nullptr;
 
     raft_paths_node_socket(&call->paths, id, path, sizeof path);
     struct raft_json *request = request_new(call, "inspect");
@@ -53,7 +53,7 @@ static struct raft_json *fetch_self(struct call *call, raft_id id)
     }
     raft_json_free(&answer);
 
-    if (self == NULL) {
+    if (self == nullptr) {
         say(call, "n%u did not respond: %s", id,
             message[0] != 0 ? message : raft_error_text(error));
     }
@@ -69,21 +69,21 @@ struct json_level {
 
 enum { LEVELS_MAX = 8, NAME_BYTES = 128 };
 
-/* Returns the next member, or NULL at the end. Appends its name to the parent's: peers.n2.match.
+/* Returns the next member, or nullptr at the end. Appends its name to the parent's: peers.n2.match.
  * The name of an array's element is its "id", or else its position. */
 static const struct raft_json *next_member(struct json_level *level, char name[NAME_BYTES])
 {
     size_t i = level->next++;
     const char *key = raft_json_key(level->value, i);
     const struct raft_json *member =
-        key == NULL ? raft_json_at(level->value, i) : raft_json_get(level->value, key);
+        key == nullptr ? raft_json_at(level->value, i) : raft_json_get(level->value, key);
     char number[24];
     snprintf(number, sizeof number, "%zu", i);
-    if (member != NULL && key == NULL) {
+    if (member != nullptr && key == nullptr) {
         key = raft_json_string(member, "id", number);
     }
     snprintf(name + level->name_bytes, NAME_BYTES - level->name_bytes, "%s%s",
-             level->name_bytes == 0 ? "" : ".", key == NULL ? "" : key);
+             level->name_bytes == 0 ? "" : ".", key == nullptr ? "" : key);
     return member;
 }
 
@@ -113,8 +113,8 @@ static void print_lines(const struct raft_json *json, bool colour)
     table_init(&table, 2);
     for (uint32_t depth = 1; depth > 0;) {
         const struct raft_json *member = next_member(&levels[depth - 1], name);
-        bool has_members = raft_json_key(member, 0) != NULL || raft_json_count(member) > 0;
-        if (member == NULL) {
+        bool has_members = raft_json_key(member, 0) != nullptr || raft_json_count(member) > 0;
+        if (member == nullptr) {
             depth--;
         } else if (has_members && depth < LEVELS_MAX) {
             levels[depth++] = (struct json_level){.value = member, .name_bytes = strlen(name)};
@@ -130,8 +130,8 @@ static void add_command(const struct call *call, const struct raft_view_node *no
                         struct raft_json *json)
 {
     const struct raft_note_command note = raft_note_command_read(call->shm, node->slot);
-    raft_json_add_string(json, "program", note.program[0] != 0 ? note.program : NULL);
-    raft_json_add_string(json, "arguments", note.arguments[0] != 0 ? note.arguments : NULL);
+    raft_json_add_string(json, "program", note.program[0] != 0 ? note.program : nullptr);
+    raft_json_add_string(json, "arguments", note.arguments[0] != 0 ? note.arguments : nullptr);
 }
 
 static int run_inspect(struct call *call)
@@ -147,8 +147,8 @@ static int run_inspect(struct call *call)
     raft_fields_add(json, call->view, node, true); /* the extra ones */
     add_command(call, node, json);
 
-    struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : NULL;
-    if (self != NULL) {
+    struct raft_json *self = raft_view_is_up(node) ? fetch_self(call, id) : nullptr;
+    if (self != nullptr) {
         raft_json_add(json, "self", self);
     } else {
         raft_json_add_null(json, "self");

@@ -66,7 +66,7 @@ static bool parse_range(const char *text, struct log_range *range)
     range->first = 1;
     range->last = -1;
 
-    if (dots == NULL) {
+    if (dots == nullptr) {
         bool ok = parse_index(text, &range->first);
         range->last = range->first;
         return ok && range->first != 0;
@@ -91,7 +91,7 @@ static const char *show_payload(const struct raft_json *entry)
 static void print_table(const struct call *call, const struct raft_json *entries)
 {
     struct table table;
-    table_begin(&table, (const char *const[]){"INDEX", "TERM", "TYPE", "SIZE", "PAYLOAD", NULL});
+    table_begin(&table, (const char *const[]){"INDEX", "TERM", "TYPE", "SIZE", "PAYLOAD", nullptr});
     table.right = 1U | 2U | 8U; /* INDEX, TERM and SIZE */
     for (size_t i = 0; i < raft_json_count(entries); i++) {
         const struct raft_json *entry = raft_json_at(entries, i);
@@ -127,15 +127,16 @@ static void read_range(const struct call *call, struct log_range *range)
 
 static void explain_empty(const struct call *call, raft_id id)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
     char holds[64] = "";
-    if (node != NULL && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
+    if (node != nullptr && raft_view_is_up(node) && !raft_view_knows(node, RAFT_KNOWN_FIRST)) {
         (call->json ? call_warn
                     : say)(call, "no entry in that range was seen in the messages of n%u", id);
         return;
     }
 
-    if (node != NULL && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG) &&
+    if (node != nullptr && raft_view_knows(node, RAFT_KNOWN_FIRST | RAFT_KNOWN_LOG) &&
         node->node.first <= node->node.last) {
         snprintf(holds, sizeof holds, " (it holds %" PRIu64 " to %" PRIu64 ")", node->node.first,
                  node->node.last);
@@ -147,10 +148,10 @@ static void explain_empty(const struct call *call, raft_id id)
 /* Warns and returns true if an adapter cannot read the entries of its program completely. */
 static bool warn_of_unread(const struct call *call)
 {
-    for (uint32_t slot = 0; call->view != NULL && slot < RAFT_NODES_MAX; slot++) {
+    for (uint32_t slot = 0; call->view != nullptr && slot < RAFT_NODES_MAX; slot++) {
         struct raft_note_checked note;
         const char *why = note.unchecked[RAFT_LIVE_LOG_MATCHING];
-        if (raft_note_checked_read(call->shm, slot, &note, NULL) && why[0] != 0) {
+        if (raft_note_checked_read(call->shm, slot, &note, nullptr) && why[0] != 0) {
             call_warn(call, "%s", why);
             return true;
         }
@@ -190,11 +191,11 @@ static int64_t last_index(const struct raft_json *entries)
     return raft_json_integer(raft_json_at(entries, raft_json_count(entries) - 1), "index", 0);
 }
 
-/* Returns NULL if the list does not have this index. */
+/* Returns nullptr if the list does not have this index. */
 static const struct raft_json *entry_at(const struct raft_json *entries, int64_t index)
 {
     int64_t place = index - first_index(entries);
-    return place >= 0 ? raft_json_at(entries, (size_t)place) : NULL;
+    return place >= 0 ? raft_json_at(entries, (size_t)place) : nullptr;
 }
 
 /* Compares the term and the shown part of the payload. A missing term equals no other. */
@@ -223,7 +224,7 @@ static bool same_entry(const struct raft_json *a, const struct raft_json *b)
 /* The entries of a user's program are known only from its messages. */
 static bool is_inferred(const struct call *call)
 {
-    return call->view != NULL && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
+    return call->view != nullptr && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
 }
 
 /* Whether the node has neither entries nor a snapshot. Its log is the beginning of every log. */
@@ -236,7 +237,7 @@ static void print_side(const struct call *call, raft_id id, const struct raft_js
                        int64_t index)
 {
     const struct raft_json *entry = entry_at(entries, index);
-    if (entry == NULL) {
+    if (entry == nullptr) {
         printf("  n%u: %s %" PRId64 "\n", id, is_inferred(call) ? "was read up to" : "ends at",
                last_index(entries));
     } else {
@@ -250,7 +251,7 @@ static void print_side(const struct call *call, raft_id id, const struct raft_js
 static void print_json(struct raft_json *logs[2], int64_t from, bool has_conflict,
                        int64_t differ_at)
 {
-    struct raft_json *json = new_object("raftctl.logdiff/1", NULL);
+    struct raft_json *json = new_object("raftctl.logdiff/1", nullptr);
     if (differ_at == NOT_COMPARED) {
         raft_json_add_null(json, "conflict");
         raft_json_add_null(json, "equal");
@@ -374,8 +375,9 @@ static bool can_compare(struct raft_json *logs[2])
 /* Finds where a log without entries ends. Returns false if that is not known. */
 static bool find_end(const struct call *call, raft_id id, struct raft_last *end)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    if (node == NULL || node->process == RAFT_SHM_PROCESS_DOWN) {
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
+    if (node == nullptr || node->process == RAFT_SHM_PROCESS_DOWN) {
         *end = log_fetch_end(call, id);
         return true;
     }
@@ -391,7 +393,7 @@ static void add_snapshot(const struct call *call, raft_id id, struct raft_json *
 {
     struct raft_last end;
     if (first_index(entries) == 0 && !is_inferred(call) && find_end(call, id, &end)) {
-        struct raft_json *entry = raft_json_add_object(entries, NULL);
+        struct raft_json *entry = raft_json_add_object(entries, nullptr);
         raft_json_add_count(entry, "index", end.index);
         raft_json_add_count(entry, "term", end.term);
         raft_json_add_string(entry, "type", "snapshot");
@@ -424,7 +426,7 @@ static raft_id find_node(const struct call *call, const char *text)
 {
     struct raft_spec spec;
     raft_id id = 0;
-    if (call->view != NULL) {
+    if (call->view != nullptr) {
         must(call_node(call, text, &id));
     } else {
         must(call_spec(call, &spec));
@@ -436,7 +438,7 @@ static raft_id find_node(const struct call *call, const char *text)
 static int diff(struct call *call, raft_id id, const char *other)
 {
     raft_id ids[2] = {id, find_node(call, other)};
-    struct raft_json *logs[2] = {NULL, NULL};
+    struct raft_json *logs[2] = {nullptr, nullptr};
 
     logs[0] = log_fetch_to_compare(call, ids[0]);
     logs[1] = log_fetch_to_compare(call, ids[1]);
@@ -452,15 +454,15 @@ static int diff(struct call *call, raft_id id, const char *other)
 
 static void check_log(struct call *call)
 {
-    const char *other = options_text(&call->options, "diff", NULL);
-    if (call->argc == 2 && other != NULL) {
+    const char *other = options_text(&call->options, "diff", nullptr);
+    if (call->argc == 2 && other != nullptr) {
         fatal(call, EXIT_USAGE, "--diff compares whole logs; remove the range \"%s\"",
               call->argv[1]);
     }
-    if (call->argc == 0 && other != NULL) {
+    if (call->argc == 0 && other != nullptr) {
         fatal(call, EXIT_USAGE, "--diff needs two nodes: raftctl log NODE --diff %s", other);
     }
-    if (call->argc == 1 && strstr(call->argv[0], "..") != NULL) {
+    if (call->argc == 1 && strstr(call->argv[0], "..") != nullptr) {
         fatal(call, EXIT_USAGE, "a range needs a node, for example: raftctl log leader %s",
               call->argv[0]);
     }
@@ -468,14 +470,14 @@ static void check_log(struct call *call)
         read_range(call, &(struct log_range){0});
     }
 
-    check_node(call, call->argc > 0 ? call->argv[0] : NULL);
+    check_node(call, call->argc > 0 ? call->argv[0] : nullptr);
     check_node(call, other);
 }
 
 static int run_log(struct call *call)
 {
     struct log_range range = {-LAST_ENTRIES, -1};
-    const char *other = options_text(&call->options, "diff", NULL);
+    const char *other = options_text(&call->options, "diff", nullptr);
 
     if (call->argc == 2) {
         read_range(call, &range);
@@ -487,5 +489,5 @@ static int run_log(struct call *call)
     }
 
     raft_id id = find_node(call, call->argv[0]);
-    return other != NULL ? diff(call, id, other) : show(call, id, &range);
+    return other != nullptr ? diff(call, id, other) : show(call, id, &range);
 }

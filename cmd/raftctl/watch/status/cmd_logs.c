@@ -79,7 +79,7 @@ struct kept_line {
 struct log_file {
     char name[16];
     char path[PATH_MAX];
-    FILE *file; /* NULL: not there (yet) */
+    FILE *file; /* nullptr: not there (yet) */
     enum colour colour;
     uint64_t lines; /* read so far */
     size_t partial; /* bytes in `line`, whose newline has not been read yet */
@@ -153,7 +153,7 @@ static bool is_about_supervisor(const struct call *call)
 static void choose_nodes(struct call *call, struct raft_target *target)
 {
     struct raft_spec spec;
-    if (call->argc > 0 && call->view != NULL) {
+    if (call->argc > 0 && call->view != nullptr) {
         must(call_target(call, call->argv[0], target));
         return;
     }
@@ -188,7 +188,7 @@ static void choose_sources(struct call *call, struct sources *sources)
 static void print_line(const struct call *call, const struct log_file *source, const char *line)
 {
     if (call->json) {
-        struct raft_json *json = new_object("raftctl.logs/1", NULL);
+        struct raft_json *json = new_object("raftctl.logs/1", nullptr);
         raft_json_add_string(json, "node", source->name);
         raft_json_add_string(json, "line", line);
         print_object(json);
@@ -227,13 +227,14 @@ static void take_line(const struct call *call, struct log_file *source, bool is_
     }
 }
 
-/* Returns the file whose next kept line is the oldest; NULL if none is left. */
+/* Returns the file whose next kept line is the oldest; nullptr if none is left. */
 static struct log_file *find_oldest(const struct sources *sources)
 {
-    struct log_file *oldest = NULL;
+    struct log_file *oldest = nullptr;
     for (struct log_file *one = sources->list; one < sources->list + sources->count; one++) {
         if (one->kept_next < one->kept_count &&
-            (oldest == NULL || one->kept[one->kept_next].us < oldest->kept[oldest->kept_next].us)) {
+            (oldest == nullptr ||
+             one->kept[one->kept_next].us < oldest->kept[oldest->kept_next].us)) {
             oldest = one;
         }
     }
@@ -243,7 +244,7 @@ static struct log_file *find_oldest(const struct sources *sources)
 /* The lines of one file keep their order, whatever their times say. */
 static void print_merged(const struct call *call, const struct sources *sources)
 {
-    for (struct log_file *source; (source = find_oldest(sources)) != NULL;) {
+    for (struct log_file *source; (source = find_oldest(sources)) != nullptr;) {
         print_line(call, source, source->kept[source->kept_next].text);
         source->kept_next++;
     }
@@ -258,10 +259,10 @@ static void print_merged(const struct call *call, const struct sources *sources)
 
 static void close_source(struct log_file *source)
 {
-    if (source->file != NULL) {
+    if (source->file != nullptr) {
         fclose(source->file);
     }
-    source->file = NULL;
+    source->file = nullptr;
     source->lines = 0;
     source->us = 0;
     source->partial = 0;
@@ -290,14 +291,14 @@ static bool open_next(struct log_file *source)
 
     /* The rotated file is next, unless there is none or it is the one that was just read. */
     snprintf(rotated, sizeof rotated, "%s" RAFT_PROCESS_LOG_FORMER, source->path);
-    bool is_open = source->file != NULL && fstat(fileno(source->file), &mine) == 0;
+    bool is_open = source->file != nullptr && fstat(fileno(source->file), &mine) == 0;
     bool is_newest_next = stat(rotated, &other) != 0 || (is_open && is_same_file(&mine, &other));
     FILE *next = fopen(is_newest_next ? source->path : rotated, "re");
-    if (next == NULL) {
+    if (next == nullptr) {
         return false;
     }
 
-    if (source->file != NULL) {
+    if (source->file != nullptr) {
         fclose(source->file);
     }
     source->file = next;
@@ -328,7 +329,7 @@ static void read_file(const struct call *call, struct log_file *source, uint64_t
 /* Like read_file(), but opens the log first, and follows it to a new file after a rotation. */
 static void read_lines(const struct call *call, struct log_file *source, uint64_t first)
 {
-    if (source->file == NULL && !open_next(source)) {
+    if (source->file == nullptr && !open_next(source)) {
         return;
     }
 
@@ -365,7 +366,7 @@ static int print_all(const struct call *call, struct sources *sources, int64_t s
 
         source->since_us = since_us;
         read_lines(call, source, first);
-        if (source->file == NULL && errno != ENOENT) {
+        if (source->file == nullptr && errno != ENOENT) {
             code = complain(call, exit_of_errno(errno), "cannot read %s: %s", source->path,
                             strerror(errno));
         } else if (!follows && source->partial > 0 && source->lines >= first) {
@@ -445,8 +446,8 @@ static int follow(const struct call *call, struct sources *sources)
 static int64_t read_since(const struct call *call)
 {
     int64_t since_us = 0;
-    const char *since = options_text(&call->options, "since", NULL);
-    if (since != NULL && !since_read(since, since_now_us(), &since_us)) {
+    const char *since = options_text(&call->options, "since", nullptr);
+    if (since != nullptr && !since_read(since, since_now_us(), &since_us)) {
         fatal(call, EXIT_USAGE, "--since: expected " SINCE_WANTED ", got \"%s\"", since);
     }
     return since_us;

@@ -81,9 +81,9 @@ struct status_request {
 
 static void choose_format(const struct call *call, struct status_request *request)
 {
-    const char *output = options_text(&call->options, "output", NULL);
+    const char *output = options_text(&call->options, "output", nullptr);
     request->format = call->json ? FORMAT_JSON : FORMAT_TABLE;
-    if (output == NULL) {
+    if (output == nullptr) {
         return;
     }
 
@@ -101,7 +101,7 @@ static void choose_format(const struct call *call, struct status_request *reques
     request->fields = output;
     for (const char *at = output;; at++) {
         size_t bytes = strcspn(at, ",");
-        if (raft_field_find(at, bytes) == NULL) {
+        if (raft_field_find(at, bytes) == nullptr) {
             fatal(call, EXIT_USAGE,
                   "unknown field \"%.*s\" (use wide, json, or fields such as "
                   "id,process,state,term,commit,pid)",
@@ -140,11 +140,11 @@ static void print_fields(const struct call *call, const char *fields,
 /* Returns false if the table is that of another version. */
 static bool read_checks(const struct call *call, struct status_request *request)
 {
-    if (call->shm == NULL) {
+    if (call->shm == nullptr) {
         return false;
     }
 
-    if (request->checks.live == NULL) {
+    if (request->checks.live == nullptr) {
         raft_view_checks_init(&request->checks);
     }
     raft_view_checks_read(&request->checks, call->shm);
@@ -190,20 +190,20 @@ static void add_why(const struct call *call, struct raft_json *json)
 {
     struct raft_reason reason;
     bool is_known = explain_find(call, &reason);
-    raft_json_add_string(json, "why", is_known ? reason.text : NULL);
-    raft_json_add_string(json, "why_more", is_known && reason.more[0] != 0 ? reason.more : NULL);
+    raft_json_add_string(json, "why", is_known ? reason.text : nullptr);
+    raft_json_add_string(json, "why_more", is_known && reason.more[0] != 0 ? reason.more : nullptr);
 }
 
 static int show(struct call *call, struct status_request *request)
 {
     struct raft_target target;
-    const struct raft_target *only = call->argc > 0 ? &target : NULL;
-    int code = only != NULL ? call_target(call, call->argv[0], &target) : EXIT_DONE;
+    const struct raft_target *only = call->argc > 0 ? &target : nullptr;
+    int code = only != nullptr ? call_target(call, call->argv[0], &target) : EXIT_DONE;
     if (code != EXIT_DONE) {
         return code;
     }
 
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     switch (request->format) {
     case FORMAT_TABLE:
     case FORMAT_WIDE:
@@ -304,17 +304,17 @@ static void explain_unreadable_table(const struct call *call)
 
 static void check_status(struct call *call)
 {
-    choose_format(call, &(struct status_request){.fields = NULL});
+    choose_format(call, &(struct status_request){.fields = nullptr});
     check_targets(call);
 }
 
 static int run_status(struct call *call)
 {
-    struct status_request request = {.fields = NULL};
+    struct status_request request = {.fields = nullptr};
     choose_format(call, &request);
 
     must(call_open(call, true));
-    if (call->view == NULL) {
+    if (call->view == nullptr) {
         return call_stopped(call);
     }
 

@@ -21,7 +21,8 @@ static int64_t complete_time(const char *at, struct tm *date)
         }
     }
 
-    bool has_zone = (*at == 'Z' || *at == '+' || *at == '-') && strptime(at, "%z", &zone) != NULL;
+    bool has_zone =
+        (*at == 'Z' || *at == '+' || *at == '-') && strptime(at, "%z", &zone) != nullptr;
     return (int64_t)(has_zone ? timegm(date) - zone.tm_gmtoff : mktime(date)) * US_PER_S + us;
 }
 
@@ -33,7 +34,7 @@ bool line_time(const char *line, int64_t *us)
         for (size_t i = 0; is_year && i < sizeof formats / sizeof formats[0]; i++) {
             struct tm date = {.tm_isdst = -1};
             const char *end = strptime(at, formats[i], &date);
-            if (end != NULL) {
+            if (end != nullptr) {
                 *us = complete_time(end, &date);
                 return true;
             }

@@ -18,7 +18,7 @@ enum { ENTRIES = 20, TEXT_BYTES = ENTRIES * 21 + 1 }; /* 20 digits and a blank f
 struct logs {
     uint32_t count;
     raft_id ids[RAFT_NODES_MAX];
-    struct raft_json *entries[RAFT_NODES_MAX]; /* NULL: the log was not read */
+    struct raft_json *entries[RAFT_NODES_MAX]; /* nullptr: the log was not read */
     struct raft_conflict conflicts[RAFT_NODES_MAX];
     int64_t first; /* index of the first column */
     int width;     /* of a term */
@@ -28,8 +28,9 @@ struct logs {
  * raftctl's own. A paused node cannot answer, and its files are in use. */
 static bool can_answer(const struct call *call, raft_id id)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return node == NULL || raft_view_is_up(node) ||
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
+    return node == nullptr || raft_view_is_up(node) ||
            (node->process == RAFT_SHM_PROCESS_DOWN && raft_view_can(call->view, RAFT_CAN_SHOW_LOG));
 }
 
@@ -60,7 +61,7 @@ static int fetch_logs(struct call *call, struct logs *logs)
     }
 
     logs->first = last > ENTRIES ? last - ENTRIES + 1 : 1;
-    logs->width = snprintf(NULL, 0, "%" PRId64, highest_term);
+    logs->width = snprintf(nullptr, 0, "%" PRId64, highest_term);
     return result;
 }
 
@@ -88,8 +89,9 @@ static void complete_runs(struct call *call, const struct raft_view_node *node,
 static void find_conflicts(struct call *call, struct logs *logs)
 {
     const struct raft_view *view = call->view;
-    const struct raft_view_node *leader = view != NULL ? raft_view_find(view, view->leader) : NULL;
-    if (leader == NULL) {
+    const struct raft_view_node *leader =
+        view != nullptr ? raft_view_find(view, view->leader) : nullptr;
+    if (leader == nullptr) {
         return;
     }
 
@@ -154,21 +156,22 @@ static void write_terms(const struct logs *logs, uint32_t i, char text[TEXT_BYTE
  * view is older than the list: the entries that it counts may have been forgotten since. */
 static bool is_unread(const struct call *call, raft_id id)
 {
-    const struct raft_view_node *node = call->view != NULL ? raft_view_find(call->view, id) : NULL;
-    return node != NULL && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG) &&
+    const struct raft_view_node *node =
+        call->view != nullptr ? raft_view_find(call->view, id) : nullptr;
+    return node != nullptr && !raft_view_can(call->view, RAFT_CAN_SHOW_LOG) &&
            (!raft_view_knows(node, RAFT_KNOWN_FIRST) || node->node.last > 0);
 }
 
-/* Explains a line without terms, which would look like an empty log. node may be NULL. */
+/* Explains a line without terms, which would look like an empty log. node may be nullptr. */
 static void explain_empty_line(const struct call *call, const struct raft_view_node *node,
                                const struct raft_json *entries, char text[TEXT_BYTES])
 {
     size_t count = raft_json_count(entries);
     if (count > 0) {
-        bool is_whole = node == NULL || raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
+        bool is_whole = node == nullptr || raft_view_can(call->view, RAFT_CAN_SHOW_LOG);
         snprintf(text, TEXT_BYTES, "%s index %" PRId64, is_whole ? "ends at" : "was read up to",
                  raft_json_integer(raft_json_at(entries, count - 1), "index", 0));
-    } else if (node != NULL && is_unread(call, node->id)) {
+    } else if (node != nullptr && is_unread(call, node->id)) {
         /* If a message names a later end of the log, the entries that were read are forgotten. */
         bool has_end = raft_view_knows(node, RAFT_KNOWN_LOG) && node->node.last > 0;
         snprintf(text, TEXT_BYTES, "not known: %s read in its messages",
@@ -181,13 +184,14 @@ static void print_json(const struct call *call, raft_id id, const struct raft_js
 {
     struct raft_json *json = new_object("raftctl.terms/1", call->paths.name);
     raft_json_add_id(json, "node", 'n', id);
-    bool is_known = entries != NULL && (raft_json_count(entries) > 0 || !is_unread(call, id));
+    bool is_known = entries != nullptr && (raft_json_count(entries) > 0 || !is_unread(call, id));
     raft_json_add_known(json, "first", is_known,
                         raft_json_integer(raft_json_at(entries, 0), "index", 0));
 
     struct raft_json *terms = raft_json_add_array(json, "terms");
     for (size_t i = 0; i < raft_json_count(entries); i++) {
-        raft_json_add_integer(terms, NULL, raft_json_integer(raft_json_at(entries, i), "term", 0));
+        raft_json_add_integer(terms, nullptr,
+                              raft_json_integer(raft_json_at(entries, i), "term", 0));
     }
     if (!is_known) { /* null replaces the empty list. */
         raft_json_add_null(json, "terms");
@@ -213,22 +217,22 @@ static void print_table(const struct call *call, const struct logs *logs)
 
     for (uint32_t i = 0; i < logs->count; i++) {
         char text[TEXT_BYTES] = "paused: it cannot respond";
-        const struct raft_view_node *node = call->view != NULL ? &call->view->nodes[i] : NULL;
+        const struct raft_view_node *node = call->view != nullptr ? &call->view->nodes[i] : nullptr;
 
-        if (logs->entries[i] != NULL) {
+        if (logs->entries[i] != nullptr) {
             write_terms(logs, i, text);
             if (text[0] == 0) {
                 explain_empty_line(call, node, logs->entries[i], text);
             }
         } else if (can_answer(call, logs->ids[i])) {
             snprintf(text, sizeof text, "not known: its log cannot be read");
-        } else if (node != NULL && node->process != RAFT_SHM_PROCESS_PAUSED) {
+        } else if (node != nullptr && node->process != RAFT_SHM_PROCESS_PAUSED) {
             snprintf(text, sizeof text, "not running: it cannot respond");
         }
 
-        const char *name = node != NULL ? node->service.name : "";
+        const char *name = node != nullptr ? node->service.name : "";
         table_add(&table, PLAIN, "n%u%s%s", logs->ids[i], name[0] != 0 ? " " : "", name);
-        bool is_known = node != NULL && raft_field_knows(call->view, node, RAFT_KNOWN_COMMIT);
+        bool is_known = node != nullptr && raft_field_knows(call->view, node, RAFT_KNOWN_COMMIT);
         table_add(&table, PLAIN, is_known ? "%" PRIu64 : "-", is_known ? node->node.commit : 0);
         table_add(&table, PLAIN, "%s", text);
     }
@@ -240,12 +244,12 @@ static void print_table(const struct call *call, const struct logs *logs)
 static void list_nodes(const struct call *call, struct logs *logs)
 {
     static struct raft_spec spec; /* too large for a stack */
-    if (call->view == NULL) {
+    if (call->view == nullptr) {
         must(call_spec(call, &spec));
     }
-    logs->count = call->view != NULL ? call->view->nodes_count : spec.nodes_count;
+    logs->count = call->view != nullptr ? call->view->nodes_count : spec.nodes_count;
     for (uint32_t i = 0; i < logs->count; i++) {
-        logs->ids[i] = call->view != NULL ? call->view->nodes[i].id : spec.nodes[i].id;
+        logs->ids[i] = call->view != nullptr ? call->view->nodes[i].id : spec.nodes[i].id;
     }
 }
 

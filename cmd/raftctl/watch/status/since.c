@@ -14,7 +14,7 @@
 static const char *find_zone(const char *text)
 {
     const char *time = strchr(text, ':');
-    return time != NULL ? time + strcspn(time, "Z+-") : "";
+    return time != nullptr ? time + strcspn(time, "Z+-") : "";
 }
 
 /* Reads a date with a time, whose seconds may be missing, or a date alone. */
@@ -23,7 +23,7 @@ static bool read_date(const char *text, int64_t *us)
     const char *zone = find_zone(text);
     struct tm offset;
     const char *end = zone[0] != '\0' ? strptime(zone, "%z", &offset) : zone;
-    if (end == NULL || end[strspn(end, " ")] != '\0') {
+    if (end == nullptr || end[strspn(end, " ")] != '\0') {
         return false;
     }
 
@@ -33,7 +33,7 @@ static bool read_date(const char *text, int64_t *us)
         bytes--;
     }
     const char *time = memchr(text, ':', bytes);
-    if (time != NULL && memchr(time, ' ', bytes - (size_t)(time - text)) != NULL) {
+    if (time != nullptr && memchr(time, ' ', bytes - (size_t)(time - text)) != nullptr) {
         return false;
     }
 
@@ -54,7 +54,7 @@ static bool read_time_of_day(const char *text, int64_t now_us, int days_ago, int
 {
     const time_t now = (time_t)(now_us / US_PER_S);
     struct tm day;
-    if (localtime_r(&now, &day) == NULL) {
+    if (localtime_r(&now, &day) == nullptr) {
         return false;
     }
 

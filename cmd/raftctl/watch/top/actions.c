@@ -17,7 +17,7 @@
 #include "children/script_child.h"
 
 enum { WORDS_MAX = 64, OUTPUT_BYTES = TOP_TEXT_BYTES, COULD_NOT_RUN = 126 /* an exit code */ };
-enum { FIXED_WORDS = 4 }; /* "raftctl -c CLUSTER", and the NULL at the end */
+enum { FIXED_WORDS = 4 }; /* "raftctl -c CLUSTER", and the nullptr at the end */
 
 struct top_actions {
     char cluster[RAFT_CLUSTER_NAME_MAX + 1];
@@ -27,11 +27,11 @@ struct top_actions {
     bool running;
     char line[TOP_COMMAND_BYTES];
     char words_text[TOP_COMMAND_BYTES * 2];
-    char *words[WORDS_MAX];    /* a NULL ends each step, and a second NULL the line */
+    char *words[WORDS_MAX];    /* a nullptr ends each step, and a second nullptr the line */
     size_t next_step;          /* index in `words` */
     struct raft_process child; /* the step that runs; pidfd -1 = none. `ready` has its output */
     int result_fd;             /* a step writes its struct raft_spawn_result there */
-    const char *used;          /* the cluster that this step chooses; NULL = it is no `use` */
+    const char *used;          /* the cluster that this step chooses; nullptr = it is no `use` */
     bool cancelled;
     int exit_code;
     size_t output_length;
@@ -57,7 +57,7 @@ void top_actions_destroy(struct top_actions **actions)
         return;
     }
 
-    *actions = NULL;
+    *actions = nullptr;
     if (destroyed->child.pidfd >= 0) {
         raft_spawn_kill(destroyed->child.pidfd);
     }
@@ -120,7 +120,7 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
         if (is_step_end(line)) {
             line++;
             if (in_step) {
-                words[count++] = NULL;
+                words[count++] = nullptr;
             }
             in_step = false;
             continue;
@@ -139,9 +139,9 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
     }
 
     if (in_step) {
-        words[count++] = NULL;
+        words[count++] = nullptr;
     }
-    words[count++] = NULL;
+    words[count++] = nullptr;
     return count;
 }
 
@@ -149,8 +149,8 @@ size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, ch
 static size_t count_steps(char *const *words)
 {
     size_t count = 0;
-    for (size_t i = 0; words[i] != NULL; i++) {
-        while (words[i] != NULL) {
+    for (size_t i = 0; words[i] != nullptr; i++) {
+        while (words[i] != nullptr) {
             i++;
         }
         count++;
@@ -188,20 +188,20 @@ bool top_actions_add(struct top_actions *actions, const char *line, char *messag
     return true;
 }
 
-/* Returns NAME if the words are "use NAME", with options other than the help; else NULL. */
+/* Returns NAME if the words are "use NAME", with options other than the help; else nullptr. */
 static const char *find_used_cluster(char *const *words)
 {
-    const char *operands[2] = {NULL, NULL};
+    const char *operands[2] = {nullptr, nullptr};
     size_t count = 0;
-    for (; *words != NULL; words++) {
+    for (; *words != nullptr; words++) {
         if (strcmp(*words, "-h") == 0 || raft_text_starts_with(*words, "--h")) {
-            return NULL;
+            return nullptr;
         }
         if ((*words)[0] != '-' && count++ < 2) {
             operands[count - 1] = *words;
         }
     }
-    return count == 2 && strcmp(operands[0], "use") == 0 ? operands[1] : NULL;
+    return count == 2 && strcmp(operands[0], "use") == 0 ? operands[1] : nullptr;
 }
 
 static void start_step(struct top_actions *actions)
@@ -219,7 +219,7 @@ static void start_step(struct top_actions *actions)
     while (actions->words[actions->next_step]) {
         argv[count++] = actions->words[actions->next_step++];
     }
-    argv[count] = NULL;
+    argv[count] = nullptr;
     actions->next_step++;
 
     actions->step_at = actions->output_length;
@@ -272,7 +272,7 @@ bool top_actions_work(struct top_actions *actions, struct top_outcome *outcome)
     }
 
     /* The following steps and lines are meant for the chosen cluster. */
-    if (actions->used != NULL && actions->exit_code == 0) {
+    if (actions->used != nullptr && actions->exit_code == 0) {
         snprintf(actions->cluster, sizeof actions->cluster, "%s", actions->used);
     }
 

@@ -17,7 +17,7 @@ enum { TOP_ACTIONS_FDS = 2, TOP_ACTIONS_WAITING = 16 };
 
 struct top_actions *top_actions_create(const char *cluster);
 
-/* Kills a running command. NULL is fine. */
+/* Kills a running command. nullptr is fine. */
 void top_actions_destroy(struct top_actions **actions);
 
 /* Queues a line. False: message contains the reason. */
@@ -43,7 +43,7 @@ void top_actions_list(const struct top_actions *actions, char *text, size_t byte
  */
 void top_actions_cancel(struct top_actions *actions);
 
-/* Splits a line into words and steps. A NULL follows each step, and another one the last step.
+/* Splits a line into words and steps. A nullptr follows each step, and another one the last step.
  * Returns the number of pointers used; 0 if the line has no words, an open quote or too many words.
  * The words are stored in `buffer`. */
 size_t top_actions_parse(const char *line, char *buffer, size_t buffer_bytes, char **words,

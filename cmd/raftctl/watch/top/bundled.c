@@ -23,11 +23,12 @@ struct top_bundled top_bundled_add(const char *variable, const char *directory)
     }
 
     const char *former = getenv(variable);
-    const struct top_bundled bundled = {variable, former != NULL ? raft_strdup(former) : NULL};
+    const struct top_bundled bundled = {variable,
+                                        former != nullptr ? raft_strdup(former) : nullptr};
 
     /* ncurses reads an empty entry as /etc/terminfo, which thus keeps its precedence. */
-    char *value = NULL;
-    int bytes = asprintf(&value, "%s:%s", former != NULL ? former : "", path);
+    char *value = nullptr;
+    int bytes = asprintf(&value, "%s:%s", former != nullptr ? former : "", path);
     ASSERT(bytes > 0);
     setenv(variable, value, 1);
     free(value);
@@ -36,9 +37,9 @@ struct top_bundled top_bundled_add(const char *variable, const char *directory)
 
 void top_bundled_remove(struct top_bundled *bundled)
 {
-    if (bundled->former != NULL) {
+    if (bundled->former != nullptr) {
         setenv(bundled->variable, bundled->former, 1);
-    } else if (bundled->variable != NULL) {
+    } else if (bundled->variable != nullptr) {
         unsetenv(bundled->variable);
     }
 

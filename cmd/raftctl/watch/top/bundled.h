@@ -10,8 +10,8 @@
 #define RAFTCTL_TOP_BUNDLED_H
 
 struct top_bundled {
-    const char *variable; /* NULL if the environment is unchanged */
-    char *former;         /* its value; NULL if it was not set */
+    const char *variable; /* nullptr if the environment is unchanged */
+    char *former;         /* its value; nullptr if it was not set */
 };
 
 /* Appends share/raftctl/`directory`, if it exists, to the search path in this variable. */

@@ -53,19 +53,19 @@ static void offer_arguments(struct completion *completion, const char *line, boo
     const struct command *command = command_find(name);
 
     const char *kind;
-    if (command == NULL) {
-        kind = NULL;
+    if (command == nullptr) {
+        kind = nullptr;
     } else if (is_first_argument) {
         kind = command->completes;
     } else {
         kind = command->completes_rest;
     }
 
-    if (kind == NULL) {
+    if (kind == nullptr) {
         return;
     }
 
-    if (strstr(kind, "targets") != NULL || strcmp(kind, "ends") == 0) {
+    if (strstr(kind, "targets") != nullptr || strcmp(kind, "ends") == 0) {
         for (uint32_t i = 0; i < target_words_count; i++) {
             offer_word(completion, target_words[i], strlen(target_words[i]));
         }

@@ -41,7 +41,7 @@ struct raft_conflict top_details_conflict(const struct top_details *details,
 {
     const struct raft_conflict none = {.first = 0};
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL) {
+    if (leader == nullptr) {
         return none;
     }
 

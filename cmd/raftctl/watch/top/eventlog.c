@@ -22,7 +22,7 @@
 /* Adds an id to a set or removes it; 0 marks a free slot. Returns whether it was in the set. */
 static bool update_set(raft_id *set, raft_id id, bool add)
 {
-    raft_id *free_slot = NULL;
+    raft_id *free_slot = nullptr;
     for (size_t i = 0; i < RAFT_NODES_MAX && id; i++) {
         if (set[i] == id) {
             set[i] = add ? id : 0;
@@ -102,13 +102,14 @@ static uint64_t find_limit(enum top_event_kind kind)
     return kind == TOP_EVENT_PER_WRITE ? TOP_EVENTS_PER_WRITE_KEPT : TOP_EVENTS_KEPT;
 }
 
-/* Returns the event before the `back` newest ones; NULL if there is none. */
+/* Returns the event before the `back` newest ones; nullptr if there is none. */
 static struct top_event *find_back(const struct top_eventlog *log, enum top_event_kind kind,
                                    uint64_t back)
 {
     const struct top_event_ring *ring = &log->rings[kind];
     uint64_t limit = find_limit(kind);
-    return back < MIN(ring->count, limit) ? &ring->events[(ring->count - 1 - back) % limit] : NULL;
+    return back < MIN(ring->count, limit) ? &ring->events[(ring->count - 1 - back) % limit]
+                                          : nullptr;
 }
 
 static void free_event(struct top_event *event)
@@ -121,8 +122,8 @@ static void free_event(struct top_event *event)
 void top_eventlog_finish(struct top_eventlog *log)
 {
     for (enum top_event_kind kind = 0; kind < TOP_EVENT_KINDS; kind++) {
-        struct top_event *event = NULL;
-        for (uint64_t back = 0; (event = find_back(log, kind, back)) != NULL; back++) {
+        struct top_event *event = nullptr;
+        for (uint64_t back = 0; (event = find_back(log, kind, back)) != nullptr; back++) {
             free_event(event);
         }
         free(log->rings[kind].events);
@@ -145,7 +146,7 @@ static void match_event(const struct top_eventlog *log, struct top_event *event)
     event->is_match = log->filter.text[0] == '\0' || matches(log, event, event->text);
 
     bool is_found = event->is_match != log->filter.is_inverted;
-    if (!is_found && event->original != NULL) {
+    if (!is_found && event->original != nullptr) {
         event->is_match = matches(log, event, event->original);
     }
 }
@@ -167,7 +168,7 @@ static struct top_event *keep(struct top_eventlog *log, enum top_event_kind kind
     *kept = *event;
     kept->order = ++log->order;
     kept->text = raft_strdup(text);
-    kept->original = event->original != NULL ? raft_strdup(event->original) : NULL;
+    kept->original = event->original != nullptr ? raft_strdup(event->original) : nullptr;
     match_event(log, kept);
     return kept;
 }
@@ -185,7 +186,7 @@ static void name_node(struct top_event *line, raft_id id)
 static bool is_echo(const struct top_eventlog *log, const struct top_event *line, const char *text)
 {
     const struct top_event *last = find_back(log, TOP_EVENT_NOTABLE, 0);
-    return last != NULL && last->is_step != line->is_step && strcmp(last->who, line->who) == 0 &&
+    return last != nullptr && last->is_step != line->is_step && strcmp(last->who, line->who) == 0 &&
            strcmp(last->text, text) == 0;
 }
 
@@ -241,19 +242,19 @@ static void count_repeat(struct top_repeats *repeats, raft_id id)
     repeats->nodes[place] = id;
 }
 
-/* Returns the line with this key, if only other collapsed lines have followed it; else NULL. */
+/* Returns the line with this key, if only other collapsed lines have followed it; else nullptr. */
 static struct top_event *find_first_occurrence(const struct top_eventlog *log, const char *key)
 {
     for (uint64_t back = 0; back < RAFT_NODES_MAX * (uint64_t)RAFT_NODES_MAX; back++) {
         struct top_event *line = find_back(log, TOP_EVENT_NOTABLE, back);
-        if (line == NULL || line->repeats == NULL) {
-            return NULL;
+        if (line == nullptr || line->repeats == nullptr) {
+            return nullptr;
         }
         if (strcmp(line->repeats->key, key) == 0) {
             return line;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void add_collapsed(struct top_eventlog *log, const struct top_event *line, const char *text,
@@ -263,7 +264,7 @@ static void add_collapsed(struct top_eventlog *log, const struct top_event *line
     write_text(event, false, key);
 
     struct top_event *first = find_first_occurrence(log, key);
-    if (first != NULL) {
+    if (first != nullptr) {
         (void)keep(log, TOP_EVENT_ROUTINE, line, text); /* for the filter */
     } else {
         first = keep(log, TOP_EVENT_NOTABLE, line, text);
@@ -281,7 +282,7 @@ void top_eventlog_add(struct top_eventlog *log, const struct raft_shm_event *eve
 
     char original[TOP_EVENT_TEXT];
     raft_shm_event_text(event, original, sizeof original);
-    line.original = strcmp(original, text) != 0 ? original : NULL;
+    line.original = strcmp(original, text) != 0 ? original : nullptr;
 
     if (event->type == RAFT_SHM_EVENT_COMMAND) {
         snprintf(line.who, sizeof line.who, "you");
@@ -333,8 +334,8 @@ void top_eventlog_filter(struct top_eventlog *log, const char *text)
     top_filter_set(&log->filter, text);
     log->shown_until = 0;
     for (enum top_event_kind kind = 0; kind < TOP_EVENT_KINDS; kind++) {
-        struct top_event *event = NULL;
-        for (uint64_t back = 0; (event = find_back(log, kind, back)) != NULL; back++) {
+        struct top_event *event = nullptr;
+        for (uint64_t back = 0; (event = find_back(log, kind, back)) != nullptr; back++) {
             match_event(log, event);
         }
     }
@@ -350,20 +351,20 @@ struct cursor {
     uint64_t back[TOP_EVENT_KINDS];
 };
 
-/* Returns the next older event of the list; NULL at its end. */
+/* Returns the next older event of the list; nullptr at its end. */
 static const struct top_event *find_older(const struct top_eventlog *log, struct cursor *cursor)
 {
     enum top_event_kind kinds = lists_routine(log) ? TOP_EVENT_KINDS : TOP_EVENT_ROUTINE;
     enum top_event_kind newest_kind = TOP_EVENT_NOTABLE;
-    const struct top_event *newest = NULL;
+    const struct top_event *newest = nullptr;
 
     for (enum top_event_kind kind = 0; kind < kinds; kind++) {
         const struct top_event *event = find_back(log, kind, cursor->back[kind]);
-        while (event != NULL && !event->is_match) {
+        while (event != nullptr && !event->is_match) {
             event = find_back(log, kind, ++cursor->back[kind]);
         }
 
-        if (event != NULL && (newest == NULL || event->order > newest->order)) {
+        if (event != nullptr && (newest == nullptr || event->order > newest->order)) {
             newest = event;
             newest_kind = kind;
         }
@@ -405,7 +406,7 @@ void top_eventlog_scroll(struct top_eventlog *log, int rows, int pages)
     log->shown_until = 0;
     for (int i = 0; i <= newer && newer > 0; i++) {
         const struct top_event *event = find_older(log, &cursor);
-        log->shown_until = event != NULL ? event->order : 0;
+        log->shown_until = event != nullptr ? event->order : 0;
     }
 }
 
@@ -417,7 +418,7 @@ void top_eventlog_repeats(const struct top_eventlog *log, const struct top_event
     text[0] = '\0';
 
     /* A search lists each occurrence in a line of its own. */
-    if (repeats == NULL || repeats->count == 1 || lists_routine(log)) {
+    if (repeats == nullptr || repeats->count == 1 || lists_routine(log)) {
         return;
     }
 

@@ -29,8 +29,8 @@ struct top_event {
     uint64_t order;              /* of arrival */
     uint64_t real;               /* raft_shm_wall() */
     char *text;                  /* owned */
-    char *original;              /* owned: the text in `raftctl events`; NULL = it is the same */
-    struct top_repeats *repeats; /* owned; NULL = events of this kind are not collapsed */
+    char *original;              /* owned: the text in `raftctl events`; nullptr = it is the same */
+    struct top_repeats *repeats; /* owned; nullptr = events of this kind are not collapsed */
     uint8_t style;               /* of the text (frame.h) */
     bool is_match;               /* of the present filter */
     bool is_step;                /* it comes from the output of a step */

@@ -75,13 +75,13 @@ struct top_fetcher *top_fetcher_create(const struct raft_paths *paths)
 
 void top_fetcher_destroy(struct top_fetcher **fetcher)
 {
-    for (uint32_t i = 0; *fetcher != NULL && i < RAFT_NODES_MAX; i++) {
+    for (uint32_t i = 0; *fetcher != nullptr && i < RAFT_NODES_MAX; i++) {
         close_request(&(*fetcher)->remotes[i]);
         free((*fetcher)->remotes[i].answer);
         raft_json_free(&(*fetcher)->remotes[i].types);
     }
     free(*fetcher);
-    *fetcher = NULL;
+    *fetcher = nullptr;
 }
 
 static void close_request(struct remote *remote)
@@ -289,8 +289,8 @@ static void store_message(struct remote *remote, const struct raft_json *row)
     held->is_granted = raft_json_bool(row, "ok", false);
 
     /* Only Raft's own messages have a summary. */
-    const char *summary = raft_json_string(row, "summary", NULL);
-    if (summary != NULL) {
+    const char *summary = raft_json_string(row, "summary", nullptr);
+    if (summary != nullptr) {
         snprintf(held->title, sizeof held->title, "%s", raft_json_string(row, "title", ""));
         snprintf(held->message.text, sizeof held->message.text, "%s", summary);
         return;
@@ -325,7 +325,7 @@ static void store_held(struct remote *remote, const struct raft_json *answer)
 
 static void store_answer(struct remote *remote)
 {
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     char message[128];
 
     if (raft_json_parse(remote->answer, remote->length, &answer, message, sizeof message) ==
@@ -338,7 +338,7 @@ static void store_answer(struct remote *remote)
         } else {
             raft_json_free(&remote->types);
             remote->types = answer;
-            answer = NULL;
+            answer = nullptr;
         }
     }
 
@@ -420,19 +420,19 @@ static void collect_held(const struct top_fetcher *fetcher, const struct raft_vi
     /* Each list is in order already, so take the oldest of their first messages, until all are
      * used. */
     for (;;) {
-        const struct top_held *first = NULL;
+        const struct top_held *first = nullptr;
         for (uint32_t i = 0; i < view->nodes_count; i++) {
             const struct raft_view_node *node = &view->nodes[i];
             const struct remote *remote = &fetcher->remotes[node->slot];
             const struct top_held *held = &remote->held[next[node->slot]];
             bool has_more =
                 node->frozen && raft_view_is_up(node) && next[node->slot] < remote->held_count;
-            if (has_more && (first == NULL || held->message.arrived < first->message.arrived)) {
+            if (has_more && (first == nullptr || held->message.arrived < first->message.arrived)) {
                 first = held;
             }
         }
 
-        if (first == NULL) {
+        if (first == nullptr) {
             return;
         }
 

@@ -18,7 +18,7 @@ struct top_fetcher;
 
 /* The paths are borrowed. */
 struct top_fetcher *top_fetcher_create(const struct raft_paths *paths);
-void top_fetcher_destroy(struct top_fetcher **fetcher); /* NULL is fine */
+void top_fetcher_destroy(struct top_fetcher **fetcher); /* nullptr is fine */
 
 /* Fills model->details with what is known, and requests what the screen needs besides. */
 void top_fetcher_read(struct top_fetcher *fetcher, const struct top_needs *needs,

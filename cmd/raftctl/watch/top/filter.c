@@ -20,7 +20,7 @@ void top_filter_set(struct top_filter *filter, const char *text)
 
     /* A plain word is found much faster without an expression. */
     const char *pattern = find_pattern(filter);
-    if (strpbrk(pattern, "\\^$.[|()*+?{") != NULL) {
+    if (strpbrk(pattern, "\\^$.[|()*+?{") != nullptr) {
         filter->has_regex =
             regcomp(&filter->regex, pattern, REG_EXTENDED | REG_ICASE | REG_NOSUB) == 0;
         filter->is_invalid = !filter->has_regex;
@@ -42,7 +42,7 @@ bool top_filter_matches(const struct top_filter *filter, const char *line)
         return true;
     }
 
-    bool is_found = strcasestr(line, pattern) != NULL ||
-                    (filter->has_regex && regexec(&filter->regex, line, 0, NULL, 0) == 0);
+    bool is_found = strcasestr(line, pattern) != nullptr ||
+                    (filter->has_regex && regexec(&filter->regex, line, 0, nullptr, 0) == 0);
     return is_found != filter->is_inverted;
 }

@@ -50,7 +50,7 @@ void top_frame_finish(struct top_frame *frame)
 struct top_cell *top_frame_at(const struct top_frame *frame, int x, int y)
 {
     if (x < 0 || y < 0 || x >= frame->width || y >= frame->height) {
-        return NULL;
+        return nullptr;
     }
     return &frame->cells[(size_t)y * (size_t)frame->width + (size_t)x];
 }
@@ -147,7 +147,7 @@ void top_pen_rune(struct top_pen *pen, uint8_t style, uint32_t rune)
         /* A wide character that loses one half loses the other too. */
         struct top_cell *other =
             top_frame_at(pen->frame, pen->x + (cell->rune == 0 ? -1 : 1), pen->y);
-        if (other != NULL && (cell->rune == 0 || other->rune == 0)) {
+        if (other != nullptr && (cell->rune == 0 || other->rune == 0)) {
             *other = (struct top_cell){.rune = ' ', .style = other->style};
         }
 
@@ -167,7 +167,7 @@ void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count
     struct top_cell *row = top_frame_at(pen->frame, 0, pen->y);
     int end = MIN(pen->end, pen->frame->width) - 1;
     for (int i = 1; i < count; i++) {
-        if (row != NULL && i + 1 < count && pen->x > 0 && pen->x < end) {
+        if (row != nullptr && i + 1 < count && pen->x > 0 && pen->x < end) {
             row[pen->x++] = (struct top_cell){.rune = rune, .style = style};
         } else {
             top_pen_rune(pen, style, rune);
@@ -179,11 +179,11 @@ void top_pen_repeat(struct top_pen *pen, uint8_t style, uint32_t rune, int count
 static void add_accent(const struct top_pen *pen, uint32_t rune)
 {
     struct top_cell *cell = top_frame_at(pen->frame, pen->x - 1, pen->y);
-    if (cell != NULL && cell->rune == 0) {
+    if (cell != nullptr && cell->rune == 0) {
         cell = top_frame_at(pen->frame, pen->x - 2, pen->y);
     }
 
-    for (size_t i = 0; cell != NULL && i < TOP_CELL_ACCENTS; i++) {
+    for (size_t i = 0; cell != nullptr && i < TOP_CELL_ACCENTS; i++) {
         if (cell->accents[i] == 0) {
             cell->accents[i] = rune;
             return;
@@ -197,7 +197,7 @@ static void mark_cut(struct top_pen pen)
     enum { ELLIPSIS = 0x2026 };
     for (pen.x = pen.end - (pen.frame->utf8 ? 1 : 2); pen.x < pen.end;) {
         const struct top_cell *cell = top_frame_at(pen.frame, pen.x, pen.y);
-        top_pen_rune(&pen, cell != NULL ? cell->style : TOP_PLAIN,
+        top_pen_rune(&pen, cell != nullptr ? cell->style : TOP_PLAIN,
                      pen.frame->utf8 ? ELLIPSIS : '.');
     }
 }

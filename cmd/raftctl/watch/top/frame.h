@@ -74,7 +74,7 @@ struct top_pen {
 void top_frame_reset(struct top_frame *frame, int width, int height);
 void top_frame_finish(struct top_frame *frame);
 
-/* Returns NULL outside of the frame. */
+/* Returns nullptr outside of the frame. */
 struct top_cell *top_frame_at(const struct top_frame *frame, int x, int y);
 
 /* Writes the UTF-8 of a cell, without a NUL. Returns its length. */

@@ -136,8 +136,8 @@ static void open_cut(struct top_model *model)
 static void open_command(struct top_model *model, const struct top_key *key)
 {
     char command[TOP_COMMAND_BYTES];
-    const struct top_held *held = model->mode == TOP_MODE_HELD ? top_model_held(model) : NULL;
-    if (key->key == 'b' && held != NULL) {
+    const struct top_held *held = model->mode == TOP_MODE_HELD ? top_model_held(model) : nullptr;
+    if (key->key == 'b' && held != nullptr) {
         top_request_break(held, command, sizeof command);
     } else if (key->key == 'S' && model->simulated) { /* `raftctl sim --story` plays it. */
         snprintf(command, sizeof command, "save session.story");
@@ -349,7 +349,7 @@ static void choose_replay(const struct top_model *model, const struct top_key *k
 {
     bool lets_return = key->act == TOP_ACT_HEAL || key->act == TOP_ACT_START ||
                        key->act == TOP_ACT_UNDO ||
-                       (key->act != TOP_ACT_FREEZE && top_request_reversal(model, key) != NULL);
+                       (key->act != TOP_ACT_FREEZE && top_request_reversal(model, key) != nullptr);
     request->is_replayed = lets_return || key->act == TOP_ACT_WRITE;
     request->replay_kind = lets_return ? RAFT_SCRIPT_REPAIR : RAFT_SCRIPT_WRITE;
 }
@@ -478,7 +478,7 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
 {
     const struct top_key *row = top_key_find(key);
     if (row && row->simulated && !model->simulated) {
-        row = NULL; /* a key only for simulations */
+        row = nullptr; /* a key only for simulations */
     }
 
     if (row && model->prompt.state != TOP_RUN_RUNNING) { /* Hides the last command's result. */

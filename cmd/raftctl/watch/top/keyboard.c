@@ -415,7 +415,7 @@ static bool parse_string(struct top_keyboard *keyboard, uint8_t byte, uint32_t *
     /* An OSC reply begins with a number, or with l or L for a title. Any other byte is a key that
      * was typed after Alt+]. */
     bool begins_osc = keyboard->ends_at_pause && keyboard->last == ']';
-    if (begins_osc && strchr("0123456789lL", byte) == NULL) {
+    if (begins_osc && strchr("0123456789lL", byte) == nullptr) {
         return parse_typed(keyboard, byte, key);
     }
 

@@ -157,7 +157,7 @@ static const struct top_key *find_row(const struct top_key *table, size_t count,
             return &table[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct top_key *top_key_find(uint32_t key)

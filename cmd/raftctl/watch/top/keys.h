@@ -71,13 +71,13 @@ enum top_act {
 struct top_key {
     uint32_t key;
     const char *help;    /* on the help page; at most 34 characters */
-    const char *command; /* the raftctl command that it stands for; NULL = none */
+    const char *command; /* the raftctl command that it stands for; nullptr = none */
     enum top_act act;
     bool changes;        /* it may change the cluster, so --readonly disables it */
     bool ignores_tags;   /* its %n is always the selected node */
     bool confirm;        /* asks first */
     bool simulated;      /* only for a simulated cluster */
-    const char *section; /* a heading before this key on the help page; NULL = none */
+    const char *section; /* a heading before this key on the help page; nullptr = none */
 };
 
 const struct top_key *top_keys(size_t *count);
@@ -85,7 +85,7 @@ const struct top_key *top_keys(size_t *count);
 /* Returns the name of a key: "Enter", or its letter. */
 const char *top_key_label(uint32_t key, char letter[2]);
 
-/* Returns NULL if the key is not in the table. */
+/* Returns nullptr if the key is not in the table. */
 const struct top_key *top_key_find(uint32_t key);
 
 /* The same for the keys that act on the selected held message. */

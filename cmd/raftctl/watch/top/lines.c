@@ -180,7 +180,7 @@ static void write_failover(const struct top_model *model, char *text, size_t byt
 {
     const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
     text[0] = '\0';
-    if (last != NULL && last->timing != RAFT_FAILOVER_UNTIMED &&
+    if (last != nullptr && last->timing != RAFT_FAILOVER_UNTIMED &&
         last->new_leader.id == model->view.leader) {
         char time[TOP_WORDS_TIME];
         snprintf(text, bytes, "%s %s",
@@ -198,7 +198,7 @@ static void write_outage(const struct top_model *model, char *text, size_t bytes
     char time[TOP_WORDS_TIME];
 
     text[0] = '\0';
-    if (present != NULL) {
+    if (present != nullptr) {
         snprintf(text, bytes, "outage %s", top_words_outage(model, present, time));
     }
 }
@@ -300,7 +300,7 @@ static void drop_cut_sentences(struct top_flow flow, char *text)
 
     for (char *sentence = text; *sentence != '\0';) {
         const char *stop = strstr(sentence, ". ");
-        int length = stop != NULL ? (int)(stop - sentence) + 2 : (int)strlen(sentence);
+        int length = stop != nullptr ? (int)(stop - sentence) + 2 : (int)strlen(sentence);
         char copy[TOP_FRAME_WIDTH_MAX];
         snprintf(copy, sizeof copy, "%.*s", length, sentence);
 
@@ -448,30 +448,24 @@ static const struct hint *choose_hints(const struct top_model *model)
         {'K', "kill leader"}, {'s', "start"},  {'a', "replay"}, {'W', "load"},   {'e', "votes"},
         {'i', "isolate"},     {'H', "heal"},   {'-', "slower"}, {'+', "faster"}, {'X', "kill"},
         {'f', "freeze"},      {'m', "more"},   {'w', "write"},  {'p', "pause"},  {'u', "undo"},
-        {':', "command"},     {'G', "scenes"}, {0, NULL}};
+        {':', "command"},     {'G', "scenes"}, {0, nullptr}};
     static const struct hint slow[] = {
         {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
         {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
-        {'m', "more"},    {'u', "undo"},   {':', "command"},     {0, NULL}};
+        {'m', "more"},    {'u', "undo"},   {':', "command"},     {0, nullptr}};
     static const struct hint frozen[] = {
         {'.', "step"}, {'f', "thaw"},  {TOP_KEY_TAB, "messages"}, {'w', "write"}, {'e', "votes"},
-        {'m', "more"}, {'b', "break"}, {':', "command"},          {'a', "ring"},  {0, NULL}};
-    static const struct hint simulated[] = {{'.', "step"},
-                                            {',', "back"},
-                                            {'n', "next part"},
-                                            {'e', "next election"},
-                                            {'f', "play/stop"},
-                                            {'C', "next commit"},
-                                            {TOP_KEY_TAB, "messages"},
-                                            {'m', "more"},
-                                            {':', "command"},
-                                            {0, NULL}};
+        {'m', "more"}, {'b', "break"}, {':', "command"},          {'a', "ring"},  {0, nullptr}};
+    static const struct hint simulated[] = {
+        {'.', "step"},      {',', "back"},        {'n', "next part"},        {'e', "next election"},
+        {'f', "play/stop"}, {'C', "next commit"}, {TOP_KEY_TAB, "messages"}, {'m', "more"},
+        {':', "command"},   {0, nullptr}};
     static const struct hint held[] = {
         {TOP_KEY_ENTER, "deliver"}, {'x', "drop"}, {'r', "repeat"}, {'b', "break"}, {'.', "step"},
-        {TOP_KEY_TAB, "nodes"},     {0, NULL}};
+        {TOP_KEY_TAB, "nodes"},     {0, nullptr}};
     static const struct hint watched[] = {
-        {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, NULL}};
-    static const struct hint stopped[] = {{':', "command"}, {'e', "votes"}, {0, NULL}};
+        {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, nullptr}};
+    static const struct hint stopped[] = {{':', "command"}, {'e', "votes"}, {0, nullptr}};
 
     if (model->gone) {
         return stopped;
@@ -511,8 +505,8 @@ static void draw_hint(struct top_pen *pen, uint32_t key, const char *name)
 /* Returns what a key does in the present mode. */
 static const struct top_key *find_key(const struct top_model *model, uint32_t key)
 {
-    const struct top_key *row = model->mode == TOP_MODE_HELD ? top_held_key_find(key) : NULL;
-    return row != NULL ? row : top_key_find(key);
+    const struct top_key *row = model->mode == TOP_MODE_HELD ? top_held_key_find(key) : nullptr;
+    return row != nullptr ? row : top_key_find(key);
 }
 
 /* A key that has nothing to act on leaves its room to the others. */
@@ -543,8 +537,8 @@ static void draw_hints(const struct top_model *model, struct top_pen *pen, bool 
             continue;
         }
 
-        const char *reversal = model->simulated ? NULL : top_request_reversal(model, key);
-        draw_hint(pen, hint->key, reversal != NULL ? reversal : hint->name);
+        const char *reversal = model->simulated ? nullptr : top_request_reversal(model, key);
+        draw_hint(pen, hint->key, reversal != nullptr ? reversal : hint->name);
     }
 }
 

@@ -32,7 +32,7 @@ struct top_live {
     /* Three queues of commands, which run at the same time. */
     struct top_actions *actions; /* all other commands */
     struct top_actions *clients; /* the key w, and put, get, .. in a frozen cluster */
-    struct top_actions *load;    /* `raftctl load`; NULL = off */
+    struct top_actions *load;    /* `raftctl load`; nullptr = off */
     char load_error[TOP_TITLE_BYTES];
     struct top_fetcher *fetcher;
     bool has_news;    /* since the last read, a node has answered or a queue has changed */
@@ -124,7 +124,7 @@ static bool read_table(struct top_live *live, struct top_model *model)
     if (table->shm) {
         /* Read the bell before the table, so that a change in between causes another read. */
         live->bell = raft_shm_bell(table->shm);
-        if (table->archive == NULL) {
+        if (table->archive == nullptr) {
             table->archive = raft_archive_open(&(struct raft_archive_source){
                 .data = table->paths->data, .shm = table->shm, .skips_routine = true});
         }
@@ -133,14 +133,14 @@ static bool read_table(struct top_live *live, struct top_model *model)
         read_history(table->shm, model);
     }
 
-    return table->shm != NULL;
+    return table->shm != nullptr;
 }
 
 /* Also true while an event has its number but is not written yet. */
 static bool has_table_changed(const struct top_live *live)
 {
     const struct followed_table *table = &live->table;
-    return table->shm && (raft_shm_bell(table->shm) != live->bell || table->archive == NULL ||
+    return table->shm && (raft_shm_bell(table->shm) != live->bell || table->archive == nullptr ||
                           raft_archive_cursor(table->archive).next <= raft_shm_seq(table->shm));
 }
 
@@ -186,13 +186,13 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     followed_table_check(&live->table);
 
     /* A table that was not read yet belongs to a new run of the cluster. */
-    if (live->table.shm != NULL && live->table.archive == NULL) {
+    if (live->table.shm != nullptr && live->table.archive == nullptr) {
         begin_run(live, model);
     }
 
     live->has_news = false;
     top_actions_list(find_shown_queue(live), model->queued, sizeof model->queued);
-    model->has_load = live->load != NULL;
+    model->has_load = live->load != nullptr;
 
     if (live->load_error[0] != '\0') {
         memcpy(model->notice, live->load_error, sizeof model->notice);
@@ -296,7 +296,7 @@ static void note_load_end(struct top_live *live, const struct top_outcome *outco
     }
 
     const char *newline = memrchr(outcome->output, '\n', outcome->output_bytes - 1);
-    const char *line = newline != NULL ? newline + 1 : outcome->output;
+    const char *line = newline != nullptr ? newline + 1 : outcome->output;
     raft_text_format(live->load_error, sizeof live->load_error, "load ended: %.*s",
                      (int)strcspn(line, "\n"), line);
 }
@@ -305,7 +305,7 @@ static void note_load_end(struct top_live *live, const struct top_outcome *outco
 static void poll_load(struct top_live *live)
 {
     struct top_outcome outcome;
-    while (live->load != NULL && top_actions_work(live->load, &outcome)) {
+    while (live->load != nullptr && top_actions_work(live->load, &outcome)) {
         if (outcome.has_ended) {
             note_load_end(live, &outcome);
             top_actions_destroy(&live->load);
@@ -318,7 +318,7 @@ static void toggle_load(void *context, const char *line)
 {
     struct top_live *live = context;
     live->has_news = true;
-    if (live->load != NULL) {
+    if (live->load != nullptr) {
         top_actions_destroy(&live->load);
         return;
     }
@@ -363,7 +363,7 @@ static size_t fill_fds(void *context, struct pollfd fds[TOP_SOURCE_FDS])
     const struct top_live *live = context;
     size_t count = top_actions_fds(live->actions, fds);
     count += top_actions_fds(live->clients, fds + count);
-    if (live->load != NULL) {
+    if (live->load != nullptr) {
         count += top_actions_fds(live->load, fds + count);
     }
     return count + top_fetcher_fds(live->fetcher, fds + count);
@@ -415,11 +415,11 @@ uint64_t top_live_time(const struct top_live *live)
 void top_live_close(struct top_live **live)
 {
     struct top_live *closed = *live;
-    if (closed == NULL) {
+    if (closed == nullptr) {
         return;
     }
 
-    *live = NULL;
+    *live = nullptr;
     top_actions_destroy(&closed->actions);
     top_actions_destroy(&closed->clients);
     top_actions_destroy(&closed->load);

@@ -24,7 +24,7 @@ uint64_t top_live_time(const struct top_live *live);
 /* Opens a page with the end of a node's log file, or with the reason why it cannot be read. */
 void top_tail_show(const struct raft_paths *paths, raft_id id, struct top_model *model);
 
-/* Ends a running command. NULL is fine. */
+/* Ends a running command. nullptr is fine. */
 void top_live_close(struct top_live **live);
 
 /* Begins to record for a replay of this kind. Call it before the line runs. */

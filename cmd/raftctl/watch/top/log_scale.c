@@ -131,7 +131,7 @@ static void grant_least(struct top_log_scale *scale, int columns, int label_widt
 static void share_rest(struct top_log_scale *scale, int columns)
 {
     for (; scale->columns < columns; scale->columns++) {
-        struct top_segment *best = NULL;
+        struct top_segment *best = nullptr;
         double best_density = 0;
         for (uint32_t i = 0; i < scale->count; i++) {
             struct top_segment *segment = &scale->segments[i];
@@ -146,7 +146,7 @@ static void share_rest(struct top_log_scale *scale, int columns)
             }
         }
 
-        if (best == NULL) {
+        if (best == nullptr) {
             return;
         }
         best->columns++;

@@ -88,7 +88,7 @@ void top_model_event(struct top_model *model, const struct raft_shm_event *event
     }
 
     const struct raft_view_node *node = raft_view_find(&model->view, event->node);
-    if (node != NULL && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
+    if (node != nullptr && event->type == RAFT_SHM_EVENT_PROCESS && node->slot < RAFT_NODES_MAX) {
         track_stop(model, node->slot, event);
     }
 }
@@ -279,7 +279,7 @@ raft_term top_model_newest_election(const struct top_model *model)
 const struct top_held *top_model_held(const struct top_model *model)
 {
     const struct top_details *details = &model->details;
-    return model->held_place < details->held_count ? &details->held[model->held_place] : NULL;
+    return model->held_place < details->held_count ? &details->held[model->held_place] : nullptr;
 }
 
 bool top_model_is_frozen(const struct top_model *model)
@@ -318,14 +318,14 @@ void top_model_choose_held(struct top_model *model, int64_t place)
     model->held_place = bounded < 0 ? 0 : (uint32_t)bounded;
 
     const struct top_held *held = top_model_held(model);
-    model->held_id = held != NULL ? held->message.id : 0;
-    model->held_node = held != NULL ? held->node : 0;
+    model->held_id = held != nullptr ? held->message.id : 0;
+    model->held_node = held != nullptr ? held->node : 0;
 }
 
 uint32_t top_model_place(const struct top_model *model, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(&model->view, id);
-    return node != NULL ? (uint32_t)(node - model->view.nodes) : 0;
+    return node != nullptr ? (uint32_t)(node - model->view.nodes) : 0;
 }
 
 raft_id top_model_highest_id(const struct top_model *model)
@@ -479,7 +479,7 @@ static void log_step_output(struct top_model *model, uint64_t real, const char *
 static void summarize_step(const char *output, char line[TOP_TITLE_BYTES])
 {
     const char *input = output;
-    for (const char *at = output; (at = strchr(at, '\n')) != NULL; at++) {
+    for (const char *at = output; (at = strchr(at, '\n')) != nullptr; at++) {
         if (at[1] != ' ' && at[1] != '\0') {
             input = at + 1;
         }

@@ -184,13 +184,13 @@ uint64_t top_model_rates_ms(const struct top_model *model, uint64_t real);
 /* Advances the time. */
 void top_model_tick(struct top_model *model, uint64_t real);
 
-/* Returns the selected node; NULL if there is none. */
+/* Returns the selected node; nullptr if there is none. */
 const struct raft_view_node *top_model_selected(const struct top_model *model);
 
 /* Returns the term of the newest election; 0 = none was seen. */
 raft_term top_model_newest_election(const struct top_model *model);
 
-/* Returns the selected held message; NULL if none is held. */
+/* Returns the selected held message; nullptr if none is held. */
 const struct top_held *top_model_held(const struct top_model *model);
 
 /* Returns whether the cluster or any node is frozen. */

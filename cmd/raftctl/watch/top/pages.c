@@ -45,7 +45,7 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
             continue;
         }
 
-        if (key->section != NULL) {
+        if (key->section != nullptr) {
             struct top_pen title = top_pen_at(pen->frame, pen->x, pen->y + 1);
             top_pen_text(&title, TOP_BOLD, key->section);
             pen->y += 2;
@@ -179,7 +179,7 @@ int top_page_node(const struct top_model *model, struct top_frame *frame, int y)
     struct top_pen pen = top_pen_at(frame, 1, y + 1);
     char text[TOP_FRAME_WIDTH_MAX];
 
-    if (node == NULL) {
+    if (node == nullptr) {
         return y;
     }
 

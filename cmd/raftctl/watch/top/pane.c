@@ -40,7 +40,7 @@ bool top_pane_is_free(const struct top_pen *pen, int columns)
     uint32_t line = pen->frame->utf8 ? U'─' : '-';
     for (int x = pen->x; x < pen->x + columns; x++) {
         const struct top_cell *cell = top_frame_at(pen->frame, x, pen->y);
-        if (cell == NULL || cell->rune != line || x >= pen->end) {
+        if (cell == nullptr || cell->rune != line || x >= pen->end) {
             return false;
         }
     }
@@ -80,7 +80,7 @@ const struct raft_view_node *top_pane_node(const struct top_model *model, const 
     uint32_t place =
         top_layout_first(box, count, top_model_place(model, kept_visible)) + (uint32_t)row;
     bool is_shown = row >= 0 && row < box->rows - TOP_BORDER_ROWS && place < count;
-    return is_shown ? &model->view.nodes[place] : NULL;
+    return is_shown ? &model->view.nodes[place] : nullptr;
 }
 
 void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pen)
@@ -92,5 +92,5 @@ void top_pane_name(const struct top_model *model, raft_id id, struct top_pen *pe
 /* The width includes one blank. */
 int top_pane_name_width(const struct top_model *model)
 {
-    return snprintf(NULL, 0, "n%u ", top_model_highest_id(model));
+    return snprintf(nullptr, 0, "n%u ", top_model_highest_id(model));
 }

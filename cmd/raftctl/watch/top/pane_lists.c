@@ -51,7 +51,7 @@ static int write_event(const struct top_model *model, const struct top_event *ev
 
     /* Most events fit into one row, and need not be split into words. */
     if (repeats[0] == '\0' && pen.x + (int)strlen(event->text) <= pen.end) {
-        top_pen_text(&pen, event->style, pen.frame->cells != NULL ? event->text : "");
+        top_pen_text(&pen, event->style, pen.frame->cells != nullptr ? event->text : "");
         return 1;
     }
 
@@ -159,17 +159,17 @@ static void draw_message(const struct top_model *model, const struct top_held *h
 /* Writes which timer is due first. Leaves the text as it is if no node has one. */
 static void write_timer(const struct raft_view *view, char *text, size_t bytes)
 {
-    const struct raft_view_node *first = NULL;
+    const struct raft_view_node *first = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         bool has_timer = raft_view_is_up(node) && node->has_record && node->node.timer != 0 &&
                          node->node.timer != UINT64_MAX;
-        if (has_timer && (first == NULL || node->node.timer < first->node.timer)) {
+        if (has_timer && (first == nullptr || node->node.timer < first->node.timer)) {
             first = node;
         }
     }
 
-    if (first != NULL) {
+    if (first != nullptr) {
         uint64_t left = first->node.timer > view->now ? first->node.timer - view->now : 0;
         snprintf(text, bytes, "next timer of any kind: n%u in %.1f ms", first->id,
                  (double)left / 1000);

@@ -67,7 +67,7 @@ struct log_row {
 /* Returns the width of the widest label of a term, such as "t12". */
 static int measure_label(const struct raft_view *view)
 {
-    return snprintf(NULL, 0, "t%" PRIu64, view->term);
+    return snprintf(nullptr, 0, "t%" PRIu64, view->term);
 }
 
 static bool is_committed(const struct raft_view_node *node, raft_index index)
@@ -199,7 +199,7 @@ static void draw_entry_indexes(const struct top_model *model, raft_index first, 
 {
     raft_index last = top_details_end(&model->details, &model->view);
     int width = measure_entry(&model->view);
-    int digits = snprintf(NULL, 0, "%" PRIu64, last);
+    int digits = snprintf(nullptr, 0, "%" PRIu64, last);
     int left = pen->x + LABEL_WIDTH;
 
     pen->x--; /* for the blank before the label */

@@ -43,7 +43,7 @@ static void write_last(const struct raft_view *view, const struct raft_view_node
 static void write_match(const struct raft_view *view, const struct raft_view_node *node, char *text)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    bool is_known = leader != NULL && raft_view_knows(leader, RAFT_KNOWN_MATCH);
+    bool is_known = leader != nullptr && raft_view_knows(leader, RAFT_KNOWN_MATCH);
     for (uint32_t i = 0; is_known && i < leader->node.peers_count && i < RAFT_NODES_MAX; i++) {
         if (leader->node.peers[i].id == node->id) {
             snprintf(text, RAFT_FIELD_TEXT_BYTES, "%" PRIu64, leader->node.peers[i].match);
@@ -55,12 +55,12 @@ static void write_match(const struct raft_view *view, const struct raft_view_nod
 static const struct column {
     const char *title;
     int pane_width_min; /* a narrower pane leaves the column out */
-    const char *format; /* for raft_fields_format(); NULL = `write` makes the text */
+    const char *format; /* for raft_fields_format(); nullptr = `write` makes the text */
     write_function *write;
 } columns[] = {
-    {"term", 0, "{term}", NULL},          {"voted for", 106, "{voted_for}", NULL},
-    {"last index", 92, NULL, write_last}, {"  commit", TOP_NODES_WIDTH, "{commit}", NULL},
-    {"applied", 126, "{applied}", NULL},  {"match index", 138, NULL, write_match},
+    {"term", 0, "{term}", nullptr},          {"voted for", 106, "{voted_for}", nullptr},
+    {"last index", 92, nullptr, write_last}, {"  commit", TOP_NODES_WIDTH, "{commit}", nullptr},
+    {"applied", 126, "{applied}", nullptr},  {"match index", 138, nullptr, write_match},
 };
 
 enum { COLUMNS_COUNT = sizeof columns / sizeof columns[0] };
@@ -207,7 +207,7 @@ static void draw_values(const struct top_model *model, const struct raft_view_no
             continue;
         }
 
-        if (column->format != NULL) {
+        if (column->format != nullptr) {
             raft_fields_format(column->format, &model->view, node, text);
         } else {
             column->write(&model->view, node, text);
@@ -389,7 +389,7 @@ static void highlight_row(struct top_pen pen)
 {
     for (int x = pen.x - 1; x <= pen.end; x++) {
         struct top_cell *cell = top_frame_at(pen.frame, x, pen.y);
-        if (cell != NULL) {
+        if (cell != nullptr) {
             bool has_colour = (cell->style & TOP_COLOUR_MASK) != TOP_PLAIN;
             cell->style = TOP_CYAN | TOP_REVERSE | (has_colour ? TOP_BOLD : 0);
         }
@@ -449,8 +449,8 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
 void top_pane_node_lines(const struct top_model *model, struct top_frame *frame,
                          const struct top_box *box)
 {
-    const struct raft_view_node *node = NULL;
-    for (int row = 0; (node = top_pane_node(model, box, row)) != NULL; row++) {
+    const struct raft_view_node *node = nullptr;
+    for (int row = 0; (node = top_pane_node(model, box, row)) != nullptr; row++) {
         char text[RAFT_FIELD_TEXT_BYTES];
         struct top_pen pen = top_pen_at(frame, 0, box->y + 1 + row);
         pen.marks = true;

@@ -43,7 +43,7 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
 {
     const struct raft_timeline_node *node = raft_timeline_find(&model->timeline, id);
     uint64_t column = model->timeline.end / length;
-    if (node == NULL || age > column) {
+    if (node == nullptr || age > column) {
         return RAFT_TIMELINE_UNKNOWN;
     }
 
@@ -201,7 +201,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
 
     for (uint32_t i = 0; i < model->timeline.nodes_count; i++) {
         raft_id id = model->timeline.nodes[i].id;
-        if (raft_view_find(&model->view, id) == NULL) {
+        if (raft_view_find(&model->view, id) == nullptr) {
             pen = top_pane_row(frame, box, row);
             pen.x += top_pane_name_width(model);
             draw_removed_leader(model, id, length, pen);

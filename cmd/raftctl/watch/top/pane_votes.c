@@ -20,7 +20,7 @@ static void write_sentence(struct top_flow *flow, uint8_t style, const char *tex
     }
 
     /* A frame without cells takes no text, but the flow counts the rows all the same. */
-    struct top_frame nowhere = {.cells = NULL};
+    struct top_frame nowhere = {.cells = nullptr};
     struct top_flow trial = *flow;
     trial.pen.frame = &nowhere;
     trial.end = INT32_MAX;
@@ -224,7 +224,7 @@ int top_pane_votes_rows(const struct top_model *model, int width, bool has_backg
     find_round(model, &round);
 
     /* A frame without cells takes no text, but the flow counts the rows all the same. */
-    struct top_frame nowhere = {.cells = NULL};
+    struct top_frame nowhere = {.cells = nullptr};
     const struct top_box box = {.y = -1, .width = width};
     struct top_flow flow = top_flow_at(top_pane_row(&nowhere, &box, 0), TOP_FRAME_HEIGHT_MAX);
     write_essentials(model, &round, &flow);

@@ -34,7 +34,8 @@ bool top_pane_is_free(const struct top_pen *pen, int columns);
 /* Returns a pen for a row inside of the border, from 0. Row -1 is the upper border. */
 struct top_pen top_pane_row(struct top_frame *frame, const struct top_box *box, int row);
 
-/* Returns the node of a row; NULL after the last row. All panes scroll with the selected node. */
+/* Returns the node of a row; nullptr after the last row. All panes scroll with the selected node.
+ */
 const struct raft_view_node *top_pane_node(const struct top_model *model, const struct top_box *box,
                                            int row);
 

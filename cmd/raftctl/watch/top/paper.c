@@ -12,15 +12,15 @@
  * refuses, does. */
 static bool has_failed_pre_vote(const struct raft_elections *elections, raft_id id)
 {
-    const struct raft_candidacy *last = NULL;
-    for (size_t i = elections->count; i > 0 && last == NULL; i--) {
+    const struct raft_candidacy *last = nullptr;
+    for (size_t i = elections->count; i > 0 && last == nullptr; i--) {
         if (elections->list[i - 1].id == id) {
             last = &elections->list[i - 1];
         }
     }
 
     /* While a cluster starts, a node may merely wait for the others. */
-    if (last == NULL || last->has_requested_votes || last->former.id == 0) {
+    if (last == nullptr || last->has_requested_votes || last->former.id == 0) {
         return false;
     }
 

@@ -48,7 +48,7 @@ static void read_details(const struct top_source *source, struct top_model *mode
     read_source(source, model, width, height);
     uint64_t end = raft_clock_ms() + DETAILS_MS;
 
-    while (source->fds != NULL && raft_clock_ms() < end) {
+    while (source->fds != nullptr && raft_clock_ms() < end) {
         size_t count = source->fds(source->context, fds);
         if (count == 0) {
             return;

@@ -11,7 +11,7 @@ static void click(struct top_model *model, enum top_pane pane, const struct top_
     const struct raft_view_node *node = top_pane_node(model, box, row);
     uint32_t place = top_pane_messages_first(model, box) + (uint32_t)row;
     bool has_nodes = pane == TOP_PANE_NODES || pane == TOP_PANE_ROLES || pane == TOP_PANE_LOGS;
-    if (has_nodes && node != NULL) {
+    if (has_nodes && node != nullptr) {
         top_model_drop_used_tags(model);
         model->selected = node->id;
         model->mode = TOP_MODE_NODES;

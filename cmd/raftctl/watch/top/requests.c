@@ -26,7 +26,7 @@ static void name_message(const struct top_model *model, char *text, size_t bytes
 {
     const struct top_held *held = top_model_held(model);
     snprintf(text, bytes, "MESSAGE");
-    if (held != NULL && top_model_can_choose(model)) {
+    if (held != nullptr && top_model_can_choose(model)) {
         snprintf(text, bytes, "n%u.%llu", held->node, (unsigned long long)held->message.id);
     }
 }
@@ -61,7 +61,7 @@ static const char *find_command(const struct top_model *model, const struct top_
     if (key->act == TOP_ACT_STEP && model->simulated) {
         return "step";
     }
-    return key->command != NULL ? key->command : "";
+    return key->command != nullptr ? key->command : "";
 }
 
 void top_request_expand(const struct top_model *model, const struct top_key *key, char *text,
@@ -162,7 +162,7 @@ const char *top_request_reversal(const struct top_model *model, const struct top
         return "thaw";
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* freeze, thaw or step: for the tagged nodes, else for the whole cluster. */
@@ -172,7 +172,7 @@ static void request_time(struct top_model *model, const struct top_key *key,
     char command[TOP_COMMAND_BYTES];
     char targets[TOP_COMMAND_BYTES / 2];
     bool has_tags = top_model_targets(model, targets, sizeof targets);
-    bool thaws = top_request_reversal(model, key) != NULL;
+    bool thaws = top_request_reversal(model, key) != nullptr;
     has_tags &= !(thaws && model->view.frozen); /* A frozen cluster thaws only as a whole. */
 
     snprintf(command, sizeof command, "%s%s", thaws ? "thaw" : find_command(model, key),
@@ -207,7 +207,7 @@ static void request_speed(struct top_model *model, bool is_faster, struct top_re
 static void request_toggle(struct top_model *model, const struct top_key *key,
                            struct top_request *request)
 {
-    if (top_request_reversal(model, key) == NULL) {
+    if (top_request_reversal(model, key) == nullptr) {
         top_request_command(model, key->command, request);
     } else if (key->act == TOP_ACT_PAUSE) {
         top_request_command(model, "resume %n", request);

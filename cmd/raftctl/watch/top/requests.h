@@ -19,7 +19,7 @@ void top_request_command(const struct top_model *model, const char *command,
 void top_request_key(struct top_model *model, const struct top_key *key,
                      struct top_request *request);
 
-/* Returns "resume", "rejoin" or "thaw" if the key would end its fault at present; else NULL. */
+/* Returns "resume", "rejoin" or "thaw" if the key would end its fault at present; else nullptr. */
 const char *top_request_reversal(const struct top_model *model, const struct top_key *key);
 
 /* Writes a command that breaks at messages like this one. */

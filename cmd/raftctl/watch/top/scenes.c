@@ -70,7 +70,7 @@ void top_scenes_draw(const struct top_model *model, struct top_frame *frame, int
     top_pen_text(&pen, TOP_PLAIN, model->scene < SCENES ? " next" : " close");
     top_pen_text(&pen, TOP_DIM, "  To repair: Esc, f if frozen, H, s");
 
-    for (int i = 0; i < LINES && scenes[index].lines[i] != NULL; i++) {
+    for (int i = 0; i < LINES && scenes[index].lines[i] != nullptr; i++) {
         pen = top_pen_at(frame, 1, y + 1 + i);
         top_pen_text(&pen, TOP_PLAIN, scenes[index].lines[i]);
     }
@@ -79,7 +79,7 @@ void top_scenes_draw(const struct top_model *model, struct top_frame *frame, int
 void top_scenes_list(struct top_pen *pen)
 {
     for (size_t scene = 0; scene < SCENES; scene++) {
-        for (int i = 0; i < LINES && scenes[scene].lines[i] != NULL; i++) {
+        for (int i = 0; i < LINES && scenes[scene].lines[i] != nullptr; i++) {
             struct top_pen row = *pen;
             top_pen_field(&row, TOP_CYAN | TOP_BOLD, i == 0 ? scenes[scene].name : "", NAME_WIDTH);
             top_pen_text(&row, TOP_PLAIN, scenes[scene].lines[i]);

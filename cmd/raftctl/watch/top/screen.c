@@ -67,18 +67,18 @@ static struct {
     struct sigaction former[FATAL_SIGNALS]; /* a sanitizer may handle them too */
 } restore;
 
-/* Returns NULL if the terminal has no such capability: tigetstr() returns -1 or NULL then. */
+/* Returns nullptr if the terminal has no such capability: tigetstr() returns -1 or nullptr then. */
 static const char *find_capability(const char *name)
 {
     const char *capability = tigetstr(name);
-    return capability != (const char *)-1 ? capability : NULL;
+    return capability != (const char *)-1 ? capability : nullptr;
 }
 
 static void disarm_restore(void)
 {
     restore.active = 0;
     for (size_t i = 0; i < FATAL_SIGNALS; i++) {
-        (void)sigaction(fatal_signals[i], &restore.former[i], NULL); /* It was valid before. */
+        (void)sigaction(fatal_signals[i], &restore.former[i], nullptr); /* It was valid before. */
     }
 }
 
@@ -171,7 +171,7 @@ static void set_reports(const struct top_screen *screen, bool on)
     fflush(stdout);
 }
 
-/* Starts curses with the best terminfo entry for a terminal type; NULL if there is none. */
+/* Starts curses with the best terminfo entry for a terminal type; nullptr if there is none. */
 static SCREEN *start_curses(const char *type, FILE *input)
 {
     static const char usual_type[] = "xterm-256color";
@@ -234,7 +234,7 @@ struct top_screen *top_screen_open(bool no_colour, char *message, size_t message
             fclose(screen->input);
         }
         free(screen);
-        return NULL;
+        return nullptr;
     }
 
     arm_restore();
@@ -267,7 +267,7 @@ void top_screen_close(struct top_screen **screen)
         return;
     }
 
-    *screen = NULL;
+    *screen = nullptr;
     leave_curses(closed);
 
     disarm_restore();
@@ -331,7 +331,7 @@ static void put_cell(const struct top_screen *screen, int x, int y, const struct
     }
 
     cchar_t wide;
-    setcchar(&wide, text, choose_attributes(screen, cell->style), pair, NULL);
+    setcchar(&wide, text, choose_attributes(screen, cell->style), pair, nullptr);
     mvadd_wch(y, x, &wide);
 }
 
@@ -437,15 +437,15 @@ static bool stop_group(void)
     sigaddset(&stop, SIGTSTP);
     sigemptyset(&action.sa_mask);
 
-    if (sigaction(SIGTSTP, NULL, &former) != 0 || former.sa_handler == SIG_IGN) {
+    if (sigaction(SIGTSTP, nullptr, &former) != 0 || former.sa_handler == SIG_IGN) {
         return false;
     }
 
-    (void)sigaction(SIGTSTP, &action, NULL); /* Valid: cannot fail. */
+    (void)sigaction(SIGTSTP, &action, nullptr); /* Valid: cannot fail. */
     sigprocmask(SIG_UNBLOCK, &stop, &mask);
     kill(0, SIGTSTP);
-    sigprocmask(SIG_SETMASK, &mask, NULL);
-    (void)sigaction(SIGTSTP, &former, NULL); /* It was valid before. */
+    sigprocmask(SIG_SETMASK, &mask, nullptr);
+    (void)sigaction(SIGTSTP, &former, nullptr); /* It was valid before. */
 
     /* The caller blocks SIGCONT: it is pending if the group was stopped and continued. */
     return sigpending(&waiting) == 0 && sigismember(&waiting, SIGCONT) == 1;

@@ -12,10 +12,10 @@
 
 struct top_screen;
 
-/* Opens the terminal of stdin and stdout. NULL: message contains the reason. */
+/* Opens the terminal of stdin and stdout. nullptr: message contains the reason. */
 struct top_screen *top_screen_open(bool no_colour, char *message, size_t message_bytes);
 
-/* Restores the terminal. NULL is fine. */
+/* Restores the terminal. nullptr is fine. */
 void top_screen_close(struct top_screen **screen);
 
 /* Restores the terminal of any open screen. Only _exit() may follow. */

@@ -45,14 +45,14 @@ static size_t match_node(const char *step, const char *at, raft_id id)
     const struct command *command = command_find(verb);
 
     /* The arguments of a client's command are data, except for the node after --at or --via. */
-    bool is_data = command != NULL && command->app != NULL &&
+    bool is_data = command != nullptr && command->app != nullptr &&
                    !(at - step > 5 && (raft_text_starts_with(at - 5, "--at ") ||
                                        raft_text_starts_with(at - 6, "--via ")));
 
     /* In a link such as n1-n2, a dash separates two nodes. Elsewhere it makes a range. */
     bool has_links = command == &command_link || raft_text_starts_with(step, "partition cut ");
     const char *borders = has_links ? " ,;:>=!-" : " ,;:>=!";
-    bool is_word = strchr(borders, at[-1]) != NULL && strchr(borders, at[bytes]) != NULL;
+    bool is_word = strchr(borders, at[-1]) != nullptr && strchr(borders, at[bytes]) != nullptr;
     return is_word && !is_data ? bytes : 0;
 }
 
@@ -81,7 +81,7 @@ static const struct fault_verb {
                    {"partition ", false},
                    {"link ", false}};
 
-/* Returns the first fault of a line that names this leader, or NULL. */
+/* Returns the first fault of a line that names this leader, or nullptr. */
 static const struct fault_verb *find_fault(const char *line, raft_id id)
 {
     const char *step = line;
@@ -97,23 +97,23 @@ static const struct fault_verb *find_fault(const char *line, raft_id id)
             }
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A line begins. If a leader was elected since the last one, the script waits too. */
 static void begin_line(struct top_session *session, const char *line, const struct raft_view *view)
 {
-    const struct fault_verb *fault = view->leader != 0 ? find_fault(line, view->leader) : NULL;
+    const struct fault_verb *fault = view->leader != 0 ? find_fault(line, view->leader) : nullptr;
     bool was_elected = session->count > 0 && view->term > session->term && view->leader != 0;
 
-    if (was_elected || fault != NULL) {
+    if (was_elected || fault != nullptr) {
         raft_text_append(session->text, sizeof session->text, "wait %s\n",
                          was_elected && session->awaits_successor ? "new-leader" : "leader");
-        session->awaits_successor = fault != NULL && fault->ends_leader;
+        session->awaits_successor = fault != nullptr && fault->ends_leader;
     }
 
     /* Another node may lead when the script runs, so the leader is stored in a variable. */
-    if (fault != NULL && session->leaders_count < TOP_SESSION_LEADERS) {
+    if (fault != nullptr && session->leaders_count < TOP_SESSION_LEADERS) {
         session->leaders[session->leaders_count++] = view->leader;
         raft_text_append(session->text, sizeof session->text,
                          "let leader%u = status leader -o id\n", session->leaders_count);
@@ -274,7 +274,7 @@ int top_session_save(const struct top_session *session, const char *cluster, con
     }
 
     FILE *file = new_file(path);
-    bool is_written = file != NULL;
+    bool is_written = file != nullptr;
     if (is_written) {
         fprintf(file, "# What was done in the dashboard of cluster %s.\n", cluster);
         is_written = fputs(session->text, file) >= 0;

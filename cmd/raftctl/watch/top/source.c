@@ -60,7 +60,7 @@ void top_source_read(const struct raft_shm *shm, struct raft_archive *archive,
 static bool has_several_lines(const char *output)
 {
     const char *end = strchr(output, '\n');
-    return end != NULL && end[strspn(end, " \t\r\n")] != '\0';
+    return end != nullptr && end[strspn(end, " \t\r\n")] != '\0';
 }
 
 /* Puts all lines of the output on the prompt line, as far as they fit. */
@@ -83,11 +83,11 @@ static bool is_action_of_key(const char *command)
     size_t length = strcspn(command, " ");
 
     for (const struct top_key *key = keys; key < keys + count; key++) {
-        bool acts = key->changes && key->command != NULL && key->act != TOP_ACT_EDIT &&
+        bool acts = key->changes && key->command != nullptr && key->act != TOP_ACT_EDIT &&
                     key->act != TOP_ACT_LOAD && !key->simulated;
         if (acts && strcspn(key->command, " ") == length &&
             strncmp(key->command, command, length) == 0) {
-            return strstr(command, " --help") == NULL && strstr(command, " -h") == NULL;
+            return strstr(command, " --help") == nullptr && strstr(command, " -h") == nullptr;
         }
     }
     return false;
@@ -137,7 +137,7 @@ static void note_result(struct top_model *model, uint64_t real, const struct top
 /* Returns whether to ask the user to repeat a refused command with --force. */
 static bool may_offer_force(const struct top_model *model, const struct top_outcome *outcome)
 {
-    bool is_one_command = strchr(outcome->command, ';') == NULL;
+    bool is_one_command = strchr(outcome->command, ';') == nullptr;
     return model->mode == TOP_MODE_NODES && outcome->result.can_force && is_one_command;
 }
 

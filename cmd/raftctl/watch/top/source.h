@@ -59,20 +59,20 @@ struct top_source {
     bool (*has_changed)(void *context);
 
     top_source_run *run;
-    top_source_run *run_beside; /* for a line that must not block others; NULL: run() takes it */
+    top_source_run *run_beside; /* for a line that must not block others; nullptr: run() takes it */
 
     /* Continues commands, and the time of a simulated cluster. True: a line has started or ended.
      * Called until false, at least ten times a second. */
     bool (*work)(void *context, struct top_outcome *outcome);
 
-    /* Starts a command in the background, or ends it. NULL: not supported. */
+    /* Starts a command in the background, or ends it. nullptr: not supported. */
     void (*toggle_load)(void *context, const char *line);
 
-    /* Ends the command that runs, and drops those behind it. NULL: commands end at once. */
+    /* Ends the command that runs, and drops those behind it. nullptr: commands end at once. */
     void (*cancel)(void *context);
 
-    /* Fills the descriptors for which work() or read() must be called; returns their number. NULL:
-     * there are none. */
+    /* Fills the descriptors for which work() or read() must be called; returns their number.
+     * nullptr: there are none. */
     size_t (*fds)(void *context, struct pollfd fds[TOP_SOURCE_FDS]);
 };
 

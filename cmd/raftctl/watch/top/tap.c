@@ -73,9 +73,9 @@ void top_tap_read(struct top_tap *tap, const struct raft_paths *paths, struct to
     details->held_count = 0;
     details->held_more = 0;
 
-    if (tap->shm == NULL &&
+    if (tap->shm == nullptr &&
         raft_shm_open(path, true, &tap->shm, message, sizeof message) != RAFT_OK) {
-        tap->shm = NULL; /* The list stays empty. */
+        tap->shm = nullptr; /* The list stays empty. */
         return;
     }
 

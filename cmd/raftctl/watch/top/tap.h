@@ -10,7 +10,7 @@
 #include "top/model.h"
 
 struct top_tap {
-    struct raft_shm *shm; /* mapped for writing; NULL = not yet */
+    struct raft_shm *shm; /* mapped for writing; nullptr = not yet */
 };
 
 /* Maps the status table if necessary. Replaces the list in model->details. */

@@ -21,7 +21,7 @@ bool top_timer_left(const struct raft_view *view, const struct raft_view_node *n
 
 raft_id top_timer_first(const struct raft_view *view)
 {
-    const struct raft_view_node *first = NULL;
+    const struct raft_view_node *first = nullptr;
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         raft_time left = 0;
@@ -33,12 +33,12 @@ raft_id top_timer_first(const struct raft_view *view)
             continue;
         }
 
-        if (first == NULL || node->node.election_deadline < first->node.election_deadline) {
+        if (first == nullptr || node->node.election_deadline < first->node.election_deadline) {
             first = node;
         }
     }
 
-    return first != NULL ? first->id : 0;
+    return first != nullptr ? first->id : 0;
 }
 
 void top_timer_draw(const struct raft_view *view, raft_time left, int columns, uint8_t style,

@@ -47,7 +47,7 @@ enum {
 struct top {
     const struct raft_top_options *options;
     struct top_source source;
-    struct top_live *live; /* NULL = the source is options->source */
+    struct top_live *live; /* nullptr = the source is options->source */
     struct top_needs needs;
     struct top_model model;
     struct top_frame frame;
@@ -581,6 +581,6 @@ static int run_screen(struct top *top)
     }
 
     raft_file_close(&top->signals);
-    sigprocmask(SIG_SETMASK, &former, NULL);
+    sigprocmask(SIG_SETMASK, &former, nullptr);
     return top->exit_code;
 }

@@ -23,7 +23,7 @@ struct top_source;
 
 struct raft_top_options {
     const struct raft_paths *paths;  /* of a running cluster */
-    const struct top_source *source; /* of another cluster, without paths; NULL = none */
+    const struct top_source *source; /* of another cluster, without paths; nullptr = none */
     uint32_t frames;                 /* -n: ends after this many frames; 0 = never */
     uint32_t tenths;                 /* -d: tenths of a second between updates; 0 = 10 */
     bool readonly;                   /* keys that change the cluster do nothing */

@@ -129,12 +129,12 @@ static int draw_found_help(const struct top_model *model, struct top_frame *fram
     for (int row = 0; row < count; row++) {
         char text[TOP_FRAME_WIDTH_MAX * TOP_CELL_BYTES] = "";
         copy_row(top_pen_at(&all, 0, row), text, sizeof text);
-        if (strcasestr(text, model->search.text) == NULL) {
+        if (strcasestr(text, model->search.text) == nullptr) {
             continue;
         }
 
         struct top_cell *cells = top_frame_at(frame, 0, y++);
-        if (cells != NULL) {
+        if (cells != nullptr) {
             memcpy(cells, top_frame_at(&all, 0, row), (size_t)all.width * sizeof *cells);
         }
     }
@@ -226,7 +226,7 @@ void top_view_copy(const struct top_model *model, struct top_frame *frame, char 
     top_layout_make(model, frame->width, frame->height, &layout);
     snprintf(text, bytes, "%s", model->mode == TOP_MODE_TEXT ? model->text.bytes : "");
 
-    if (model->mode == TOP_MODE_HELD && held != NULL) {
+    if (model->mode == TOP_MODE_HELD && held != nullptr) {
         snprintf(text, bytes, "n%u.%llu %s%s%s", held->node, (unsigned long long)held->message.id,
                  held->title, held->title[0] != '\0' ? ": " : "", held->message.text);
     }

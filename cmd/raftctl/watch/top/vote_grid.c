@@ -92,13 +92,13 @@ static raft_id find_chosen(const struct vote_grid *grid, raft_id voter)
     for (uint32_t i = 0; i < grid->round->count; i++) {
         const struct raft_answered *vote =
             raft_elections_answer(grid->round->list[i], voter, false);
-        if (vote != NULL &&
+        if (vote != nullptr &&
             (vote->answer == RAFT_ANSWER_GRANTED || vote->answer == RAFT_ANSWER_COUNTED)) {
             return grid->round->list[i]->id;
         }
     }
 
-    bool is_in_term = node != NULL && node->has_record && node->node.term == grid->round->term;
+    bool is_in_term = node != nullptr && node->has_record && node->node.term == grid->round->term;
     return is_in_term ? node->node.vote : 0;
 }
 
@@ -134,7 +134,7 @@ static enum ballot classify_grant(const struct vote_grid *grid,
                                   const struct raft_candidacy *candidacy,
                                   const struct raft_answered *seen)
 {
-    if (seen != NULL && seen->is_full) {
+    if (seen != nullptr && seen->is_full) {
         return BALLOT_DISK_FULL;
     }
 
@@ -165,8 +165,8 @@ static struct vote_cell find_cell(const struct vote_grid *grid,
     const struct raft_view_node *node = raft_view_find(&grid->model->view, voter);
     const struct raft_answered *seen =
         raft_elections_answer(candidacy, voter, !candidacy->has_requested_votes);
-    enum raft_answer answer = seen != NULL ? seen->answer : RAFT_ANSWER_NONE;
-    if (node != NULL) {
+    enum raft_answer answer = seen != nullptr ? seen->answer : RAFT_ANSWER_NONE;
+    if (node != nullptr) {
         answer = raft_elections_vote(candidacy, node);
     }
 
@@ -175,7 +175,7 @@ static struct vote_cell find_cell(const struct vote_grid *grid,
 
     /* A node that did not run has taken no part, whatever it answers after the election. */
     bool was_absent = silence == BALLOT_PAUSED || silence == BALLOT_DOWN;
-    bool has_missed = was_absent && candidacy->end != 0 && (seen == NULL || seen->is_late);
+    bool has_missed = was_absent && candidacy->end != 0 && (seen == nullptr || seen->is_late);
 
     if (answer == RAFT_ANSWER_NONE || has_missed) {
         cell.ballot = silence;
@@ -183,7 +183,7 @@ static struct vote_cell find_cell(const struct vote_grid *grid,
         cell.ballot = BALLOT_YES;
     } else if (answer == RAFT_ANSWER_GRANTED) {
         cell.ballot = classify_grant(grid, candidacy, seen);
-    } else if (seen != NULL && seen->answer == RAFT_ANSWER_REFUSED) {
+    } else if (seen != nullptr && seen->answer == RAFT_ANSWER_REFUSED) {
         cell.ballot = seen->is_late ? BALLOT_LATE_NO : classify_refusal(candidacy, seen);
     }
     return cell;
@@ -222,7 +222,7 @@ static void write_result(const struct vote_grid *grid, const struct raft_candida
 
     uint32_t votes = raft_elections_votes(candidacy, !candidacy->has_requested_votes);
     const struct raft_view_node *node = raft_view_find(&grid->model->view, candidacy->id);
-    if (candidacy->end == 0 && node != NULL && raft_view_knows(node, RAFT_KNOWN_VOTE)) {
+    if (candidacy->end == 0 && node != nullptr && raft_view_knows(node, RAFT_KNOWN_VOTE)) {
         votes = raft_reasons_received(node, candidacy);
     }
 
@@ -301,7 +301,7 @@ static void fit_grid(struct vote_grid *grid, int columns)
     enum { GAP_MAX = 3 };
     char text[CELL_BYTES];
     for (uint32_t i = 0; i < grid->round->count; i++) {
-        int name_width = snprintf(NULL, 0, "n%u", grid->round->list[i]->id);
+        int name_width = snprintf(nullptr, 0, "n%u", grid->round->list[i]->id);
         write_result(grid, grid->round->list[i], text);
         grid->name_width = MAX(grid->name_width, name_width);
         grid->result_width = MAX(grid->result_width, (int)strlen(text));
@@ -321,12 +321,12 @@ static void fit_grid(struct vote_grid *grid, int columns)
     }
 }
 
-/* Draws a candidate's row, or the titles if `candidacy` is NULL. */
+/* Draws a candidate's row, or the titles if `candidacy` is nullptr. */
 static void draw_row(const struct vote_grid *grid, const struct raft_candidacy *candidacy,
                      struct top_pen pen)
 {
     char text[CELL_BYTES] = "";
-    if (candidacy != NULL) {
+    if (candidacy != nullptr) {
         snprintf(text, sizeof text, "n%u", candidacy->id);
     }
     top_pen_field(&pen, TOP_BOLD, text, grid->name_width + grid->gap);
@@ -336,7 +336,7 @@ static void draw_row(const struct vote_grid *grid, const struct raft_candidacy *
     cells.end -= grid->result_width + 1;
     for (uint32_t v = 0; v < grid->voters_count; v++) {
         uint8_t style = TOP_PLAIN;
-        if (candidacy != NULL) {
+        if (candidacy != nullptr) {
             style = write_cell(grid, candidacy, grid->voters[v], text);
         } else {
             write_title(grid, grid->voters[v], text);
@@ -347,7 +347,7 @@ static void draw_row(const struct vote_grid *grid, const struct raft_candidacy *
         cells.x = next;
     }
 
-    if (candidacy != NULL) {
+    if (candidacy != nullptr) {
         write_result(grid, candidacy, text);
         pen.x = MAX(pen.x, MIN(cells.x, cells.end + 1));
         top_pen_text(&pen, (candidacy->is_elected ? TOP_GREEN : TOP_YELLOW) | TOP_BOLD, text);
@@ -363,7 +363,7 @@ void top_vote_grid_draw(const struct top_model *model, const struct raft_round *
 
     for (uint32_t row = 0; row <= round->count; row++) {
         if (flow->pen.y < flow->end) {
-            draw_row(&grid, row > 0 ? round->list[row - 1] : NULL, flow->pen);
+            draw_row(&grid, row > 0 ? round->list[row - 1] : nullptr, flow->pen);
         }
         top_flow_break(flow);
     }

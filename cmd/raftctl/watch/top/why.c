@@ -121,13 +121,13 @@ static void name_stale(const struct raft_view *view, struct top_why *why)
 static void name_former_leader(const struct top_model *model, struct top_why *why)
 {
     const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
-    if (last == NULL || last->cause != RAFT_FAILOVER_CUT_OFF) {
+    if (last == nullptr || last->cause != RAFT_FAILOVER_CUT_OFF) {
         return;
     }
 
     const struct raft_view *view = &model->view;
     const struct raft_view_node *node = raft_view_find(view, last->old_leader.id);
-    if (node != NULL && !node->stale_leader &&
+    if (node != nullptr && !node->stale_leader &&
         raft_faults_is_cut(&view->faults, view->now, view->leader, node->id)) {
         raft_text_append(why->more, sizeof why->more, "n%u led until it was cut off. ", node->id);
     }
@@ -147,7 +147,7 @@ static raft_index find_compacted(const struct raft_view_node *leader,
     return 0;
 }
 
-/* Returns what keeps the leader's entries from a node; NULL = nothing is known to. */
+/* Returns what keeps the leader's entries from a node; nullptr = nothing is known to. */
 static const char *find_obstacle(const struct raft_view *view, const struct raft_view_node *node)
 {
     if (node->process == RAFT_SHM_PROCESS_PAUSED) {
@@ -164,7 +164,7 @@ static const char *find_obstacle(const struct raft_view *view, const struct raft
     struct raft_link link;
     if (!raft_view_link(view, view->leader, node->id, &link) &&
         !raft_view_link(view, node->id, view->leader, &link)) {
-        return NULL;
+        return nullptr;
     }
     if (link.quality[RAFT_LINK_LOSS] != 0 || link.quality[RAFT_LINK_CORRUPT] != 0) {
         return "its link to the leader loses messages";
@@ -195,13 +195,13 @@ static bool name_lag(const struct top_model *model, const struct raft_view_node 
     /* Under load, some entries are always on their way. */
     const char *obstacle = find_obstacle(view, node);
     raft_index compacted = find_compacted(leader, node);
-    if (obstacle == NULL && compacted == 0 && difference.missing <= TOP_BUSY_LAG_MAX) {
+    if (obstacle == nullptr && compacted == 0 && difference.missing <= TOP_BUSY_LAG_MAX) {
         return false;
     }
 
     raft_text_append(why->more, sizeof why->more, "n%u is %" PRIu64 " entr%s behind%s%s. ",
                      node->id, difference.missing, difference.missing == 1 ? "y" : "ies",
-                     obstacle != NULL ? ", because " : "", obstacle != NULL ? obstacle : "");
+                     obstacle != nullptr ? ", because " : "", obstacle != nullptr ? obstacle : "");
 
     if (compacted != 0) {
         char text[RAFT_SHM_TEXT];
@@ -277,7 +277,7 @@ static bool explain_stall(const struct top_model *model, struct top_why *why)
 {
     const struct raft_outage_list list = raft_timeline_outages(&model->timeline, &model->view);
     const struct raft_outage *present = raft_outage_find_present(&list);
-    if (present == NULL || !present->cause.is_stall ||
+    if (present == nullptr || !present->cause.is_stall ||
         present->cause.leader != model->view.leader || model->view.frozen) {
         return false;
     }
@@ -365,7 +365,7 @@ static void explain_reason(const struct top_model *model, const struct raft_reas
 static bool is_side_note(const struct raft_view *view, const struct raft_reason *reason)
 {
     const struct raft_view_node *node = raft_view_find(view, reason->node);
-    if (reason->kind == RAFT_REASON_NODE && node != NULL) {
+    if (reason->kind == RAFT_REASON_NODE && node != nullptr) {
         return node->stale_leader && node->cause.kind == RAFT_SHM_CAUSE_WAITS;
     }
     return reason->kind == RAFT_REASON_FROZEN;
@@ -405,7 +405,7 @@ void top_why_find(const struct top_model *model, struct top_why *why)
         return;
     }
 
-    if (raft_view_find(view, view->leader) == NULL || explain_stall(model, why)) {
+    if (raft_view_find(view, view->leader) == nullptr || explain_stall(model, why)) {
         return;
     }
 

@@ -94,7 +94,8 @@ const char *top_words_explain_substate(uint32_t substate)
         [RAFT_SUBSTATE_DISK_FULL] = "Its disk has no room for more entries.",
         [RAFT_SUBSTATE_REPAIRING] = "It waits for the entries that its disk has lost.",
     };
-    return substate < RAFT_SUBSTATE_COUNT && sentences[substate] != NULL ? sentences[substate] : "";
+    return substate < RAFT_SUBSTATE_COUNT && sentences[substate] != nullptr ? sentences[substate]
+                                                                            : "";
 }
 
 /* -- notes ------------------------------------------------------------------------------------- */
@@ -115,7 +116,7 @@ static void add_exit(const struct raft_view_node *node, char *text, size_t bytes
     } else if (service->exit_code > 0) {
         const char *reason = raft_shm_exit_text(service->exit_code);
         raft_text_append(text, bytes, COMMA "exit code %d%s%s", service->exit_code,
-                         reason != NULL ? ": " : "", reason != NULL ? reason : "");
+                         reason != nullptr ? ": " : "", reason != nullptr ? reason : "");
     }
 }
 

@@ -42,7 +42,7 @@ static uint64_t find_folder_id(const struct raft_native *node, raft_id id)
         return node->folders.label.folder;
     }
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-    return peer_info != NULL ? peer_info->folder : 0;
+    return peer_info != nullptr ? peer_info->folder : 0;
 }
 
 void raft_node_copies_load(struct raft_native *node)
@@ -58,7 +58,7 @@ void raft_node_copies_load(struct raft_native *node)
         folders->label.folder = raft_folder_of_copy(folders->label.folder, node->options.folder);
     }
 
-    raft_node_copies_trust(node, self != NULL ? self->folder : 0);
+    raft_node_copies_trust(node, self != nullptr ? self->folder : 0);
 }
 
 /* With RAFT_COPIES_TRUST, a copy takes the folder id that is registered for this node. */
@@ -147,8 +147,8 @@ static bool is_survivor_of_two(const struct raft_native *node)
 
     for (uint32_t i = 0; is_survivor && i < committed.config.count; i++) {
         const struct raft_member *member = &committed.config.members[i];
-        is_survivor =
-            (member->flags & ANY_VOTER) == 0 || raft_metadata_find_voter(named, member->id) != NULL;
+        is_survivor = (member->flags & ANY_VOTER) == 0 ||
+                      raft_metadata_find_voter(named, member->id) != nullptr;
     }
     return is_survivor;
 }
@@ -165,7 +165,7 @@ static bool may_restore(const struct raft_native *node)
         raft_id id = voter_folders->voters[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
         may = id == node->options.core.id ||
-              (peer_info != NULL && peer_info->founding == voter_folders->founding);
+              (peer_info != nullptr && peer_info->founding == voter_folders->founding);
     }
     return may;
 }

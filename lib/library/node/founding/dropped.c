@@ -24,7 +24,7 @@ static bool is_on_majority(const struct raft_native *node, const struct raft_con
     for (uint32_t i = 0; i < change->config.count; i++) {
         const struct raft_peer_info *peer =
             raft_node_find_peer_info(node, change->config.members[i].id);
-        if (peer != NULL && peer->has_log_end &&
+        if (peer != nullptr && peer->has_log_end &&
             !raft_last_is_older(peer->log_end, position_of(node, change->index))) {
             raft_ids_add(&holders, peer->peer);
         }
@@ -38,7 +38,7 @@ static bool may_be_newer(const struct raft_native *node, raft_id id)
     const struct raft_peer_info *peer = raft_node_find_peer_info(node, id);
 
     /* Without a report of its log, any other node may be newer. */
-    if (peer == NULL || !peer->has_log_end) {
+    if (peer == nullptr || !peer->has_log_end) {
         return id != node->options.core.id;
     }
 
@@ -98,7 +98,7 @@ static bool may_count_vote(const struct raft_native *node, const struct raft_pac
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&node->folders.voter_folders, packet->from);
     bool has_copy =
-        node->folders.abstains || (voter != NULL && voter->folder != packet->stamp.folder);
+        node->folders.abstains || (voter != nullptr && voter->folder != packet->stamp.folder);
     bool is_restore = node->copies.are_most_lost;
     return !has_copy || is_restore || raft_node_dropped_find(node) == 0;
 }

@@ -203,7 +203,7 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
         folders->voter_folders.founding = raft_founding_make(random, index == 1 ? node->term : 0);
     }
 
-    record_folders(node, config, folders->is_founding ? NULL : &former);
+    record_folders(node, config, folders->is_founding ? nullptr : &former);
     node->founding.is_requested = false;
 }
 
@@ -220,7 +220,7 @@ void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config
     for (uint32_t i = 0; i < target->count && i < RAFT_NODES_MAX; i++) {
         struct raft_member *member = &target->members[i];
         if (member->id == node->options.core.id ||
-            raft_metadata_find_voter(voter_folders, member->id) != NULL) {
+            raft_metadata_find_voter(voter_folders, member->id) != nullptr) {
             continue;
         }
 
@@ -294,16 +294,16 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
 
     find_voter_folders(node, newest, &folders->voter_folders);
     if (node->founding.is_requested) {
-        record_folders(node, &newest->config, NULL);
+        record_folders(node, &newest->config, nullptr);
     }
 
     raft_id id = node->options.core.id;
     const struct raft_voter_folder *voter = raft_metadata_find_voter(&folders->voter_folders, id);
     /* The folder that has this node's vote: in the newest configuration, else the committed one. */
     const struct raft_voter_folder *registered =
-        voter != NULL ? voter : raft_metadata_find_voter(&committed_folders, id);
-    folders->abstains = registered != NULL && registered->folder != folders->label.folder;
-    folders->is_unregistered = voter == NULL || folders->abstains;
+        voter != nullptr ? voter : raft_metadata_find_voter(&committed_folders, id);
+    folders->abstains = registered != nullptr && registered->folder != folders->label.folder;
+    folders->is_unregistered = voter == nullptr || folders->abstains;
     folders->is_copy =
         folders->abstains && raft_folder_is_related(registered->folder, folders->label.folder);
 
@@ -313,7 +313,7 @@ static void update_from_configs(struct raft_native *node, const struct raft_conf
 
 /* Sets voter_folders for the voters of `config`. A voter of `former` keeps its folder. A new voter
  * gets the folder whose replies the core has counted, because that one has the entries; else the
- * one that it has reported. For a founding `former` is NULL, and each voter gets its reported
+ * one that it has reported. For a founding `former` is nullptr, and each voter gets its reported
  * folder. */
 static void record_folders(struct raft_native *node, const struct raft_config *config,
                            const struct raft_voter_folders *former)
@@ -327,11 +327,11 @@ static void record_folders(struct raft_native *node, const struct raft_config *c
         }
 
         const struct raft_voter_folder *existing =
-            former != NULL ? raft_metadata_find_voter(former, id) : NULL;
-        uint64_t folder = existing != NULL ? existing->folder : node->folders.label.folder;
-        if (existing == NULL && id != node->options.core.id) {
+            former != nullptr ? raft_metadata_find_voter(former, id) : nullptr;
+        uint64_t folder = existing != nullptr ? existing->folder : node->folders.label.folder;
+        if (existing == nullptr && id != node->options.core.id) {
             const struct raft_peer_info *peer_info = raft_node_peer_info(node, id);
-            bool is_counted = former != NULL && peer_info->counted_folder != 0;
+            bool is_counted = former != nullptr && peer_info->counted_folder != 0;
             folder = is_counted ? peer_info->counted_folder : peer_info->folder;
         }
 

@@ -29,7 +29,7 @@ static bool is_beyond_log(const struct raft_native *node, raft_index index)
 static bool may_have_joined_later(const struct raft_native *node, raft_id id)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-    bool was_member = peer_info != NULL && peer_info->was_member;
+    bool was_member = peer_info != nullptr && peer_info->was_member;
     bool is_founder = raft_config_flags(&node->options.others, id) == RAFT_MEMBER_VOTER;
     return id != node->options.core.id && !was_member && !is_founder;
 }
@@ -40,7 +40,7 @@ raft_id raft_node_later_find_silent(const struct raft_native *node)
     for (uint32_t i = 0; i < others->count; i++) {
         raft_id id = others->members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        bool is_silent = peer_info == NULL || !peer_info->has_reported ||
+        bool is_silent = peer_info == nullptr || !peer_info->has_reported ||
                          node->now - peer_info->heard >= 2 * node->options.core.election_timeout;
         if (may_have_joined_later(node, id) && is_silent) {
             return id;
@@ -61,7 +61,7 @@ void raft_node_later_describe(const struct raft_native *node, struct raft_state 
     for (uint32_t i = 0; i < others->count; i++) {
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, others->members[i].id);
-        if (peer_info != NULL && !peer_info->was_member &&
+        if (peer_info != nullptr && !peer_info->was_member &&
             peer_info->commit > state->commit_of_others) {
             state->commit_of_others = peer_info->commit;
         }
@@ -73,7 +73,7 @@ raft_id raft_node_later_find_ahead(const struct raft_native *node)
     for (uint32_t i = 0; i < RAFT_NODES_MAX; i++) {
         const struct raft_peer_info *peer_info = &node->peer_infos[i];
         if (is_beyond_log(node, peer_info->commit) &&
-            raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer) == NULL) {
+            raft_metadata_find_voter(&node->folders.voter_folders, peer_info->peer) == nullptr) {
             return peer_info->peer;
         }
     }
@@ -99,7 +99,7 @@ bool raft_node_later_may_be_newest(const struct raft_native *node)
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
 
         /* Each other member must have reported, and must know of no node that is ahead. */
-        if (id != node->options.core.id && (peer_info == NULL || !peer_info->has_reported ||
+        if (id != node->options.core.id && (peer_info == nullptr || !peer_info->has_reported ||
                                             is_beyond_log(node, peer_info->commit_of_others))) {
             return false;
         }
@@ -124,7 +124,7 @@ bool raft_node_later_may_be_outgrown(const struct raft_native *node)
     for (uint32_t i = 0; i < others->count; i++) {
         raft_id id = others->members[i].id;
         const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, id);
-        bool is_ahead = peer_info != NULL && is_beyond_log(node, peer_info->commit);
+        bool is_ahead = peer_info != nullptr && is_beyond_log(node, peer_info->commit);
         if (may_have_joined_later(node, id) && (is_ahead || raft_node_founding_listens(node))) {
             return true;
         }

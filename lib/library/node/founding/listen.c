@@ -30,7 +30,7 @@ bool raft_node_founding_listens(const struct raft_native *node)
             raft_node_find_peer_info(node, searched->members[i].id);
 
         /* A node counts as heard once it has shown its folder, or that it is empty. */
-        if (peer_info == NULL || (peer_info->folder == 0 && !peer_info->is_empty)) {
+        if (peer_info == nullptr || (peer_info->folder == 0 && !peer_info->is_empty)) {
             return true;
         }
     }

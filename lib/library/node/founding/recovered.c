@@ -30,7 +30,7 @@ void raft_node_recovered_update(struct raft_native *node, const struct raft_conf
     /* The rules at the top apply while the voters are only one, or no more than the joining
      * nodes. */
     bool is_minority = named->count == 1 || named->count <= joining;
-    bool is_voter = raft_metadata_find_voter(named, node->options.core.id) != NULL;
+    bool is_voter = raft_metadata_find_voter(named, node->options.core.id) != nullptr;
 
     recovered->is_open = false;
     for (uint32_t i = 0; is_voter && is_minority && i < named->count; i++) {
@@ -48,7 +48,7 @@ static uint32_t count_foreign(const struct raft_native *node, uint64_t founding)
     uint32_t count = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         const struct raft_peer_info *peer = raft_node_find_peer_info(node, members->members[i].id);
-        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL &&
+        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != nullptr &&
             node->now < peer->foreign_until && peer->founding == founding) {
             count++;
         }
@@ -111,7 +111,7 @@ static bool can_majority_join(const struct raft_native *node)
     uint32_t count = 1; /* this node */
     for (uint32_t i = 0; i < members->count; i++) {
         const struct raft_peer_info *peer = raft_node_find_peer_info(node, members->members[i].id);
-        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != NULL && peer->can_join) {
+        if (members->members[i].flags != RAFT_MEMBER_LEARNER && peer != nullptr && peer->can_join) {
             count++;
         }
     }

@@ -16,7 +16,7 @@ static bool may_restore(const struct raft_native *node)
 
     /* It must be one of several voters. */
     if (voter_folders->count < 2 ||
-        raft_metadata_find_voter(voter_folders, options->core.id) == NULL) {
+        raft_metadata_find_voter(voter_folders, options->core.id) == nullptr) {
         return false;
     }
 
@@ -57,7 +57,7 @@ static bool is_awaited_by_all(struct raft_native *node)
         /* A member that still runs on its registered folder has not lost its data. */
         const struct raft_voter_folder *voter =
             raft_metadata_find_voter(&node->folders.voter_folders, id);
-        if (voter != NULL && peer_info->folder == voter->folder) {
+        if (voter != nullptr && peer_info->folder == voter->folder) {
             return false;
         }
     }

@@ -103,7 +103,7 @@ static uint64_t find_expected_folder(struct raft_native *node, const struct raft
 
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&node->folders.voter_folders, packet->to);
-    return voter != NULL ? voter->folder : 0;
+    return voter != nullptr ? voter->folder : 0;
 }
 
 /* Adds the stamp to a Raft message or a state packet. */
@@ -156,7 +156,7 @@ static bool is_from_second_history(const struct raft_native *node, const struct 
     /* If the founding names the sender's folder, the sender has only missed the founding. */
     const struct raft_voter_folder *voter =
         raft_metadata_find_voter(&node->folders.voter_folders, packet->from);
-    return voter == NULL || !raft_folder_is_related(voter->folder, packet->stamp.folder);
+    return voter == nullptr || !raft_folder_is_related(voter->folder, packet->stamp.folder);
 }
 
 static bool has_newer_log(const struct raft_status *status, const struct raft_vote *vote)
@@ -434,12 +434,12 @@ static bool admit_reply(struct raft_native *node, struct raft_peer_info *peer_in
         return node->folders.voter_folders.founding == 0;
     }
 
-    if (voter != NULL && folder != voter->folder) {
+    if (voter != nullptr && folder != voter->folder) {
         raft_node_step(node, &replaced);
         return false;
     }
 
-    if (voter == NULL && node->folders.voter_folders.founding != 0 &&
+    if (voter == nullptr && node->folders.voter_folders.founding != 0 &&
         peer_info->counted_folder != 0 && peer_info->counted_folder != folder) {
         raft_node_step(node, &replaced);
     }

@@ -75,11 +75,11 @@ void raft_node_upgrade_run(struct raft_native *node)
     }
 
     if (are_ready) {
-        const struct raft_member_places none = {NULL, 0};
+        const struct raft_member_places none = {nullptr, 0};
         const struct raft_change_request request = {.target = &status.config, .places = &none};
         /* The flag makes this configuration a founding. After a refusal the next run retries. */
         founding->is_requested = true;
-        (void)raft_node_request_change(&node->base, &request, NULL);
+        (void)raft_node_request_change(&node->base, &request, nullptr);
         founding->is_requested = false;
     }
 }

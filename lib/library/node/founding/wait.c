@@ -28,7 +28,7 @@ static struct raft_node_wait find_copy_wait(const struct raft_native *node, raft
     for (uint32_t i = 0; has_waited && i < members->count; i++) {
         const struct raft_peer_info *peer_info =
             raft_node_find_peer_info(node, members->members[i].id);
-        if (peer_info != NULL && peer_info->folder == 0) {
+        if (peer_info != nullptr && peer_info->folder == 0) {
             return (struct raft_node_wait){RAFT_WAIT_ABSENT, peer_info->peer};
         }
     }

@@ -9,7 +9,7 @@
 static uint64_t find_features(const struct raft_native *node, raft_id peer)
 {
     const struct raft_peer_info *peer_info = raft_node_find_peer_info(node, peer);
-    return peer_info != NULL ? peer_info->features : 0;
+    return peer_info != nullptr ? peer_info->features : 0;
 }
 
 static bool needs_short_format(const struct raft_native *node, raft_id peer)
@@ -87,9 +87,9 @@ bool raft_node_format_may_serve(struct raft_native *node, raft_id peer)
     struct raft_status status;
     raft_status(node->core, &status);
     if (node->leading && status.last == node->stored.index) {
-        const struct raft_member_places none = {NULL, 0};
+        const struct raft_member_places none = {nullptr, 0};
         const struct raft_change_request request = {.target = &status.config, .places = &none};
-        (void)raft_node_request_change(&node->base, &request, NULL);
+        (void)raft_node_request_change(&node->base, &request, nullptr);
     }
 
     return false;

@@ -227,12 +227,13 @@ static void resize(struct raft_image_buffer *buffer, size_t room)
 {
     if (room <= HEAP_BYTES_MAX) {
         buffer->data = realloc(buffer->data, room);
-        ASSERT(buffer->data != NULL);
+        ASSERT(buffer->data != nullptr);
     } else if (buffer->room > HEAP_BYTES_MAX) {
         buffer->data = mremap(buffer->data, buffer->room, room, MREMAP_MAYMOVE);
         ASSERT(buffer->data != MAP_FAILED);
     } else { /* It moves from the heap to its own pages. */
-        void *data = mmap(NULL, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        void *data =
+            mmap(nullptr, room, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         ASSERT(data != MAP_FAILED);
         if (buffer->room > 0) {
             memcpy(data, buffer->data, buffer->room); /* also the bytes of write_at() */

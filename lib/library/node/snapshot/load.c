@@ -63,7 +63,7 @@ bool raft_node_load_take(struct raft_native *node, struct raft_node_load *load,
 
 void raft_node_load_end(struct raft_native *node, struct raft_node_load *load)
 {
-    const struct raft_span nothing = {.data = NULL, .bytes = 0};
+    const struct raft_span nothing = {.data = nullptr, .bytes = 0};
     uint64_t cursor = 0;
     if (load->is_in_app) {
         /* An empty image makes the app drop what it has loaded (app.h). */

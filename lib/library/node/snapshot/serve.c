@@ -33,7 +33,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
 
     bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
     if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
-        send_chunk(node, &serve, (struct raft_span){.data = NULL, .bytes = 0});
+        send_chunk(node, &serve, (struct raft_span){.data = nullptr, .bytes = 0});
         return;
     }
 
@@ -45,7 +45,7 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
     /* While a peer fetches this snapshot, a newer one should not replace it (schedule.c). */
     node->served_at = node->now;
     struct raft_node_serve *slot = find_slot(node, packet->from, fetch);
-    if (slot == NULL) {
+    if (slot == nullptr) {
         return;
     }
 
@@ -110,18 +110,18 @@ void raft_native_image(struct raft_node *base, uint64_t token, enum raft_error e
     }
 }
 
-/* Returns a free slot for a read. NULL: there is none, this peer is at its limit, or the same part
- * is being read for it. */
+/* Returns a free slot for a read. nullptr: there is none, this peer is at its limit, or the same
+ * part is being read for it. */
 static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
                                          const struct raft_fetch *fetch)
 {
-    struct raft_node_serve *unused = NULL;
+    struct raft_node_serve *unused = nullptr;
     uint32_t reads = 0;
     for (uint32_t i = 0; i < RAFT_NODE_SERVES_MAX; i++) {
         struct raft_node_serve *slot = &node->serves[i];
         if (slot->peer == peer) {
             if (++reads == RAFT_NODE_SERVES_OF_PEER || slot->fetch.offset == fetch->offset) {
-                return NULL;
+                return nullptr;
             }
         } else if (slot->peer == 0) {
             unused = slot;
@@ -148,5 +148,5 @@ static void send_chunk(struct raft_native *node, const struct raft_node_serve *s
                 .is_waived = is_waived(node),
             },
     };
-    raft_node_send(node, &packet, NULL);
+    raft_node_send(node, &packet, nullptr);
 }

@@ -296,13 +296,13 @@ static void collect_slice(struct raft_native *node)
     struct raft_node_taking *taking = &node->taking;
     size_t end = taking->buffer.bytes + RAFT_NODE_SLICE_BYTES;
 
-    if (taking->sessions != NULL &&
+    if (taking->sessions != nullptr &&
         !raft_sessions_write(taking->sessions, RAFT_NODE_SLICE_BYTES, &taking->buffer.sink)) {
         raft_sessions_thaw(&taking->sessions);
     }
 
     /* The app's part follows the sessions, in what is left of this slice. */
-    if (taking->sessions != NULL || taking->buffer.bytes >= end ||
+    if (taking->sessions != nullptr || taking->buffer.bytes >= end ||
         collect_piece(node, end - taking->buffer.bytes)) {
         return;
     }

@@ -19,7 +19,7 @@ void raft_trial_begin(struct raft_trial *trial, struct raft_app *app, struct raf
 
     trial->is_same = trial->phase == RAFT_TRIAL_COMPLETE && !trial->buffer.differs &&
                      trial->buffer.bytes == original.bytes;
-    trial->buffer.expected = (struct raft_span){NULL, 0};
+    trial->buffer.expected = (struct raft_span){nullptr, 0};
 }
 
 static bool is_endless(const struct raft_trial *trial)

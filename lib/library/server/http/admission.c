@@ -69,7 +69,7 @@ struct raft_admitted raft_admission_begin(struct raft_admission *admission, uint
 void raft_admission_end(struct raft_admitted *update, bool was_committed, uint64_t now_ms)
 {
     struct raft_admission *admission = update->admission;
-    update->admission = NULL;
+    update->admission = nullptr;
     admission->open_count--;
     admission->open_bytes -= update->bytes;
     if (update->bytes <= SMALL_BYTES) {

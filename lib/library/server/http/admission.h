@@ -30,7 +30,7 @@ struct raft_admission {
 
 /* An open update. */
 struct raft_admitted {
-    struct raft_admission *admission; /* NULL = none is open */
+    struct raft_admission *admission; /* nullptr = none is open */
     uint64_t bytes;
     uint64_t open_bytes; /* when it began, including its own */
     uint64_t began_ms;

@@ -35,14 +35,14 @@ enum {
 };
 
 /* Leaves out trailing white space, which a token from a file may have and no client can send.
- * Returns NULL if there is no token, or an empty one. */
+ * Returns nullptr if there is no token, or an empty one. */
 static char *copy_token(const char *token)
 {
-    size_t bytes = token != NULL ? strlen(token) : 0;
-    while (bytes > 0 && strchr(" \t\r\n", token[bytes - 1]) != NULL) {
+    size_t bytes = token != nullptr ? strlen(token) : 0;
+    while (bytes > 0 && strchr(" \t\r\n", token[bytes - 1]) != nullptr) {
         bytes--;
     }
-    return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : NULL;
+    return bytes > 0 ? memcpy(raft_calloc(bytes + 1, 1), token, bytes) : nullptr;
 }
 
 /* Returns the default time limit for the outcome of a command. It grows with the election timeout,
@@ -73,7 +73,7 @@ struct raft_http *raft_http_create(struct raft_server *server)
     }
     options->peers = http->peers;
     options->token = http->token = copy_token(options->token);
-    options->app = http->app = options->app != NULL ? raft_strdup(options->app) : NULL;
+    options->app = http->app = options->app != nullptr ? raft_strdup(options->app) : nullptr;
 
     if (options->answer_ms == 0) {
         options->answer_ms = choose_answer_ms(&server->options);
@@ -122,9 +122,9 @@ static void begin_listening(struct raft_http *http, int fd)
     http->listener = event_new(base, fd, EV_READ | EV_PERSIST, raft_http_connections_accept, http);
     http->sweep = event_new(base, -1, EV_PERSIST, raft_http_connections_sweep, http);
     http->expire = event_new(base, -1, 0, raft_http_call_expire, http);
-    ASSERT(http->listener != NULL && http->sweep != NULL && http->expire != NULL);
+    ASSERT(http->listener != nullptr && http->sweep != nullptr && http->expire != nullptr);
 
-    int failed = event_add(http->listener, NULL);
+    int failed = event_add(http->listener, nullptr);
     ASSERT(failed == 0);
 }
 
@@ -146,7 +146,7 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
     /* Without a token, the guard relies on the client's user id, which is known only on this
      * machine. */
     bool is_loopback = raft_endpoint_is_loopback(&address);
-    if (!is_loopback && http->options.token == NULL) {
+    if (!is_loopback && http->options.token == nullptr) {
         return raft_text_fail(message, message_bytes, RAFT_INVALID,
                               "http: %s is not a loopback address, so a token is required: set "
                               "one, or listen on 127.0.0.1",
@@ -177,7 +177,7 @@ enum raft_error raft_http_open(struct raft_http *http, char *message, size_t mes
 void raft_http_free(struct raft_http **http)
 {
     struct raft_http *ended = *http;
-    if (ended->listener != NULL) {
+    if (ended->listener != nullptr) {
         raft_http_call_stop(ended);
         while (!LIST_EMPTY(&ended->connections)) {
             raft_http_connection_close(LIST_FIRST(&ended->connections));
@@ -193,13 +193,13 @@ void raft_http_free(struct raft_http **http)
     free(ended->token);
     free(ended->app);
     free(ended);
-    *http = NULL;
+    *http = nullptr;
 }
 
 void raft_http_resume_listening(struct raft_http *http)
 {
     if (http->is_paused && http->connections_count < http->options.connections_max) {
-        http->is_paused = event_add(http->listener, NULL) != 0;
+        http->is_paused = event_add(http->listener, nullptr) != 0;
     }
 }
 
@@ -225,7 +225,7 @@ static void print_url(const struct raft_http_call *call, const char *host, uint1
         host = local.host;
     }
 
-    bool is_v6 = strchr(host, ':') != NULL;
+    bool is_v6 = strchr(host, ':') != nullptr;
     (void)snprintf(text, bytes, is_v6 ? "http://[%s]:%u" : "http://%s:%u", host, port);
 }
 

@@ -62,8 +62,8 @@ enum raft_http_method {
 
 struct raft_http_route {
     enum raft_http_method method;
-    const char *path; /* with a / at its end, all paths below it too; NULL ends the table */
-    const char *app;  /* only nodes with this app serve it; NULL = all nodes */
+    const char *path; /* with a / at its end, all paths below it too; nullptr ends the table */
+    const char *app;  /* only nodes with this app serve it; nullptr = all nodes */
     enum raft_http_error_style error_style;
     void (*handle)(struct raft_http_call *call);
     int op; /* of the command for the app, if the handler has several routes */
@@ -91,19 +91,20 @@ enum raft_http_error_style raft_http_default_error_style(const struct raft_http 
 
 struct raft_http_call {
     struct raft_http *http;
-    struct raft_http_connection *connection; /* NULL: answered, or the client has disconnected */
+    struct raft_http_connection *connection; /* nullptr: answered, or the client has disconnected */
     const struct raft_http_route *route;
     const char *method; /* valid while there is a connection, like target and body */
     const char *target; /* the path as it was sent, with the query */
-    char *rest;         /* percent-decoded path below the route's, terminated; NULL = none */
+    char *rest;         /* percent-decoded path below the route's, terminated; nullptr = none */
     size_t rest_bytes;  /* rest may hold any byte */
     struct raft_span body;
     struct raft_buffer headers; /* of the answer so far */
     struct evbuffer *out;       /* its body so far */
-    const char *refusal;        /* raft_refusal_name() for the body of an error; or NULL */
+    const char *refusal;        /* raft_refusal_name() for the body of an error; or nullptr */
     bool is_last;               /* the connection is closed after the answer */
     void (*on_result)(struct raft_http_call *call, struct raft_span result);
-    void (*probed)(struct raft_http_call *call, bool can_read); /* of a probe or pause; or NULL */
+    void (*probed)(struct raft_http_call *call,
+                   bool can_read); /* of a probe or pause; or nullptr */
     bool (*write_piece)(struct raft_http_call *call, void *context);
     void *context;                     /* the handler's data; freed with the call */
     struct raft_session_name name;     /* the client's session; seq 0 = none */
@@ -117,11 +118,11 @@ struct raft_http_call {
     struct raft_span command;          /* owned while it is held */
     bool is_ran_unknown;               /* in on_result: an unknown earlier update gave it */
     bool is_held;                      /* it waits at the gate of the node */
-    struct raft_http_removal *removal; /* owned; NULL = the command removes nothing */
+    struct raft_http_removal *removal; /* owned; nullptr = the command removes nothing */
     TAILQ_ENTRY(raft_http_call) link;  /* in the list of waiting calls */
 };
 
-/* Parses the body as JSON; the caller frees it. NULL: it is not JSON, and the call was answered.
+/* Parses the body as JSON; the caller frees it. nullptr: it is not JSON, and the call was answered.
  * With wants_integers, an integer of more than 64 bits is an error too. */
 struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integers);
 
@@ -130,10 +131,10 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
 size_t raft_http_parameter(const struct raft_http_call *call, const char *name, char *value,
                            size_t room);
 
-/* Returns whether each query parameter has one of these names. The list ends with NULL. */
+/* Returns whether each query parameter has one of these names. The list ends with nullptr. */
 bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names);
 
-/* Returns the first of these names that the query has, with or without a value; NULL = none. */
+/* Returns the first of these names that the query has, with or without a value; nullptr = none. */
 const char *raft_http_find_parameter(const struct raft_http_call *call, const char *const *names);
 
 /* Appends to the answer's body. */
@@ -145,13 +146,13 @@ void raft_http_print(struct raft_http_call *call, const char *format, ...)
 void raft_http_header(struct raft_http_call *call, const char *name, const char *value);
 
 /* Each of the following functions answers the call, which must not be used afterwards.
- * This one sends the body written so far; type may be NULL. */
+ * This one sends the body written so far; type may be nullptr. */
 void raft_http_answer(struct raft_http_call *call, int code, const char *type);
 /* Sends json as the body and frees it. */
 void raft_http_answer_json(struct raft_http_call *call, int code, struct raft_json *json);
 /* Sends an error in the style of the route, with the reason in X-Raft-Reason. */
 void raft_http_refuse(struct raft_http_call *call, int code, const char *reason);
-/* The same, with the sentence of a cause in the body; NULL = none is known. */
+/* The same, with the sentence of a cause in the body; nullptr = none is known. */
 void raft_http_refuse_for(struct raft_http_call *call, int code, const char *reason,
                           const char *cause);
 /* Sends the error for a command that the cluster did not run. Redirects an update to the leader,
@@ -268,7 +269,7 @@ struct raft_http_connection {
     bool has_user;                  /* user is known */
     uid_t user;                     /* of the process that opened it */
     uint64_t since;                 /* when the phase began, in monotonic milliseconds */
-    struct raft_http_call *call;    /* NULL = none */
+    struct raft_http_call *call;    /* nullptr = none */
     LIST_ENTRY(raft_http_connection) link;
 };
 
@@ -292,7 +293,7 @@ struct raft_http {
     uint64_t cluster; /* its id; 0 = not known, because the program has opened comms */
     char *token;      /* owned, of the options */
     char *app;
-    struct event *listener; /* NULL = HTTP is off */
+    struct event *listener; /* nullptr = HTTP is off */
     int fd;                 /* of the listener */
     int diag;               /* for raft_account_find */
     bool has_shared_user;   /* our user id may stand for other users too */
@@ -310,7 +311,7 @@ struct raft_http {
     uint32_t held_count;    /* calls with is_held, and the size of their commands */
     size_t held_bytes;
     uint64_t removals_wait_until; /* monotonic milliseconds; no removal is paused after that */
-    const struct raft_http_call *delivered; /* the node is getting its command; NULL = none */
+    const struct raft_http_call *delivered; /* the node is getting its command; nullptr = none */
     uint64_t requests;                      /* since start */
     uint64_t answers[6];                    /* by the first digit of the code */
     uint64_t overload_refusals;             /* since start */

@@ -21,7 +21,7 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
 {
     enum raft_error error = RAFT_MALFORMED;
     struct raft_span text = call->body;
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     struct raft_input_fault fault;
     char message[256] = "it is empty";
 
@@ -46,7 +46,7 @@ struct raft_json *raft_http_body(struct raft_http_call *call, bool wants_integer
                      sizeof reason - used);
 
     raft_http_refuse(call, 400, reason);
-    return NULL;
+    return nullptr;
 }
 
 void raft_http_write(struct raft_http_call *call, const void *data, size_t bytes)
@@ -66,7 +66,7 @@ void raft_http_print(struct raft_http_call *call, const char *format, ...)
 
 void raft_http_header(struct raft_http_call *call, const char *name, const char *value)
 {
-    ASSERT(strpbrk(value, "\r\n") == NULL);
+    ASSERT(strpbrk(value, "\r\n") == nullptr);
     raft_buffer_add(&call->headers, name, strlen(name));
     raft_buffer_add(&call->headers, ": ", 2);
     raft_buffer_add(&call->headers, value, strlen(value));
@@ -111,14 +111,14 @@ static const char *phrase_of(int code)
 
 static bool is_head(const struct raft_http_reader *reader)
 {
-    return reader->method != NULL && strcmp(reader->method, "HEAD") == 0;
+    return reader->method != nullptr && strcmp(reader->method, "HEAD") == 0;
 }
 
 /* Writes the first line and the headers that each answer has. */
 static void begin_head(struct raft_http_connection *connection, int code, const char *type)
 {
     char date[32];
-    (void)evutil_date_rfc1123(date, sizeof date, NULL); /* it fits */
+    (void)evutil_date_rfc1123(date, sizeof date, nullptr); /* it fits */
 
     /* no-store: a GET can remove a message from the queue, and a cache would repeat it. */
     int bytes = evbuffer_add_printf(
@@ -126,7 +126,7 @@ static void begin_head(struct raft_http_connection *connection, int code, const 
         connection->reader.is_http_1_0 ? 0 : 1, code, phrase_of(code), date);
     ASSERT(bytes > 0);
 
-    if (type != NULL) {
+    if (type != nullptr) {
         bytes = evbuffer_add_printf(connection->out, "Content-Type: %s\r\n", type);
         ASSERT(bytes > 0);
     }
@@ -200,17 +200,17 @@ static void print_error(struct raft_http_call *call, const char *reason, const c
     }
     raft_http_header(call, "X-Raft-Reason", reason);
 
-    if (call->route != NULL && call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
+    if (call->route != nullptr && call->route->error_style == RAFT_HTTP_STYLE_SUCCESS) {
         raft_http_print(call, "{\"success\": false}"); /* as the queue's REST contract demands */
         return;
     }
 
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "error", reason);
-    if (cause != NULL) {
+    if (cause != nullptr) {
         raft_json_add_string(json, "cause", cause);
     }
-    if (call->refusal != NULL) {
+    if (call->refusal != nullptr) {
         raft_json_add_string(json, "refusal", call->refusal);
     }
 
@@ -229,10 +229,10 @@ void raft_http_answer(struct raft_http_call *call, int code, const char *type)
     if (code == 304 || code == 412) {
         int failed = evbuffer_drain(call->out, evbuffer_get_length(call->out));
         ASSERT(failed == 0);
-        type = NULL;
+        type = nullptr;
     }
     if (code == 412) {
-        print_error(call, "If-Match can only be *: no answer has an ETag", NULL);
+        print_error(call, "If-Match can only be *: no answer has an ETag", nullptr);
         type = "application/json";
     }
 
@@ -255,7 +255,7 @@ void raft_http_answer_json(struct raft_http_call *call, int code, struct raft_js
 
 void raft_http_refuse(struct raft_http_call *call, int code, const char *reason)
 {
-    raft_http_refuse_for(call, code, reason, NULL);
+    raft_http_refuse_for(call, code, reason, nullptr);
 }
 
 void raft_http_refuse_for(struct raft_http_call *call, int code, const char *reason,
@@ -337,7 +337,7 @@ void raft_http_answer_malformed(struct raft_http_connection *connection)
     struct raft_http *http = connection->http;
     const struct raft_http_refusal *refusal = &connection->reader.refusal;
     struct evbuffer *body = evbuffer_new();
-    ASSERT(body != NULL);
+    ASSERT(body != nullptr);
     int bytes = raft_http_default_error_style(http) == RAFT_HTTP_STYLE_ERROR
                     ? evbuffer_add_printf(body, "{\"error\":\"%s\"}\n", refusal->reason)
                     : evbuffer_add_printf(body, "{\"success\": false}");

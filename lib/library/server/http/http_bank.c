@@ -83,7 +83,7 @@ static void query_balance(struct raft_http_call *call)
 static void update(struct raft_http_call *call)
 {
     struct raft_json *body = raft_http_body(call, true);
-    if (body == NULL) { /* The call has got its error answer. */
+    if (body == nullptr) { /* The call has got its error answer. */
         return;
     }
 

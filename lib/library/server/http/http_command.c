@@ -23,8 +23,8 @@ enum { CLIENT_DIGITS = 32 };
 static bool find_single_header(const struct raft_http_reader *reader, const char *name,
                                const char **value)
 {
-    *value = raft_http_find_header(reader, name, NULL);
-    return *value == NULL || raft_http_find_header(reader, name, *value) == NULL;
+    *value = raft_http_find_header(reader, name, nullptr);
+    return *value == nullptr || raft_http_find_header(reader, name, *value) == nullptr;
 }
 
 static bool read_client_id(const char *text, uint8_t client[16])
@@ -35,7 +35,7 @@ static bool read_client_id(const char *text, uint8_t client[16])
 
     for (size_t i = 0; i < CLIENT_DIGITS / 2; i++) {
         const char digits[3] = {text[2 * i], text[2 * i + 1], '\0'};
-        client[i] = (uint8_t)strtoul(digits, NULL, 16);
+        client[i] = (uint8_t)strtoul(digits, nullptr, 16);
     }
     return true;
 }
@@ -51,9 +51,9 @@ static bool read_number(const char *text, uint64_t *number)
 static bool read_session_name(const struct raft_http_call *call, struct raft_session_name *name)
 {
     const struct raft_http_reader *reader = &call->connection->reader;
-    const char *client = NULL;
-    const char *seq = NULL;
-    const char *known = NULL;
+    const char *client = nullptr;
+    const char *seq = nullptr;
+    const char *known = nullptr;
     *name = (struct raft_session_name){.seq = 0};
     if (!find_single_header(reader, "X-Raft-Client", &client) ||
         !find_single_header(reader, "X-Raft-Seq", &seq) ||
@@ -61,14 +61,14 @@ static bool read_session_name(const struct raft_http_call *call, struct raft_ses
         return false;
     }
 
-    if (client == NULL && seq == NULL) {
+    if (client == nullptr && seq == nullptr) {
         return true;
     }
 
     /* A session needs both X-Raft-Client and X-Raft-Seq. X-Raft-Known is optional. */
-    return client != NULL && seq != NULL && read_client_id(client, name->client) &&
+    return client != nullptr && seq != nullptr && read_client_id(client, name->client) &&
            read_number(seq, &name->seq) && name->seq != 0 &&
-           (known == NULL || read_number(known, &name->known));
+           (known == nullptr || read_number(known, &name->known));
 }
 
 /* A session keeps only the result of its last command, and gives it to any request with that name.
@@ -144,12 +144,12 @@ static bool admit(struct raft_http_call *call)
 void raft_http_retry_update(struct raft_http_call *call, bool can_read)
 {
     (void)can_read;
-    call->probed = NULL;
+    call->probed = nullptr;
     call->is_read = false;
 
     if (admit(call)) {
         free(call->context);
-        call->context = NULL;
+        call->context = nullptr;
         call->route->handle(call);
     }
 }
@@ -217,20 +217,21 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
     struct raft_http_call *call = context;
     call->is_pending = false;
 
-    if (call->admitted.admission != NULL) {
+    if (call->admitted.admission != nullptr) {
         /* An outcome that comes during the delivery is that of an earlier request with this name.
          * It says nothing about the speed of commits. */
         bool was_committed = status == RAFT_REPLY_OK && call != call->http->delivered;
         raft_admission_end(&call->admitted, was_committed, raft_clock_ms());
     }
 
-    if (call->connection == NULL) { /* It was answered at its deadline, or the client has left. */
+    if (call->connection ==
+        nullptr) { /* It was answered at its deadline, or the client has left. */
         raft_http_call_free(call);
         return;
     }
 
     raft_http_end_waiting(call);
-    if (call->probed != NULL && status != RAFT_REPLY_BUSY) {
+    if (call->probed != nullptr && status != RAFT_REPLY_BUSY) {
         call->probed(call, status == RAFT_REPLY_OK);
         return;
     }
@@ -239,7 +240,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
         raft_http_note_overload(call->http);
     }
 
-    if (status == RAFT_REPLY_DISK_FULL && call->removal != NULL) {
+    if (status == RAFT_REPLY_DISK_FULL && call->removal != nullptr) {
         raft_http_removal_refused(call);
         return;
     }
@@ -249,7 +250,7 @@ void raft_http_outcome(void *context, enum raft_reply_status status, raft_index 
         return;
     }
 
-    if (call->removal != NULL) {
+    if (call->removal != nullptr) {
         raft_http_removal_wake(call->http);
     }
 
@@ -310,7 +311,7 @@ static void add_path(struct raft_buffer *to, const struct raft_http_call *call)
         char code[4];
 
         /* A slash beside a dot is encoded, so that the path has no segment "." or "..". */
-        if (is_only_dots || memchr(plain, rest[i], sizeof plain - 1) == NULL ||
+        if (is_only_dots || memchr(plain, rest[i], sizeof plain - 1) == nullptr ||
             (rest[i] == '/' && is_beside_dot)) {
             (void)snprintf(code, sizeof code, "%%%02X", (unsigned char)rest[i]);
             raft_buffer_add(to, code, sizeof code - 1);
@@ -332,7 +333,7 @@ static bool try_redirect(struct raft_http_call *call)
         return false;
     }
 
-    struct raft_buffer location = {.data = NULL};
+    struct raft_buffer location = {.data = nullptr};
     raft_buffer_add(&location, leader, strlen(leader));
     add_path(&location, call);
     raft_buffer_add(&location, query, query_bytes);

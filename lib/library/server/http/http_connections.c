@@ -57,8 +57,9 @@ static void open_connection(struct raft_http *http, int fd)
     connection->readable = event_new(base, fd, EV_READ | EV_PERSIST, note_input, connection);
     connection->writable = event_new(base, fd, EV_WRITE, handle_writable, connection);
     connection->out = evbuffer_new();
-    ASSERT(connection->readable != NULL && connection->writable != NULL && connection->out != NULL);
-    int failed = event_add(connection->readable, NULL);
+    ASSERT(connection->readable != nullptr && connection->writable != nullptr &&
+           connection->out != nullptr);
+    int failed = event_add(connection->readable, nullptr);
     ASSERT(failed == 0);
 
     connection->since = raft_clock_ms();
@@ -80,7 +81,7 @@ void raft_http_connections_accept(evutil_socket_t listener, short what, void *co
     struct raft_http *http = context;
     (void)what;
     for (int i = 0; i < ACCEPTED_MAX && !http->is_paused; i++) {
-        int fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
         if (fd >= 0) {
             open_connection(http, fd);
             if (http->connections_count >= http->options.connections_max && !close_oldest(http)) {
@@ -105,7 +106,7 @@ static void end_request(struct raft_http_connection *connection)
 void raft_http_connection_close(struct raft_http_connection *connection)
 {
     struct raft_http *http = connection->http;
-    if (connection->call != NULL) {
+    if (connection->call != nullptr) {
         raft_http_call_end(connection->call);
     }
 
@@ -126,23 +127,23 @@ void raft_http_connection_close(struct raft_http_connection *connection)
 /* Closes the connection whose client has been silent longest; returns false if there is none. */
 static bool close_oldest(struct raft_http *http)
 {
-    struct raft_http_connection *oldest = NULL;
+    struct raft_http_connection *oldest = nullptr;
     for (struct raft_http_connection *connection = LIST_FIRST(&http->connections);
-         connection != NULL; connection = LIST_NEXT(connection, link)) {
+         connection != nullptr; connection = LIST_NEXT(connection, link)) {
         bool has_call =
             connection->phase == RAFT_HTTP_WAITING || connection->phase == RAFT_HTTP_ANSWERING;
 
         /* The list has the newest connection first, so of equally silent ones the oldest is
          * chosen. */
-        if (!has_call && (oldest == NULL || connection->since <= oldest->since)) {
+        if (!has_call && (oldest == nullptr || connection->since <= oldest->since)) {
             oldest = connection;
         }
     }
 
-    if (oldest != NULL) {
+    if (oldest != nullptr) {
         raft_http_connection_close(oldest);
     }
-    return oldest != NULL;
+    return oldest != nullptr;
 }
 
 /* -- input --------------------------------------------------------------------------------------*/
@@ -241,7 +242,7 @@ static bool write_out(struct raft_http_connection *connection)
     while (evbuffer_get_length(out) > 0) {
         struct evbuffer_iovec extents[EXTENTS_MAX];
         struct iovec parts[EXTENTS_MAX];
-        int count = evbuffer_peek(out, -1, NULL, extents, EXTENTS_MAX);
+        int count = evbuffer_peek(out, -1, nullptr, extents, EXTENTS_MAX);
         count = MIN(count, EXTENTS_MAX);
         for (int i = 0; i < count; i++) {
             parts[i] = (struct iovec){extents[i].iov_base, extents[i].iov_len};
@@ -269,12 +270,12 @@ void raft_http_connection_send(struct raft_http_connection *connection)
 {
     connection->has_left = !write_out(connection);
 
-    bool is_answered = connection->phase == RAFT_HTTP_ANSWERING && connection->call == NULL;
+    bool is_answered = connection->phase == RAFT_HTTP_ANSWERING && connection->call == nullptr;
     bool has_more_work = connection->has_left || connection->is_ending || connection->is_paused ||
                          connection->later.bytes > 0;
 
     if (!connection->has_left && evbuffer_get_length(connection->out) > 0) {
-        int failed = event_add(connection->writable, NULL);
+        int failed = event_add(connection->writable, nullptr);
         ASSERT(failed == 0);
     } else if (is_answered && !has_more_work) {
         begin_idle(connection);
@@ -287,11 +288,11 @@ void raft_http_connection_send(struct raft_http_connection *connection)
 static void begin_next(struct raft_http_connection *connection)
 {
     struct raft_buffer later = connection->later;
-    connection->later = (struct raft_buffer){.data = NULL};
+    connection->later = (struct raft_buffer){.data = nullptr};
     begin_idle(connection);
 
     if (connection->is_paused) {
-        int failed = event_add(connection->readable, NULL);
+        int failed = event_add(connection->readable, nullptr);
         ASSERT(failed == 0);
         connection->is_paused = false;
     }
@@ -312,7 +313,7 @@ static void handle_writable(evutil_socket_t fd, short what, void *context)
         raft_http_connection_close(connection);
     } else if (evbuffer_get_length(connection->out) > 0) {
         raft_http_connection_send(connection);
-    } else if (connection->call != NULL) {
+    } else if (connection->call != nullptr) {
         raft_http_answer_more(connection->call);
     } else if (connection->is_ending) {
         raft_http_connection_close(connection);
@@ -363,7 +364,7 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
 
     uint64_t now = raft_clock_ms();
     struct raft_http_connection *connection = LIST_FIRST(&http->connections);
-    while (connection != NULL) {
+    while (connection != nullptr) {
         struct raft_http_connection *next = LIST_NEXT(connection, link);
         if (has_timed_out(connection, now)) {
             end_timed_out(connection);
@@ -383,8 +384,9 @@ void raft_http_connections_sweep(evutil_socket_t fd, short what, void *context)
 bool raft_http_is_sending(const struct raft_http *http)
 {
     for (const struct raft_http_connection *connection = LIST_FIRST(&http->connections);
-         connection != NULL; connection = LIST_NEXT(connection, link)) {
-        bool has_more_pieces = connection->phase == RAFT_HTTP_ANSWERING && connection->call != NULL;
+         connection != nullptr; connection = LIST_NEXT(connection, link)) {
+        bool has_more_pieces =
+            connection->phase == RAFT_HTTP_ANSWERING && connection->call != nullptr;
         if (!connection->has_left &&
             (has_more_pieces || evbuffer_get_length(connection->out) > 0)) {
             return true;

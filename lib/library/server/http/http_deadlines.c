@@ -23,7 +23,7 @@ enum { STALL_LIMITS = 10 };
 static void arm_timer(struct raft_http *http)
 {
     const struct raft_http_call *first = TAILQ_FIRST(&http->waiting);
-    if (first == NULL || http->frozen_since != 0) {
+    if (first == nullptr || http->frozen_since != 0) {
         (void)event_del(http->expire); /* If that fails, the timer finds nothing to do. */
         return;
     }
@@ -44,11 +44,11 @@ static void set_deadline(struct raft_http_call *call, uint32_t ms)
     call->deadline = raft_clock_ms() + ms;
     call->waits_since = raft_shm_now(http->server->options.shm);
 
-    while (earlier != NULL && earlier->deadline > call->deadline) {
+    while (earlier != nullptr && earlier->deadline > call->deadline) {
         earlier = TAILQ_PREV(earlier, raft_http_calls, link);
     }
 
-    if (earlier != NULL) {
+    if (earlier != nullptr) {
         TAILQ_INSERT_AFTER(&http->waiting, earlier, call, link);
     } else {
         TAILQ_INSERT_HEAD(&http->waiting, call, link);
@@ -148,7 +148,7 @@ static void end_waits(struct raft_http *http, uint64_t until, const char *reason
     while (!TAILQ_EMPTY(&http->waiting) && TAILQ_FIRST(&http->waiting)->deadline <= until) {
         struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
         raft_http_end_waiting(call);
-        if (call->probed != NULL && until != UINT64_MAX) { /* A probe fails, or a pause ends. */
+        if (call->probed != nullptr && until != UINT64_MAX) { /* A probe fails, or a pause ends. */
             call->probed(call, false);
             continue;
         }
@@ -180,7 +180,7 @@ void raft_http_freeze(struct raft_http *http, bool is_frozen)
     if (is_frozen) {
         http->frozen_since = now;
     } else {
-        for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != NULL;
+        for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != nullptr;
              call = TAILQ_NEXT(call, link)) {
             uint64_t arrived = call->deadline - http->options.answer_ms;
             uint64_t frozen_since = arrived > http->frozen_since ? arrived : http->frozen_since;
@@ -189,7 +189,7 @@ void raft_http_freeze(struct raft_http *http, bool is_frozen)
         http->frozen_since = 0;
     }
 
-    if (http->listener != NULL) {
+    if (http->listener != nullptr) {
         arm_timer(http);
     }
 }

@@ -27,7 +27,7 @@
 void raft_http_guard_identify(struct raft_http_connection *connection)
 {
     const struct raft_http *http = connection->http;
-    if (!http->options.open && http->options.token == NULL) {
+    if (!http->options.open && http->options.token == nullptr) {
         connection->has_user = raft_account_find(http->diag, connection->fd, &connection->user);
     }
 }
@@ -35,10 +35,11 @@ void raft_http_guard_identify(struct raft_http_connection *connection)
 /* Refuses a request that names another cluster, and returns false. */
 static bool check_cluster(struct raft_http_call *call)
 {
-    const char *wanted = raft_http_find_header(&call->connection->reader, "X-Raft-Cluster", NULL);
+    const char *wanted =
+        raft_http_find_header(&call->connection->reader, "X-Raft-Cluster", nullptr);
     char own[17];
     (void)snprintf(own, sizeof own, "%016" PRIx64, call->http->cluster);
-    if (wanted == NULL || call->http->cluster == 0 || strcasecmp(wanted, own) == 0) {
+    if (wanted == nullptr || call->http->cluster == 0 || strcasecmp(wanted, own) == 0) {
         return true;
     }
 
@@ -56,8 +57,9 @@ static bool is_own_user(const struct raft_http_connection *connection)
 /* The reason is in a header, and also in the body, where people see it. */
 static void refuse_user(struct raft_http_call *call)
 {
-    enum raft_http_error_style style =
-        call->route != NULL ? call->route->error_style : raft_http_default_error_style(call->http);
+    enum raft_http_error_style style = call->route != nullptr
+                                           ? call->route->error_style
+                                           : raft_http_default_error_style(call->http);
 
     char reason[320];
     char client[48] = "a client whose user is not known";
@@ -89,7 +91,7 @@ static void refuse_user(struct raft_http_call *call)
 bool raft_http_guard(struct raft_http_call *call)
 {
     const struct raft_http_reader *reader = &call->connection->reader;
-    if (call->http->options.token != NULL) {
+    if (call->http->options.token != nullptr) {
         if (raft_http_has_token(reader, call->http->options.token)) {
             return check_cluster(call);
         }

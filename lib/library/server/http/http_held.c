@@ -66,11 +66,11 @@ static struct raft_http_call *call_of(const struct raft_gate_input *input)
     return (struct raft_http_call *)((char *)input - offsetof(struct raft_http_call, input));
 }
 
-/* Returns the copy of the command, which the caller frees; NULL = the call was not held. */
+/* Returns the copy of the command, which the caller frees; nullptr = the call was not held. */
 static void *end_holding(struct raft_http_call *call)
 {
     if (!call->is_held) {
-        return NULL;
+        return nullptr;
     }
 
     call->is_held = false;
@@ -103,7 +103,7 @@ static void deliver(struct raft_gate_input *input)
         raft_node_submit(node, command, raft_http_outcome, call);
     }
 
-    http->delivered = NULL;
+    http->delivered = nullptr;
     free(copy);
 }
 
@@ -145,7 +145,7 @@ bool raft_http_has_left(const struct raft_http_call *call)
 void raft_http_prune(struct raft_http *http)
 {
     struct raft_http_call *call = TAILQ_FIRST(&http->waiting);
-    while (call != NULL) {
+    while (call != nullptr) {
         struct raft_http_call *after = TAILQ_NEXT(call, link);
         if (call->is_held && raft_http_has_left(call)) {
             raft_http_connection_close(call->connection); /* This ends the call too. */
@@ -157,14 +157,14 @@ void raft_http_prune(struct raft_http *http)
 struct raft_json *raft_http_render_held(const struct raft_http *http)
 {
     struct raft_json *list = raft_json_array();
-    for (const struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != NULL;
+    for (const struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != nullptr;
          call = TAILQ_NEXT(call, link)) {
         if (!call->is_held) {
             continue;
         }
 
         char path[PATH_TEXT];
-        struct raft_json *row = raft_json_add_object(list, NULL);
+        struct raft_json *row = raft_json_add_object(list, nullptr);
         raft_text_escape((struct raft_span){call->target, strlen(call->target)}, path, sizeof path);
         raft_json_add_string(row, "method", call->method);
         raft_json_add_string(row, "path", path);

@@ -18,7 +18,7 @@ const struct raft_http_route raft_http_kv_routes[] = {
     {RAFT_HTTP_GET_OR_HEAD, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_GET},
     {RAFT_HTTP_PUT, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_PUT},
     {RAFT_HTTP_DELETE, "/kv/", "kv", RAFT_HTTP_STYLE_ERROR, run, RAFT_KV_DEL},
-    {RAFT_HTTP_GET_OR_HEAD, "/kv", NULL, RAFT_HTTP_STYLE_ERROR, raft_http_list_keys, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/kv", nullptr, RAFT_HTTP_STYLE_ERROR, raft_http_list_keys, 0},
     {0},
 };
 
@@ -52,7 +52,7 @@ static void answer_update(struct raft_http_call *call, struct raft_span bytes)
 {
     struct raft_kv_result result;
     if (decode_or_refuse(call, bytes, &result)) {
-        raft_http_answer(call, 204, NULL);
+        raft_http_answer(call, 204, nullptr);
     }
 }
 
@@ -61,9 +61,9 @@ static void answer_update(struct raft_http_call *call, struct raft_span bytes)
 static bool check_parameters(struct raft_http_call *call)
 {
     static const char *const names[] = {"cas",       "acquire", "release", "prevExist", "prevValue",
-                                        "prevIndex", "ttl",     "refresh", NULL};
+                                        "prevIndex", "ttl",     "refresh", nullptr};
     const char *name = raft_http_find_parameter(call, names);
-    if (name == NULL) {
+    if (name == nullptr) {
         return true;
     }
 

@@ -16,7 +16,7 @@ enum { CURSOR_DIGITS_MAX = 2 * RAFT_KV_CURSOR_BYTES_MAX };
 
 static void add_key(struct raft_json *keys, struct raft_span key)
 {
-    struct raft_json *item = raft_json_add_object(keys, NULL);
+    struct raft_json *item = raft_json_add_object(keys, nullptr);
     raft_json_add_bytes(item, "key", key.data, key.bytes);
 
     if (!raft_json_is_text(key)) {
@@ -30,7 +30,7 @@ static void add_cursor(struct raft_json *json, struct raft_span cursor)
 {
     char digits[CURSOR_DIGITS_MAX + 1];
     raft_serializer_put_hex(cursor, digits);
-    raft_json_add_string(json, "cursor", cursor.bytes > 0 ? digits : NULL);
+    raft_json_add_string(json, "cursor", cursor.bytes > 0 ? digits : nullptr);
 }
 
 static void answer_page(struct raft_http_call *call, struct raft_span result)
@@ -68,7 +68,7 @@ static bool read_cursor(const struct raft_http_call *call, uint8_t cursor[RAFT_K
 static bool check_app(struct raft_http_call *call)
 {
     const char *app = call->http->options.app;
-    if (app == NULL || strcmp(app, "kv") != 0) {
+    if (app == nullptr || strcmp(app, "kv") != 0) {
         raft_http_refuse(call, 404, "cannot list keys: this node does not run the kv app");
         return false;
     }
@@ -88,7 +88,7 @@ void raft_http_list_keys(struct raft_http_call *call)
     }
 
     /* A misspelled prefix would select all keys, and the caller may be about to delete them. */
-    if (!raft_http_has_only_parameters(call, (const char *const[]){"prefix", "cursor", NULL})) {
+    if (!raft_http_has_only_parameters(call, (const char *const[]){"prefix", "cursor", nullptr})) {
         raft_http_refuse(call, 400, "unknown query parameter: use only prefix and cursor");
         return;
     }

@@ -19,9 +19,9 @@ static void change_members(struct raft_http_call *call);
 static void change_leader(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_members_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/members", NULL, RAFT_HTTP_STYLE_ERROR, list_members, 0},
-    {RAFT_HTTP_PUT, "/members", NULL, RAFT_HTTP_STYLE_ERROR, change_members, 0},
-    {RAFT_HTTP_PUT, "/leader", NULL, RAFT_HTTP_STYLE_ERROR, change_leader, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/members", nullptr, RAFT_HTTP_STYLE_ERROR, list_members, 0},
+    {RAFT_HTTP_PUT, "/members", nullptr, RAFT_HTTP_STYLE_ERROR, change_members, 0},
+    {RAFT_HTTP_PUT, "/leader", nullptr, RAFT_HTTP_STYLE_ERROR, change_leader, 0},
     {0},
 };
 
@@ -47,49 +47,50 @@ static bool is_refusal(const char *name, enum raft_refusal refusal)
     return strcmp(name, raft_refusal_name(refusal)) == 0;
 }
 
-/* Returns a key of the object that is not in `known`, a list that ends with NULL; NULL = none. */
+/* Returns a key of the object that is not in `known`, a list that ends with nullptr; nullptr =
+ * none. */
 static const char *find_unknown_key(const struct raft_json *object, const char *const *known)
 {
-    const char *key = NULL;
-    for (size_t i = 0; (key = raft_json_key(object, i)) != NULL; i++) {
+    const char *key = nullptr;
+    for (size_t i = 0; (key = raft_json_key(object, i)) != nullptr; i++) {
         size_t at = 0;
-        while (known[at] != NULL && strcmp(known[at], key) != 0) {
+        while (known[at] != nullptr && strcmp(known[at], key) != 0) {
             at++;
         }
-        if (known[at] == NULL) {
+        if (known[at] == nullptr) {
             break;
         }
     }
     return key;
 }
 
-/* Warns of an unknown key, and of the id `repeated` (NULL = none). They are no errors, because
+/* Warns of an unknown key, and of the id `repeated` (nullptr = none). They are no errors, because
  * scripts may send them. */
 static void add_warning(struct raft_json *answer, const struct raft_json *body,
                         const char *repeated)
 {
     /* "index", "committed" and "joint" come with an answer of GET /members that is sent back. */
-    static const char *const outer[] = {"members", "force", "index", "committed", "joint", NULL};
-    static const char *const inner[] = {"id", "as", "endpoint", "http", NULL};
+    static const char *const outer[] = {"members", "force", "index", "committed", "joint", nullptr};
+    static const char *const inner[] = {"id", "as", "endpoint", "http", nullptr};
 
     const struct raft_json *members = raft_json_get(body, "members");
     const char *key = find_unknown_key(body, outer);
     char text[256] = "";
-    for (size_t i = 0; key == NULL && i < raft_json_count(members); i++) {
+    for (size_t i = 0; key == nullptr && i < raft_json_count(members); i++) {
         key = find_unknown_key(raft_json_at(members, i), inner);
     }
 
-    if (key != NULL) {
+    if (key != nullptr) {
         (void)snprintf(text, sizeof text,
                        "the key %.64s is ignored: expected members and force, and in a member id, "
                        "as, endpoint and http",
                        key);
     }
 
-    if (repeated != NULL) {
+    if (repeated != nullptr) {
         raft_text_append(text, sizeof text,
                          "%s%s is named more than once: check the result with GET /members",
-                         key != NULL ? "; " : "", repeated);
+                         key != nullptr ? "; " : "", repeated);
     }
 
     if (text[0] != '\0') {
@@ -107,7 +108,7 @@ static void try_change(struct raft_http_call *call, bool unused)
     (void)unused;
 
     struct raft_json *body = raft_http_body(call, true);
-    if (body == NULL) {
+    if (body == nullptr) {
         return;
     }
 
@@ -139,7 +140,7 @@ static void try_change(struct raft_http_call *call, bool unused)
     } else {
         struct raft_json *done = raft_json_object();
         raft_json_add_integer(done, "index", raft_json_integer(answer, "index", 0));
-        add_warning(done, body, raft_json_string(answer, "repeated", NULL));
+        add_warning(done, body, raft_json_string(answer, "repeated", nullptr));
         raft_http_answer_json(call, 200, done);
     }
 
@@ -169,7 +170,7 @@ static void change_leader(struct raft_http_call *call)
     }
 
     struct raft_json *body = raft_http_body(call, true);
-    if (body == NULL) {
+    if (body == nullptr) {
         return;
     }
 

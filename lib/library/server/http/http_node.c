@@ -18,9 +18,9 @@ static void answer_status(struct raft_http_call *call);
 static void answer_health(struct raft_http_call *call);
 
 const struct raft_http_route raft_http_node_routes[] = {
-    {RAFT_HTTP_GET_OR_HEAD, "/status", NULL, RAFT_HTTP_STYLE_ERROR, answer_status, 0},
-    {RAFT_HTTP_GET_OR_HEAD, "/health", NULL, RAFT_HTTP_STYLE_ERROR, answer_health, 0},
-    {RAFT_HTTP_GET_OR_HEAD, "/metrics", NULL, RAFT_HTTP_STYLE_ERROR, raft_http_metrics, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/status", nullptr, RAFT_HTTP_STYLE_ERROR, answer_status, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/health", nullptr, RAFT_HTTP_STYLE_ERROR, answer_health, 0},
+    {RAFT_HTTP_GET_OR_HEAD, "/metrics", nullptr, RAFT_HTTP_STYLE_ERROR, raft_http_metrics, 0},
     {0},
 };
 
@@ -37,12 +37,12 @@ static void add_differences(struct raft_http_call *call, struct raft_json *json)
     struct raft_json *lost = raft_json_add_array(json, "data_lost");
     uint32_t count = raft_server_differences(call->http->server, list);
     for (uint32_t i = 0; i < count; i++) {
-        raft_json_add_id(list[i].lost != 0 ? lost : differs, NULL, 'n', list[i].node);
+        raft_json_add_id(list[i].lost != 0 ? lost : differs, nullptr, 'n', list[i].node);
     }
 }
 
-/* Returns what a running node waits for, or what an operator must do; NULL = nothing. The result is
- * `text` only if it describes a wait. `leader` is 0 if there is none. */
+/* Returns what a running node waits for, or what an operator must do; nullptr = nothing. The result
+ * is `text` only if it describes a wait. `leader` is 0 if there is none. */
 static const char *find_warning(const struct raft_server *server, raft_id leader,
                                 char text[RAFT_ADVICE_TEXT])
 {
@@ -55,8 +55,8 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
         return "messages with another key are dropped";
     }
 
-    const char *name_trouble = leader == 0 ? raft_discovery_cause(server->discovery) : NULL;
-    if (name_trouble != NULL) {
+    const char *name_trouble = leader == 0 ? raft_discovery_cause(server->discovery) : nullptr;
+    if (name_trouble != nullptr) {
         if (!raft_node_wait_is_for_vote(wait.kind) && wait.kind != RAFT_WAIT_REPAIRS) {
             return name_trouble;
         }
@@ -76,7 +76,7 @@ static const char *find_warning(const struct raft_server *server, raft_id leader
     }
 
     if (!has_own_difference) {
-        return NULL;
+        return nullptr;
     }
 
     if (list[0].lost != 0 && server->options.node.founds_late) {
@@ -121,7 +121,7 @@ static bool explain_space(const struct raft_server *server, struct raft_shm_caus
     return false;
 }
 
-/* Says why the node cannot work; NULL = no reason is known. */
+/* Says why the node cannot work; nullptr = no reason is known. */
 static const char *find_cause(const struct raft_server *server, struct raft_shm_cause *cause)
 {
     raft_shm_cause(server->options.shm, server->options.slot, &server->publisher.record, cause);
@@ -131,14 +131,14 @@ static const char *find_cause(const struct raft_server *server, struct raft_shm_
 
     /* find_warning() explains these causes in more detail. */
     bool is_warning = raft_shm_cause_has_advice(cause, &server->publisher.record);
-    return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : NULL;
+    return cause->kind != RAFT_SHM_CAUSE_NONE && !is_warning ? cause->text : nullptr;
 }
 
 static void add_members(struct raft_json *json, const struct raft_config *config)
 {
     struct raft_json *members = raft_json_add_array(json, "members");
     for (uint32_t i = 0; i < config->count; i++) {
-        raft_json_add_id(members, NULL, 'n', config->members[i].id);
+        raft_json_add_id(members, nullptr, 'n', config->members[i].id);
     }
 }
 
@@ -146,7 +146,7 @@ static void add_founding(struct raft_json *json, uint64_t founding)
 {
     char text[24];
     (void)snprintf(text, sizeof text, "%016llx", (unsigned long long)founding);
-    raft_json_add_string(json, "founding", founding != 0 ? text : NULL);
+    raft_json_add_string(json, "founding", founding != 0 ? text : nullptr);
 }
 
 static void answer_status(struct raft_http_call *call)
@@ -165,15 +165,15 @@ static void answer_status(struct raft_http_call *call)
     bool has_leader_http = raft_http_find_leader(call, leader_http, sizeof leader_http);
 
     raft_json_add_string(json, "role",
-                         known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : NULL);
+                         known & RAFT_KNOWN_ROLE ? role_names[status.core.role] : nullptr);
     raft_json_add_known(json, "term", known & RAFT_KNOWN_TERM, (int64_t)status.core.term);
     raft_json_add_id(json, "id", 'n', status.core.id);
     raft_json_add_id(json, "leader", 'n', leader_id);
-    raft_json_add_string(json, "leader_http", has_leader_http ? leader_http : NULL);
+    raft_json_add_string(json, "leader_http", has_leader_http ? leader_http : nullptr);
     raft_json_add_string(json, "app", call->http->options.app);
     enum raft_substate substate = raft_server_substate(&server->publisher, &status.core);
     raft_json_add_string(json, "substate",
-                         known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(substate) : NULL);
+                         known & RAFT_KNOWN_SUBSTATE ? raft_substate_name(substate) : nullptr);
     raft_json_add_id(json, "voted_for", 'n', known & RAFT_KNOWN_VOTE ? status.core.vote : 0);
     raft_json_add_known(json, "commit", known & RAFT_KNOWN_COMMIT, (int64_t)status.core.commit);
     raft_json_add_known(json, "applied", known & RAFT_KNOWN_APPLIED, (int64_t)status.applied);
@@ -189,17 +189,17 @@ static void answer_status(struct raft_http_call *call)
     raft_json_add_bool(json, "lacks_vote", raft_shm_lacks_vote(&server->publisher.record));
     add_founding(json, raft_node_founding(server->node));
 
-    raft_json_add_string(json, "cause",
-                         cause_text != NULL ? cause_text
-                                            : find_warning(server, status.core.leader, wait_text));
+    raft_json_add_string(
+        json, "cause",
+        cause_text != nullptr ? cause_text : find_warning(server, status.core.leader, wait_text));
 
     raft_http_answer_json(call, 200, json);
 }
 
 /* What a node knows about itself. The texts may point into the structure. */
 struct health {
-    const char *reason; /* why it cannot serve clients; NULL = none is known */
-    const char *text;   /* the cause, which a healthy node can have too; NULL = none */
+    const char *reason; /* why it cannot serve clients; nullptr = none is known */
+    const char *text;   /* the cause, which a healthy node can have too; nullptr = none */
     struct raft_shm_cause cause;
     char wait_text[RAFT_ADVICE_TEXT];
 };
@@ -212,11 +212,11 @@ static void find_health(const struct raft_server *server, struct health *health)
     const char *warning = find_warning(server, status.core.leader, health->wait_text);
     const char *text = find_cause(server, &health->cause);
 
-    const char *reason = NULL;
+    const char *reason = nullptr;
     bool is_unknown = (status.unknown & RAFT_KNOWN_LEADER) != 0;
     if (status.core.leader == 0 || is_unknown) {
         reason = is_unknown ? "the leader is not known" : "there is no leader";
-        if (text == NULL) {
+        if (text == nullptr) {
             text = warning;
         }
     } else if (status.core.disk_full) {
@@ -231,10 +231,10 @@ static void find_health(const struct raft_server *server, struct health *health)
     bool is_about_other_node =
         is_wait_warning && (kind == RAFT_WAIT_FOREIGN || kind == RAFT_WAIT_UPGRADE);
     if (status.core.leader != 0 && is_about_other_node) {
-        if (text == NULL) {
+        if (text == nullptr) {
             text = warning;
         }
-    } else if (reason == NULL) {
+    } else if (reason == nullptr) {
         reason = warning;
     }
 
@@ -249,20 +249,20 @@ static void finish_health(struct raft_http_call *call, bool can_read)
     struct health health;
     find_health(server, &health);
 
-    if (health.reason == NULL && !can_read) {
+    if (health.reason == nullptr && !can_read) {
         health.reason = raft_node_is_behind(server->node)
                             ? "this node has not applied all committed entries"
                             : "no leader with a majority has answered this node in time";
     }
 
-    if (health.reason != NULL) {
+    if (health.reason != nullptr) {
         raft_http_refuse_for(call, 503, health.reason, health.text);
         return;
     }
 
     struct raft_json *json = raft_json_object();
     raft_json_add_bool(json, "healthy", true);
-    if (health.text != NULL) {
+    if (health.text != nullptr) {
         raft_json_add_string(json, "cause", health.text);
     }
     raft_http_answer_json(call, 200, json);
@@ -274,7 +274,7 @@ static void answer_health(struct raft_http_call *call)
 {
     struct health health;
     find_health(call->http->server, &health);
-    if (health.reason != NULL) {
+    if (health.reason != nullptr) {
         raft_http_refuse_for(call, 503, health.reason, health.text);
     } else {
         raft_http_probe(call, finish_health);

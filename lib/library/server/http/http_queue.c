@@ -120,13 +120,13 @@ static void submit_body(struct raft_http_call *call)
 {
     enum raft_queue_op op = (enum raft_queue_op)call->route->op;
     struct raft_json *body = raft_http_body(call, false);
-    if (body == NULL) {
+    if (body == nullptr) {
         return;
     }
 
-    const char *topic = raft_json_string(body, "topic", NULL);
-    const char *message = op == RAFT_QUEUE_PUT ? raft_json_string(body, "message", NULL) : "";
-    if (topic == NULL || message == NULL) {
+    const char *topic = raft_json_string(body, "topic", nullptr);
+    const char *message = op == RAFT_QUEUE_PUT ? raft_json_string(body, "message", nullptr) : "";
+    if (topic == nullptr || message == nullptr) {
         raft_http_refuse(call, 400,
                          op == RAFT_QUEUE_PUT
                              ? "the body must be an object with texts \"topic\", \"message\""

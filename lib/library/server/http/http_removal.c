@@ -31,7 +31,7 @@ void raft_http_submit_removal(struct raft_http_call *call, struct raft_span comm
                                                 struct raft_span result))
 {
     /* Another app may have the name of a built-in one, and need not say what it removes. */
-    if (call->removal == NULL && raft_app_is_builtin(call->http->server->options.app)) {
+    if (call->removal == nullptr && raft_app_is_builtin(call->http->server->options.app)) {
         call->removal = raft_malloc(sizeof *call->removal + command.bytes);
         call->removal->absent = absent;
         call->removal->bytes = command.bytes;
@@ -121,18 +121,18 @@ void raft_http_removal_wake(struct raft_http *http)
         return;
     }
 
-    struct raft_http_call *oldest = NULL;
-    for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != NULL;
+    struct raft_http_call *oldest = nullptr;
+    for (struct raft_http_call *call = TAILQ_FIRST(&http->waiting); call != nullptr;
          call = TAILQ_NEXT(call, link)) {
         if (call->probed != retry) {
             continue;
         }
-        if (oldest == NULL || call->connection->since < oldest->connection->since) {
+        if (oldest == nullptr || call->connection->since < oldest->connection->since) {
             oldest = call;
         }
     }
 
-    if (oldest != NULL) {
+    if (oldest != nullptr) {
         raft_http_end_waiting(oldest);
         raft_http_pause(oldest, 0, retry);
     }

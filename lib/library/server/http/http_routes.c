@@ -37,11 +37,11 @@ static size_t read_character(const char *path, char *character)
     }
 
     const char digits[] = {path[1], path[2], '\0'};
-    *character = (char)strtoul(digits, NULL, 16);
+    *character = (char)strtoul(digits, nullptr, 16);
     return 3; /* the % and two digits */
 }
 
-/* Returns what follows the prefix in the path, or NULL. %6B is the same as k, because k is not
+/* Returns what follows the prefix in the path, or nullptr. %6B is the same as k, because k is not
  * reserved (RFC 3986, 2.3); %2F is not the same as a slash. */
 static const char *skip_prefix(const char *path, const char *prefix)
 {
@@ -49,7 +49,7 @@ static const char *skip_prefix(const char *path, const char *prefix)
         char sent;
         size_t bytes = read_character(path, &sent);
         if (sent != *prefix || (sent == '/' && bytes > 1)) {
-            return NULL;
+            return nullptr;
         }
         path += bytes;
     }
@@ -64,7 +64,8 @@ static bool matches_path(const struct raft_http_route *route, const struct raft_
 {
     const char *app = call->http->options.app;
     const char *rest = skip_prefix(path, route->path);
-    if (rest == NULL || (route->app != NULL && (app == NULL || strcmp(app, route->app) != 0))) {
+    if (rest == nullptr ||
+        (route->app != nullptr && (app == nullptr || strcmp(app, route->app) != 0))) {
         return false;
     }
 
@@ -103,8 +104,8 @@ size_t raft_http_parameter(const struct raft_http_call *call, const char *name, 
                            size_t room)
 {
     const char *at = call->target + strcspn(call->target, "?#");
-    const char *equals = NULL;
-    while (equals == NULL || *equals != '=') {
+    const char *equals = nullptr;
+    while (equals == nullptr || *equals != '=') {
         if (*at == '\0' || *at == '#') {
             return 0;
         }
@@ -123,16 +124,16 @@ size_t raft_http_parameter(const struct raft_http_call *call, const char *name, 
     return bytes;
 }
 
-/* Returns the name in the list that a parameter of so many bytes has, or NULL. */
+/* Returns the name in the list that a parameter of so many bytes has, or nullptr. */
 static const char *find_name(const char *parameter, size_t bytes, const char *const *names)
 {
-    for (; *names != NULL; names++) {
+    for (; *names != nullptr; names++) {
         const char *rest = skip_prefix(parameter, *names);
-        if (rest != NULL && (*rest == '=' || rest == parameter + bytes)) {
+        if (rest != nullptr && (*rest == '=' || rest == parameter + bytes)) {
             return *names;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 bool raft_http_has_only_parameters(const struct raft_http_call *call, const char *const *names)
@@ -140,7 +141,7 @@ bool raft_http_has_only_parameters(const struct raft_http_call *call, const char
     const char *at = call->target + strcspn(call->target, "?#");
     while (*at != '\0' && *at != '#') {
         size_t bytes = strcspn(++at, "&#");
-        if (bytes > 0 && find_name(at, bytes, names) == NULL) {
+        if (bytes > 0 && find_name(at, bytes, names) == nullptr) {
             return false;
         }
         at += bytes;
@@ -155,13 +156,13 @@ const char *raft_http_find_parameter(const struct raft_http_call *call, const ch
     while (*at != '\0' && *at != '#') {
         size_t bytes = strcspn(++at, "&#");
         const char *name = find_name(at, bytes, names);
-        if (name != NULL) {
+        if (name != nullptr) {
             return name;
         }
         at += bytes;
     }
 
-    return NULL;
+    return nullptr;
 }
 
 /* Refuses an update with an unsupported header, and then returns false. Ignoring the header would
@@ -170,21 +171,21 @@ static bool check_update_headers(struct raft_http_call *call)
 {
     static const struct {
         const char *name;
-        const char *harmless; /* a value that changes nothing; NULL = none */
+        const char *harmless; /* a value that changes nothing; nullptr = none */
         int code;
         const char *reason;
     } rows[] = {
-        {"Content-Range", NULL, 400, "Content-Range is not supported: send the whole value"},
+        {"Content-Range", nullptr, 400, "Content-Range is not supported: send the whole value"},
         {"Content-Encoding", "identity", 415,
          "Content-Encoding is not supported: send the body uncompressed"},
-        {"If-Match", NULL, 501, "If-Match is not supported for an update"},
-        {"If-None-Match", NULL, 501, "If-None-Match is not supported for an update"},
+        {"If-Match", nullptr, 501, "If-Match is not supported for an update"},
+        {"If-None-Match", nullptr, 501, "If-None-Match is not supported for an update"},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const char *value = raft_http_find_header(&call->connection->reader, rows[i].name, NULL);
-        bool is_harmless =
-            value == NULL || (rows[i].harmless != NULL && strcasecmp(value, rows[i].harmless) == 0);
+        const char *value = raft_http_find_header(&call->connection->reader, rows[i].name, nullptr);
+        bool is_harmless = value == nullptr || (rows[i].harmless != nullptr &&
+                                                strcasecmp(value, rows[i].harmless) == 0);
         if (!is_harmless) {
             raft_http_refuse(call, rows[i].code, rows[i].reason);
             return false;
@@ -205,14 +206,14 @@ static void route_call(struct raft_http_call *call)
     }
 
     char *path = strndup(call->target, strcspn(call->target, "?#"));
-    ASSERT(path != NULL);
+    ASSERT(path != nullptr);
     unsigned allowed = 0; /* the methods of the routes that match the path */
     for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
         const struct raft_http_route *route = route_tables[i];
 
         /* The search stops at the first route with this method. Without one, it collects the
          * methods for the header Allow. */
-        for (; route->path != NULL && (allowed & method) == 0; route++) {
+        for (; route->path != nullptr && (allowed & method) == 0; route++) {
             if (matches_path(route, call, path)) {
                 call->route = route;
                 allowed |= route->method;
@@ -245,7 +246,7 @@ enum raft_http_error_style raft_http_default_error_style(const struct raft_http 
 {
     for (size_t i = 0; i < sizeof route_tables / sizeof route_tables[0]; i++) {
         const char *app = route_tables[i]->app;
-        if (app != NULL && http->options.app != NULL && strcmp(app, http->options.app) == 0) {
+        if (app != nullptr && http->options.app != nullptr && strcmp(app, http->options.app) == 0) {
             return route_tables[i]->error_style;
         }
     }
@@ -259,7 +260,7 @@ void raft_http_call_begin(struct raft_http_connection *connection)
 {
     const struct raft_http_reader *reader = &connection->reader;
     struct raft_http_call *call = raft_calloc(1, sizeof *call);
-    ASSERT(connection->call == NULL && reader->part == RAFT_HTTP_WHOLE);
+    ASSERT(connection->call == nullptr && reader->part == RAFT_HTTP_WHOLE);
     call->http = connection->http;
     call->connection = connection;
     call->method = reader->method;
@@ -267,7 +268,7 @@ void raft_http_call_begin(struct raft_http_connection *connection)
     call->body = (struct raft_span){reader->body.data, reader->body.bytes};
 
     call->out = evbuffer_new();
-    ASSERT(call->out != NULL);
+    ASSERT(call->out != nullptr);
 
     connection->call = call;
     call->http->requests++;
@@ -280,8 +281,8 @@ void raft_http_call_end(struct raft_http_call *call)
     raft_http_end_waiting(call);
     raft_http_unhold(call);
 
-    call->connection->call = NULL;
-    call->connection = NULL;
+    call->connection->call = nullptr;
+    call->connection = nullptr;
     if (!call->is_pending) { /* Otherwise the node's callback frees it. */
         raft_http_call_free(call);
     }
@@ -289,7 +290,7 @@ void raft_http_call_end(struct raft_http_call *call)
 
 void raft_http_call_free(struct raft_http_call *call)
 {
-    ASSERT(call->connection == NULL && !call->is_pending);
+    ASSERT(call->connection == nullptr && !call->is_pending);
     free(call->headers.data);
     evbuffer_free(call->out);
     free(call->context);

@@ -40,7 +40,7 @@ void raft_describe_start(const struct raft_recording *recording, struct raft_des
     }
     SAY("%u node%s%s.", group.count, group.count == 1 ? " starts" : "s start", logs);
 
-    if (are_logs_known && raft_scene_leader(&recording->past) == NULL) {
+    if (are_logs_known && raft_scene_leader(&recording->past) == nullptr) {
         WHY("There is no leader yet. A node that hears no heartbeat for a random time asks for "
             "votes.");
     }
@@ -94,7 +94,7 @@ void raft_describe_process(const struct raft_recording *recording, struct raft_d
     } else if (process == RAFT_FACT_FOUND_DOWN) {
         WHY("No supervisor saw the process exit, so the time is unknown. Earlier steps may show it "
             "running. ");
-    } else if (has_led && raft_scene_leader(&recording->past) == NULL) {
+    } else if (has_led && raft_scene_leader(&recording->past) == nullptr) {
         WHY("The leader’s heartbeats stop. ");
     }
 
@@ -190,7 +190,7 @@ static void describe_sides(const struct raft_scene *scene, bool has_hidden_cuts,
 /* A fact with a text names a fault. A fact without a text means that the sides have changed. */
 void raft_describe_network(const struct raft_recording *recording, struct raft_describe *out)
 {
-    const struct raft_fact *split = NULL;
+    const struct raft_fact *split = nullptr;
     for (uint32_t i = 0; i < recording->facts.count; i++) {
         const struct raft_fact *fact = &recording->facts.list[i];
         if (fact->text[0] != '\0') {
@@ -201,7 +201,7 @@ void raft_describe_network(const struct raft_recording *recording, struct raft_d
     }
 
     /* The sides may change several times in one step. Only their last state is told. */
-    if (split != NULL) {
+    if (split != nullptr) {
         describe_sides(&recording->past, split->has_hidden_cuts != 0, out);
         explain_majority(recording, out);
     }

@@ -16,7 +16,7 @@ static void describe_broken(const struct raft_recording *recording, struct raft_
 
     /* Our own leader has counted its votes itself, and a joint configuration has no single
      * quorum. */
-    if (leader == NULL || scene->hides_majorities || raft_scene_is_own(leader) ||
+    if (leader == nullptr || scene->hides_majorities || raft_scene_is_own(leader) ||
         (uint32_t)__builtin_popcountll(leader->counted_votes) >= raft_scene_quorum(scene)) {
         return;
     }
@@ -154,7 +154,7 @@ bool raft_describe_step(const struct raft_recording *recording, struct raft_desc
 uint64_t raft_describe_bit(const struct raft_recording *recording, raft_id id)
 {
     const struct raft_scene_node *node = raft_scene_find(&recording->past, id);
-    return node != NULL ? UINT64_C(1) << raft_scene_place(&recording->past, node) : 0;
+    return node != nullptr ? UINT64_C(1) << raft_scene_place(&recording->past, node) : 0;
 }
 
 struct raft_scene_group raft_describe_nodes(const struct raft_recording *recording)

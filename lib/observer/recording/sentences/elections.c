@@ -26,7 +26,7 @@ static void explain_timer(const struct raft_recording *recording, struct raft_de
     const struct raft_scene_node *rival = raft_scene_find(&recording->past, fact->peer);
 
     bool is_race =
-        rival != NULL && rival->side == raft_scene_find(&recording->past, fact->node)->side;
+        rival != nullptr && rival->side == raft_scene_find(&recording->past, fact->node)->side;
     for (uint32_t i = 0; i < recording->past.count && is_race; i++) {
         const struct raft_scene_node *node = &recording->past.nodes[i];
         is_race = node->role != RAFT_SCENE_LEADER || node->side != rival->side;
@@ -151,7 +151,7 @@ static void explain_disks(const struct raft_recording *recording, uint64_t voter
 {
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_recording_info *info = &recording->infos[i];
-        if (info->disk != NULL && (voters & raft_describe_bit(recording, info->id)) != 0) {
+        if (info->disk != nullptr && (voters & raft_describe_bit(recording, info->id)) != 0) {
             WHY("%sThe disk of n%u %s. Its vote is sent only after it is stored.",
                 out->why.text[0] != '\0' ? " " : "", info->id, info->disk);
         }

@@ -8,7 +8,7 @@
 
 #include "recording/sentences/describe.h"
 
-/* Returns the leader of a node's term, if it leads and both logs are known; else NULL. */
+/* Returns the leader of a node's term, if it leads and both logs are known; else nullptr. */
 static const struct raft_scene_node *find_leader(const struct raft_recording *recording,
                                                  const struct raft_scene_node *node)
 {
@@ -19,7 +19,7 @@ static const struct raft_scene_node *find_leader(const struct raft_recording *re
             return other_node;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Names the troubled disks of the nodes that have the leader's entry. Counts the copies only if
@@ -33,7 +33,7 @@ static void explain_copies(const struct raft_recording *recording,
     bool has_trouble = false;
     for (uint32_t i = 0; i < recording->present.count && index > leader->commit; i++) {
         const struct raft_recording_info *info = &recording->infos[i];
-        if (info->disk != NULL && (holders & raft_describe_bit(recording, info->id)) != 0) {
+        if (info->disk != nullptr && (holders & raft_describe_bit(recording, info->id)) != 0) {
             WHY("The disk of n%u %s. ", info->id, info->disk);
             has_trouble = true;
         }
@@ -79,7 +79,7 @@ void raft_describe_misfit(const struct raft_recording *recording, struct raft_de
     raft_say_reject(SAID, raft_describe_subject(&group), fact->peer);
 
     /* The term of the missing entry is known only from the log of the sender. */
-    if (leader == NULL || leader->id != fact->peer) {
+    if (leader == nullptr || leader->id != fact->peer) {
         WHY("The message says that its new entries follow entry %" PRIu64 ".", fact->first);
         return;
     }
@@ -96,7 +96,7 @@ void raft_describe_delete(const struct raft_recording *recording, struct raft_de
     const struct raft_fact *fact = &recording->facts.list[0];
     const struct raft_scene_node *node = raft_scene_find(&recording->past, fact->node);
     const struct raft_scene_node *leader = find_leader(recording, node);
-    raft_term leader_term = leader != NULL ? raft_terms_at(&leader->log, fact->first) : 0;
+    raft_term leader_term = leader != nullptr ? raft_terms_at(&leader->log, fact->first) : 0;
     bool is_one = fact->first == fact->last;
 
     raft_say_delete(SAID, fact->node, fact->text);
@@ -166,7 +166,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     for (uint32_t i = 0; i < recording->present.count; i++) {
         const struct raft_recording_info *info = &recording->infos[i];
         may_be_in_memory |=
-            info->disk != NULL && (group.places & raft_describe_bit(recording, info->id)) != 0;
+            info->disk != nullptr && (group.places & raft_describe_bit(recording, info->id)) != 0;
     }
 
     raft_say_store(SAID, raft_describe_subject(&group),
@@ -174,7 +174,7 @@ void raft_describe_store(const struct raft_recording *recording, struct raft_des
     say_further(recording, last, out);
 
     /* Copies are counted only if the follower has the same entries as the leader. */
-    if (leader != NULL && raft_scene_common(&leader->log, &node->log, last) == last) {
+    if (leader != nullptr && raft_scene_common(&leader->log, &node->log, last) == last) {
         explain_copies(recording, leader, last, out);
     }
 }

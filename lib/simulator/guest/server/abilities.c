@@ -11,13 +11,13 @@ const char *raft_guest_find_obstacle(const struct raft_recipe_step *step)
     if (raft_recipe_runs_program(step)) {
         return "runs a command";
     }
-    if (step->source == RAFT_RECIPE_HTTP && strstr(step->target, " https://") != NULL) {
+    if (step->source == RAFT_RECIPE_HTTP && strstr(step->target, " https://") != nullptr) {
         return "uses TLS";
     }
     if (step->source == RAFT_RECIPE_FILE && strcmp(step->target, "log") != 0) {
         return "reads a file other than log";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Writes why the step cannot run, unless `reason` has a text already. */
@@ -25,7 +25,7 @@ static void note_obstacle(const char *name, const struct raft_recipe_step *step,
                           char reason[RAFT_GUEST_REASON_BYTES])
 {
     const char *obstacle = raft_guest_find_obstacle(step);
-    if (obstacle != NULL && reason[0] == '\0') {
+    if (obstacle != nullptr && reason[0] == '\0') {
         raft_text_format(reason, RAFT_GUEST_REASON_BYTES,
                          "the %s step in line %u of the recipe %s, which is not possible in "
                          "virtual time",
@@ -85,7 +85,7 @@ static void find_source(const struct raft_recipe *recipe, struct raft_guest_abil
 
         abilities->has_voters |= step->rules[RAFT_RECIPE_VOTERS][0] != '\0';
         note_obstacle("probe", step, abilities->no_probe);
-        if (raft_guest_find_obstacle(step) != NULL) {
+        if (raft_guest_find_obstacle(step) != nullptr) {
             continue;
         }
 
@@ -130,8 +130,8 @@ void raft_guest_find_abilities(const struct raft_spec *spec, const struct raft_r
         raft_text_format(abilities->no_start, sizeof abilities->no_start,
                          "the recipe has a helper, but only nodes can run in virtual time; use "
                          "raftctl up and raftctl chaos instead");
-    } else if (strstr(spec->program, "{shared_folder}") != NULL ||
-               strstr(spec->recipe, "{shared_folder}") != NULL) {
+    } else if (strstr(spec->program, "{shared_folder}") != nullptr ||
+               strstr(spec->recipe, "{shared_folder}") != nullptr) {
         raft_text_format(abilities->no_start, sizeof abilities->no_start,
                          "the recipe uses {shared_folder}, but in virtual time each node can write "
                          "only to its own directory");

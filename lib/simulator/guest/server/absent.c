@@ -73,7 +73,7 @@ static bool has_stranger(const struct raft_guest *guest, char *why, size_t why_b
 {
     const struct raft_guest_host *hosts = guest->servers->hosts;
     uint32_t nodes = raft_sim_nodes(guest->sim);
-    if (raft_sim_failure(guest->sim) == NULL || hosts[nodes - 1].is_addressed ||
+    if (raft_sim_failure(guest->sim) == nullptr || hosts[nodes - 1].is_addressed ||
         raft_recipe_passes_members(&guest->server->spec)) {
         return false;
     }
@@ -93,7 +93,7 @@ static bool has_stranger(const struct raft_guest *guest, char *why, size_t why_b
 bool raft_guest_lacks_nodes(const struct raft_guest *guest, char *why, size_t why_bytes)
 {
     const struct raft_guest_servers *servers = guest->servers;
-    if (servers == NULL) {
+    if (servers == nullptr) {
         return false;
     }
 

@@ -47,7 +47,7 @@ static bool read_address(struct raft_span text, struct raft_frame_address *addre
     raft_text_format(host, sizeof host, "%.*s", (int)text.bytes, (const char *)text.data);
     char *colon = strrchr(host, ':');
     uint64_t port = 0;
-    if (colon == NULL || !raft_text_number(colon + 1, &port) || port > UINT16_MAX) {
+    if (colon == nullptr || !raft_text_number(colon + 1, &port) || port > UINT16_MAX) {
         return false;
     }
 
@@ -76,7 +76,7 @@ static void add_header(struct raft_buffer *head, const char *line)
 {
     char start[RAFT_RECIPE_RULE_BYTES];
     raft_text_format(start, sizeof start, "\n%.*s", (int)strcspn(line, ":") + 1, line);
-    if (strcasestr(head->data, start) == NULL) {
+    if (strcasestr(head->data, start) == nullptr) {
         add_text(head, line);
         add_text(head, "\r\n");
     }
@@ -95,7 +95,7 @@ static void write_head(const struct raft_probe_request *request, struct raft_spa
     add_text(head, " HTTP/1.1\r\n");
 
     for (size_t i = 0; i < RAFT_PROBE_HEADERS; i++) {
-        if (request->headers[i] != NULL) {
+        if (request->headers[i] != nullptr) {
             add_header(head, request->headers[i]);
         }
     }
@@ -154,7 +154,7 @@ static void begin_call(struct raft_guest_node *node, const struct raft_probe_req
         .request = *request,
         .caller = node,
         .server = &node->guest->list[request->node - 1],
-        .is_http = request->method != NULL,
+        .is_http = request->method != nullptr,
         .open = {.connection = id,
                  .from = {from_host, (uint32_t)(FIRST_PORT + id % PORTS)},
                  .to = to,
@@ -174,12 +174,12 @@ static void begin_call(struct raft_guest_node *node, const struct raft_probe_req
 
 const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_request *request)
 {
-    if (request->url == NULL) {
+    if (request->url == nullptr) {
         return "runs a command, which is not possible in virtual time";
     }
 
     const char *scheme_end = strstr(request->url, "://");
-    const char *start = scheme_end != NULL ? scheme_end + strlen("://") : request->url;
+    const char *start = scheme_end != nullptr ? scheme_end + strlen("://") : request->url;
     const struct raft_span host = {start, strcspn(start, "/?")};
     struct raft_frame_address to;
     if (!read_address(host, &to)) {
@@ -187,7 +187,7 @@ const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_
     }
 
     struct raft_buffer bytes = {0};
-    if (request->method != NULL) {
+    if (request->method != nullptr) {
         write_head(request, host, &bytes);
     }
     if (request->body.bytes > 0) {
@@ -196,7 +196,7 @@ const char *raft_guest_call(struct raft_probe_caller *caller, struct raft_probe_
 
     begin_call(caller->context, request, to, (struct raft_span){bytes.data, bytes.bytes});
     free(bytes.data);
-    return NULL;
+    return nullptr;
 }
 
 /* -- answers ----------------------------------------------------------------------------------- */
@@ -207,7 +207,7 @@ static struct raft_span read_from(const struct raft_buffer *text, size_t offset)
                                 : (struct raft_span){"", 0};
 }
 
-/* Removes the call and passes its answer on. failure NULL: the answer is whole. */
+/* Removes the call and passes its answer on. failure nullptr: the answer is whole. */
 static void finish(struct raft_guest_call *call, const char *failure, bool is_sent)
 {
     struct raft_guest_host *host = raft_guest_host_of(call->caller);
@@ -220,13 +220,13 @@ static void finish(struct raft_guest_call *call, const char *failure, bool is_se
     struct raft_probe_answer answer = {.failure = failure,
                                        .is_sent = is_sent,
                                        .is_too_large = call->is_too_large,
-                                       .is_success = failure == NULL,
+                                       .is_success = failure == nullptr,
                                        .text.bytes = read_from(&call->received, call->parsed)};
 
     if (call->has_rpc_answer) {
         answer = call->rpc_answer;
-    } else if (call->is_http && failure == NULL) {
-        answer.text.status = strtol(call->http.target + 1, NULL, 10);
+    } else if (call->is_http && failure == nullptr) {
+        answer.text.status = strtol(call->http.target + 1, nullptr, 10);
         answer.is_success = answer.text.status / 100 == 2;
         if (!raft_traffic_is_open_ended(&call->http)) {
             answer.text.bytes = read_from(&call->http.body, 0);
@@ -253,7 +253,7 @@ static void close_and_finish(struct raft_guest_call *call, const char *failure)
     finish(call, failure, true);
 }
 
-/* Gives the reader all that it can take. Returns why the response is invalid, or NULL. */
+/* Gives the reader all that it can take. Returns why the response is invalid, or nullptr. */
 static const char *parse_response(struct raft_guest_call *call)
 {
     struct raft_http_reader *http = &call->http;
@@ -262,8 +262,8 @@ static const char *parse_response(struct raft_guest_call *call)
 
         if (http->part == RAFT_HTTP_START) {
             const char *end = memchr(rest.data, '\n', rest.bytes);
-            if (end == NULL) {
-                return NULL;
+            if (end == nullptr) {
+                return nullptr;
             }
 
             rest.bytes = (size_t)(end + 1 - (const char *)rest.data);
@@ -284,7 +284,7 @@ static const char *parse_response(struct raft_guest_call *call)
             raft_http_reader_next(http);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void take_data(struct raft_guest_call *call, struct raft_span data)
@@ -299,14 +299,14 @@ static void take_data(struct raft_guest_call *call, struct raft_span data)
     if (!call->is_http) {
         struct raft_probe_text text = {.bytes = read_from(&call->received, 0)};
         if (raft_probe_meets_until(call->request.until, &text)) {
-            close_and_finish(call, NULL);
+            close_and_finish(call, nullptr);
         }
         return;
     }
 
     const char *failure = parse_response(call);
     bool has_head = call->http.part == RAFT_HTTP_WHOLE;
-    if (failure != NULL || (has_head && !raft_traffic_is_open_ended(&call->http))) {
+    if (failure != nullptr || (has_head && !raft_traffic_is_open_ended(&call->http))) {
         close_and_finish(call, failure);
     }
 }
@@ -327,14 +327,14 @@ static bool is_whole_at_end(const struct raft_guest_call *call)
     if (call->is_http) {
         return call->http.part == RAFT_HTTP_WHOLE;
     }
-    return call->request.until == NULL && call->received.bytes > 0;
+    return call->request.until == nullptr && call->received.bytes > 0;
 }
 
 static struct raft_guest_call *find_call(const struct raft_guest_host *host,
                                          const struct raft_frame *frame)
 {
     struct raft_guest_call *call = host->calls;
-    while (call != NULL && call->open.connection != frame->connection) {
+    while (call != nullptr && call->open.connection != frame->connection) {
         call = call->next;
     }
     return call;
@@ -377,15 +377,15 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
                            struct raft_span data)
 {
     struct raft_guest_call *call = find_call(raft_guest_host_of(node), frame);
-    if (call == NULL) { /* n1 may have sent a step of `setup` here. */
+    if (call == nullptr) { /* n1 may have sent a step of `setup` here. */
         call = find_call(&node->guest->servers->hosts[0], frame);
     }
 
     /* The caller has closed its socket, so more data causes a reset. */
-    if (call == NULL) {
+    if (call == nullptr) {
         struct raft_frame reset;
         if (frame->kind == RAFT_FRAME_DATA && raft_frame_refuse(frame, &reset)) {
-            raft_guest_give_frame(node, &reset, NULL);
+            raft_guest_give_frame(node, &reset, nullptr);
         }
         return;
     }
@@ -398,7 +398,8 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
     } else if (frame->kind == RAFT_FRAME_DATA) {
         take_data(call, data);
     } else if (frame->kind == RAFT_FRAME_END) {
-        close_and_finish(call, is_whole_at_end(call) ? NULL : "the server closed the connection");
+        close_and_finish(call,
+                         is_whole_at_end(call) ? nullptr : "the server closed the connection");
     } else if (frame->kind == RAFT_FRAME_RESET && call->is_accepted) {
         finish(call, "the server reset the connection", true);
     } else if (frame->kind == RAFT_FRAME_RESET) {
@@ -409,7 +410,7 @@ void raft_guest_calls_take(struct raft_guest_node *node, const struct raft_frame
 raft_time raft_guest_calls_due(const struct raft_guest_node *node)
 {
     raft_time due = UINT64_MAX;
-    for (const struct raft_guest_call *call = raft_guest_host_of(node)->calls; call != NULL;
+    for (const struct raft_guest_call *call = raft_guest_host_of(node)->calls; call != nullptr;
          call = call->next) {
         due = MIN(due, call->deadline);
     }
@@ -419,9 +420,9 @@ raft_time raft_guest_calls_due(const struct raft_guest_node *node)
 void raft_guest_calls_expire(struct raft_guest_node *node)
 {
     const struct raft_guest_host *host = raft_guest_host_of(node);
-    struct raft_guest_call *next = NULL;
+    struct raft_guest_call *next = nullptr;
 
-    for (struct raft_guest_call *call = host->calls; call != NULL; call = next) {
+    for (struct raft_guest_call *call = host->calls; call != nullptr; call = next) {
         next = call->next;
         if (!host->is_up || !raft_guest_host_of(call->server)->is_up) {
             finish(call, "the node ended before it answered", true);

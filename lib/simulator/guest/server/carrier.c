@@ -38,12 +38,13 @@ struct carrier_end {
     bool has_asked;  /* its timer awaits the answer of a dead peer's kernel to a segment */
     struct carrier_segment *first;
     struct carrier_segment *last;
-    struct carrier_segment *waiting; /* the first one that waits for the bandwidth; NULL = none */
-    raft_time leaves;                /* when its last burst has left */
-    bool is_paced;                   /* that burst has taken time */
-    bool has_grown;                  /* its buffer, by GROWTH_BYTES */
-    uint64_t sent;                   /* counts its segments */
-    raft_time due;                   /* on the clock of its node */
+    struct carrier_segment
+        *waiting;     /* the first one that waits for the bandwidth; nullptr = none */
+    raft_time leaves; /* when its last burst has left */
+    bool is_paced;    /* that burst has taken time */
+    bool has_grown;   /* its buffer, by GROWTH_BYTES */
+    uint64_t sent;    /* counts its segments */
+    raft_time due;    /* on the clock of its node */
     raft_time pause;
 };
 
@@ -52,7 +53,7 @@ struct carrier_connection {
     struct raft_frame open;
     bool is_closed;
     raft_time completes; /* when the handshake's last packet reaches the acceptor; 0 = not known */
-    void *tap;           /* NULL = both ends are in one node */
+    void *tap;           /* nullptr = both ends are in one node */
     struct carrier_end ends[2]; /* by is_of_opener */
 };
 
@@ -92,12 +93,12 @@ static void drop_first(struct carrier_end *end)
 static void free_connection(const struct raft_carrier *carrier,
                             struct carrier_connection *connection)
 {
-    if (connection->tap != NULL) {
+    if (connection->tap != nullptr) {
         carrier->host.close_tap(connection->tap);
     }
 
     for (int side = 0; side < 2; side++) {
-        while (connection->ends[side].first != NULL) {
+        while (connection->ends[side].first != nullptr) {
             drop_first(&connection->ends[side]);
         }
     }
@@ -113,18 +114,18 @@ static void drop_refusal(struct carrier_refusal **link)
 
 void raft_carrier_destroy(struct raft_carrier **carrier)
 {
-    while (*carrier != NULL && (*carrier)->refusals != NULL) {
+    while (*carrier != nullptr && (*carrier)->refusals != nullptr) {
         drop_refusal(&(*carrier)->refusals);
     }
 
-    while (*carrier != NULL && (*carrier)->connections != NULL) {
+    while (*carrier != nullptr && (*carrier)->connections != nullptr) {
         struct carrier_connection *connection = (*carrier)->connections;
         (*carrier)->connections = connection->next;
         free_connection(*carrier, connection);
     }
 
     free(*carrier);
-    *carrier = NULL;
+    *carrier = nullptr;
 }
 
 /* The connection stays valid until the public function returns. */
@@ -137,7 +138,7 @@ static void close_connection(struct raft_carrier *carrier, struct carrier_connec
 static void free_closed(struct raft_carrier *carrier)
 {
     struct carrier_connection **link = &carrier->connections;
-    while (carrier->has_closed && *link != NULL) {
+    while (carrier->has_closed && *link != nullptr) {
         struct carrier_connection *connection = *link;
         if (connection->is_closed) {
             *link = connection->next;
@@ -152,7 +153,7 @@ static void free_closed(struct raft_carrier *carrier)
 static struct carrier_connection *find_connection(const struct raft_carrier *carrier, uint64_t id)
 {
     struct carrier_connection *connection = carrier->connections;
-    while (connection != NULL && connection->open.connection != id) {
+    while (connection != nullptr && connection->open.connection != id) {
         connection = connection->next;
     }
     return connection;
@@ -205,7 +206,7 @@ void raft_carrier_refuse(struct raft_carrier *carrier, raft_id id, raft_id peer,
 {
     const struct raft_carrier_host *host = &carrier->host;
     if (find_news_delay(carrier, id, peer, true) == 0) {
-        host->give(host->context, id, answer, NULL);
+        host->give(host->context, id, answer, nullptr);
         return;
     }
 
@@ -231,9 +232,9 @@ static raft_time find_refusal_due(const struct raft_carrier *carrier,
 static void give_refusals(struct raft_carrier *carrier, raft_id id, raft_time now)
 {
     struct carrier_refusal **link = &carrier->refusals;
-    while (*link != NULL) {
+    while (*link != nullptr) {
         if (find_refusal_due(carrier, *link, id) <= now) {
-            carrier->host.give(carrier->host.context, id, &(*link)->answer, NULL);
+            carrier->host.give(carrier->host.context, id, &(*link)->answer, nullptr);
             drop_refusal(link);
         } else {
             link = &(*link)->next;
@@ -244,7 +245,7 @@ static void give_refusals(struct raft_carrier *carrier, raft_id id, raft_time no
 static void forget_refusals(struct raft_carrier *carrier, raft_id id)
 {
     struct carrier_refusal **link = &carrier->refusals;
-    while (*link != NULL) {
+    while (*link != nullptr) {
         if ((*link)->node == id) {
             drop_refusal(link);
         } else {
@@ -272,11 +273,11 @@ static void deliver(struct raft_carrier *carrier, struct carrier_connection *con
     struct carrier_end *end = &connection->ends[side];
     struct carrier_end *peer = &connection->ends[!side];
 
-    while (!connection->is_closed && end->first != NULL && end->first->has_arrived) {
+    while (!connection->is_closed && end->first != nullptr && end->first->has_arrived) {
         struct carrier_segment *segment = end->first;
         struct raft_frame *frame = &segment->frame;
         grow_window(peer, frame);
-        if (frame->kind == RAFT_FRAME_DATA && connection->tap != NULL) {
+        if (frame->kind == RAFT_FRAME_DATA && connection->tap != nullptr) {
             host->received(connection->tap, side, (struct raft_span){segment->data, frame->bytes});
         }
         host->give(host->context, peer->node, frame, segment->data);
@@ -301,11 +302,11 @@ static struct carrier_segment *add_segment(struct carrier_end *end, const struct
     struct carrier_segment *segment = raft_malloc(sizeof *segment + frame->bytes);
     *segment = (struct carrier_segment){.number = end->sent++, .frame = *frame};
     if (frame->bytes > 0) {
-        ASSERT(data != NULL);
+        ASSERT(data != nullptr);
         memcpy(segment->data, data, frame->bytes);
     }
 
-    if (end->first == NULL) {
+    if (end->first == nullptr) {
         end->first = segment;
     } else {
         end->last->next = segment;
@@ -352,7 +353,7 @@ static void launch(const struct raft_carrier *carrier, struct carrier_connection
  * would all arrive when it opens. */
 static raft_time find_turn(const struct carrier_end *end)
 {
-    if (end->waiting == NULL || (end->is_paced && end->is_blocked)) {
+    if (end->waiting == nullptr || (end->is_paced && end->is_blocked)) {
         return NEVER;
     }
     return end->leaves;
@@ -366,7 +367,7 @@ static void send_waiting(const struct raft_carrier *carrier, struct carrier_conn
     struct carrier_end *end = &connection->ends[side];
     raft_time now = host->now(host->context, end->node);
 
-    while (end->waiting != NULL && find_turn(end) <= now) {
+    while (end->waiting != nullptr && find_turn(end) <= now) {
         struct carrier_segment *segment = end->waiting;
         if (segment->unsent == 0) {
             end->waiting = segment->next;
@@ -398,13 +399,13 @@ static void send_segment(struct raft_carrier *carrier, struct carrier_connection
         return;
     }
 
-    if (frame->kind == RAFT_FRAME_DATA && connection->tap != NULL) {
+    if (frame->kind == RAFT_FRAME_DATA && connection->tap != nullptr) {
         segment->meaning =
             carrier->host.sent(connection->tap, side, (struct raft_span){data, frame->bytes});
     }
 
     segment->unsent = frame->bytes;
-    if (end->waiting == NULL) {
+    if (end->waiting == nullptr) {
         end->waiting = segment;
     }
     send_waiting(carrier, connection, side);
@@ -429,7 +430,7 @@ void raft_carrier_open(struct raft_carrier *carrier, raft_id from, raft_id to,
     }
 
     connection->open.is_connected = !is_refused && find_news_delay(carrier, from, to, true) > 0;
-    send_segment(carrier, connection, &connection->open, NULL);
+    send_segment(carrier, connection, &connection->open, nullptr);
 }
 
 /* An empty window update stands for the last packet of the handshake. */
@@ -442,7 +443,7 @@ static void complete_handshake(const struct raft_carrier *carrier,
     frame.is_connected = 0;
 
     connection->completes = 0;
-    carrier->host.give(carrier->host.context, connection->ends[false].node, &frame, NULL);
+    carrier->host.give(carrier->host.context, connection->ends[false].node, &frame, nullptr);
 }
 
 /* Returns whether the peer of an end will never learn of this connection, or has no process. */
@@ -450,7 +451,7 @@ static bool lacks_peer(const struct carrier_connection *connection, bool side)
 {
     const struct carrier_segment *first = connection->ends[side].first;
     return connection->ends[!side].is_dead ||
-           (first != NULL && first->frame.kind == RAFT_FRAME_OPEN);
+           (first != nullptr && first->frame.kind == RAFT_FRAME_OPEN);
 }
 
 void raft_carrier_send(struct raft_carrier *carrier, raft_id from, const struct raft_frame *frame,
@@ -458,7 +459,7 @@ void raft_carrier_send(struct raft_carrier *carrier, raft_id from, const struct 
 {
     struct carrier_connection *connection = find_connection(carrier, frame->connection);
     bool side = frame->is_of_opener != 0;
-    if (connection == NULL || connection->ends[side].node != from) {
+    if (connection == nullptr || connection->ends[side].node != from) {
         return;
     }
 
@@ -479,17 +480,17 @@ void raft_carrier_receive(struct raft_carrier *carrier, const struct raft_carrie
 {
     struct carrier_connection *connection = find_connection(carrier, packet->connection);
     bool side = packet->is_of_opener != 0;
-    if (connection == NULL || connection->ends[!side].is_dead) {
+    if (connection == nullptr || connection->ends[!side].is_dead) {
         return;
     }
 
     struct carrier_end *end = &connection->ends[side];
     for (struct carrier_segment *segment = end->first;
-         segment != NULL && segment->number <= packet->last; segment = segment->next) {
+         segment != nullptr && segment->number <= packet->last; segment = segment->next) {
         segment->has_arrived |= segment->number >= packet->first;
     }
 
-    bool makes_progress = end->first != NULL && end->first->has_arrived;
+    bool makes_progress = end->first != nullptr && end->first->has_arrived;
     deliver(carrier, connection, side);
 
     if (end->first == end->waiting) { /* Nothing is under way. */
@@ -544,7 +545,7 @@ static void reset(struct raft_carrier *carrier, struct carrier_connection *conne
                                      .to = side ? open->from : open->to,
                                      .kind = RAFT_FRAME_RESET,
                                      .is_of_opener = !side};
-    carrier->host.give(carrier->host.context, connection->ends[side].node, &frame, NULL);
+    carrier->host.give(carrier->host.context, connection->ends[side].node, &frame, nullptr);
     close_connection(carrier, connection);
 }
 
@@ -555,7 +556,7 @@ static void outlive(struct raft_carrier *carrier, struct carrier_connection *con
     struct carrier_end *peer = &connection->ends[!side];
     end->due = NEVER;
 
-    if (peer->first != NULL && peer->last->is_of_kernel) {
+    if (peer->first != nullptr && peer->last->is_of_kernel) {
         peer->last->has_arrived = true;
         deliver(carrier, connection, !side);
     }
@@ -564,20 +565,20 @@ static void outlive(struct raft_carrier *carrier, struct carrier_connection *con
     }
 
     /* Some of its packets may be late. */
-    if (peer->first != NULL && !end->has_waited) {
+    if (peer->first != nullptr && !end->has_waited) {
         end->has_waited = true;
         set_timer(carrier, end, RAFT_CARRIER_RETRY_US);
         return;
     }
 
-    while (end->first != NULL && end->first->frame.kind == RAFT_FRAME_WINDOW) {
+    while (end->first != nullptr && end->first->frame.kind == RAFT_FRAME_WINDOW) {
         drop_first(end);
     }
 
     /* After an orderly end, a kernel resets the connection only if more data comes. */
-    if (peer->has_ended && end->first != NULL && end->first->frame.kind == RAFT_FRAME_END) {
+    if (peer->has_ended && end->first != nullptr && end->first->frame.kind == RAFT_FRAME_END) {
         close_connection(carrier, connection);
-    } else if (!peer->has_ended || end->first != NULL) {
+    } else if (!peer->has_ended || end->first != nullptr) {
         reset(carrier, connection, side);
     }
 }
@@ -586,7 +587,7 @@ void raft_carrier_end_process(struct raft_carrier *carrier, raft_id id)
 {
     forget_refusals(carrier, id);
 
-    for (struct carrier_connection *connection = carrier->connections; connection != NULL;
+    for (struct carrier_connection *connection = carrier->connections; connection != nullptr;
          connection = connection->next) {
         for (int side = 0; side < 2; side++) {
             struct carrier_end *end = &connection->ends[side];
@@ -643,7 +644,7 @@ static raft_time find_due(const struct raft_carrier *carrier,
 raft_time raft_carrier_due(const struct raft_carrier *carrier, raft_id id)
 {
     raft_time due = NEVER;
-    for (const struct carrier_connection *connection = carrier->connections; connection != NULL;
+    for (const struct carrier_connection *connection = carrier->connections; connection != nullptr;
          connection = connection->next) {
         for (int side = 0; side < 2; side++) {
             if (is_alive(connection, side, id)) {
@@ -654,7 +655,7 @@ raft_time raft_carrier_due(const struct raft_carrier *carrier, raft_id id)
         due = MIN(due, find_completion(connection, id));
     }
 
-    for (const struct carrier_refusal *refusal = carrier->refusals; refusal != NULL;
+    for (const struct carrier_refusal *refusal = carrier->refusals; refusal != nullptr;
          refusal = refusal->next) {
         raft_time of_refusal = find_refusal_due(carrier, refusal, id);
         due = MIN(due, of_refusal);
@@ -693,7 +694,7 @@ void raft_carrier_run(struct raft_carrier *carrier, raft_id id)
     raft_time now = carrier->host.now(carrier->host.context, id);
     give_refusals(carrier, id, now);
 
-    for (struct carrier_connection *connection = carrier->connections; connection != NULL;
+    for (struct carrier_connection *connection = carrier->connections; connection != nullptr;
          connection = connection->next) {
         for (int side = 0; side < 2; side++) {
             if (find_due(carrier, connection, side, id) <= now) {

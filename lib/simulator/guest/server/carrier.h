@@ -72,7 +72,7 @@ struct raft_carrier_host {
 struct raft_carrier;
 
 struct raft_carrier *raft_carrier_create(const struct raft_carrier_host *host);
-void raft_carrier_destroy(struct raft_carrier **carrier); /* NULL is fine */
+void raft_carrier_destroy(struct raft_carrier **carrier); /* nullptr is fine */
 
 /* Takes an OPEN of a node. `to` is the owner of the port; 0 = there is none. */
 void raft_carrier_open(struct raft_carrier *carrier, raft_id from, raft_id to,

@@ -34,14 +34,14 @@ void raft_guest_report_finding(struct raft_guest_node *node,
     const struct raft_adapter_rule *rule = raft_adapter_rule(finding->rule);
 
     /* A wipe excuses a broken rule. */
-    if (raft_sim_failure(guest->sim) != NULL || guest->sim->has_forgotten) {
+    if (raft_sim_failure(guest->sim) != nullptr || guest->sim->has_forgotten) {
         return;
     }
 
     raft_guest_note_rule(node, finding->rule);
     guest->report.verdict = raft_note_verdict_make(finding->text, rule->rule, causes);
-    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
-        raft_json_add_string(guest->report.verdict.messages, NULL, finding->lines[i]);
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != nullptr; i++) {
+        raft_json_add_string(guest->report.verdict.messages, nullptr, finding->lines[i]);
     }
 
     raft_guest_stop(guest, RAFT_GUEST_BROKEN, raft_live_name(rule->check), finding->text);
@@ -55,7 +55,7 @@ void raft_guest_claim_term(struct raft_guest_node *node, raft_term term)
 
     const struct raft_guest_lead *rival =
         raft_guest_find_rival(node->guest, &lead, finding.text, sizeof finding.text);
-    if (rival != NULL) {
+    if (rival != nullptr) {
         finding.lines[0] = rival->line;
         finding.lines[1] = lead.line;
         raft_guest_accuse(node, &finding, node->guest->servers->source == RAFT_GUEST_PROBES);
@@ -92,7 +92,7 @@ const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_l
         return check == RAFT_LIVE_STATE_MACHINE
                    ? "etcd does not report the entries that it applies; only its responses were "
                      "checked"
-                   : NULL;
+                   : nullptr;
     }
 
     /* Embedded nodes compare their digests themselves. */
@@ -108,7 +108,7 @@ const char *raft_guest_servers_limit(const struct raft_guest *guest, enum raft_l
     if (check != RAFT_LIVE_ELECTION) {
         return "it cannot be checked with probes";
     }
-    return guest->servers->has_claim ? NULL : "no probe has shown a leader with its term";
+    return guest->servers->has_claim ? nullptr : "no probe has shown a leader with its term";
 }
 
 /* The traffic shows what a follower has accepted. That says nothing if a part of it is not read,
@@ -120,7 +120,7 @@ static raft_index find_accepted(const struct raft_guest *guest, raft_id leader, 
     raft_index last = 0;
 
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
-        if (hosts[i].traffic.state != NULL && raft_traffic_has_missed(hosts[i].traffic.state)) {
+        if (hosts[i].traffic.state != nullptr && raft_traffic_has_missed(hosts[i].traffic.state)) {
             return 0;
         }
 

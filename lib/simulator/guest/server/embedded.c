@@ -49,7 +49,7 @@ static void accuse_app(struct raft_guest_node *node, struct raft_span report, bo
     struct raft_guest *guest = node->guest;
 
     /* A wipe excuses a wrong state. */
-    if (raft_sim_failure(guest->sim) != NULL || guest->sim->has_forgotten) {
+    if (raft_sim_failure(guest->sim) != nullptr || guest->sim->has_forgotten) {
         return;
     }
 
@@ -76,7 +76,7 @@ void raft_guest_take_report(struct raft_guest_node *node, struct raft_span line)
     /* The program may have left a line unfinished, so the mark need not come first. */
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0] && line.bytes > 0; i++) {
         const char *mark = memmem(line.data, line.bytes, kinds[i].mark, strlen(kinds[i].mark));
-        if (mark != NULL) {
+        if (mark != nullptr) {
             const char *text = mark + strlen(kinds[i].mark);
             size_t bytes = line.bytes - (size_t)(text - (const char *)line.data);
             accuse_app(node, (struct raft_span){text, bytes}, kinds[i].is_after_restore);

@@ -68,7 +68,7 @@ static void take_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     struct etcd_stream *stream = context;
     struct raft_guest_node *node = stream->from;
     (void)bytes;
-    if (message == NULL) {
+    if (message == nullptr) {
         return;
     }
 
@@ -80,7 +80,7 @@ static void take_piece(void *context, struct raft_span bytes, struct raft_etcd_m
     const struct raft_message *meaning = &message->common.meaning;
     stream->newest = raft_program_shown(&message->common);
     if (meaning->type == RAFT_MESSAGE_APPEND) {
-        stream->newest.append.entries = NULL; /* They are freed now; their count stays. */
+        stream->newest.append.entries = nullptr; /* They are freed now; their count stays. */
         raft_guest_claim_term(node, meaning->term);
     }
 
@@ -89,7 +89,7 @@ static void take_piece(void *context, struct raft_span bytes, struct raft_etcd_m
         .end = stream->sent, .id = id, .reply_to = message->common.reply_to, .bytes = buffer.bytes};
     memcpy(sent->buffer, buffer.data, buffer.bytes);
 
-    if (stream->first == NULL) {
+    if (stream->first == nullptr) {
         stream->first = sent;
     } else {
         stream->last->next = sent;
@@ -132,7 +132,7 @@ static struct raft_message read_sent(void *tap, bool is_of_opener, struct raft_s
     raft_etcd_flow_read(&streams[!is_of_opener].flow, bytes);
     raft_etcd_flow_write(&stream->flow, bytes);
 
-    if (stream->flow.problem != NULL) {
+    if (stream->flow.problem != nullptr) {
         stop_rules(stream->from->guest->servers, stream->flow.problem);
     }
     return stream->newest;
@@ -143,7 +143,7 @@ static void read_received(void *tap, bool is_of_opener, struct raft_span bytes)
     struct etcd_stream *stream = &((struct etcd_stream *)tap)[is_of_opener];
     stream->received += bytes.bytes;
 
-    while (stream->first != NULL && stream->first->end <= stream->received) {
+    while (stream->first != nullptr && stream->first->end <= stream->received) {
         const struct sent_message *sent = stream->first;
         struct raft_etcd_message message;
 
@@ -163,7 +163,7 @@ static void close_tap(void *tap)
     struct etcd_stream *streams = tap;
     for (int side = 0; side < 2; side++) {
         raft_etcd_flow_finish(&streams[side].flow);
-        while (streams[side].first != NULL) {
+        while (streams[side].first != nullptr) {
             drop_first(&streams[side]);
         }
     }

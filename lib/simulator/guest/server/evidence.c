@@ -26,10 +26,10 @@ void raft_guest_servers_add_evidence(const struct raft_guest *guest, struct raft
         char line[2 * RAFT_TRAFFIC_LINE_BYTES];
         if (has_recent_error(guest, host)) {
             raft_text_format(line, sizeof line, "n%u %s", i + 1, host->error.text);
-            raft_json_add_string(messages, NULL, line);
+            raft_json_add_string(messages, nullptr, line);
         } else if (host->is_up && guest->servers->source == RAFT_GUEST_PROBES) {
             raft_probe_quote_role(&host->poller, line, sizeof line);
-            raft_json_add_string(messages, NULL, line);
+            raft_json_add_string(messages, nullptr, line);
         }
     }
 }
@@ -65,7 +65,7 @@ static void quote(const struct raft_traffic_reading *reading, const struct raft_
 /* With several appends in flight, the newest one that has arrived need not be the one answered. */
 static bool answers(const struct raft_traffic_message *reply, const struct raft_message *append)
 {
-    if (reply->request == NULL) {
+    if (reply->request == nullptr) {
         return true;
     }
 
@@ -108,9 +108,9 @@ void raft_guest_servers_add_exchange(const struct raft_guest *guest, raft_id fol
     const char *request = has_reply ? exchange->request_line : exchange->newest_line;
 
     if (request[0] != '\0') {
-        raft_json_add_string(messages, NULL, request);
+        raft_json_add_string(messages, nullptr, request);
     }
     if (has_reply) {
-        raft_json_add_string(messages, NULL, exchange->reply_line);
+        raft_json_add_string(messages, nullptr, exchange->reply_line);
     }
 }

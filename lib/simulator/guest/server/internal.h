@@ -46,8 +46,8 @@ struct raft_guest_server {
     struct raft_recipe recipe;
     struct raft_guest_abilities abilities;
     struct raft_virtual_program *program;
-    const struct raft_virtual_watcher *watcher;            /* borrowed; may be NULL */
-    struct raft_proto *proto;                              /* NULL = none */
+    const struct raft_virtual_watcher *watcher;            /* borrowed; may be nullptr */
+    struct raft_proto *proto;                              /* nullptr = none */
     struct raft_probe_rules probes[RAFT_RECIPE_STEPS_MAX]; /* empty for one that does not run */
     enum raft_guest_probe_use uses[RAFT_RECIPE_STEPS_MAX];
     /* The transfer step may need this probe's `self`, so it runs at least until it has read that.
@@ -55,7 +55,7 @@ struct raft_guest_server {
     bool names_successor[RAFT_RECIPE_STEPS_MAX];
     struct raft_traffic_protocol protocol;         /* as seen in any world of this process */
     struct raft_guest_ports ports[RAFT_NODES_MAX]; /* the same; see raft_guest_server_ports() */
-    struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; NULL = not needed yet */
+    struct raft_guest_cluster *clusters[RAFT_NODES_MAX + 1]; /* by size; nullptr = not needed yet */
 };
 
 /* The newest append that a node has accepted. */
@@ -107,7 +107,7 @@ struct raft_guest_host {
 /* The servers of one world. */
 struct raft_guest_servers {
     struct raft_guest_server *server;
-    const struct raft_guest_cluster *cluster; /* NULL = its commands could not be made */
+    const struct raft_guest_cluster *cluster; /* nullptr = its commands could not be made */
     struct raft_virtual_end failure;          /* why not */
     enum raft_guest_source source;            /* changes if etcd's messages become unreadable */
     struct raft_carrier *carrier;
@@ -138,10 +138,10 @@ static inline const struct raft_recipe *raft_guest_recipe_of(const struct raft_g
     return &node->guest->server->recipe;
 }
 
-/* abilities.c. Returns what a step does that cannot run, such as "runs a command"; else NULL. */
+/* abilities.c. Returns what a step does that cannot run, such as "runs a command"; else nullptr. */
 const char *raft_guest_find_obstacle(const struct raft_recipe_step *step);
 
-/* server.c. Makes the commands at the first call for a size. NULL: *end says why. */
+/* server.c. Makes the commands at the first call for a size. nullptr: *end says why. */
 const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_server *server,
                                                          uint32_t nodes,
                                                          struct raft_virtual_end *end);

@@ -42,10 +42,10 @@ void raft_guest_servers_begin(struct raft_guest *guest)
 
 void raft_guest_servers_end(struct raft_guest *guest)
 {
-    if (guest->servers != NULL) {
+    if (guest->servers != nullptr) {
         raft_carrier_destroy(&guest->servers->carrier);
         free(guest->servers);
-        guest->servers = NULL;
+        guest->servers = nullptr;
     }
 }
 
@@ -54,7 +54,7 @@ void raft_guest_servers_end(struct raft_guest *guest)
 static void take_output(struct raft_guest_node *node, const struct raft_virtual_output *output)
 {
     struct raft_guest *guest = node->guest;
-    if (output->frame != NULL) {
+    if (output->frame != nullptr) {
         uint64_t hash = raft_hash_words(output->time, output->frame, sizeof *output->frame);
         raft_sim_hash_add(guest->sim, raft_hash_words(hash, output->line.data, output->line.bytes));
     }
@@ -64,7 +64,7 @@ static void take_output(struct raft_guest_node *node, const struct raft_virtual_
         return;
     }
 
-    if (output->frame != NULL) {
+    if (output->frame != nullptr) {
         raft_guest_take_frame(node, output->frame, output->line);
     } else {
         raft_guest_probes_take_line(node, output->line);
@@ -142,8 +142,8 @@ static void start_reading(struct raft_guest_node *node)
         raft_facts_restart(adapter->facts, &promised, adapter->now);
     }
 
-    for (struct raft_node_observer *o = adapter->base.observers; o != NULL; o = o->next) {
-        if (o->role != NULL && leads_unseen(node)) {
+    for (struct raft_node_observer *o = adapter->base.observers; o != nullptr; o = o->next) {
+        if (o->role != nullptr && leads_unseen(node)) {
             o->role(o->context, RAFT_ROLE_FOLLOWER, RAFT_ROLE_LEADER, 0);
         }
     }
@@ -158,7 +158,7 @@ static enum raft_error start(struct raft_node *base, raft_time now)
     node->adapter.now = node->adapter.sent = now;
     raft_guest_host_of(node)->is_up = true;
 
-    if (servers->cluster == NULL) {
+    if (servers->cluster == nullptr) {
         raft_guest_report_end(node, &servers->failure);
         return RAFT_OK;
     }
@@ -187,7 +187,7 @@ static void destroy(struct raft_node *base)
     /* The kernel closes the connections of the process, unless it has no power. */
     raft_carrier_end_process(guest->servers->carrier, node->adapter.id);
     while (raft_virtual_read(guest->cluster, node->adapter.id - 1, &output)) {
-        if (output.frame != NULL && !node->process->lacks_power) {
+        if (output.frame != nullptr && !node->process->lacks_power) {
             raft_carrier_send(guest->servers->carrier, node->adapter.id, output.frame,
                               output.line.data);
         }
@@ -205,7 +205,7 @@ static void read_status(const struct raft_node *base, struct raft_node_status *s
 
     if (node->guest->servers->source == RAFT_GUEST_PROBES) {
         raft_guest_probes_status(node, status);
-    } else if (host->traffic.state != NULL && !leads_unseen(node)) {
+    } else if (host->traffic.state != nullptr && !leads_unseen(node)) {
         raft_traffic_node_status(&host->traffic, node->adapter.now, status);
     } else {
         raft_adapter_status(base, status);

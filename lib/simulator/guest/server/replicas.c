@@ -43,7 +43,7 @@ void raft_guest_compare_state(struct raft_guest_node *node)
 /* Returns false unless the node's latest probe has shown the index. */
 static bool read_applied(const struct raft_guest_host *host, raft_index *applied)
 {
-    return host->is_up && host->reading.recipe != NULL &&
+    return host->is_up && host->reading.recipe != nullptr &&
            raft_probe_read_applied(&host->reading, applied);
 }
 
@@ -58,7 +58,7 @@ static bool awaits_digests(const struct raft_guest *guest, const struct raft_sim
     for (uint32_t i = 0; i < raft_sim_nodes(guest->sim); i++) {
         const struct raft_guest_host *host = &guest->servers->hosts[i];
         struct raft_probe_state state;
-        if (!host->is_up || host->reading.recipe == NULL) {
+        if (!host->is_up || host->reading.recipe == nullptr) {
             continue;
         }
 

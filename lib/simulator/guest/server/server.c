@@ -119,7 +119,7 @@ static void make_environment(const struct raft_recipe_words *words, struct node_
     enum { OWN_VARIABLES = 3 };
     const struct raft_recipe_pairs *env = &words->recipe->env;
     size_t count = 0;
-    while (environ[count] != NULL) {
+    while (environ[count] != nullptr) {
         count++;
     }
     made->environment =
@@ -197,26 +197,26 @@ static bool add_command(struct raft_guest_server *server,
                         const struct raft_virtual_command *command, uint32_t *number,
                         struct raft_virtual_end *end)
 {
-    if (server->program != NULL) {
+    if (server->program != nullptr) {
         return raft_virtual_add_command(server->program, command, number, end);
     }
 
     const char *folder = server->spec.program_folder;
     const struct raft_virtual_options options = {.server = command,
-                                                 .folder = folder[0] != '\0' ? folder : NULL,
+                                                 .folder = folder[0] != '\0' ? folder : nullptr,
                                                  .links = &server->spec.project_links,
                                                  .watcher = server->watcher,
                                                  .calls_max = CALLS_MAX};
     *number = 0;
     server->program = raft_virtual_prepare(&options, end);
-    return server->program != NULL;
+    return server->program != nullptr;
 }
 
 const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_server *server,
                                                          uint32_t nodes,
                                                          struct raft_virtual_end *end)
 {
-    if (server->clusters[nodes] != NULL) {
+    if (server->clusters[nodes] != nullptr) {
         return server->clusters[nodes];
     }
 
@@ -228,7 +228,7 @@ const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_serve
     if (raft_spec_check_count(&cluster->spec, why, sizeof why) != RAFT_OK) {
         fail(end, RAFT_VIRTUAL_NO_PROGRAM, why);
         free(cluster);
-        return NULL;
+        return nullptr;
     }
 
     bool has_own_hosts = raft_recipe_has_own_hosts(&cluster->spec);
@@ -244,7 +244,7 @@ const struct raft_guest_cluster *raft_guest_find_cluster(struct raft_guest_serve
 
         if (!is_added) {
             free(cluster);
-            return NULL;
+            return nullptr;
         }
     }
 
@@ -273,7 +273,7 @@ static bool needs_raft_state(const struct raft_guest_server *server, uint32_t in
 static enum raft_guest_probe_use choose_use(const struct raft_guest_server *server, uint32_t index)
 {
     const struct raft_recipe_step *step = &server->recipe.probes[index];
-    if (raft_guest_find_obstacle(step) != NULL) {
+    if (raft_guest_find_obstacle(step) != nullptr) {
         return RAFT_GUEST_UNUSED;
     }
     if (needs_raft_state(server, index)) {
@@ -344,7 +344,7 @@ static bool prepare(struct raft_guest_server *server, struct raft_virtual_end *e
         !raft_grpc_load_proto(&server->spec, &server->proto, why, sizeof why)) {
         return fail(end, RAFT_VIRTUAL_NO_PROGRAM, why);
     }
-    return raft_guest_find_cluster(server, server->spec.nodes_count, end) != NULL;
+    return raft_guest_find_cluster(server, server->spec.nodes_count, end) != nullptr;
 }
 
 struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec,
@@ -363,7 +363,7 @@ struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec
 void raft_guest_server_release(struct raft_guest_server **server)
 {
     struct raft_guest_server *old = *server;
-    if (old == NULL) {
+    if (old == nullptr) {
         return;
     }
 
@@ -377,7 +377,7 @@ void raft_guest_server_release(struct raft_guest_server **server)
     raft_proto_free(&old->proto);
     raft_virtual_release(&old->program);
     free(old);
-    *server = NULL;
+    *server = nullptr;
 }
 
 const struct raft_traffic_protocol *
@@ -390,8 +390,8 @@ const struct raft_guest_ports *raft_guest_server_ports(const struct raft_guest_s
                                                        const struct raft_spec **assigned)
 {
     const struct raft_guest_cluster *cluster = server->clusters[server->spec.nodes_count];
-    if (cluster == NULL) {
-        return NULL;
+    if (cluster == nullptr) {
+        return nullptr;
     }
 
     *assigned = &cluster->spec;

@@ -55,17 +55,19 @@ bool raft_guest_suits_recipe(const struct raft_spec *spec, const struct raft_rec
 struct raft_guest_server;
 
 /* Reads the recipe, and tries the program as raft_virtual_prepare() does. The spec is copied; its
- * nodes are a pattern for clusters of any size. The watcher may be NULL. NULL: *end says why. */
+ * nodes are a pattern for clusters of any size. The watcher may be nullptr. nullptr: *end says why.
+ */
 struct raft_guest_server *raft_guest_server_prepare(const struct raft_spec *spec,
                                                     const struct raft_virtual_watcher *watcher,
                                                     struct raft_virtual_end *end);
-void raft_guest_server_release(struct raft_guest_server **server); /* NULL is fine */
+void raft_guest_server_release(struct raft_guest_server **server); /* nullptr is fine */
 
 /* These are borrowed. */
 const struct raft_traffic_protocol *
 raft_guest_server_protocol(const struct raft_guest_server *server);
 /* Returns the ports that the nodes have opened, by their index, in the worlds of this process that
- * had the size of the spec. Sets *assigned to the nodes of those worlds. NULL: there was none. */
+ * had the size of the spec. Sets *assigned to the nodes of those worlds. nullptr: there was none.
+ */
 const struct raft_guest_ports *raft_guest_server_ports(const struct raft_guest_server *server,
                                                        const struct raft_spec **assigned);
 struct raft_virtual_program *raft_guest_server_program(const struct raft_guest_server *server);

@@ -17,7 +17,7 @@
 static const char *keep(struct raft_probe_caller *caller, uint32_t index, const char *value)
 {
     raft_text_format(caller->words.kept[index], RAFT_RECIPE_VALUE_BYTES, "%s", value);
-    return NULL;
+    return nullptr;
 }
 
 static bool has_kept(const struct raft_probe_caller *caller, uint32_t index)
@@ -80,7 +80,7 @@ static void trace(const struct raft_probe_caller *caller, const char *text)
 static void add_notice(const struct raft_probe_caller *caller, const char *text)
 {
     char *notices = ((const struct raft_guest_node *)caller->context)->guest->report.notices;
-    if (strstr(notices, text) == NULL) {
+    if (strstr(notices, text) == nullptr) {
         raft_text_append(notices, RAFT_GUEST_TEXT, "%s\n", text);
     }
     trace(caller, text);
@@ -180,7 +180,7 @@ void raft_guest_steps_start(struct raft_guest_node *node)
 void raft_guest_probes_status(const struct raft_guest_node *node, struct raft_node_status *status)
 {
     const struct raft_guest_host *host = raft_guest_host_of(node);
-    if (host->reading.recipe != NULL) {
+    if (host->reading.recipe != nullptr) {
         raft_probe_conclude(&host->reading, status);
         raft_probe_hide_unprepared(&host->poller, status);
     }
@@ -276,13 +276,13 @@ static bool are_all_up(const struct raft_guest *guest)
 
 bool raft_guest_awaits_setup(const struct raft_guest *guest, char *why, size_t why_bytes)
 {
-    if (guest->servers == NULL || guest->servers->is_set_up) {
+    if (guest->servers == nullptr || guest->servers->is_set_up) {
         return false;
     }
 
     const struct raft_probe_caller *first = &guest->servers->hosts[0].caller;
     raft_text_format(why, why_bytes, "the recipe's setup is waiting for n1 to start");
-    if (first->host != NULL) {
+    if (first->host != nullptr) {
         raft_probe_describe_setup(first, are_all_up(guest), why, why_bytes);
     }
     return true;

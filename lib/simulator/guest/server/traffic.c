@@ -34,7 +34,7 @@ struct raft_node *raft_guest_find_messages(void *context, raft_id id)
 {
     struct raft_guest_node *node = &((struct raft_guest *)context)->list[id - 1];
     struct raft_guest_host *host = raft_guest_host_of(node);
-    return host->traffic.state != NULL && !is_source(node) ? &host->messages : NULL;
+    return host->traffic.state != nullptr && !is_source(node) ? &host->messages : nullptr;
 }
 
 static bool is_first_group(void *node, const char *group)
@@ -82,14 +82,14 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     struct raft_guest *guest = node->guest;
     const struct raft_traffic_message *request = message->request;
 
-    if (request == NULL) {
+    if (request == nullptr) {
         guest->servers->hosts[message->meaning.to - 1].is_addressed = true;
     }
 
     count_votes(guest, message);
     guest->report.has_entry |= has_place(message) && message->meaning.append.count > 0;
 
-    if (request != NULL && message->is_yes && has_place(request)) {
+    if (request != nullptr && message->is_yes && has_place(request)) {
         const struct raft_message *append = &request->meaning;
         raft_index last = append->append.prev_index + append->append.count;
         if (append->term > host->accepted.term ||
@@ -102,8 +102,8 @@ static void note_sent(struct raft_guest_node *node, const struct raft_traffic_me
     raft_index former = host->commit;
     host->commit = raft_traffic_commit(host->traffic.state);
     guest->report.has_commit |= host->commit > 0;
-    for (struct raft_node_observer *o = find_observers(node); o != NULL; o = o->next) {
-        if (o->committed != NULL && host->commit > former) {
+    for (struct raft_node_observer *o = find_observers(node); o != nullptr; o = o->next) {
+        if (o->committed != nullptr && host->commit > former) {
             o->committed(o->context, former, host->commit);
         }
     }
@@ -119,7 +119,7 @@ static void note_snapshot(struct raft_traffic_tap *tap, const struct raft_traffi
     uint32_t *counts = node->guest->report.situations;
     bool is_sent = raft_traffic_is_sent(tap, reading);
 
-    if (strstr(reading->layout->name, "snap") != NULL) {
+    if (strstr(reading->layout->name, "snap") != nullptr) {
         counts[RAFT_SITUATION_SNAPSHOT_TAKEN] = MAX(counts[RAFT_SITUATION_SNAPSHOT_TAKEN], 1);
 
         /* What a leader gets is the reply to its own snapshot. */
@@ -128,7 +128,7 @@ static void note_snapshot(struct raft_traffic_tap *tap, const struct raft_traffi
     }
 
     const struct raft_traffic_message *request = message->request;
-    bool accepts = is_sent && message->is_yes && request != NULL && has_place(request);
+    bool accepts = is_sent && message->is_yes && request != nullptr && has_place(request);
     if (host->is_installing && accepts && request->meaning.append.count > 0) {
         host->is_installing = false;
         counts[RAFT_SITUATION_SNAPSHOT_INSTALLED]++;
@@ -196,7 +196,7 @@ static void take_error(struct raft_traffic_tap *tap, const char *error)
     raft_sim_trace(sim, RAFT_SIM_WHY, node->adapter.id, "%s", text);
 
     /* A page shows it among the node's output, but not again with each heartbeat. */
-    if (strcmp(text, last->text) != 0 && sim->guest->printed != NULL) {
+    if (strcmp(text, last->text) != 0 && sim->guest->printed != nullptr) {
         sim->guest->printed(sim->guest->viewer, node->adapter.id, text);
     }
 
@@ -218,7 +218,7 @@ static struct raft_traffic_tap make_tap(struct raft_guest_node *node, raft_id pe
 /* Returns the last Raft message that the node has sent with these bytes. */
 static struct raft_message feed(struct raft_traffic_tap *tap, bool is_sent, struct raft_span bytes)
 {
-    if (tap->node->host == NULL) {
+    if (tap->node->host == nullptr) {
         return (struct raft_message){.id = 0};
     }
 
@@ -284,7 +284,7 @@ static void take_finding(void *context, const struct raft_traffic_finding *findi
 {
     struct raft_guest *guest = ((struct raft_guest_node *)context)->guest;
     enum raft_live_check check = raft_adapter_rule(finding->rule)->check;
-    if (finding->doubt == NULL) {
+    if (finding->doubt == nullptr) {
         raft_guest_accuse(context, finding, false);
         return;
     }
@@ -324,7 +324,7 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
     const struct raft_adapter *adapter = &node->adapter;
 
     /* The state keeps the head of its list of observers, so that list must not be empty. */
-    host->first_observer = (struct raft_node_observer){.context = NULL};
+    host->first_observer = (struct raft_node_observer){.context = nullptr};
     host->messages = (struct raft_node){.observers = &host->first_observer};
 
     const struct raft_facts_options facts = {.self = adapter->id,
@@ -341,7 +341,7 @@ void raft_guest_traffic_start(struct raft_guest_node *node)
     host->accepted = (struct raft_guest_acceptance){.term = 0};
 
     static const struct raft_traffic_host virtual_time = {
-        read_clock, is_first_group, take_message, NULL, skip_bytes, has_two_leaders, take_error};
+        read_clock, is_first_group, take_message, nullptr, skip_bytes, has_two_leaders, take_error};
     host->traffic = (struct raft_traffic_node){&virtual_time,
                                                node,
                                                adapter->id,

@@ -8,16 +8,16 @@
 
 #include "guest/server/internal.h"
 
-/* Returns NULL unless the node runs, and a probe shows its list at present. */
+/* Returns nullptr unless the node runs, and a probe shows its list at present. */
 static const struct raft_probe_voters *find_list(const struct raft_guest_host *host)
 {
-    if (!host->is_up || host->reading.recipe == NULL) {
-        return NULL;
+    if (!host->is_up || host->reading.recipe == nullptr) {
+        return nullptr;
     }
 
     uint32_t index = raft_probe_find(&host->reading, RAFT_RECIPE_VOTERS);
     if (index == RAFT_RECIPE_STEPS_MAX || host->reading.sources[index].voters.count == 0) {
-        return NULL;
+        return nullptr;
     }
     return &host->reading.sources[index].voters;
 }
@@ -36,7 +36,7 @@ struct raft_sim_voters raft_guest_find_voters(void *context)
     struct raft_sim_voters voters = {.certain = all, .count = 0};
     for (uint32_t i = 0; i < nodes; i++) {
         const struct raft_probe_voters *list = find_list(&guest->servers->hosts[i]);
-        if (list == NULL) {
+        if (list == nullptr) {
             continue;
         }
 

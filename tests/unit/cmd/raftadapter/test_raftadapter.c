@@ -31,7 +31,8 @@ static void drop_packet(void *context, const struct raft_packet *packet,
 
 static int begin(void **state)
 {
-    const struct raft_node_ports ports = {.comms = raft_comms_memory_create(2, drop_packet, NULL)};
+    const struct raft_node_ports ports = {.comms =
+                                              raft_comms_memory_create(2, drop_packet, nullptr)};
     (void)state;
     open_cluster(&adapter_kind);
     open_pipe(&program_input, &lines->input);
@@ -39,7 +40,7 @@ static int begin(void **state)
     open_pipe(&lines->errors, &program_errors);
     lines->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
     lines->ready = -1;
-    struct raft_node *node = adapter_kind.create(NULL, &node_options, &ports);
+    struct raft_node *node = adapter_kind.create(nullptr, &node_options, &ports);
     return adapter_kind.start(node, 0) != RAFT_OK;
 }
 
@@ -122,7 +123,7 @@ static void the_end_of_stderr_is_kept_without_colours(void **state)
         print(program_errors, piece);
         const char *end = adapter_errors() + strlen(adapter_errors());
         is_whole &= i < 17 || (end - adapter_errors() == LINES_TAIL_BYTES &&
-                               strtol(end - 16 * 4000 - 3, NULL, 10) == i - 16);
+                               strtol(end - 16 * 4000 - 3, nullptr, 10) == i - 16);
     }
     end_errors(log, piece, sizeof piece);
     assert_true(is_plain && is_whole);
@@ -157,12 +158,12 @@ static void a_node_that_is_frozen_alone_keeps_its_time(void **state)
     expect_frozen_at(9500);
     assert_int_equal(adapter_read_time().rate, 0);
     adapter.common.options.core.heartbeat_interval = 50000;
-    adapter_advance(NULL, 9500);
-    assert_int_equal(adapter_find_timer(NULL), 19500);
-    assert_string_equal(adapter_name_timer(NULL, 0), "clock for 10 ms");
+    adapter_advance(nullptr, 9500);
+    assert_int_equal(adapter_find_timer(nullptr), 19500);
+    assert_string_equal(adapter_name_timer(nullptr, 0), "clock for 10 ms");
     raft_shm_thaw(parts.shm);
     adapter_follow_clock();
-    assert_int_equal(adapter_find_timer(NULL), UINT64_MAX);
+    assert_int_equal(adapter_find_timer(nullptr), UINT64_MAX);
 }
 
 static void learnt_names_are_shared(void **state)
@@ -208,7 +209,7 @@ static void a_second_leader_of_a_term_is_reported_once(void **state)
                 event.data.change == RAFT_SHM_CHANGE_VERDICT);
     assert_true(event.data.proofs[0].from == 2 && event.data.proofs[0].id == 31);
     adapter_tell_broken(
-        NULL, &(struct raft_program_verdict){RAFT_PROGRAM_RULE_MAJORITY, 6, {{5, -1}}}, "later");
+        nullptr, &(struct raft_program_verdict){RAFT_PROGRAM_RULE_MAJORITY, 6, {{5, -1}}}, "later");
     expect_events("later");
     assert_int_equal(event.data.proofs[0].from, 0);
     expect_note(RAFT_SHM_NOTE_PROVED, RAFT_LIVE_ELECTION, "'messages':['of n9',");

@@ -28,7 +28,7 @@ static void every_row_is_complete(void **state)
         assert_true(command->summary[strlen(command->summary) - 1] != '.');
         assert_true(command->args_max < 0 || command->args_min <= command->args_max);
         assert_ptr_equal(command_find(command->name), command);
-        if (command->alias != NULL) {
+        if (command->alias != nullptr) {
             assert_ptr_equal(command_find(command->alias), command);
         }
     }
@@ -46,7 +46,7 @@ static void options_do_not_clash(void **state)
         options_add(&options, global_options);
         for (uint32_t a = 0; a < options.count; a++) {
             const struct option_row *one = options.values[a].row;
-            assert_true((one->kind == OPTION_FLAG) == (one->metavar == NULL));
+            assert_true((one->kind == OPTION_FLAG) == (one->metavar == nullptr));
             assert_true(strlen(one->help) > 3);
             for (uint32_t b = a + 1; b < options.count; b++) {
                 const struct option_row *two = options.values[b].row;
@@ -69,7 +69,7 @@ static void scripts_find_every_published_command(void **state)
         "campaign", "put",  "get",   "del",     "cas",       "completion", "version", "help"};
     for (size_t i = 0; i < sizeof published / sizeof published[0]; i++) {
         const struct command *command = command_find(published[i]);
-        if (command == NULL || (command->flags & COMMAND_HIDDEN) != 0) {
+        if (command == nullptr || (command->flags & COMMAND_HIDDEN) != 0) {
             fail_msg("the command %s does not exist", published[i]);
         }
     }
@@ -83,13 +83,13 @@ static void a_mistyped_command_finds_the_nearest_name(void **state)
         const char *meant;
     } rows[] = {{"stats", "status"},       {"staus", "status"},     {"kil", "kill"},
                 {"parition", "partition"}, {"resmue", "resume"},    {"wiat", "wait"},
-                {"dwon", "down"},          {"lgos", "logs"},        {"xyzzy", NULL},
-                {"supervis", NULL},        {"compl", "completion"}, {"fr", NULL},
-                {"atach", "attach"},       {"qqt", NULL},           {"tmelne", "timeline"},
-                {"tmlne", NULL},           {"write", "put"}};
+                {"dwon", "down"},          {"lgos", "logs"},        {"xyzzy", nullptr},
+                {"supervis", nullptr},     {"compl", "completion"}, {"fr", nullptr},
+                {"atach", "attach"},       {"qqt", nullptr},        {"tmelne", "timeline"},
+                {"tmlne", nullptr},        {"write", "put"}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const char *nearest = command_nearest(rows[i].typed);
-        if (rows[i].meant == NULL) {
+        if (rows[i].meant == nullptr) {
             assert_null(nearest);
         } else {
             assert_non_null(nearest);
@@ -122,7 +122,7 @@ static void an_exit_code_outside_the_table_is_a_signal_or_unknown(void **state)
 static void expect_names(const char *kind)
 {
     static struct call call;
-    if (kind == NULL || strchr(kind, '|') != NULL) {
+    if (kind == nullptr || strchr(kind, '|') != nullptr) {
         return;
     }
     call = (struct call){.command = &command_names, .argc = 1, .argv = &kind};
@@ -143,7 +143,7 @@ static void each_kind_of_completion_exists(void **state)
         expect_names(commands[i]->completes);
         expect_names(commands[i]->completes_rest);
         for (const struct option_row *row = commands[i]->options;
-             row != NULL && row->kind != OPTION_END; row++) {
+             row != nullptr && row->kind != OPTION_END; row++) {
             expect_names(row->completes);
         }
     }
@@ -180,5 +180,5 @@ int main(void)
         cmocka_unit_test(each_kind_of_completion_exists),
         cmocka_unit_test(a_timeout_fits_its_request),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

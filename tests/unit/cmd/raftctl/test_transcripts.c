@@ -80,19 +80,19 @@ static ssize_t write_stream(void *sign, const char *bytes, size_t count)
 static FILE *open_stream(char *sign)
 {
     FILE *file = fopencookie(sign, "w", (cookie_io_functions_t){.write = write_stream});
-    setbuf(file, NULL);
+    setbuf(file, nullptr);
     return file;
 }
 
-/* Takes the next line of input if it has this sign. Returns its text, or NULL. */
+/* Takes the next line of input if it has this sign. Returns its text, or nullptr. */
 static const char *take_line(char sign)
 {
     static char line[LINE_BYTES];
-    while (*unread != '\0' && strchr("#@$<\n", *unread) == NULL) {
+    while (*unread != '\0' && strchr("#@$<\n", *unread) == nullptr) {
         unread += strcspn(unread, "\n") + 1;
     }
     if (*unread != sign) {
-        return NULL;
+        return nullptr;
     }
     int length = (int)strcspn(unread, "\n");
     snprintf(line, sizeof line, "%.*s", length, unread);
@@ -110,7 +110,7 @@ static const char *take_line(char sign)
 static void split(const char *line, struct raft_words *words)
 {
     char why[200] = "a command is missing";
-    if (line == NULL ||
+    if (line == nullptr ||
         !script_split(line, &(struct script_variables){0}, words, why, sizeof why)) {
         give_up(why);
     }
@@ -120,7 +120,7 @@ static bool take_change(void)
 {
     struct raft_words words;
     const char *line = take_line('@');
-    if (line == NULL) {
+    if (line == nullptr) {
         return false;
     }
     split(line, &words);
@@ -136,10 +136,10 @@ static bool take_change(void)
 static struct raft_json *take_answer(void)
 {
     char why[200] = "an answer is missing";
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     (void)take_change();
     const char *line = take_line('<');
-    if (line == NULL || raft_json_parse(line, strlen(line), &json, why, sizeof why) != RAFT_OK) {
+    if (line == nullptr || raft_json_parse(line, strlen(line), &json, why, sizeof why) != RAFT_OK) {
         give_up(why);
     }
     return json;
@@ -149,7 +149,7 @@ static struct raft_json *take_answer(void)
 static void end_child(int code, void *context)
 {
     (void)context;
-    if (take_line('<') != NULL || take_line('@') != NULL) {
+    if (take_line('<') != nullptr || take_line('@') != nullptr) {
         give_up("this line was not needed");
     }
     _exit(code);
@@ -158,7 +158,7 @@ static void end_child(int code, void *context)
 static void redirect_streams(void)
 {
     int input = memfd_create("stdin", 0);
-    for (char *at = world.input; (at = strchr(at, ';')) != NULL;) {
+    for (char *at = world.input; (at = strchr(at, ';')) != nullptr;) {
         *at = '\n';
     }
     if (pwrite(input, world.input, strlen(world.input), 0) < 0 || dup2(input, STDIN_FILENO) < 0 ||
@@ -199,7 +199,7 @@ enum raft_error raft_paths_choose(const char *asked, char *name, size_t name_byt
                                   size_t message_bytes)
 {
     (void)message, (void)message_bytes;
-    raft_text_format(name, name_bytes, "%s", asked != NULL ? asked : "demo");
+    raft_text_format(name, name_bytes, "%s", asked != nullptr ? asked : "demo");
     return RAFT_OK;
 }
 
@@ -209,12 +209,12 @@ enum raft_error raft_paths_choose(const char *asked, char *name, size_t name_byt
     static struct call call;
     static struct raft_words words;
     world_begin();
-    while (take_line('#') != NULL || take_change()) {
+    while (take_line('#') != nullptr || take_change()) {
     }
     split(take_line('$'), &words);
     ending_prepare(&call, (int)words.count, words.words, &advice_advisor);
     redirect_streams();
-    on_exit(end_child, NULL);
+    on_exit(end_child, nullptr);
     if (strcmp(words.words[0], "await") != 0) {
         end_program(command_line_run(&call, (int)words.count, words.words));
     }
@@ -243,18 +243,18 @@ static void run_paragraph(const char *text)
 static bool run_file(const char *path)
 {
     char why[256];
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     bool is_same = true;
     assert_int_equal(raft_input_read(path, FILE_BYTES, &text, &bytes, why, sizeof why), RAFT_OK);
     done->length = 0;
     for (const char *at = text; at < text + bytes;) {
         const char *gap = strstr(at, "\n\n");
-        size_t length = gap != NULL ? (size_t)(gap - at) + 1 : strlen(at);
+        size_t length = gap != nullptr ? (size_t)(gap - at) + 1 : strlen(at);
         note("%s", at > text ? "\n" : "");
         const char *result = done->text + done->length;
         run_paragraph(at);
-        if (getenv("UPDATE") == NULL &&
+        if (getenv("UPDATE") == nullptr &&
             (strlen(result) != length || memcmp(result, at, length) != 0)) {
             fprintf(stderr, "-- %s expects\n%.*s-- but got\n%s", path, (int)length, at, result);
             is_same = false;
@@ -262,11 +262,12 @@ static bool run_file(const char *path)
         at += length + 1;
     }
     free(text);
-    if (getenv("UPDATE") != NULL) {
+    if (getenv("UPDATE") != nullptr) {
         FILE *file = fopen(path, "we");
-        assert_true(file != NULL && fputs(done->text, file) >= 0 && fclose(file) == 0);
+        assert_true(file != nullptr && fputs(done->text, file) >= 0 && fclose(file) == 0);
     }
-    return is_same && strstr(done->text, "= crashed") == NULL && strstr(done->text, wrong) == NULL;
+    return is_same && strstr(done->text, "= crashed") == nullptr &&
+           strstr(done->text, wrong) == nullptr;
 }
 
 static void commands_do_what_their_transcripts_say(void **state)
@@ -281,10 +282,10 @@ static void commands_do_what_their_transcripts_say(void **state)
     }
     assert_int_equal(setenv("RAFTCTL_HOME", "/nonexistent", 1), 0);
     assert_int_equal(setenv("TZ", "UTC", 1), 0);
-    done = mmap(NULL, sizeof *done, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    done = mmap(nullptr, sizeof *done, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_true(done != MAP_FAILED);
     assert_int_equal(chdir(CHECKOUT "/tests/unit/cmd/raftctl/transcripts"), 0);
-    assert_int_equal(glob("*.txt", 0, NULL, &files), 0);
+    assert_int_equal(glob("*.txt", 0, nullptr, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         is_same &= run_file(files.gl_pathv[i]);
     }
@@ -295,5 +296,5 @@ static void commands_do_what_their_transcripts_say(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(commands_do_what_their_transcripts_say)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -71,7 +71,7 @@ int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
 struct exit_watcher *exit_watcher_start(const struct raft_paths *paths)
 {
     (void)paths;
-    return NULL;
+    return nullptr;
 }
 
 /* -- the files of the cluster ------------------------------------------------------------------ */
@@ -118,7 +118,7 @@ enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm *
 {
     (void)path, (void)writable;
     snprintf(message, message_bytes, "the reason");
-    *shm = world.table == RAFT_OK ? world_shm : NULL;
+    *shm = world.table == RAFT_OK ? world_shm : nullptr;
     return (enum raft_error)world.table;
 }
 
@@ -165,10 +165,10 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
                                      uint32_t timeout_ms, struct raft_json **answer, char *message,
                                      size_t message_bytes)
 {
-    const char *key = NULL;
+    const char *key = nullptr;
     (void)timeout_ms, (void)message, (void)message_bytes;
     note("> %s", strrchr(path, '/') + 1);
-    for (size_t i = 0; (key = raft_json_key(request, i)) != NULL; i++) {
+    for (size_t i = 0; (key = raft_json_key(request, i)) != nullptr; i++) {
         if (strcmp(key, "rows") == 0 || strcmp(key, "members") == 0) {
             note_by_slot(key, raft_json_get(request, key));
         } else if (strcmp(key, "pid") != 0 && strcmp(key, "text") != 0) {
@@ -177,8 +177,8 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     }
     note("\n");
     struct raft_json *json = take_answer();
-    const char *failure = raft_json_string(json, "fails", NULL);
-    if (failure != NULL) {
+    const char *failure = raft_json_string(json, "fails", nullptr);
+    if (failure != nullptr) {
         if (strcmp(failure, "timeout") == 0) {
             return RAFT_TIMEOUT;
         }
@@ -190,7 +190,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
         }
         return RAFT_NOT_FOUND;
     }
-    raft_json_add_bool(json, "ok", raft_json_get(json, "error") == NULL);
+    raft_json_add_bool(json, "ok", raft_json_get(json, "error") == nullptr);
     *answer = json;
     return RAFT_OK;
 }
@@ -214,7 +214,7 @@ enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char
 
 static inline void note_words(char *const *argv)
 {
-    for (note(">"); *argv != NULL; argv++) {
+    for (note(">"); *argv != nullptr; argv++) {
         note(" [%s]", *argv);
     }
     note("\n");
@@ -235,7 +235,7 @@ int run_raftnode(const struct call *call, char *const *argv, const char *what,
     (void)call, (void)what;
     note_words(argv);
     *lines = raft_json_take(take_answer(), "lines");
-    return *lines != NULL ? EXIT_DONE : EXIT_FALSE;
+    return *lines != nullptr ? EXIT_DONE : EXIT_FALSE;
 }
 
 /* The answer has "exit" and "output", or "error". "signal" comes meanwhile. With "shown" the
@@ -248,10 +248,10 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     child->bytes = (size_t)snprintf(child->output, SCRIPT_OUTPUT_BYTES_MAX, "%s",
                                     raft_json_string(answer, "output", ""));
     child->signal = (int)raft_json_integer(answer, "signal", 0);
-    if (raft_json_get(answer, "shown") != NULL) {
-        note("%s\n", child->shown != NULL ? "~ shown" : "~ hidden");
+    if (raft_json_get(answer, "shown") != nullptr) {
+        note("%s\n", child->shown != nullptr ? "~ shown" : "~ hidden");
     }
-    if (raft_json_get(answer, "error") != NULL) {
+    if (raft_json_get(answer, "error") != nullptr) {
         snprintf(message, message_bytes, "%s", raft_json_string(answer, "error", ""));
         return -1;
     }
@@ -272,7 +272,7 @@ enum raft_error raft_client_open(const struct raft_client_options *options,
     (void)message, (void)message_bytes;
     note("> client from seq %" PRIu64 ", index %" PRIu64 "%s\n", options->seq, options->known,
          options->is_once ? ", sends once" : "");
-    *client = NULL;
+    *client = nullptr;
     return RAFT_OK;
 }
 
@@ -281,10 +281,10 @@ static inline void take_result(struct raft_client_answer *answer)
 {
     static char bytes[64];
     const struct raft_json *json = take_answer();
-    const char *outcome = raft_json_string(json, "outcome", NULL);
+    const char *outcome = raft_json_string(json, "outcome", nullptr);
     *answer = (struct raft_client_answer){.node = 7, .term = 3, .result = {bytes, 1}};
     answer->index = (raft_index)raft_json_integer(json, "index", 12);
-    if (outcome == NULL) {
+    if (outcome == nullptr) {
         answer->outcome = RAFT_CLIENT_OK;
     } else if (strcmp(outcome, "unknown") == 0) {
         answer->outcome = RAFT_CLIENT_UNKNOWN;
@@ -293,7 +293,7 @@ static inline void take_result(struct raft_client_answer *answer)
     } else {
         answer->outcome = RAFT_CLIENT_REFUSED;
     }
-    if (outcome != NULL) {
+    if (outcome != nullptr) {
         if (strcmp(outcome, "busy") == 0) {
             answer->status = RAFT_REPLY_BUSY;
         } else if (strcmp(outcome, "disk full") == 0) {
@@ -309,7 +309,7 @@ static inline void take_result(struct raft_client_answer *answer)
     bytes[0] = (char)raft_json_integer(json, "code", 0);
     answer->result.bytes +=
         (size_t)snprintf(bytes + 1, sizeof bytes - 1, "%s", raft_json_string(json, "value", ""));
-    if (raft_json_get(json, "balance") != NULL) {
+    if (raft_json_get(json, "balance") != nullptr) {
         raft_bytes_put((uint8_t *)bytes + 1, (uint64_t)raft_json_integer(json, "balance", 0), 8);
         answer->result.bytes += 8;
     }
@@ -356,7 +356,7 @@ struct bench *bench_start(struct call *call, const struct bench_plan *plan)
     bench_began_us = passed_ns / 1000;
     bench_unsent = plan->rate / 10;
     bench_plan_outstanding = plan->outstanding;
-    return NULL;
+    return nullptr;
 }
 
 int bench_saturation_fd(const struct bench *bench)

@@ -88,7 +88,7 @@ static const struct world_field world_fields[] = {
     OF_WORLD("table", table),
     OF_WORLD("hidden", is_hidden),
     OF_WORLD("stdin", input),
-    {NULL, 0, 0},
+    {nullptr, 0, 0},
 };
 
 static const struct world_field world_node_fields[] = {
@@ -112,7 +112,7 @@ static const struct world_field world_node_fields[] = {
     OF_NODE("exit_text", node.exit_text),
     OF_NODE("cause", cause.kind),
     OF_NODE("cause_text", cause.text),
-    {NULL, 0, 0},
+    {nullptr, 0, 0},
 };
 
 static const struct {
@@ -243,10 +243,11 @@ static inline bool world_change(char *word)
             name += strlen("n2.");
         }
     }
-    while (field->name != NULL && strcmp(field->name, name) != 0) {
+    while (field->name != nullptr && strcmp(field->name, name) != 0) {
         field++;
     }
-    return field->name != NULL && word != NULL && world_store(base + field->at, field->bytes, word);
+    return field->name != nullptr && word != nullptr &&
+           world_store(base + field->at, field->bytes, word);
 }
 
 /* Call it after changes. A frozen node has parked. */

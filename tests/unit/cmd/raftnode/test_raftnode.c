@@ -26,7 +26,7 @@ static void read_words(const char *text)
     char message[256] = "";
     int count = 0;
     (void)snprintf(line, sizeof line, "raftnode %s", text);
-    for (char *rest = line; rest != NULL; words[++count] = NULL) {
+    for (char *rest = line; rest != nullptr; words[++count] = nullptr) {
         words[count] = strsep(&rest, " ");
     }
     optind = 0; /* restarts getopt */
@@ -66,7 +66,7 @@ static enum raft_error prepare(const struct node_options *given, struct parts *o
     spec->founders[1] = 7;
     spec->nodes[3].member = RAFT_SPEC_GONE;
     spec->founding = RAFT_FOUNDING_MAJORITY;
-    options.data = NULL; /* The log is in memory. */
+    options.data = nullptr; /* The log is in memory. */
     edit();
     opened->open.options.udp = &stub_comms;
     return open_store(given, opened);
@@ -286,12 +286,12 @@ static void a_copy_has_all_entries_the_commit_index_and_another_folder_id(void *
         .term = 3, .vote = 7, .commit = 1050, .entries = entries, .count = COUNT(entries)};
     struct raft_log_label label = {.folder = 11, .founding = 22};
     struct raft_log_state log;
-    struct raft_log *source = NULL;
+    struct raft_log *source = nullptr;
     (void)state;
     for (raft_index i = 0; i < COUNT(entries); i++) {
         entries[i] = (struct raft_entry){.index = i + 1, .term = 2, .type = RAFT_ENTRY_NOOP};
     }
-    assert_int_equal(raft_log_lmdb_open(&store, &source, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_lmdb_open(&store, &source, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_label(source, &label), RAFT_OK);
     assert_int_equal(raft_log_load(source, &log), RAFT_OK);
     assert_int_equal(raft_log_write(source, &write, 1), RAFT_OK);
@@ -318,7 +318,7 @@ static const struct failed_start {
 
 static enum raft_error fail_to_prepare(const struct node_options *given, struct parts *opened)
 {
-    ((struct node_options *)given)->table = failed_start->has_supervisor ? "table" : NULL;
+    ((struct node_options *)given)->table = failed_start->has_supervisor ? "table" : nullptr;
     for (uint32_t i = failed_start->voters; i < opened->spec.nodes_count; i++) {
         opened->spec.nodes[i].member = RAFT_SPEC_LEARNER;
     }
@@ -331,7 +331,7 @@ static enum raft_error fail_to_prepare(const struct node_options *given, struct 
 static int run_child(char *spec, char *data, const char *output)
 {
     char *words[] = {"raftnode", "--spec", spec,    "--id", "4",
-                     "--data",   data,     "--key", "none", NULL};
+                     "--data",   data,     "--key", "none", nullptr};
     int status = 0;
     pid_t child = fork();
     if (child == 0) {
@@ -387,7 +387,7 @@ int main(void)
         cmocka_unit_test(a_start_state_becomes_the_log_the_role_and_the_peers),
         cmocka_unit_test(a_copy_has_all_entries_the_commit_index_and_another_folder_id),
     };
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, nullptr, nullptr);
     close_parts(&parts);
     return failed;
 }

@@ -44,40 +44,40 @@ void raft_probe_ask(struct raft_probe *probe, const struct raft_probe_request *r
     assert_true(asked_count < ASKED_MAX);
     kept->request = *request;
     raft_text_format(kept->text, sizeof kept->text, "%s %s [%.*s]",
-                     request->method != NULL ? request->method : "-",
-                     request->url != NULL ? request->url : request->argv[0],
+                     request->method != nullptr ? request->method : "-",
+                     request->url != nullptr ? request->url : request->argv[0],
                      (int)request->body.bytes,
                      request->body.bytes > 0 ? (const char *)request->body.data : "");
     for (size_t i = 0; i < COUNT(request->headers); i++) {
-        if (request->headers[i] != NULL) {
+        if (request->headers[i] != nullptr) {
             raft_text_append(kept->text, sizeof kept->text, " %s", request->headers[i]);
         }
     }
 }
 
-/* Returns the oldest open request that has this text, or NULL. */
+/* Returns the oldest open request that has this text, or nullptr. */
 static inline struct asked *find_asked(const char *part)
 {
     for (size_t i = 0; i < asked_count; i++) {
-        if (strstr(asked[i].text, part) != NULL) {
+        if (strstr(asked[i].text, part) != nullptr) {
             return &asked[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static inline void respond(const char *part, long status, const char *body)
 {
     struct asked *found = find_asked(part);
     char text[1024];
-    if (found == NULL) {
+    if (found == nullptr) {
         fail_msg("%s is not asked, so %s is no answer", part, body);
         return;
     }
     const struct raft_probe_request request = found->request;
     raft_text_format(text, sizeof text, "%s", quote(body));
     struct raft_probe_answer answer = {
-        .failure = status <= 0 ? "lost" : NULL,
+        .failure = status <= 0 ? "lost" : nullptr,
         .is_sent = status != NOT_SENT,
         .is_success = status / 100 == 2,
         .text = {{text, strlen(text)}, .status = status > 0 ? status : 0}};
@@ -97,7 +97,7 @@ static inline void show(const char *body)
 {
     for (int i = 0; i < 2; i++) {
         turn(PROBE_MS);
-        respond("/status", body != NULL ? 200 : NO_ANSWER, body != NULL ? body : "");
+        respond("/status", body != nullptr ? 200 : NO_ANSWER, body != nullptr ? body : "");
     }
     probes_write_note();
     turn(PROBE_MS);
@@ -173,7 +173,7 @@ static inline void keep_outcome(void *context, enum raft_reply_status status, ra
 
 static inline void begin(int where, const char *recipe)
 {
-    const struct raft_node_ports ports = {.comms = raft_comms_memory_create(2, keep_sent, NULL)};
+    const struct raft_node_ports ports = {.comms = raft_comms_memory_create(2, keep_sent, nullptr)};
     raft_text_format(parts.spec.recipe, sizeof parts.spec.recipe, "{%s}", quote(recipe));
     raft_text_format(parts.spec.program, sizeof parts.spec.program, "%s",
                      where == LOCAL ? "server {id}" : "");
@@ -191,7 +191,7 @@ static inline void begin(int where, const char *recipe)
         fail_msg("%s", parts.message);
     }
     voters_open();
-    struct raft_node *node = server_kind.create(NULL, &node_options, &ports);
+    struct raft_node *node = server_kind.create(nullptr, &node_options, &ports);
     assert_int_equal(server_kind.start(node, 0), RAFT_OK);
 }
 

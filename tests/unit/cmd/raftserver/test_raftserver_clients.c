@@ -162,7 +162,7 @@ static void only_the_failure_of_a_leader_ends_a_get(void **state)
     show("{'role':'candidate'}");
     submit(1, 0, RAFT_KV_GET);
     assert_int_equal(reply->status, RAFT_REPLY_NO_LEADER);
-    show(NULL); /* It may have a leader. */
+    show(nullptr); /* It may have a leader. */
     submit(1, 0, RAFT_KV_GET);
     assert_int_equal(reply->status, RAFT_REPLY_OK);
 }
@@ -179,7 +179,7 @@ static void open_requests_are_limited_and_keep_their_place(void **state)
         } while (sent_count == 0);
         assert_int_equal(reply->status, RAFT_REPLY_BUSY);
         assert_int_equal(asked_count, round == 0 ? 8 : 256);
-        while (find_asked("/kv") != NULL) {
+        while (find_asked("/kv") != nullptr) {
             respond("/kv", 200, "done");
         }
     }
@@ -212,7 +212,7 @@ static void setup_runs_when_all_are_up_until_it_succeeds(void **state)
     assert_false(has_file("n2/.raftctl-setup"));
     respond("/init", 200, "done");
     turn(1000);
-    assert_true(find_asked("/init") == NULL && has_file("n2/.raftctl-setup"));
+    assert_true(find_asked("/init") == nullptr && has_file("n2/.raftctl-setup"));
     assert_int_equal(read_status().core.leader, 2);
     expect_events("");
 }
@@ -257,7 +257,7 @@ static void the_cluster_is_what_a_majority_shows(void **state)
     static const char second[] = "{" LEADS ",'c':['a','c'],'id':'x'}";
     (void)state;
     begin(WATCHED, PROBE(",'cluster':'.c','self':'.id'"));
-    assert_string_equal(identity_find_doubt(NULL),
+    assert_string_equal(identity_find_doubt(nullptr),
                         "has not responded to the probe for its cluster ID");
     assert_false(is_believed(first));
     agree(5, false, false);
@@ -272,9 +272,9 @@ static void the_cluster_is_what_a_majority_shows(void **state)
     expect_note(RAFT_SHM_NOTE_PROBED, slots[2],
                 "'answers_as':'x','is_asked':true,'has_former_self':true");
     assert_true(is_believed("{" LEADS ",'c':['b','a'],'id':'x'}"));
-    assert_null(identity_find_doubt(NULL));
+    assert_null(identity_find_doubt(nullptr));
     assert_true(is_believed("{'role':'candidate'}")); /* It may show no value for a while. */
-    assert_string_equal(identity_find_doubt(NULL), "reports no cluster ID");
+    assert_string_equal(identity_find_doubt(nullptr), "reports no cluster ID");
     assert_false(is_believed("{" LEADS "}"));
     assert_false(is_believed("{'role':'candidate'}"));
     expect_events("it answers, but shows no value for cluster");
@@ -283,11 +283,11 @@ static void the_cluster_is_what_a_majority_shows(void **state)
     agree(5, false, true);
     agree(7, false, false); /* This may be another server. */
     assert_false(is_believed(second));
-    assert_non_null(strstr(identity_find_doubt(NULL), "that no majority has confirmed"));
+    assert_non_null(strstr(identity_find_doubt(nullptr), "that no majority has confirmed"));
     agree(7, true, false);
     assert_false(is_believed("{" LEADS ",'c':['a','c'],'id':'y'}"));
     assert_true(is_believed(second));
-    assert_false(is_believed(NULL));
+    assert_false(is_believed(nullptr));
     assert_false(is_believed("{'role':'candidate'}")); /* Another server may have the address. */
     write_note(RAFT_SHM_NOTE_PROBED, 9, "{'answers_as':'x'}");
     assert_false(is_believed(second));
@@ -422,7 +422,7 @@ uint64_t raft_relay_id(const struct raft_relay_connection *of)
 
 struct raft_relay_connection *raft_relay_find(struct raft_relay *relay, uint64_t id)
 {
-    return relay != NULL && id == 12 ? &connection : NULL;
+    return relay != nullptr && id == 12 ? &connection : nullptr;
 }
 
 void *raft_relay_state(const struct raft_relay_connection *of)
@@ -456,7 +456,7 @@ static const struct raft_relay_decoder *begin_etcd(bool is_opener)
 static void end_etcd(const struct raft_relay_decoder *decoder)
 {
     decoder->close(connection.state);
-    server.relay = NULL;
+    server.relay = nullptr;
 }
 
 /* n7 sends the last packet of n2 back, with this id. Returns whether the program gets it. */

@@ -71,9 +71,9 @@ static void observers_get_each_change_once(void **state)
         {"{'role':'follower','term':4,'leader':7,'c':6,'a':5}", "follower>follower@4 6/5 "},
         {"{'role':'candidate','term':5,'c':6,'a':5}", "follower>candidate@5 n0@5 6/5 "},
         {"{'role':'leader','term':5,'c':6,'a':5}", "candidate>leader@5 n2@5 6/5 "},
-        {NULL, "6/5 "},
+        {nullptr, "6/5 "},
         {"{'role':'leader','term':5,'c':6,'a':5}", "6/5 "},
-        {NULL, "6/5 "},
+        {nullptr, "6/5 "},
         {"{'role':'candidate','term':6,'c':6,'a':5}", "candidate>candidate@6 n0@6 6/5 "}};
     (void)state;
     begin(LOCAL, PROBE(",'commit':'.c','applied':'.a'"));
@@ -85,7 +85,7 @@ static void observers_get_each_change_once(void **state)
         expect_observed(rows[i][1]);
         assert_int_equal(read_status().unknown & ~(uint32_t)RAFT_KNOWN_ALL,
                          RAFT_SHM_POLLED | RAFT_SHM_ANSWERED |
-                             (rows[i][0] == NULL ? RAFT_SHM_SILENT : 0));
+                             (rows[i][0] == nullptr ? RAFT_SHM_SILENT : 0));
     }
 }
 
@@ -123,7 +123,7 @@ static void the_note_says_what_is_wrong_with_a_probe(void **state)
     show("{'role':'follower'}");
     expect_probed("'trouble':'the leader rule of the recipe does not match its response'");
     expect_probed("'read':{'role':'follower','term':null,'leader':null}");
-    show(NULL);
+    show(nullptr);
     expect_probed("'trouble':'its last probe failed: lost'");
     expect_probed("'failure':'lost'");
     respond("/status", 403, "no\nentry");
@@ -306,7 +306,7 @@ static void the_rule_for_voters_gives_the_quorum(void **state)
         struct raft_note_probed note = {.needed = 0};
         voters_add_to_note(&note);
         assert_int_equal(note.needed, rows[i].needed);
-        assert_int_equal(voters_find_doubt() != NULL, rows[i].has_doubt);
+        assert_int_equal(voters_find_doubt() != nullptr, rows[i].has_doubt);
         assert_int_equal(voters_has_left(), rows[i].has_left);
     }
 }
@@ -341,7 +341,7 @@ static void a_raftnode_lists_its_members(void **state)
         respond("/members", 200,
                 "{'index':8,'committed':true,'members':[{'id':'n5','as':'voter'}]}");
         assert_null(find_asked("/members"));
-        assert_int_equal(strstr(members_cause(true), "127.0.0.1:7003") == NULL, is_silent);
+        assert_int_equal(strstr(members_cause(true), "127.0.0.1:7003") == nullptr, is_silent);
         assert_string_equal(members_cause(false), "");
     }
     expect_members("5v");
@@ -399,9 +399,9 @@ static uint32_t find_doubts(const char *answer)
 {
     static char program;
     show(answer);
-    adapter.lines.program = (struct raft_program *)&program; /* It is only compared with NULL. */
+    adapter.lines.program = (struct raft_program *)&program; /* It is only compared with nullptr. */
     uint32_t unknown = read_status().unknown;
-    adapter.lines.program = NULL;
+    adapter.lines.program = nullptr;
     return unknown & (RAFT_SHM_SILENT | RAFT_KNOWN_COMMIT);
 }
 
@@ -409,11 +409,11 @@ static void a_server_may_start_slowly_and_restart_unseen(void **state)
 {
     (void)state;
     begin(LOCAL, PROBE(",'commit':'.c'"));
-    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT);                   /* after 6 s */
-    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT); /* after 12 s */
+    assert_int_equal(find_doubts(nullptr), RAFT_KNOWN_COMMIT);                   /* after 6 s */
+    assert_int_equal(find_doubts(nullptr), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT); /* after 12 s */
     assert_int_equal(find_doubts("{'c':9}"), 0);
     assert_int_equal(find_doubts("{'c':8}"), 0); /* The checks must see this mistake. */
-    assert_int_equal(find_doubts(NULL), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT);
+    assert_int_equal(find_doubts(nullptr), RAFT_KNOWN_COMMIT | RAFT_SHM_SILENT);
     assert_int_equal(find_doubts("{'c':8}"), RAFT_KNOWN_COMMIT);
     assert_int_equal(find_doubts("{'c':9}"), 0);
 }
@@ -452,7 +452,7 @@ static void a_rest_request_has_no_effect_only_after_307_and_503(void **state)
     begin(LOCAL, "'rest':true," PROBE());
     for (size_t i = 0; i < COUNT(rows); i++) {
         int outcome = 99;
-        clients_submit(NULL, NULL, marked, keep_outcome, &outcome);
+        clients_submit(nullptr, nullptr, marked, keep_outcome, &outcome);
         respond("PUT http://127.0.0.1:7002/leader [n5]", rows[i][0], "");
         assert_int_equal(outcome, rows[i][1]);
     }

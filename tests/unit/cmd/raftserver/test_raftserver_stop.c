@@ -45,7 +45,7 @@ uint32_t raft_relay_count_ports(const struct raft_relay *relay)
 /* Stops the leader n2 while n5 is in this state. Returns the milliseconds until SIGTERM. */
 static uint64_t stop_leader(uint32_t process_of_n5)
 {
-    static char unused; /* The program and the relay are only compared with NULL. */
+    static char unused; /* The program and the relay are only compared with nullptr. */
     begin(LOCAL, "'wire':'etcd','probe':{" STATUS_RULES "}");
     show("{'role':'leader','term':3,'leader':2}");
     publish_process(2, RAFT_SHM_PROCESS_STOPPING);
@@ -56,8 +56,8 @@ static uint64_t stop_leader(uint32_t process_of_n5)
     server.relay = (struct raft_relay *)&unused;
     adapter.lines.is_all_log = true;
     bool is_put_off = server_kind.terminate(&adapter.common.base);
-    adapter.lines.program = NULL;
-    server.relay = NULL;
+    adapter.lines.program = nullptr;
+    server.relay = nullptr;
     assert_true(is_put_off);
     return terminated_ms - began_ms;
 }

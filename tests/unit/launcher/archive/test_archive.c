@@ -85,7 +85,7 @@ static struct raft_archive_source present(void)
 static struct raft_archive_source previous(void)
 {
     return (struct raft_archive_source){.data = data,
-                                        .run = raft_archive_find_previous(data, NULL)};
+                                        .run = raft_archive_find_previous(data, nullptr)};
 }
 
 /* Reads and closes. Only routine events of thinned segments may be absent without a gap. */
@@ -383,5 +383,5 @@ int main(void)
         TEST(a_verdict_outlasts_its_table),
         TEST(the_player_has_the_steps_before_a_gap_and_the_state_after_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

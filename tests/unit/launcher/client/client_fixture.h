@@ -165,7 +165,7 @@ static inline void answer_request(struct node *node, raft_id id)
     }
 }
 
-static struct fixture *playing; /* NULL = the nodes do not answer */
+static struct fixture *playing; /* nullptr = the nodes do not answer */
 
 /* A busy kernel may deliver datagrams later, but in order. So this waits for one of its own. */
 static inline void flush_loopback(void)
@@ -185,7 +185,7 @@ static inline void flush_loopback(void)
 static inline int poll_now(struct pollfd *watched, nfds_t count)
 {
     flush_loopback();
-    return ppoll(watched, count, &(struct timespec){.tv_sec = 0}, NULL);
+    return ppoll(watched, count, &(struct timespec){.tv_sec = 0}, nullptr);
 }
 
 /* Answers all requests. */
@@ -196,7 +196,7 @@ static inline void play_nodes(struct fixture *fixture)
         struct pollfd watched = {.fd = fixture->nodes[i].fd, .events = POLLIN};
         while (poll_now(&watched, 1) > 0) {
             if (fixture->transport == RAFT_TRANSPORT_TCP) {
-                close(accept(watched.fd, NULL, NULL));
+                close(accept(watched.fd, nullptr, nullptr));
                 fixture->nodes[i].asked++;
                 pass_time(1);
                 continue;
@@ -212,7 +212,7 @@ static inline void play_nodes(struct fixture *fixture)
 /* Replaces the function of the C library. */
 int poll(struct pollfd *watched, nfds_t count, int ms)
 {
-    if (playing != NULL) {
+    if (playing != nullptr) {
         play_nodes(playing);
     }
     int ready = poll_now(watched, count);
@@ -300,7 +300,7 @@ static inline void start(struct fixture *fixture)
 static inline void stop_client(struct fixture *fixture)
 {
     play_nodes(fixture);
-    playing = NULL;
+    playing = nullptr;
 }
 
 static inline int teardown(void **state)
@@ -310,7 +310,7 @@ static inline int teardown(void **state)
         struct node *node = &fixture->nodes[i];
         close(node->fd >= 0 ? node->fd : node->reserved);
     }
-    playing = NULL;
+    playing = nullptr;
     raft_client_close(&fixture->client);
     free(fixture);
     return 0;

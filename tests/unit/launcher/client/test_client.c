@@ -329,7 +329,7 @@ static void test_bad_endpoints_are_refused(void **state)
         .endpoints_count = 1,
         .serializer = raft_serializer_msgpack(),
     };
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     snprintf(fixture->endpoints[0].host, sizeof fixture->endpoints[0].host, "localhost");
     assert_int_equal(raft_client_open(&options, &client, message, sizeof message), RAFT_INVALID);
     assert_null(client);
@@ -504,5 +504,5 @@ int main(void)
         CASE(test_a_new_leader_gets_no_second_copy_if_nodes_cannot_detect_it),
         CASE(test_bad_endpoints_are_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

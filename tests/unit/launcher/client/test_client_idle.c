@@ -91,5 +91,5 @@ int main(void)
         CASE(test_a_write_lowers_an_index_beyond_the_log),
         CASE(test_a_stale_read_is_no_sign_of_a_new_index),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

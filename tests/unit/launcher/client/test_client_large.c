@@ -61,7 +61,7 @@ static void *run_node(void *context)
         raft_comms_run(node->comms, node->is_frozen ? 1 : raft_clock_ns() / 1000);
         (void)raft_comms_read(node->comms, 64);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Another process may take the free port first. */
@@ -83,13 +83,13 @@ static void open_node(struct node *node)
     assert_int_equal(error, RAFT_OK);
     assert_int_equal(raft_comms_start(node->comms, echo, node), RAFT_OK);
     node->quit = eventfd(0, EFD_CLOEXEC);
-    assert_int_equal(pthread_create(&node->thread, NULL, run_node, node), 0);
+    assert_int_equal(pthread_create(&node->thread, nullptr, run_node, node), 0);
 }
 
 static struct raft_client *open_client(const struct raft_keys *keys,
                                        const struct raft_endpoint *endpoint)
 {
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     char message[256] = "";
     const struct raft_client_options options = {.cluster = CLUSTER,
                                                 .endpoints = endpoint,
@@ -109,7 +109,7 @@ static void pass_largest(bool is_frozen)
     struct node node = {.quit = -1, .is_frozen = is_frozen};
     struct raft_client_answer answer;
     open_node(&node);
-    struct raft_client *client = open_client(NULL, &node.endpoint);
+    struct raft_client *client = open_client(nullptr, &node.endpoint);
     for (uint8_t round = 1; round <= 3; round++) {
         memset(command, round, sizeof command);
         raft_client_call(client, (struct raft_span){command, sizeof command}, 0, 0, TIMEOUT_MS,
@@ -120,7 +120,7 @@ static void pass_largest(bool is_frozen)
     }
     raft_client_close(&client);
     assert_int_equal(eventfd_write(node.quit, 1), 0);
-    assert_int_equal(pthread_join(node.thread, NULL), 0);
+    assert_int_equal(pthread_join(node.thread, nullptr), 0);
     raft_comms_destroy(&node.comms);
     close(node.quit);
 }
@@ -175,7 +175,7 @@ static void a_command_is_not_sent_after_its_call(void **state)
     struct raft_endpoint endpoint;
     struct raft_client_answer answer;
     int fd = bind_node(&endpoint);
-    struct raft_client *client = open_client(NULL, &endpoint);
+    struct raft_client *client = open_client(nullptr, &endpoint);
     (void)state;
     raft_client_call(client, (struct raft_span){command, sizeof command}, 0, 1, 50, &answer);
     assert_int_equal(answer.outcome, RAFT_CLIENT_UNKNOWN);
@@ -210,9 +210,9 @@ static void *die_while_answering(void *context)
     memset(buffer, 0, sizeof buffer);
     raft_datagram_head(&header, BODY, buffer);
     (void)raft_bytes_put(raft_bytes_put(buffer + RAFT_HEADER_BYTES + 4, 2 * PART, 4), PART, 2);
-    size_t size = raft_sealed_finish(NULL, NULL, buffer, RAFT_HEADER_BYTES + BODY);
+    size_t size = raft_sealed_finish(nullptr, nullptr, buffer, RAFT_HEADER_BYTES + BODY);
     assert_int_equal(sendto(*fd, buffer, size, 0, &client.any, bytes), size);
-    return NULL;
+    return nullptr;
 }
 
 /* The kernel refuses the report of the fragment, not the command. */
@@ -222,11 +222,11 @@ static void a_node_that_dies_while_it_answers_got_the_command(void **state)
     struct raft_client_answer answer;
     pthread_t thread;
     int fd = bind_node(&endpoint);
-    struct raft_client *client = open_client(NULL, &endpoint);
+    struct raft_client *client = open_client(nullptr, &endpoint);
     (void)state;
-    assert_int_equal(pthread_create(&thread, NULL, die_while_answering, &fd), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, die_while_answering, &fd), 0);
     raft_client_call(client, (struct raft_span){"pop", 3}, 0, 1, TIMEOUT_MS, &answer);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     assert_int_equal(answer.outcome, RAFT_CLIENT_UNKNOWN);
     raft_client_close(&client);
     close(fd);
@@ -260,7 +260,7 @@ static void *die_after_greeting(void *context)
         assert_int_equal(sendto(*fd, buffer, size, 0, &client.any, bytes), size);
     }
     raft_seal_destroy(&seal);
-    return NULL;
+    return nullptr;
 }
 
 /* The kernel refuses the second copy, not the first one. */
@@ -273,9 +273,9 @@ static void a_node_that_dies_after_a_greeting_got_the_command(void **state)
     int fd = bind_node(&endpoint);
     struct raft_client *client = open_client(&keys, &endpoint);
     (void)state;
-    assert_int_equal(pthread_create(&thread, NULL, die_after_greeting, &fd), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, die_after_greeting, &fd), 0);
     raft_client_call(client, (struct raft_span){"pop", 3}, 0, 1, TIMEOUT_MS, &answer);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     assert_int_equal(answer.outcome, RAFT_CLIENT_UNKNOWN);
     raft_client_close(&client);
     close(fd);
@@ -290,5 +290,5 @@ int main(void)
         cmocka_unit_test(a_node_that_dies_while_it_answers_got_the_command),
         cmocka_unit_test(a_node_that_dies_after_a_greeting_got_the_command),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -190,14 +190,14 @@ static void a_broken_connection_is_no_closed_port(void **state)
                 await_end() == RAFT_CLIENT_CLOSED);
     assert_int_equal(listen(fd, 1), 0);
     assert_true(raft_client_members_send(&members, 0, datagram));
-    int accepted = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
+    int accepted = accept4(fd, nullptr, nullptr, SOCK_CLOEXEC);
     assert_true(raft_stream_flush(&members.list[0].stream));
     assert_int_equal(recv(accepted, message, 1, 0), 1);
     assert_int_equal(close(accepted), 0);
     assert_int_equal(await_end(), RAFT_CLIENT_BROKEN);
     for (int i = 0; i < 2; i++) { /* A connection that has ended while it was idle is replaced. */
         assert_true(raft_client_members_send(&members, 0, datagram));
-        accepted = accept4(fd, NULL, NULL, SOCK_CLOEXEC);
+        accepted = accept4(fd, nullptr, nullptr, SOCK_CLOEXEC);
         assert_true(raft_stream_flush(&members.list[0].stream));
         assert_true(recv(accepted, message, sizeof message, 0) > 0);
         assert_int_equal(close(accepted), 0);
@@ -215,7 +215,7 @@ static void *abort_call(void *client)
     if (recv(silent_node, &byte, 1, 0) == 1) {
         raft_client_abort(client);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void another_thread_can_end_a_call(void **state)
@@ -226,7 +226,7 @@ static void another_thread_can_end_a_call(void **state)
                                                 .endpoints_count = 1,
                                                 .seq = 1,
                                                 .serializer = raft_serializer_msgpack()};
-    struct raft_client *client = NULL;
+    struct raft_client *client = nullptr;
     struct raft_client_answer answer;
     socklen_t bytes = sizeof address.v4;
     pthread_t thread;
@@ -236,9 +236,9 @@ static void another_thread_can_end_a_call(void **state)
     assert_int_equal(getsockname(silent_node, &address.any, &bytes), 0);
     raft_endpoint_write(&address, &endpoint);
     assert_int_equal(raft_client_open(&options, &client, answer.why, sizeof answer.why), RAFT_OK);
-    assert_int_equal(pthread_create(&thread, NULL, abort_call, client), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, abort_call, client), 0);
     raft_client_call(client, (struct raft_span){"c", 1}, 0, 0, UINT32_MAX, &answer);
-    assert_int_equal(pthread_join(thread, NULL) | close(silent_node), 0);
+    assert_int_equal(pthread_join(thread, nullptr) | close(silent_node), 0);
     assert_int_equal(answer.outcome, RAFT_CLIENT_NO_LEADER);
     assert_string_equal(answer.why, "no node responded, and the command was not sent");
     raft_client_close(&client);
@@ -257,5 +257,5 @@ int main(void)
         cmocka_unit_test(a_broken_connection_is_no_closed_port),
         cmocka_unit_test(another_thread_can_end_a_call),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

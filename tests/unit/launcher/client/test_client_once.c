@@ -117,5 +117,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_pause_follows_when_the_only_node_closes_the_connection,
                                         setup, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -439,5 +439,5 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_gap_hides_no_failure, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

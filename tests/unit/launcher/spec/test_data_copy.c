@@ -234,5 +234,5 @@ int main(void)
         CASE(test_a_second_link_to_the_data_is_known),
         CASE(test_a_moved_folder_is_the_original_after_its_next_start),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -77,7 +77,7 @@ static void play_life(const char *host)
         raft_reserve_share(RAFT_RESERVE_HTTP, held, false);
         /* The client closes the connection; the server's end stays open. */
         assert_true(can_connect(&endpoint));
-        int accepted = accept(node, NULL, NULL);
+        int accepted = accept(node, nullptr, nullptr);
         assert_true(accepted >= 0);
         assert_int_equal(bind_there(&endpoint, 1), -1);
         assert_int_equal(raft_reserve_port(RAFT_RESERVE_HTTP, &endpoint, &other, message, 256),
@@ -123,36 +123,36 @@ static void endpoints_are_text(void **state)
 {
     static const struct {
         const char *text;
-        const char *host; /* NULL = not a valid endpoint */
+        const char *host; /* nullptr = not a valid endpoint */
         uint16_t port;
     } cases[] = {
         {"127.0.0.1:9101", "127.0.0.1", 9101},
         {"[::1]:65535", "::1", 65535},
         {"localhost:1", "127.0.0.1", 1},
-        {"::1:80", NULL, 0},
-        {"[127.0.0.1]:80", NULL, 0},
-        {"127.0.0.1", NULL, 0},
-        {"127.0.0.1:", NULL, 0},
-        {"127.0.0.1:0", NULL, 0},
-        {"127.0.0.1:65536", NULL, 0},
-        {"127.0.0.1:080", NULL, 0},
-        {"127.0.0.1:8x", NULL, 0},
-        {":80", NULL, 0},
-        {"[::1]80", NULL, 0},
-        {"[::1:80", NULL, 0},
-        {"", NULL, 0},
-        {"host:80", NULL, 0},
-        {"999999999999999999999999999999999999999999999999999999999999999999:80", NULL, 0},
+        {"::1:80", nullptr, 0},
+        {"[127.0.0.1]:80", nullptr, 0},
+        {"127.0.0.1", nullptr, 0},
+        {"127.0.0.1:", nullptr, 0},
+        {"127.0.0.1:0", nullptr, 0},
+        {"127.0.0.1:65536", nullptr, 0},
+        {"127.0.0.1:080", nullptr, 0},
+        {"127.0.0.1:8x", nullptr, 0},
+        {":80", nullptr, 0},
+        {"[::1]80", nullptr, 0},
+        {"[::1:80", nullptr, 0},
+        {"", nullptr, 0},
+        {"host:80", nullptr, 0},
+        {"999999999999999999999999999999999999999999999999999999999999999999:80", nullptr, 0},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct raft_endpoint endpoint = {.id = 7, .host = "x", .port = 2};
         char text[96];
         enum raft_error error = raft_endpoint_read(cases[i].text, &endpoint);
-        assert_int_equal(error, cases[i].host != NULL ? RAFT_OK : RAFT_INVALID);
-        assert_string_equal(endpoint.host, cases[i].host != NULL ? cases[i].host : "x");
+        assert_int_equal(error, cases[i].host != nullptr ? RAFT_OK : RAFT_INVALID);
+        assert_string_equal(endpoint.host, cases[i].host != nullptr ? cases[i].host : "x");
         assert_int_equal(endpoint.id, 7);
-        if (cases[i].host != NULL) {
+        if (cases[i].host != nullptr) {
             assert_int_equal(endpoint.port, cases[i].port);
             raft_endpoint_text(&endpoint, text, sizeof text);
             assert_true(strcmp(text, cases[i].text) == 0 || cases[i].text[0] == 'l');
@@ -167,5 +167,5 @@ int main(void)
         cmocka_unit_test(an_invalid_address_is_refused),
         cmocka_unit_test(endpoints_are_text),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

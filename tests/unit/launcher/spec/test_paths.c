@@ -261,7 +261,7 @@ static void without_HOME_it_uses_the_home_of_the_account(void **state)
     char expected[PATH_MAX];
     unsetenv("HOME");
     assert_int_equal(find(place, "demo-without-home"), RAFT_OK);
-    if (account != NULL && access(account->pw_dir, W_OK | X_OK) == 0) {
+    if (account != nullptr && access(account->pw_dir, W_OK | X_OK) == 0) {
         snprintf(expected, sizeof expected, "%s/.local/state/raftctl/demo-without-home",
                  account->pw_dir);
         assert_false(place->paths.is_temporary);
@@ -292,20 +292,21 @@ static void the_option_overrides_the_environment_and_the_current_cluster(void **
     snprintf(current, sizeof current, "%s/current", place->root);
     char *message = place->message;
     size_t bytes = sizeof place->message;
-    assert_int_equal(raft_paths_choose(NULL, chosen, sizeof chosen, message, bytes), RAFT_OK);
+    assert_int_equal(raft_paths_choose(nullptr, chosen, sizeof chosen, message, bytes), RAFT_OK);
     assert_string_equal(chosen, "default");
     write_file(current, "third\n");
-    assert_int_equal(raft_paths_choose(NULL, chosen, sizeof chosen, message, bytes), RAFT_OK);
+    assert_int_equal(raft_paths_choose(nullptr, chosen, sizeof chosen, message, bytes), RAFT_OK);
     assert_string_equal(chosen, "third");
     setenv("RAFTCTL_CLUSTER", "second", 1);
-    assert_int_equal(raft_paths_choose(NULL, chosen, sizeof chosen, message, bytes), RAFT_OK);
+    assert_int_equal(raft_paths_choose(nullptr, chosen, sizeof chosen, message, bytes), RAFT_OK);
     assert_string_equal(chosen, "second");
     assert_int_equal(raft_paths_choose("first", chosen, sizeof chosen, message, bytes), RAFT_OK);
     assert_string_equal(chosen, "first");
     assert_int_equal(raft_paths_choose("a/b", chosen, sizeof chosen, message, bytes), RAFT_INVALID);
     unsetenv("RAFTCTL_CLUSTER");
     write_file(current, "not a name\n");
-    assert_int_equal(raft_paths_choose(NULL, chosen, sizeof chosen, message, bytes), RAFT_INVALID);
+    assert_int_equal(raft_paths_choose(nullptr, chosen, sizeof chosen, message, bytes),
+                     RAFT_INVALID);
     assert_non_null(strstr(message, "raftctl use"));
 }
 
@@ -331,8 +332,8 @@ static const char *removed_before_lock;
 /* Replaces the function of the C library. */
 int flock(int fd, int operation)
 {
-    if (removed_before_lock != NULL && unlink(removed_before_lock) == 0) {
-        removed_before_lock = NULL;
+    if (removed_before_lock != nullptr && unlink(removed_before_lock) == 0) {
+        removed_before_lock = nullptr;
     }
     return (int)syscall(SYS_flock, fd, operation);
 }
@@ -376,5 +377,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lock_on_a_removed_file_does_not_count, enter_place,
                                         leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

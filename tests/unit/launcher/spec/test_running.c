@@ -101,13 +101,13 @@ static const struct raft_process *start_node(char *id, const char *folder, const
     snprintf(path, sizeof path, "%s/cluster.json", folder);
     snprintf(table, sizeof table, "%s/far/table", root);
     return start((char *[]){"raftnode", "-c", script, "--spec", path, "--id", id, "--incarnation",
-                            id, "--table", table, NULL},
+                            id, "--table", table, nullptr},
                  log, access(table, F_OK) == 0 ? table : "/");
 }
 
 static const struct raft_process *start_supervisor(char *name, const char *log, const char *held)
 {
-    return start((char *[]){"raftctl", "supervise", "--cluster", name, NULL}, log, held);
+    return start((char *[]){"raftctl", "supervise", "--cluster", name, nullptr}, log, held);
 }
 
 static void only_the_processes_of_the_cluster_are_found_and_ended(void **state)
@@ -120,10 +120,11 @@ static void only_the_processes_of_the_cluster_are_found_and_ended(void **state)
     const struct raft_process *foreign = start_node("4", other.data, "data/other/log", WAIT);
     start_supervisor("demo", "data/other/log", "/");
     start_supervisor("other", "data/demo/log", "/");
-    start((char *[]){"raftnode", "-c", WAIT, "--spec", "/a", "--id", "5", NULL}, "data/demo/log",
+    start((char *[]){"raftnode", "-c", WAIT, "--spec", "/a", "--id", "5", nullptr}, "data/demo/log",
           "/");
-    start((char *[]){"less", "-c", WAIT, "--spec", "/a", "--id", "6", "--incarnation", "6", NULL},
-          "data/demo/log", "/");
+    start(
+        (char *[]){"less", "-c", WAIT, "--spec", "/a", "--id", "6", "--incarnation", "6", nullptr},
+        "data/demo/log", "/");
     assert_int_equal(kill(n3->pid, SIGSTOP), 0);
     assert_int_equal(raft_processes_find(&paths, list), 3);
     assert_true(list[0].id == 0 && list[0].pid == (uint32_t)supervisor->pid);
@@ -216,7 +217,7 @@ static void without_a_record_a_node_names_the_table(void **state)
 
 static void a_table_is_left_if_it_is_of_this_cluster_and_unused(void **state)
 {
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     struct raft_shm_cluster cluster = {.cluster = spec.cluster + 1};
     (void)state;
     assert_false(raft_running_is_left(&paths));
@@ -239,9 +240,9 @@ static void a_table_is_left_if_it_is_of_this_cluster_and_unused(void **state)
         raft_shm_cluster_write(shm, &cluster);
         raft_shm_service_write(shm, RAFT_NODES_MAX - 1, &node);
         assert_int_equal(raft_running_is_left(&paths), !uses);
-        assert_true(raft_running_has_nodes(shm, NULL));
+        assert_true(raft_running_has_nodes(shm, nullptr));
         end_all();
-        assert_false(raft_running_has_nodes(shm, NULL));
+        assert_false(raft_running_has_nodes(shm, nullptr));
     }
     raft_shm_close(&shm);
 }
@@ -364,5 +365,5 @@ int main(void)
         CASE(a_reserved_port_is_taken_for_its_protocol),
         CASE(a_server_keeps_a_port_that_is_taken),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

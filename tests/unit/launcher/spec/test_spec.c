@@ -244,7 +244,7 @@ static void names_the_field_that_is_wrong(void **state)
             raft_spec_read(place->path, &place->spec, place->message, sizeof place->message),
             RAFT_OK);
         assert_non_null(strstr(place->message, place->path));
-        if (strstr(place->message, faults[i].expected) == NULL) {
+        if (strstr(place->message, faults[i].expected) == nullptr) {
             fail_msg("case %zu: \"%s\" does not name %s", i, place->message, faults[i].expected);
         }
     }
@@ -353,7 +353,7 @@ static void a_taken_port_of_a_file_is_named(void **state)
     assert_int_equal(sockets.count, 4);
     place->spec.nodes[0].endpoint.port = 0; /* Only the HTTP port is taken. */
     struct raft_spec again = place->spec;
-    ports.sockets = NULL;
+    ports.sockets = nullptr;
     assert_int_equal(raft_spec_complete(&again, &ports, place->message, 512), RAFT_BUSY);
     snprintf(expected, sizeof expected, "n1: cannot bind HTTP 127.0.0.1:%u: Address already in use",
              again.nodes[0].http.port);
@@ -459,5 +459,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_older_file_without_members_is_read, enter_place,
                                         leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

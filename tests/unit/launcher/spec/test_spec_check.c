@@ -245,5 +245,5 @@ int main(void)
         cmocka_unit_test_setup(each_node_has_its_own_id_slot_port_and_name, make_two_nodes),
         cmocka_unit_test_setup(a_program_that_is_not_utf8_is_not_stored, make_two_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

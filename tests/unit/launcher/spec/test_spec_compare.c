@@ -31,7 +31,7 @@ struct place {
 static int enter_place(void **state)
 {
     *state = calloc(1, sizeof(struct place));
-    return *state == NULL;
+    return *state == nullptr;
 }
 
 static int leave_place(void **state)
@@ -121,23 +121,23 @@ static void the_first_difference_is_reported(void **state)
 {
     static const struct {
         const char *file;
-        const char *difference; /* NULL = no difference */
+        const char *difference; /* nullptr = no difference */
     } cases[] = {
-        {"nodes: 2", NULL},
-        {"seed: 7", NULL},
-        {"restart: never", NULL},
-        {"timing: lan", NULL},
-        {"election_timeout_ms: 500\nheartbeat_ms: 50", NULL},
+        {"nodes: 2", nullptr},
+        {"seed: 7", nullptr},
+        {"restart: never", nullptr},
+        {"timing: lan", nullptr},
+        {"election_timeout_ms: 500\nheartbeat_ms: 50", nullptr},
         {"election_timeout_ms: 500\nheartbeat_ms: 40", "timing lan, not timing 500/40 ms"},
         {"nodes: [{port: 1}, {}]", "n1 at 127.0.0.1:12601, not 127.0.0.1:1"},
         {"nodes: [{}, {http: 2}]", "n2's HTTP at [::1]:12604, not 127.0.0.1:2"},
-        {"nodes: [{}, {http: \"[0:0::1]:12604\"}]", NULL},
+        {"nodes: [{}, {http: \"[0:0::1]:12604\"}]", nullptr},
         {"nodes: [{host: 127.0.0.2}, {}]", "n1 at 127.0.0.1:12601, not 127.0.0.2:12601"},
-        {"nodes: [{host: localhost}, {}]", NULL},
+        {"nodes: [{host: localhost}, {}]", nullptr},
         {"nodes: [{}, {http: none}]", "n2 with HTTP, not http: none"},
         {"nodes: [{}, {id: 7}]", "no node n7"},
         {"nodes: [{}]", "2 nodes, not 1"},
-        {"nodes: [{name: one}, {}]", NULL},
+        {"nodes: [{name: one}, {}]", nullptr},
         {"nodes: [{name: uno}, {}]", "n1 with the name one, not the name uno"},
         {"nodes: [{}, {name: two}]", "n2 with no name, not the name two"},
         {"app: bank", "app kv, not bank"},
@@ -146,14 +146,14 @@ static void the_first_difference_is_reported(void **state)
         {"restart: crash", "restart never, not crash"},
         {"pre_vote: false", "pre_vote true, not false"},
         {"check_quorum: false", "check_quorum true, not false"},
-        {"lease_reads: false", NULL},
+        {"lease_reads: false", nullptr},
         {"lease_reads: true", "lease_reads false, not true"},
-        {"snapshot_every: 8192", NULL},
+        {"snapshot_every: 8192", nullptr},
         {"snapshot_every: 100", "snapshot_every 8192, not 100"},
-        {"entries_per_append: 512", NULL},
+        {"entries_per_append: 512", nullptr},
         {"entries_per_append: 1", "entries_per_append 512, not 1"},
         {"http_token: x", "a different http_token"},
-        {"http_open: true", NULL}, /* `up` changes it */
+        {"http_open: true", nullptr}, /* `up` changes it */
         {"nodes: [{start: {term: 1}}, {}]", "different start states"},
         {"{\"addresses\": [{\"ip\": \"127.0.0.1\", \"port\": 1}]}", "app kv, not queue"},
     };
@@ -163,7 +163,7 @@ static void the_first_difference_is_reported(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         read_text(place, &place->other, cases[i].file);
         bool differs = raft_spec_file_differs(&place->other, &place->spec, place->text, 256);
-        assert_int_equal(differs, cases[i].difference != NULL);
+        assert_int_equal(differs, cases[i].difference != nullptr);
         if (differs) {
             assert_string_equal(place->text, cases[i].difference);
         }
@@ -294,7 +294,7 @@ static void an_edit_of_one_value_is_a_difference(void **state)
 static void two_paths_to_one_program_are_no_difference(void **state)
 {
     struct place *place = *state;
-    char *path = realpath("/proc/self/exe", NULL);
+    char *path = realpath("/proc/self/exe", nullptr);
     snprintf(place->text, sizeof place->text, "program: \"'%s' -x\"", path);
     free(path);
     make(place, place->text);
@@ -363,5 +363,5 @@ int main(void)
                                         leave_place),
         cmocka_unit_test_setup_teardown(a_flag_changes_only_its_setting, enter_place, leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -278,5 +278,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_index_beyond_the_file_is_refused, enter_place,
                                         leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

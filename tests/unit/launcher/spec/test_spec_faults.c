@@ -39,14 +39,14 @@ static void drop_file(struct raft_spec_file **file)
 {
     raft_spec_file_finish(*file);
     free(*file);
-    *file = NULL;
+    *file = nullptr;
 }
 
 static void refuse(const char *text, const char *why)
 {
     struct raft_spec_file *file;
     assert_int_equal(read_text(text, &file), RAFT_INVALID);
-    if (strstr(message, why) == NULL) {
+    if (strstr(message, why) == nullptr) {
         fail_msg("want \"%s\", got \"%s\"", why, message);
     }
     drop_file(&file);
@@ -213,7 +213,7 @@ static void test_streams_can_only_be_delayed(void **state)
         struct raft_link link = {.quality = {0}};
         link.quality[i] = 1;
         assert_null(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_ALL & ~RAFT_CAN_LOSE)));
-        assert_int_equal(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_LOSE)) == NULL,
+        assert_int_equal(raft_link_refusal(&link, raft_spec_fault_place(RAFT_CAN_LOSE)) == nullptr,
                          i == RAFT_LINK_DELAY || i == RAFT_LINK_JITTER || i == RAFT_LINK_BANDWIDTH);
     }
 }
@@ -314,5 +314,5 @@ int main(void)
         cmocka_unit_test(test_streams_can_only_be_delayed),
         cmocka_unit_test(test_a_fault_for_all_holds_for_later_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -345,7 +345,7 @@ static void keys_of_servers_are_refused_where_they_mean_nothing(void **state)
     struct place *place = *state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (load(place, "a.yaml", rows[i][0]) != RAFT_INVALID ||
-            strstr(place->message, rows[i][1]) == NULL) {
+            strstr(place->message, rows[i][1]) == nullptr) {
             fail_msg("%s: %s", rows[i][0], place->message);
         }
     }
@@ -368,5 +368,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(keys_of_servers_are_refused_where_they_mean_nothing,
                                         enter_place, leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

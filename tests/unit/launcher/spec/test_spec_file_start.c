@@ -256,5 +256,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(progress_and_votes_name_nodes_by_their_ids, enter_place,
                                         leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,7 +27,7 @@ static int make_folder(void **state)
 {
     char name[TEMP_PATH_BYTES];
     (void)state;
-    return realpath(temp_folder(name), folder) == NULL || chdir(folder) != 0 ||
+    return realpath(temp_folder(name), folder) == nullptr || chdir(folder) != 0 ||
            close(creat("v1.py", 0700)) != 0 || symlink("v1.py", "current.py") != 0 ||
            mkdir("sub", 0700) != 0;
 }

@@ -109,7 +109,7 @@ static const char *put(const char *step, const char *value)
     for (size_t i = 0; i < request.command.count; i++) {
         raft_text_append(text, sizeof text, "|%s", request.command.words[i]);
     }
-    if (request.data != NULL) {
+    if (request.data != nullptr) {
         raft_text_append(text, sizeof text, "|%s", request.data);
     }
     raft_recipe_request_finish(&request);
@@ -217,7 +217,7 @@ static void a_start_writes_missing_files_and_makes_the_command(void **state)
     char folder[] = "/tmp/test recipe.XXXXXX";
     char path[64];
     char text[128];
-    char *line = NULL;
+    char *line = nullptr;
     (void)state;
     use("run: env ./d/f {peers} x={peers}\neach: -p {id}\njoin: ' '\nfiles: {d/f: '{id}'}");
     memset(spec.nodes[1].server.ports, 0, sizeof spec.nodes[1].server.ports);
@@ -421,7 +421,7 @@ static void each_error_has_its_line(void **state)
     for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++) {
         char text[256];
         snprintf(text, sizeof text, "# two lines\n\n%s\n", errors[i][0]);
-        if (load(text) != RAFT_INVALID || strstr(message, errors[i][1]) == NULL) {
+        if (load(text) != RAFT_INVALID || strstr(message, errors[i][1]) == nullptr) {
             fail_msg("of %s\nexpected %s\ngot      %s", errors[i][0], errors[i][1], message);
         }
     }
@@ -616,5 +616,5 @@ int main(void)
         cmocka_unit_test(a_recipe_has_at_most_six_probes),
         cmocka_unit_test(a_recipe_has_at_most_16_files_and_16_kib),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

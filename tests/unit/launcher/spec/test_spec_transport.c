@@ -58,7 +58,7 @@ static enum raft_error make(struct place *place, bool has_file, const char *tran
                             uint16_t base_port)
 {
     const struct raft_spec_options options = {.name = "t",
-                                              .file = has_file ? &place->file : NULL,
+                                              .file = has_file ? &place->file : nullptr,
                                               .nodes = has_file ? 0 : 3,
                                               .transport = transport,
                                               .base_port = base_port};
@@ -84,7 +84,7 @@ static void http_has_a_port_of_its_own(void **state)
             assert_int_not_equal(nodes[i].endpoint.port, nodes[j].http.port);
         }
     }
-    expect_made(place, false, NULL);
+    expect_made(place, false, nullptr);
     assert_int_equal(place->spec.transport, RAFT_TRANSPORT_UDP);
     assert_int_equal(nodes[0].endpoint.port, nodes[0].http.port);
     assert_true(!place->spec.has_own_ports && place->spec.founded != 0);
@@ -137,7 +137,7 @@ static void a_file_can_choose_tcp(void **state)
     uint64_t digest = place->file.digest;
     assert_int_equal(load(place, "transport: tcp\nnodes: 2\n"), RAFT_OK);
     assert_true(place->file.digest != digest);
-    expect_made(place, true, NULL);
+    expect_made(place, true, nullptr);
     assert_int_equal(place->spec.transport, RAFT_TRANSPORT_TCP);
     assert_int_equal(load(place, "transport: udp\nnodes: 2\n"), RAFT_OK);
     assert_true(raft_spec_file_differs(&place->file, &place->spec, text, sizeof text));
@@ -150,7 +150,7 @@ static void the_port_of_a_file_is_that_for_the_other_nodes(void **state)
     static const char *const texts[] = {"transport: tcp\nnodes: [{port: %u}]\n",
                                         "nodes: [{port: %u}]\n"};
     struct place *place = *state;
-    expect_made(place, false, NULL);
+    expect_made(place, false, nullptr);
     uint16_t port = place->spec.nodes[0].endpoint.port; /* free a moment ago */
     for (size_t i = 0; i < 2; i++) {
         char text[64];
@@ -213,5 +213,5 @@ int main(void)
         CASE(a_shared_port_is_named_with_its_line),
         CASE(the_port_of_a_config_stays_that_of_http),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -63,7 +63,7 @@ static void a_state_reads_back(void **state)
     states[0].peers[0] = (struct raft_start_peer){.id = 2, .next = 4};
     states[0].peers[1] = (struct raft_start_peer){.id = 3, .next = 2, .match = 1};
     assert_true(raft_start_append(&states[0], 1, "\0\xff", 2));
-    assert_true(raft_start_append(&states[0], 1, NULL, 0));
+    assert_true(raft_start_append(&states[0], 1, nullptr, 0));
     assert_true(raft_start_append(&states[0], 4, "x", 1));
     assert_int_equal(raft_start_write(place->path, states, 3, place->message, 256), RAFT_OK);
 
@@ -136,7 +136,7 @@ static void errors_name_the_damaged_field(void **state)
     struct raft_start_state read;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(read_text(place, cases[i].text, &read), RAFT_CORRUPT);
-        if (strstr(place->message, cases[i].named) == NULL) {
+        if (strstr(place->message, cases[i].named) == nullptr) {
             fail_msg("\"%s\" does not name %s", place->message, cases[i].named);
         }
         assert_false(raft_start_is_given(&read));
@@ -148,9 +148,9 @@ static void too_many_entries_are_refused(void **state)
     struct raft_start_state many = {.id = 1};
     (void)state;
     for (int i = 0; i < RAFT_START_ENTRIES_MAX; i++) {
-        assert_true(raft_start_append(&many, 1, NULL, 0));
+        assert_true(raft_start_append(&many, 1, nullptr, 0));
     }
-    assert_false(raft_start_append(&many, 1, NULL, 0));
+    assert_false(raft_start_append(&many, 1, nullptr, 0));
     raft_start_finish(&many);
     assert_int_equal(many.entries_count, 0);
 }
@@ -175,11 +175,11 @@ static void the_text_has_at_most_twelve_terms(void **state)
     (void)state;
     assert_true(raft_start_is_given(&start));
     for (int count = 1; count <= 13; count++) {
-        assert_true(raft_start_append(&start, 1, NULL, 0));
+        assert_true(raft_start_append(&start, 1, nullptr, 0));
         raft_start_text(&start, text, sizeof text);
         assert_true(count != 1 ||
                     strcmp(text, "follower of term 1, log of 1 entry (terms 1)") == 0);
-        assert_int_equal(strstr(text, "...") != NULL, count == 13);
+        assert_int_equal(strstr(text, "...") != nullptr, count == 13);
     }
     assert_non_null(strstr(text, "(terms 1 1 1 1 1 1 1 1 1 1 1 1 ...)"));
     raft_start_finish(&start);
@@ -196,5 +196,5 @@ int main(void)
                                         leave_place),
         cmocka_unit_test(the_text_has_at_most_twelve_terms),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -28,12 +28,12 @@ static void a_program_is_named_without_its_arguments(void **state)
         raft_summary_program(rows[i].words, 4, text);
         assert_string_equal(text, rows[i].name);
     }
-    raft_summary_program(NULL, 0, text);
+    raft_summary_program(nullptr, 0, text);
     assert_string_equal(text, "");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_program_is_named_without_its_arguments)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

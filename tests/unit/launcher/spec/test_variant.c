@@ -34,7 +34,7 @@ static bool settings_have(const char *part)
 {
     struct raft_json *settings = raft_variant_settings(&made);
     char *text = raft_json_text(settings);
-    bool is_found = strstr(text, part) != NULL;
+    bool is_found = strstr(text, part) != nullptr;
     free(text);
     raft_json_free(&settings);
     return is_found;
@@ -43,7 +43,7 @@ static bool settings_have(const char *part)
 static void a_field_changes_and_the_others_stay(void **state)
 {
     (void)state;
-    begin(NULL, "");
+    begin(nullptr, "");
     assert_true(make_with("election_timeout_ms", "700") && settings_have("700-1050"));
     assert_true(made.heartbeat_interval == 50000 && !made.has_own_ports);
     assert_true(make_with("pre_vote", "false") && settings_have("700-1050"));
@@ -59,7 +59,8 @@ static void a_server_gets_free_ports_and_shows_no_secret(void **state)
     (void)state;
     begin("true {port} {all} secret", "{\"base_port\":\"1\",\"join\":\"secret\"}");
     assert_true(make_with("reads", "linearizable") && made.nodes[0].server.ports[0] != 1);
-    assert_true(strstr(made.recipe, "linearizable") != NULL && strstr(made.recipe, "join") != NULL);
+    assert_true(strstr(made.recipe, "linearizable") != nullptr &&
+                strstr(made.recipe, "join") != nullptr);
     assert_false(settings_have("secret") || settings_have("pre_vote"));
     assert_false(make_with("election_timeout_ms", "700"));
 }
@@ -82,5 +83,5 @@ int main(void)
         cmocka_unit_test(a_server_gets_free_ports_and_shows_no_secret),
         cmocka_unit_test(fixed_peers_and_a_shared_folder_are_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -107,7 +107,7 @@ static inline int set_up(void **state)
     memcpy(supervisor.running.run, supervisor.paths.data, PATH_MAX);
     memcpy(supervisor.running.sockets, supervisor.paths.data, PATH_MAX);
     make_nodes();
-    assert_int_equal(raft_control_server_open(NULL, raft_request_start, &supervisor,
+    assert_int_equal(raft_control_server_open(nullptr, raft_request_start, &supervisor,
                                               &supervisor.server, message, sizeof message),
                      RAFT_OK);
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends), 0);
@@ -145,7 +145,7 @@ static inline struct raft_child *run(raft_id id)
         uint8_t code = 0;
         _exit(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && read(ends[0], &code, 1) == 1 ? code : 1);
     }
-    assert_int_equal(close(ends[0]) | sigprocmask(SIG_SETMASK, &former, NULL), 0);
+    assert_int_equal(close(ends[0]) | sigprocmask(SIG_SETMASK, &former, nullptr), 0);
     exit_pipes[child->slot] = ends[1];
     child->process = (struct raft_process){pid, raft_process_open(pid), .ready = -1};
     assert_true(pid > 0 && child->process.pidfd >= 0);
@@ -177,7 +177,7 @@ static inline bool has_got(const struct raft_child *child, int signal)
     char text[4096];
     snprintf(text, sizeof text, "/proc/%d/status", (int)child->process.pid);
     assert_true(raft_file_read(text, text, sizeof text) > 0);
-    return (strtoull(strstr(text, "ShdPnd:") + strlen("ShdPnd:"), NULL, 16) >> (signal - 1) & 1);
+    return (strtoull(strstr(text, "ShdPnd:") + strlen("ShdPnd:"), nullptr, 16) >> (signal - 1) & 1);
 }
 
 /* Publishes a record as the node's present process. */
@@ -211,7 +211,7 @@ static inline void expect_no_event(void)
 
 static inline void replace_all(char *text, char former, char letter)
 {
-    for (char *at = strchr(text, former); at != NULL; at = strchr(at, former)) {
+    for (char *at = strchr(text, former); at != nullptr; at = strchr(at, former)) {
         *at = letter;
     }
 }
@@ -233,7 +233,7 @@ static inline void ask(const char *fields)
     serve();
 }
 
-/* The answer must contain `part`; NULL: there must be none yet. It stays in `message`. */
+/* The answer must contain `part`; nullptr: there must be none yet. It stays in `message`. */
 static inline void expect_answer(const char *part)
 {
     raft_requests_answer(&supervisor);
@@ -241,8 +241,8 @@ static inline void expect_answer(const char *part)
     ssize_t got = read(client, message, sizeof message - 1);
     message[got > 0 ? got : 0] = 0;
     replace_all(message, '"', '\'');
-    if (part != NULL ? strstr(message, part) == NULL : got > 0) {
-        fail_msg("expected %s\ngot %s", part != NULL ? part : "no answer", message);
+    if (part != nullptr ? strstr(message, part) == nullptr : got > 0) {
+        fail_msg("expected %s\ngot %s", part != nullptr ? part : "no answer", message);
     }
 }
 

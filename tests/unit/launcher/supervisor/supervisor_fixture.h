@@ -62,7 +62,7 @@ static const char *find_option(int argc, char **argv, const char *name)
             return argv[i + 1];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static inline bool has_option(int argc, char **argv, const char *name)
@@ -87,8 +87,8 @@ static inline bool make_store(const char *data)
 {
     char path[PATH_MAX + 16];
     snprintf(path, sizeof path, "%s/data.mdb", data);
-    FILE *file = mkdir(data, 0700) == 0 ? fopen(path, "w") : NULL;
-    return file != NULL && fputs("store", file) >= 0 && fclose(file) == 0;
+    FILE *file = mkdir(data, 0700) == 0 ? fopen(path, "w") : nullptr;
+    return file != nullptr && fputs("store", file) >= 0 && fclose(file) == 0;
 }
 
 static inline void read_mode(const char *data, char *mode, size_t bytes)
@@ -97,7 +97,7 @@ static inline void read_mode(const char *data, char *mode, size_t bytes)
     snprintf(path, sizeof path, "%s.mode", data);
     FILE *file = fopen(path, "re");
     mode[0] = 0;
-    if (file != NULL) {
+    if (file != nullptr) {
         mode[fread(mode, 1, bytes - 1, file)] = 0;
         fclose(file);
     }
@@ -111,7 +111,7 @@ static inline int live(const char *mode, int ready)
     sigemptyset(&signals);
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGUSR2);
-    sigprocmask(SIG_BLOCK, &signals, NULL);
+    sigprocmask(SIG_BLOCK, &signals, nullptr);
     dprintf(ready, "ok\n");
     close(ready);
     for (;;) {
@@ -128,7 +128,7 @@ static inline int live(const char *mode, int ready)
 static inline int run_node(int argc, char **argv)
 {
     const char *data = find_option(argc, argv, "--data");
-    int ready = (int)strtol(find_option(argc, argv, "--ready-fd"), NULL, 10);
+    int ready = (int)strtol(find_option(argc, argv, "--ready-fd"), nullptr, 10);
     const char *udp = find_option(argc, argv, "--udp-fd");
     bool is_fresh = has_option(argc, argv, "--fresh");
     char mode[32];
@@ -138,7 +138,8 @@ static inline int run_node(int argc, char **argv)
         return 0;
     }
     read_mode(data, mode, sizeof mode);
-    if (!has_only_its_descriptors(ready, udp != NULL ? (int)strtol(udp, NULL, 10) : ready, 0) ||
+    if (!has_only_its_descriptors(ready, udp != nullptr ? (int)strtol(udp, nullptr, 10) : ready,
+                                  0) ||
         getsid(0) != getpid()) {
         return 70;
     }
@@ -167,8 +168,8 @@ static inline int run_daemon(int argc, char **argv)
     struct raft_paths paths;
     char program[PATH_MAX] = "";
     char message[256];
-    int ready = (int)strtol(find_option(argc, argv, "--ready-fd"), NULL, 10);
-    int sockets = (int)strtol(find_option(argc, argv, "--sockets"), NULL, 10);
+    int ready = (int)strtol(find_option(argc, argv, "--ready-fd"), nullptr, 10);
+    int sockets = (int)strtol(find_option(argc, argv, "--sockets"), nullptr, 10);
     if (!has_only_its_descriptors(ready, ready, sockets) ||
         readlink("/proc/self/exe", program, sizeof program - 1) < 0 ||
         raft_paths_for(find_option(argc, argv, "--cluster"), &paths, message, sizeof message) !=
@@ -287,7 +288,7 @@ static inline struct raft_json *request(const char *verb, uint64_t ids)
     raft_json_add_string(json, "text", verb);
     for (raft_id id = 1; id < 64; id++) {
         if ((ids >> id & 1) != 0) {
-            raft_json_add_integer(nodes, NULL, id);
+            raft_json_add_integer(nodes, nullptr, id);
         }
     }
     raft_json_add(json, "nodes", nodes);
@@ -365,14 +366,14 @@ static inline char kernel_state(uint32_t pid)
     char text[512] = "";
     snprintf(path, sizeof path, "/proc/%u/stat", pid);
     FILE *file = fopen(path, "re");
-    if (file == NULL) {
+    if (file == nullptr) {
         return 0;
     }
     size_t got = fread(text, 1, sizeof text - 1, file);
     fclose(file);
     text[got] = 0;
     const char *end = strrchr(text, ')');
-    return end == NULL ? 0 : end[2];
+    return end == nullptr ? 0 : end[2];
 }
 
 /* Whether the process has ended; it may not be reaped yet. */
@@ -420,9 +421,9 @@ static inline int leave_place(void **state)
     struct place *place = *state;
     raft_json_free(&place->answer);
     raft_shm_close(&place->shm);
-    while (waitpid(-1, NULL, WNOHANG) > 0) {
+    while (waitpid(-1, nullptr, WNOHANG) > 0) {
     }
-    bool is_clean = waitpid(-1, NULL, WNOHANG) < 0 && errno == ECHILD; /* No process is left. */
+    bool is_clean = waitpid(-1, nullptr, WNOHANG) < 0 && errno == ECHILD; /* No process is left. */
     int status = remove_tree(place->root);
     free(place);
     return is_clean ? status : -1;

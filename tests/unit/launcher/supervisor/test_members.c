@@ -223,5 +223,5 @@ int main(int argc, char **argv)
         IN_PLACE(a_new_supervisor_stops_nodes_missing_in_cluster_json),
         IN_PLACE(an_invalid_record_removes_no_node),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -188,5 +188,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_later_line_counts_those_that_were_left_out, enter_place,
                                         leave_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -128,5 +128,5 @@ int main(void)
         cmocka_unit_test(all_states_accept_stop_and_all_but_stopping_accept_start),
         cmocka_unit_test(a_node_that_works_may_start_for_long),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -41,7 +41,7 @@ static void name_socket(int fd, char *text, size_t bytes)
 static void sockets_keep_their_order(void **state)
 {
     char *argv[] = {"sh", "-c", "echo $(readlink /proc/$$/fd/4 /proc/$$/fd/5 /proc/$$/fd/6) >&3",
-                    NULL};
+                    nullptr};
     int sockets[SOCKETS] = {RAFT_SPAWN_READY_FD + 2, RAFT_SPAWN_READY_FD, RAFT_SPAWN_READY_FD + 1};
     char names[SOCKETS][64];
     char wanted[256];
@@ -107,7 +107,7 @@ static void await_end(int pidfd, int wanted_code, int wanted_signal)
 
 static void a_program_inherits_no_settings_and_appends_to_its_log(void **state)
 {
-    char *argv[] = {"sh", "-c", "umask; readlink /proc/$$/fd/0 >&2; kill -HUP $$", NULL};
+    char *argv[] = {"sh", "-c", "umask; readlink /proc/$$/fd/0 >&2; kill -HUP $$", nullptr};
     char log[TEMP_PATH_BYTES];
     char text[256];
     struct raft_spawn how = {.program = "/bin/sh", .argv = argv, .log = log};
@@ -144,7 +144,7 @@ static void a_result_and_its_warnings_are_read_once(void **state)
         raft_spawn_result_fail("kill", "no node");
         raft_spawn_result_write((struct raft_spawn_result){.seq = 7, .can_force = true});
         raft_spawn_result_warn("two");
-        raft_spawn_result_fail(NULL, "a later error");
+        raft_spawn_result_fail(nullptr, "a later error");
         _exit(0);
     }
     await_end(raft_process_open(pid), 0, 0);
@@ -171,10 +171,10 @@ static void only_sigterm_reaches_a_direct_child(void **state)
         pid_t below = fork();
         bool has_signal = (below != 0 || write(fd, "-", 1) == 1) &&
                           fcntl(signals, F_SETFL, 0) == 0 && read(signals, &info, sizeof info) > 0;
-        (void)wait(NULL);
+        (void)wait(nullptr);
         _exit(has_signal && write(fd, info.ssi_signo == SIGHUP ? "h" : "t", 1) == 1 ? 0 : 1);
     }
-    assert_int_equal(sigprocmask(SIG_SETMASK, &former, NULL) | close(signals), 0);
+    assert_int_equal(sigprocmask(SIG_SETMASK, &former, nullptr) | close(signals), 0);
     assert_int_equal(read(fd, text, 1), 1);
     raft_process_signal_below(getpid(), SIGHUP);
     assert_int_equal(read(fd, text + 1, 1), 1);
@@ -206,7 +206,7 @@ static void a_signal_reaches_the_child_of_a_second_thread(void **state)
     pid_t pid = raft_spawn_worker(&fd);
     if (pid == 0) {
         pthread_t thread;
-        _exit(pthread_create(&thread, NULL, keep_child, &fd) || pthread_join(thread, NULL));
+        _exit(pthread_create(&thread, nullptr, keep_child, &fd) || pthread_join(thread, nullptr));
     }
     assert_int_equal(read(fd, &ready, 1), 1);
     raft_process_signal_below(getpid(), SIGKILL);
@@ -225,5 +225,5 @@ int main(void)
         cmocka_unit_test(only_sigterm_reaches_a_direct_child),
         cmocka_unit_test(a_signal_reaches_the_child_of_a_second_thread),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -187,7 +187,7 @@ static void a_harmless_signal_does_not_cancel_a_backoff(void **state)
         json = request("kill", 1 << 1);
         raft_json_add_integer(json, "signal", SIGHUP);
     } while (send_request(place, json) == 0);
-    bool is_explained = strstr(error_text(place), "n1 is down and waiting to restart") != NULL;
+    bool is_explained = strstr(error_text(place), "n1 is down and waiting to restart") != nullptr;
     go_down(place);
     assert_true(is_explained);
 }
@@ -276,7 +276,7 @@ static void a_supervisor_can_be_started_as_a_daemon(void **state)
                                            sizeof place->message),
                      RAFT_IO);
     assert_non_null(strstr(place->message, "cluster.json"));
-    while (waitpid(-1, NULL, 0) > 0) { /* The daemon reports the error before it exits. */
+    while (waitpid(-1, nullptr, 0) > 0) { /* The daemon reports the error before it exits. */
     }
     assert_int_not_equal(access(place->paths.run, F_OK), 0);
 }
@@ -401,5 +401,5 @@ int main(int argc, char **argv)
         IN_PLACE(a_new_supervisor_resets_only_what_no_node_uses),
         IN_PLACE(the_members_are_stored_before_a_signal_ends_the_cluster),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

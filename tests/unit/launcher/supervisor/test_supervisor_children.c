@@ -166,11 +166,11 @@ static void kill_waits_only_for_a_signal_that_ends_a_process(void **state)
 
     child->state = RAFT_SHM_PROCESS_PAUSED;
     assert_int_equal(kill(child->process.pid, SIGSTOP), 0);
-    assert_int_equal(waitpid(child->process.pid, NULL, WUNTRACED), child->process.pid);
+    assert_int_equal(waitpid(child->process.pid, nullptr, WUNTRACED), child->process.pid);
     ask("'kill', 'nodes': [8], 'signal': 15");
     assert_true(has_got(child, SIGTERM) && has_got(child, SIGCONT));
     pass(9999);
-    expect_answer(NULL);
+    expect_answer(nullptr);
     assert_int_equal(raft_request_next(&supervisor.requests[0], 0, false), raft_clock_ms() + 1);
     pass(1);
     expect_answer("still up: it survived the signal");
@@ -186,7 +186,7 @@ static void a_request_waits_a_limited_time_for_a_program(void **state)
     for (int i = 0; i < 2; i++) {
         ask(i == 0 ? "'start', 'nodes': [7]" : "'start', 'nodes': [7], 'timeout_ms': 300");
         pass(i == 0 ? 24999 : 299);
-        expect_answer(NULL);
+        expect_answer(nullptr);
         pass(1);
         expect_answer("'exit':1,'error':'start: n7 is still starting (raftctl logs n7)'");
     }
@@ -404,8 +404,8 @@ static void a_running_node_is_adopted_with_its_state_and_environment(void **stat
                 {RAFT_SHM_PROCESS_STARTING, RAFT_SHM_PROCESS_UP, true, true, 0xab},
                 {RAFT_SHM_PROCESS_UP, RAFT_SHM_PROCESS_PAUSED, true, false, 0xab}};
     char *argv[] = {
-        "sh", "-c", "trap '' USR1; exec 3>&-; read -r _ <&4", "--incarnation", "00000000000000ab",
-        NULL};
+        "sh",   "-c", "trap '' USR1; exec 3>&-; read -r _ <&4", "--incarnation", "00000000000000ab",
+        nullptr};
     struct raft_process node;
     int life[2];
     (void)state;
@@ -429,7 +429,7 @@ static void a_running_node_is_adopted_with_its_state_and_environment(void **stat
         raft_shm_service_write(supervisor.shm, 4, &service);
         raft_shm_node_write(supervisor.shm, 4, &record);
         if (rows[i].is == RAFT_SHM_PROCESS_PAUSED) {
-            assert_true(kill(node.pid, SIGSTOP) == 0 && waitpid(node.pid, NULL, WUNTRACED) > 0);
+            assert_true(kill(node.pid, SIGSTOP) == 0 && waitpid(node.pid, nullptr, WUNTRACED) > 0);
         }
         adopt();
         const struct raft_child *child = child_of(7);
@@ -462,5 +462,5 @@ int main(void)
         CASE(a_restart_stops_nothing_if_the_node_could_not_start),
         CASE(a_running_node_is_adopted_with_its_state_and_environment),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

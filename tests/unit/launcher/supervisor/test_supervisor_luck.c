@@ -69,7 +69,7 @@ static void a_violated_invariant_is_known_after_the_restart_by_a_new_supervisor(
     assert_true(WIFSIGNALED(end_supervisor(place)));
     raft_shm_node_write(place->shm, 1, &last);
     assert_int_equal(kill((pid_t)before.pid, SIGKILL), 0);
-    assert_int_equal(waitpid((pid_t)before.pid, NULL, 0), (pid_t)before.pid);
+    assert_int_equal(waitpid((pid_t)before.pid, nullptr, 0), (pid_t)before.pid);
     begin(place, false);
     await(place, 2, RAFT_SHM_PROCESS_UP);
     go_down_with_failed_self_check(place);
@@ -178,7 +178,7 @@ static void nodes_are_adopted_after_kill_9_of_the_supervisor(void **state)
     assert_int_equal(kill(place->supervisor, SIGKILL), 0);
     assert_true(WIFSIGNALED(end_supervisor(place)));
     assert_int_equal(kill((pid_t)before[3].pid, SIGKILL), 0); /* while there is no supervisor */
-    assert_int_equal(waitpid((pid_t)before[3].pid, NULL, 0), (pid_t)before[3].pid);
+    assert_int_equal(waitpid((pid_t)before[3].pid, nullptr, 0), (pid_t)before[3].pid);
     begin(place, false);
     assert_true(raft_shm_seq(place->shm) > seq); /* the numbers of events continue */
     assert_int_equal(look(place, 1).process, RAFT_SHM_PROCESS_UP);
@@ -356,7 +356,7 @@ static struct raft_json *partition(const char *row, int64_t for_ms)
     struct raft_json *rows = raft_json_array();
     raft_json_add_string(json, "kind", "cut");
     raft_json_add_string(json, "target", "n1 | n2");
-    raft_json_add_string(rows, NULL, row);
+    raft_json_add_string(rows, nullptr, row);
     raft_json_add(json, "rows", rows);
     raft_json_add_integer(json, "for_ms", for_ms);
     raft_json_add_bool(json, "add", true);
@@ -433,5 +433,5 @@ int main(int argc, char **argv)
         IN_PLACE(misbehaving_clients_do_not_disturb_others),
         IN_PLACE(faults_are_published_healed_and_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

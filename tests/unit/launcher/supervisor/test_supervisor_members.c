@@ -126,7 +126,7 @@ static void the_members_are_polled_while_a_change_is_possible(void **state)
     assert_int_equal(raft_members_next(&supervisor, now + 60000), 0);
 
     ask("'member', 'op': 'settle', 'id': 8, 'want': 'joining', 'timeout_ms': 1");
-    expect_answer(NULL);
+    expect_answer(nullptr);
     assert_int_equal(raft_members_next(&supervisor, now + 60000), now + 60020);
     raft_members_poll(&supervisor, now);
     expect_answer("'ok':true");
@@ -337,7 +337,7 @@ static void a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up(void **state)
     raft_shm_note_stop(supervisor.shm, 4, supervisor.requests[0].began + 7000);
     raft_shm_note_stop(supervisor.shm, 3, supervisor.requests[0].began + 9000);
     pass(4996); /* The handler has waited 3 ms. */
-    expect_answer(NULL);
+    expect_answer(nullptr);
     assert_int_equal(raft_request_next(&supervisor.requests[0], 50, false), 51);
     pass(1);
     expect_answer("'exit':1,'error':'freeze: after 5 s n8 is still processing an input");
@@ -348,7 +348,7 @@ static void a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up(void **state)
 
     ask("'thaw', 'nodes': [7]");
     assert_true(has_got(child_of(7), SIGUSR1));
-    expect_answer(NULL);
+    expect_answer(nullptr);
     publish(7, (struct raft_shm_node){.parked = 0});
     expect_answer("'ok':true,'seq':3,'already':false,'thawed':1,");
     publish(2, (struct raft_shm_node){.parked = 0});
@@ -371,5 +371,5 @@ int main(void)
         CASE(each_end_of_a_fault_has_its_event),
         CASE(a_freeze_and_a_thaw_wait_for_their_nodes_that_are_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@
 static size_t write_line(const char *fields, char line[512])
 {
     raft_text_format(line, 512, "{'verb': %s}\n", fields);
-    for (char *quote = line; (quote = strchr(quote, '\'')) != NULL;) {
+    for (char *quote = line; (quote = strchr(quote, '\'')) != nullptr;) {
         *quote = '"';
     }
     return strlen(line);
@@ -21,7 +21,7 @@ static size_t write_line(const char *fields, char line[512])
 /* Returns the exit code of the answer. */
 static int64_t call(struct place *place, const char *fields)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char line[512];
     size_t bytes = write_line(fields, line);
     assert_int_equal(raft_json_parse(line, bytes, &json, place->message, sizeof place->message),
@@ -267,7 +267,7 @@ static bool has_answered(int fd, const char *text)
     struct pollfd watched = {.fd = fd, .events = POLLIN};
     bool has_answer = poll(&watched, 1, 10000) > 0 && recv(fd, answer, sizeof answer - 1, 0) > 0;
     close(fd);
-    return has_answer && strstr(answer, text) != NULL;
+    return has_answer && strstr(answer, text) != nullptr;
 }
 
 static void overlapping_requests_are_answered_and_the_last_one_counts(void **state)
@@ -399,5 +399,5 @@ int main(int argc, char **argv)
         IN_PLACE(a_late_end_was_requested_unless_it_shows_a_crash),
         IN_PLACE(the_next_supervisor_ends_a_stop_and_knows_a_failed_start),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

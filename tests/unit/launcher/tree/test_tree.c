@@ -25,7 +25,7 @@ static struct raft_tree *parse(const char *text, bool is_json)
 {
     struct raft_tree_text given = {
         .name = "x", .text = text, .bytes = strlen(text), .is_json = is_json};
-    struct raft_tree *tree = NULL;
+    struct raft_tree *tree = nullptr;
     char message[256] = "";
     if (raft_tree_parse(&given, &tree, message, sizeof message) != RAFT_OK) {
         fail_msg("%s", message);
@@ -196,7 +196,7 @@ static void errors_name_the_cause(void **state)
                                       .text = errors[i].text,
                                       .bytes = strlen(errors[i].text),
                                       .is_json = errors[i].is_json};
-        struct raft_tree *tree = NULL;
+        struct raft_tree *tree = nullptr;
         char message[256] = "";
         assert_int_equal(raft_tree_parse(&text, &tree, message, sizeof message), RAFT_MALFORMED);
         assert_string_equal(message, errors[i].message);
@@ -209,7 +209,7 @@ static void trees_are_bounded(void **state)
 {
     char text[16 * 1024];
     char message[256];
-    struct raft_tree *tree = NULL;
+    struct raft_tree *tree = nullptr;
     size_t used = 0;
     (void)state;
     for (int format = 0; format < 2; format++) {
@@ -240,7 +240,7 @@ static void unreadable_files_are_refused(void **state)
     char path[64];
     char expected[256];
     char message[256];
-    struct raft_tree *tree = NULL;
+    struct raft_tree *tree = nullptr;
     (void)state;
     temp_folder(root);
     snprintf(path, sizeof path, "%s/c.yaml", root);
@@ -273,7 +273,7 @@ static void a_pipe_is_read_to_its_end(void **state)
     char root[TEMP_PATH_BYTES];
     char path[64];
     char message[256] = "";
-    struct raft_tree *tree = NULL;
+    struct raft_tree *tree = nullptr;
     (void)state;
     temp_folder(root);
     snprintf(path, sizeof path, "%s/c", root);
@@ -287,7 +287,7 @@ static void a_pipe_is_read_to_its_end(void **state)
     assert_int_equal(raft_tree_read(path, &tree, message, sizeof message), RAFT_OK);
     assert_int_equal(raft_tree_find(tree, "a")->count, 2);
     raft_tree_free(&tree);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(rmdir(root), 0);
 }
@@ -325,7 +325,7 @@ static void the_format_is_known_by_name_or_brace(void **state)
     (void)state;
     temp_folder(root);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct raft_tree *tree = NULL;
+        struct raft_tree *tree = nullptr;
         snprintf(path, sizeof path, "%s/%s", root, cases[i].name);
         write_file(path, cases[i].text);
         assert_int_equal(raft_tree_read(path, &tree, message, sizeof message), cases[i].error);
@@ -402,7 +402,7 @@ static void a_name_in_yaml_has_at_most_255_bytes(void **state)
     for (int bytes = 255; bytes <= 256; bytes++) {
         const struct raft_tree_text given = {
             "x", text, (size_t)snprintf(text, sizeof text, "%0*d: 1", bytes, 0), false};
-        struct raft_tree *tree = NULL;
+        struct raft_tree *tree = nullptr;
         assert_int_equal(raft_tree_parse(&given, &tree, message, sizeof message) == RAFT_OK,
                          bytes == 255);
         raft_tree_free(&tree);
@@ -436,5 +436,5 @@ int main(void)
         cmocka_unit_test(a_name_in_yaml_has_at_most_255_bytes),
         cmocka_unit_test(yaml_may_have_tabs_in_empty_lines_and_before_comments),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

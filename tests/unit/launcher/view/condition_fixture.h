@@ -25,26 +25,26 @@ static inline struct raft_condition *parse(const char *text, uint64_t after, cha
     static char copy[256];
     const char *words[WORDS_MAX];
     int count = 0;
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     snprintf(copy, sizeof copy, "%s", text);
-    for (char *at = copy; at != NULL && count < WORDS_MAX;) {
+    for (char *at = copy; at != nullptr && count < WORDS_MAX;) {
         char *end = strchr(at, ';');
         words[count++] = at;
-        if (end != NULL) {
+        if (end != nullptr) {
             *end++ = 0;
         }
         at = end;
     }
     return raft_condition_parse(count, words, after, &condition, message, bytes) == RAFT_OK
                ? condition
-               : NULL;
+               : nullptr;
 }
 
 static inline bool holds(struct fixture *fixture, const char *text)
 {
     char message[200] = "";
     struct raft_condition *condition = parse(text, 0, message, sizeof message);
-    if (condition == NULL) {
+    if (condition == nullptr) {
         print_error("%s: %s\n", text, message);
     }
     assert_non_null(condition);

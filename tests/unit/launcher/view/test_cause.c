@@ -236,5 +236,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_hanging_disk_is_the_first_cause_unless_time_stands_still,
                                         set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

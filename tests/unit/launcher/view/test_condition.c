@@ -193,7 +193,7 @@ static void an_error_names_the_wrong_word(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char message[200] = "";
         struct raft_condition *condition = parse(rows[i].text, 0, message, sizeof message);
-        if (condition != NULL || strstr(message, rows[i].part) == NULL) {
+        if (condition != nullptr || strstr(message, rows[i].part) == nullptr) {
             fail_msg("\"%s\": \"%s\" has no %s", rows[i].text, message, rows[i].part);
         }
     }
@@ -211,7 +211,7 @@ static void too_many_terms_are_refused(void **state)
     for (size_t i = 0; i < 40; i++) {
         words[i] = "leader";
     }
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     char message[200] = "";
     assert_int_equal(raft_condition_parse(33, words, 0, &condition, message, sizeof message),
                      RAFT_INVALID);
@@ -302,7 +302,7 @@ static void every_term_has_an_explanation(void **state)
     open_mixed(&fixture);
     for (size_t i = 0; i < sizeof terms / sizeof terms[0]; i++) {
         char message[200] = "";
-        char *text = NULL;
+        char *text = nullptr;
         size_t bytes = 0;
         struct raft_condition *condition = parse(terms[i], 0, message, sizeof message);
         (void)raft_condition_holds(condition, fixture_look(&fixture));
@@ -363,5 +363,5 @@ int main(void)
         cmocka_unit_test(only_some_conditions_expect_a_node_to_exit),
         cmocka_unit_test(all_nodes_can_be_listed),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -359,5 +359,5 @@ int main(void)
         cmocka_unit_test(frozen_means_that_the_running_nodes_have_parked),
         cmocka_unit_test(break_is_true_from_a_hit_to_the_next_thaw),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -77,10 +77,10 @@ static void expect_json(const char *part)
     raft_fields_add(json, &view, node, false);
     raft_fields_add(json, &view, node, true);
     char *text = raft_json_text(json);
-    for (char *at = strchr(text, '"'); at != NULL; at = strchr(at, '"')) {
+    for (char *at = strchr(text, '"'); at != nullptr; at = strchr(at, '"')) {
         *at = '\'';
     }
-    if (strstr(text, part) == NULL) {
+    if (strstr(text, part) == nullptr) {
         fail_msg("no %s in %s", part, text);
     }
     free(text);
@@ -269,5 +269,5 @@ int main(void)
         cmocka_unit_test_setup(a_node_shows_only_its_own_faults, set_up),
         cmocka_unit_test_setup(the_headline_has_the_term_of_the_leader, set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

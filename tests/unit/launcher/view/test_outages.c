@@ -479,7 +479,7 @@ static void a_full_chart_keeps_its_incidents(void **state)
 
     struct raft_incidents incidents;
     assert_true(raft_timeline_omit_forgotten(timeline));
-    raft_incidents_init(&incidents, timeline, NULL);
+    raft_incidents_init(&incidents, timeline, nullptr);
     assert_true(incidents.outage_summary.count == 1 && incidents.failover_summary.count == 1);
     raft_incidents_finish(&incidents);
 }
@@ -589,8 +589,8 @@ static void each_failover_and_each_outage_is_in_one_incident(void **state)
         char cause[RAFT_OUTAGE_TEXT];
         raft_incident_describe(one, cause);
         raft_text_append(all, sizeof all, "[%d %d %s]",
-                         one->failover != NULL ? (int)one->failover->duration_us / 1000 : 0,
-                         outage != NULL ? (int)raft_outage_us(outage) / 1000 : 0, cause);
+                         one->failover != nullptr ? (int)one->failover->duration_us / 1000 : 0,
+                         outage != nullptr ? (int)raft_outage_us(outage) / 1000 : 0, cause);
     }
     raft_incidents_finish(&incidents);
 
@@ -634,7 +634,7 @@ static void expect_answers(uint64_t ms, const char *conditions, const char *answ
 {
     char got[16] = "";
     char message[160];
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     assert_int_equal(raft_condition_parse(1, &conditions, 0, &condition, message, sizeof message),
                      RAFT_OK);
 
@@ -859,5 +859,5 @@ int main(void)
         TEST(a_client_that_is_cut_off_is_no_outage_and_needs_no_writer),
         TEST(the_roles_continue_an_outage_that_the_clients_have_left),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

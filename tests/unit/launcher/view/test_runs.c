@@ -113,7 +113,7 @@ static void runs_that_do_not_ascend_are_unknown(void **state)
 {
     static const char text[] =
         "{\"last\":9,\"runs\":[{\"first\":5,\"term\":1},{\"first\":5,\"term\":2}]}";
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     struct raft_runs runs;
     char why[128];
     (void)state;
@@ -135,5 +135,5 @@ int main(void)
         cmocka_unit_test(the_oldest_of_too_many_runs_become_unknown),
         cmocka_unit_test(runs_that_do_not_ascend_are_unknown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

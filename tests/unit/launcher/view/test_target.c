@@ -67,8 +67,8 @@ static void words_and_numbers_select_nodes(void **state)
         struct raft_target target;
         char message[256] = "";
         char nodes[64];
-        enum raft_error error =
-            raft_target_parse(rows[i].text, &fixture.view, NULL, &target, message, sizeof message);
+        enum raft_error error = raft_target_parse(rows[i].text, &fixture.view, nullptr, &target,
+                                                  message, sizeof message);
         if (error != RAFT_OK) {
             print_error("%s: %s\n", rows[i].text, message);
         }
@@ -85,11 +85,11 @@ static void names_are_targets(void **state)
     (void)state;
     static const struct {
         const char *text;
-        const char *nodes; /* NULL: not a target */
+        const char *nodes; /* nullptr: not a target */
     } rows[] = {
         {"alpha", "2"},    {"alpha,beta", "2 4"},    {"!alpha", "1 3 4 5"},
-        {"1,beta", "1 4"}, {"all,!beta", "1 2 3 5"}, {"Alpha", NULL},
-        {"alph", NULL},    {"alpha-beta", NULL},
+        {"1,beta", "1 4"}, {"all,!beta", "1 2 3 5"}, {"Alpha", nullptr},
+        {"alph", nullptr}, {"alpha-beta", nullptr},
     };
     struct fixture fixture;
     open_mixed(&fixture);
@@ -99,9 +99,9 @@ static void names_are_targets(void **state)
         struct raft_target target;
         char message[256] = "";
         char nodes[64];
-        enum raft_error error =
-            raft_target_parse(rows[i].text, &fixture.view, NULL, &target, message, sizeof message);
-        assert_int_equal(error, rows[i].nodes != NULL ? RAFT_OK : RAFT_INVALID);
+        enum raft_error error = raft_target_parse(rows[i].text, &fixture.view, nullptr, &target,
+                                                  message, sizeof message);
+        assert_int_equal(error, rows[i].nodes != nullptr ? RAFT_OK : RAFT_INVALID);
         if (error == RAFT_OK) {
             render(&target, nodes, sizeof nodes);
             assert_string_equal(nodes, rows[i].nodes);
@@ -145,10 +145,10 @@ static void a_target_without_nodes_is_explained(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_target target;
         char message[256] = "";
-        assert_int_equal(
-            raft_target_parse(rows[i].text, &fixture.view, NULL, &target, message, sizeof message),
-            rows[i].error);
-        if (strstr(message, rows[i].part) == NULL) {
+        assert_int_equal(raft_target_parse(rows[i].text, &fixture.view, nullptr, &target, message,
+                                           sizeof message),
+                         rows[i].error);
+        if (strstr(message, rows[i].part) == nullptr) {
             fail_msg("\"%s\" gave \"%s\"", rows[i].text, message);
         }
     }
@@ -163,9 +163,9 @@ static void no_leader_is_not_found(void **state)
     fixture_pass(&fixture, 2 * FIXTURE_T_US);
     struct raft_target target;
     char message[256] = "";
-    assert_int_equal(
-        raft_target_parse("leader", fixture_look(&fixture), NULL, &target, message, sizeof message),
-        RAFT_NOT_FOUND);
+    assert_int_equal(raft_target_parse("leader", fixture_look(&fixture), nullptr, &target, message,
+                                       sizeof message),
+                     RAFT_NOT_FOUND);
     assert_string_equal(message, "there is no leader in cluster demo");
     fixture_close(&fixture);
 }
@@ -254,5 +254,5 @@ int main(void)
         cmocka_unit_test(nodes_are_described_for_a_message),
         cmocka_unit_test(an_empty_minority_leaves_out_no_node),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

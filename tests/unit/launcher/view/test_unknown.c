@@ -149,7 +149,7 @@ static void leader_is_not_stale_while_its_followers_are_unknown(void **state)
 static struct raft_condition *parse(const char *text)
 {
     char message[200];
-    struct raft_condition *condition = NULL;
+    struct raft_condition *condition = nullptr;
     assert_int_equal(raft_condition_parse(1, &text, 0, &condition, message, sizeof message),
                      RAFT_OK);
     return condition;
@@ -274,9 +274,9 @@ static void a_target_needs_known_roles(void **state)
     char message[160];
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_int_equal(
-            raft_target_parse(texts[i], set_unknown(0), NULL, &target, message, sizeof message),
+            raft_target_parse(texts[i], set_unknown(0), nullptr, &target, message, sizeof message),
             RAFT_OK);
-        assert_int_equal(raft_target_parse(texts[i], set_unknown(RAFT_KNOWN_ROLE), NULL, &target,
+        assert_int_equal(raft_target_parse(texts[i], set_unknown(RAFT_KNOWN_ROLE), nullptr, &target,
                                            message, sizeof message),
                          RAFT_NOT_FOUND);
         assert_non_null(strstr(message, "not known"));
@@ -299,7 +299,7 @@ static void assert_checks(struct raft_view_checks *checks, const char *expected)
         } else {
             states[i] = 'B';
         }
-        assert_true(states[i] != '-' || strstr(result.text, "of n1 is not known") != NULL);
+        assert_true(states[i] != '-' || strstr(result.text, "of n1 is not known") != nullptr);
     }
     assert_string_equal(states, expected);
 }
@@ -406,5 +406,5 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test(values_of_unknown_fields_accuse_no_node),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -81,8 +81,8 @@ static void the_first_verdict_stays_until_an_adapter_has_messages(void **state)
     (void)state;
     struct raft_view_checks checks;
     raft_view_checks_init(&checks);
-    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "first", NULL);
-    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "second", NULL);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "first", nullptr);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_VOTES, "second", nullptr);
     raft_view_checks_finish(&checks);
     assert_true(raft_shm_note_write(writer, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_VOTES, "{\"tex"));
     assert_check(RAFT_LIVE_VOTES, RAFT_LIVE_BROKEN, "first");
@@ -339,7 +339,7 @@ static void only_a_verdict_from_before_an_edit_stays(void **state)
         raft_shm_note_write(writer, RAFT_SHM_NOTE_PROVED, RAFT_LIVE_VOTES, "{\"text\":\"twice\"}"));
     raft_shm_cluster_write(writer, &(struct raft_shm_cluster){.edited = 1});
     raft_view_checks_init(&checks);
-    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_STATE_MACHINE, "late", NULL);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_STATE_MACHINE, "late", nullptr);
     raft_view_checks_finish(&checks);
     assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_BROKEN, text);
     assert_check(RAFT_LIVE_VOTES, RAFT_LIVE_BROKEN, "twice");
@@ -370,7 +370,7 @@ static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
     for (int has_restart = 0; has_restart <= 1; has_restart++) {
         char causes[512] = "";
         raft_live_add_causes(RAFT_LIVE_COMPLETENESS, has_restart, causes, sizeof causes);
-        assert_int_equal(strstr(causes, "not stored") != NULL, has_restart);
+        assert_int_equal(strstr(causes, "not stored") != nullptr, has_restart);
     }
     raft_json_free(&note);
     note = raft_note_load(reader, RAFT_SHM_NOTE_FOUND, RAFT_LIVE_VOTES);
@@ -399,5 +399,5 @@ int main(void)
         TEST(only_a_verdict_from_before_an_edit_stays),
         TEST(a_stored_verdict_has_its_rule_and_its_messages),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -500,5 +500,5 @@ int main(void)
         cmocka_unit_test(a_leader_needs_a_majority_of_both_halves),
         cmocka_unit_test(an_impossible_configuration_is_ignored),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -76,7 +76,7 @@ static void expect_explanation(const char *text, const char *part)
     raft_condition_explain(condition, &view, file);
     fclose(file);
     raft_condition_free(&condition);
-    if (strstr(shown, part) == NULL) {
+    if (strstr(shown, part) == nullptr) {
         fail_msg("no \"%s\" in \"%s\"", part, shown);
     }
 }
@@ -356,7 +356,7 @@ static void all_includes_later_nodes_unless_it_is_removed(void **state)
         char message[200];
         (void)begin(3);
         assert_int_equal(
-            raft_target_parse(rows[i].text, judge(), NULL, &target, message, sizeof message),
+            raft_target_parse(rows[i].text, judge(), nullptr, &target, message, sizeof message),
             RAFT_OK);
         assert_int_equal(target.later, rows[i].later);
     }
@@ -512,5 +512,5 @@ int main(void)
         cmocka_unit_test(a_vote_is_a_contact_only_while_time_stands_still),
         cmocka_unit_test(a_node_that_is_behind_makes_a_reader_look_again),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -19,7 +19,7 @@
 
 static struct raft_view view;
 static bool has_file;
-static const char *answers[10]; /* by id, with ' for each "; NULL = the node does not answer */
+static const char *answers[10]; /* by id, with ' for each "; nullptr = the node does not answer */
 
 /* The file has n2, n4 and n6. */
 enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *message,
@@ -64,11 +64,11 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     int id = path[0] - '0';
     assert_true((id == 2 || id == 8) && timeout_ms > 0);
     assert_string_equal(raft_json_string(request, "verb", ""), "inspect");
-    if (answers[id] == NULL) {
+    if (answers[id] == nullptr) {
         return RAFT_NOT_FOUND;
     }
     snprintf(text, sizeof text, "%s", answers[id]);
-    for (char *at = strchr(text, '\''); at != NULL; at = strchr(at, '\'')) {
+    for (char *at = strchr(text, '\''); at != nullptr; at = strchr(at, '\'')) {
         *at = '"';
     }
     return raft_json_parse(text, strlen(text), answer, message, message_bytes);
@@ -95,7 +95,7 @@ static void each_node_has_its_process_and_its_endpoints(void **state)
 {
     static const char format[] = "{name} {process} {pid} {slot} {udp} {http} {term}";
     (void)state;
-    probe(true, NULL, "{'ok':false,'term':3}");
+    probe(true, nullptr, "{'ok':false,'term':3}");
     assert_int_equal(view.nodes_count, 4);
     expect(2, format, "n2 up 102 5 127.0.0.2:10 127.0.0.3:20 -");
     expect(4, format, "beta paused 104 4 127.0.0.2:11 127.0.0.3:21 -");
@@ -107,7 +107,7 @@ static void each_node_has_its_process_and_its_endpoints(void **state)
     assert_int_equal(view.nodes[0].service.start_ticks, 52);
     assert_int_equal(view.cluster.election_timeout, 700);
     assert_int_equal(view.cluster.heartbeat_interval, 70);
-    probe(false, NULL, NULL);
+    probe(false, nullptr, nullptr);
     assert_int_equal(view.nodes_count, 3);
     expect(4, "{name} {process} {slot}", "n4 paused 1");
 }
@@ -132,7 +132,7 @@ static void each_key_of_an_answer_has_its_field(void **state)
 static void the_members_are_those_of_the_answer(void **state)
 {
     (void)state;
-    probe(true, "{'ok':true,'config':{'index':6,'committed':true," MEMBERS "]}}", NULL);
+    probe(true, "{'ok':true,'config':{'index':6,'committed':true," MEMBERS "]}}", nullptr);
     assert_true(view.config_index == 6 && view.config_committed && !view.joint);
     assert_int_equal(view.nodes[0].member, RAFT_MEMBER_VOTER);
     assert_int_equal(view.nodes[1].member, RAFT_MEMBER_LEARNER);
@@ -140,7 +140,7 @@ static void the_members_are_those_of_the_answer(void **state)
     assert_int_equal(view.nodes[3].member, 0);
     probe(true,
           "{'ok':true,'config':{'index':7,'joint':true," MEMBERS ",{'id':'n8','as':'leaving'}]}}",
-          NULL);
+          nullptr);
     assert_true(view.config_index == 7 && !view.config_committed && view.joint);
     assert_int_equal(view.nodes[0].member, RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER);
     assert_int_equal(view.nodes[1].member, RAFT_MEMBER_LEARNER);
@@ -154,5 +154,5 @@ int main(void)
         cmocka_unit_test(each_key_of_an_answer_has_its_field),
         cmocka_unit_test(the_members_are_those_of_the_answer),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -395,7 +395,7 @@ static void a_note_of_the_probes_completes_the_cause(void **state)
     };
     char path[TEMP_PATH_BYTES];
     char why[256];
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     (void)state;
     assert_int_equal(close(temp_file(path)), 0);
     assert_int_equal(raft_shm_create(path, 1, &shm, why, sizeof why), RAFT_OK);
@@ -407,8 +407,8 @@ static void a_note_of_the_probes_completes_the_cause(void **state)
         raft_view_read_probe_note(shm, node);
         assert_int_equal(node->cause.kind, rows[i].kind);
         assert_string_equal(node->cause.text, rows[i].text);
-        assert_int_equal(node->names_other, strstr(rows[i].text, "reports") != NULL);
-        assert_int_equal(node->needed, strchr(rows[i].word, 'v') != NULL ? 2 : 0);
+        assert_int_equal(node->names_other, strstr(rows[i].text, "reports") != nullptr);
+        assert_int_equal(node->needed, strchr(rows[i].word, 'v') != nullptr ? 2 : 0);
     }
     raft_shm_close(&shm);
 }
@@ -457,5 +457,5 @@ int main(void)
         cmocka_unit_test(a_note_of_the_probes_completes_the_cause),
         cmocka_unit_test(the_columns_show_only_what_is_known),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -85,7 +85,7 @@ static void a_balance_never_overflows(void **state)
 static void malformed_commands_get_an_answer(void **state)
 {
     static const struct raft_span commands[] = {
-        {NULL, 0},
+        {nullptr, 0},
         {"\x20", 1},
         {"\x24\0\0\0\0\0\0\0\1", 9},
         {"\x22", 1},
@@ -140,7 +140,7 @@ static void a_result_is_checked(void **state)
     assert_false(raft_bank_result((struct raft_span){"\5\0\0\0\0\0\0\0\7", 9}, &result));
     assert_false(raft_bank_result((struct raft_span){"\0\377\0\0\0\0\0\0\7", 9}, &result));
     assert_false(raft_bank_result((struct raft_span){"\0\0\0\0\0\0\0\7", 8}, &result));
-    assert_false(raft_bank_result((struct raft_span){NULL, 0}, &result));
+    assert_false(raft_bank_result((struct raft_span){nullptr, 0}, &result));
 }
 
 static void a_snapshot_with_a_negative_balance_is_refused(void **state)
@@ -187,5 +187,5 @@ int main(void)
         cmocka_unit_test(a_snapshot_with_a_negative_balance_is_refused),
         cmocka_unit_test(a_command_is_described_in_words),
     };
-    return cmocka_run_group_tests_name("app: bank", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("app: bank", tests, nullptr, nullptr);
 }

@@ -357,11 +357,11 @@ static void each_operation_has_its_parts_and_words(void **state)
     /* The words of a command with the key k; with a value v; with an expected value e; with both.
      */
     static const char *const rows[][4] = {
-        [RAFT_KV_PUT] = {"put k ", "put k v", NULL, NULL},
-        [RAFT_KV_GET] = {"get k", NULL, NULL, NULL},
-        [RAFT_KV_DEL] = {"del k", NULL, NULL, NULL},
+        [RAFT_KV_PUT] = {"put k ", "put k v", nullptr, nullptr},
+        [RAFT_KV_GET] = {"get k", nullptr, nullptr, nullptr},
+        [RAFT_KV_DEL] = {"del k", nullptr, nullptr, nullptr},
         [RAFT_KV_CAS] = {"cas k  ", "cas k  v", "cas k e ", "cas k e v"},
-        [RAFT_KV_CAS + 1] = {NULL},
+        [RAFT_KV_CAS + 1] = {nullptr},
     };
     (void)state;
     for (unsigned i = 0; i < 4 * sizeof rows / sizeof rows[0]; i++) {
@@ -369,7 +369,7 @@ static void each_operation_has_its_parts_and_words(void **state)
         size_t bytes = raft_kv_encode(&command, command_bytes, sizeof command_bytes);
         struct raft_app_words words;
         char found[32];
-        assert_int_equal(bytes > 0, rows[i / 4][i % 4] != NULL);
+        assert_int_equal(bytes > 0, rows[i / 4][i % 4] != nullptr);
         if (bytes == 0) {
             continue;
         }
@@ -478,5 +478,5 @@ int main(void)
         cmocka_unit_test(snapshots_that_break_the_rules_are_refused),
         cmocka_unit_test(the_digest_has_the_end_of_a_key_and_the_history),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

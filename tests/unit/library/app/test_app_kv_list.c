@@ -76,7 +76,7 @@ static bool read_page(const struct raft_app *app)
     while (raft_kv_page_next(&page, &key, &value)) {
         char text[16] = "";
         memcpy(text, key.data, key.bytes);
-        listing.seen[strtoul(text, NULL, 10)]++;
+        listing.seen[strtoul(text, nullptr, 10)]++;
         listing.pairs++;
         listing.value_bytes += value.bytes;
     }
@@ -221,5 +221,5 @@ int main(void)
         cmocka_unit_test(a_page_can_end_between_two_keys_of_one_slot),
         cmocka_unit_test(a_listing_in_the_log_is_a_malformed_command),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

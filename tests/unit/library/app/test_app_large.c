@@ -128,5 +128,5 @@ int main(void)
         cmocka_unit_test(a_former_map_is_freed_in_parts),
         cmocka_unit_test(former_topics_are_freed_in_parts),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

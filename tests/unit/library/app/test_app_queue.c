@@ -93,7 +93,7 @@ static void each_message_is_delivered_once(void **state)
     for (int i = 0; i < 300; i++) {
         assert_int_equal(get(app, text("t")), RAFT_QUEUE_OK);
         result[result_bytes] = 0;
-        long number = strtol((const char *)result + 1, NULL, 10);
+        long number = strtol((const char *)result + 1, nullptr, 10);
         assert_int_equal(number, i);
         assert_false(seen[number]);
         seen[number] = true;
@@ -518,5 +518,5 @@ int main(void)
         cmocka_unit_test(snapshots_that_break_the_rules_are_refused),
         cmocka_unit_test(a_command_is_described_in_words),
     };
-    return cmocka_run_group_tests_name("app: queue", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("app: queue", tests, nullptr, nullptr);
 }

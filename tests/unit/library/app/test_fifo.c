@@ -59,8 +59,8 @@ static void messages_leave_in_order(void **state)
         } else if (fifo.count > 0) {
             take(&fifo);
         }
-        assert_int_equal(fifo.first == NULL, fifo.count == 0);
-        assert_int_equal(fifo.last == NULL, fifo.count == 0);
+        assert_int_equal(fifo.first == nullptr, fifo.count == 0);
+        assert_int_equal(fifo.last == nullptr, fifo.count == 0);
     }
     while (fifo.count > 0) {
         take(&fifo);
@@ -188,5 +188,5 @@ int main(void)
     for (size_t i = 0; i < sizeof pattern; i++) {
         pattern[i] = (uint8_t)(i * 7 + i / 251);
     }
-    return cmocka_run_group_tests_name("fifo", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("fifo", tests, nullptr, nullptr);
 }

@@ -11,7 +11,7 @@
 
 static void an_array_keeps_its_items_and_adds_zeros(void **state)
 {
-    uint32_t *items = NULL;
+    uint32_t *items = nullptr;
     size_t capacity = 0;
     (void)state;
     for (size_t count = 0; count < 1000; count++) {
@@ -34,7 +34,7 @@ static void a_ring_keeps_its_order_when_it_grows(void **state)
     (void)state;
     for (size_t head = 0; head < 16; head++) {
         size_t capacity = 0;
-        size_t *ring = raft_array_grow_ring(NULL, &capacity, 0, sizeof *ring);
+        size_t *ring = raft_array_grow_ring(nullptr, &capacity, 0, sizeof *ring);
         assert_int_equal(capacity, 16);
         for (size_t i = 0; i < 16; i++) {
             ring[(head + i) % capacity] = i + 1;
@@ -54,5 +54,5 @@ int main(void)
         cmocka_unit_test(a_ring_keeps_its_order_when_it_grows),
         cmocka_unit_test(an_array_keeps_its_items_and_adds_zeros),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

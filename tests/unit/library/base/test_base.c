@@ -46,7 +46,7 @@ static void test_assert_calls_its_handler(void **state)
     volatile int one = 1;
 
     (void)state;
-    failed_text = NULL;
+    failed_text = nullptr;
     ASSERT(one == 1);
     assert_null(failed_text);
     if (setjmp(escape) == 0) {
@@ -54,7 +54,7 @@ static void test_assert_calls_its_handler(void **state)
         fail_msg("the assert returned");
     }
     assert_string_equal(failed_text, "one == 2");
-    assert_ptr_equal(raft_assert_set_hook(NULL), note_and_escape);
+    assert_ptr_equal(raft_assert_set_hook(nullptr), note_and_escape);
     assert_ptr_equal(raft_assert_set_hook(former), former);
 }
 
@@ -91,7 +91,7 @@ static void test_the_default_hook_names_a_lack(void **state)
     }
 
     close(ends[1]);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
 
     char line[128] = "";
     assert_true(read(ends[0], line, sizeof line - 1) > 0);
@@ -197,7 +197,7 @@ static void test_a_folder_is_closed_at_its_end(void **state)
     int fd = dirfd(folder);
     bool has_proc = false;
     (void)state;
-    for (const char *name; (name = raft_file_next(&folder)) != NULL;) {
+    for (const char *name; (name = raft_file_next(&folder)) != nullptr;) {
         has_proc |= strcmp(name, "proc") == 0;
     }
     assert_true(has_proc);
@@ -222,7 +222,7 @@ static void test_text_is_cut_at_a_character(void **state)
 static void test_text_is_printed_on_one_line(void **state)
 {
     (void)state;
-    char *printed = NULL;
+    char *printed = nullptr;
     size_t bytes = 0;
     FILE *file = open_memstream(&printed, &bytes);
     assert_non_null(file);
@@ -303,7 +303,7 @@ static void a_cut_text_is_marked(void **state)
     assert_string_equal(text, "fits to the end");
     raft_text_format(text, sizeof text, "%s", "\u20ac\u20ac\u20ac\u20ac\u20ac\u20ac");
     assert_string_equal(text, "\u20ac\u20ac\u20ac ...");
-    assert_int_equal(raft_text_fail(NULL, 8, RAFT_IO, "%s", "no buffer"), RAFT_IO);
+    assert_int_equal(raft_text_fail(nullptr, 8, RAFT_IO, "%s", "no buffer"), RAFT_IO);
 }
 
 static void a_long_timeout_does_not_overflow(void **state)
@@ -380,7 +380,7 @@ static void a_process_is_known_by_its_pid_and_its_start(void **state)
     assert_int_equal(waitid(P_PID, (id_t)child, &info, WEXITED | WNOWAIT), 0);
     assert_int_equal(raft_process_state(child, start), 0); /* a zombie */
     assert_int_equal(raft_process_find(child, start), -1);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
 }
 
 /* Replicas compare these hashes, so each byte and the length must count. */
@@ -422,13 +422,13 @@ static void an_adapter_needs_its_version_and_each_function(void **state)
         uint32_t version;
         void (*first)(void);
         void (*last)(void);
-    } ops = {3, NULL, abort};
+    } ops = {3, nullptr, abort};
     static const struct raft_port_op required[] = {{"first", offsetof(struct functions, first)},
                                                    {"last", offsetof(struct functions, last)}};
     static const struct raft_port port = {"log", 2, 2, required};
     char why[80];
     (void)state;
-    assert_int_equal(raft_port_check(&port, NULL, why, sizeof why), RAFT_INVALID);
+    assert_int_equal(raft_port_check(&port, nullptr, why, sizeof why), RAFT_INVALID);
     assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_VERSION);
     assert_string_equal(why,
                         "log: built for version 3 of the port, but this library uses version 2");
@@ -438,7 +438,7 @@ static void an_adapter_needs_its_version_and_each_function(void **state)
     assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_INVALID);
     ops.first = abort;
     assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_OK);
-    ops.last = NULL;
+    ops.last = nullptr;
     assert_int_equal(raft_port_check(&port, &ops, why, sizeof why), RAFT_INVALID);
     assert_string_equal(why, "log: its function last is missing");
 }
@@ -489,5 +489,5 @@ int main(void)
         cmocka_unit_test(a_condition_waits_by_the_clock_of_deadlines),
     };
 
-    return cmocka_run_group_tests_name("base", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("base", tests, nullptr, nullptr);
 }

@@ -106,5 +106,5 @@ int main(void)
         cmocka_unit_test(a_reader_remains_invalid_after_an_error),
         cmocka_unit_test(an_empty_reader_is_at_its_end),
     };
-    return cmocka_run_group_tests_name("bytes", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("bytes", tests, nullptr, nullptr);
 }

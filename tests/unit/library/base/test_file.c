@@ -134,7 +134,7 @@ static void no_more_descriptors_arrive_than_there_is_room_for(void **state)
     assert_int_equal(message.fds_count, 1);
     assert_int_equal(fds[1], -1);
 
-    assert_int_equal(raft_descriptors_send(fds[0], (struct raft_span){"b", 1}, NULL, 0), 1);
+    assert_int_equal(raft_descriptors_send(fds[0], (struct raft_span){"b", 1}, nullptr, 0), 1);
     assert_int_equal(raft_descriptors_receive(ends[1], &message, 0), 1);
     assert_int_equal(message.fds_count, 0);
     assert_int_equal(byte, 'b');
@@ -149,5 +149,5 @@ int main(void)
         cmocka_unit_test(a_tree_is_removed_without_following_links),
         cmocka_unit_test(no_more_descriptors_arrive_than_there_is_room_for),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -50,7 +50,7 @@ static void line_ends_and_byte_order_marks_do_not_matter(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
         char message[256] = "";
-        char *text = NULL;
+        char *text = nullptr;
         assert_int_equal(read_bytes(forms[i].text, forms[i].bytes, &text, message, sizeof message),
                          RAFT_OK);
         assert_string_equal(text, "a\n\nb\n");
@@ -78,7 +78,7 @@ static void other_encodings_are_refused_with_their_position(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char message[256] = "";
-        char *text = NULL;
+        char *text = nullptr;
         assert_int_equal(read_bytes(cases[i].text, cases[i].bytes, &text, message, sizeof message),
                          RAFT_MALFORMED);
         assert_string_equal(message, cases[i].message);
@@ -100,7 +100,7 @@ static void unreadable_files_are_refused_at_once(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char message[256] = "";
-        char *text = NULL;
+        char *text = nullptr;
         size_t bytes = 0;
         assert_int_equal(
             raft_input_read(cases[i].path, 4096, &text, &bytes, message, sizeof message),
@@ -114,7 +114,7 @@ static void a_file_may_have_exactly_the_largest_size(void **state)
 {
     char bytes[4097];
     char message[256] = "";
-    char *text = NULL;
+    char *text = nullptr;
     (void)state;
     memset(bytes, 'a', sizeof bytes);
     assert_int_equal(read_bytes(bytes, 4096, &text, message, sizeof message), RAFT_OK);
@@ -131,5 +131,5 @@ int main(void)
         cmocka_unit_test(unreadable_files_are_refused_at_once),
         cmocka_unit_test(a_file_may_have_exactly_the_largest_size),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

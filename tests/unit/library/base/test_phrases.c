@@ -98,5 +98,5 @@ int main(void)
         cmocka_unit_test(the_longest_list_of_nodes_is_whole),
         cmocka_unit_test(durations_change_their_unit_at_the_limits_of_their_style),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

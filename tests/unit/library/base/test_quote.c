@@ -71,5 +71,5 @@ int main(void)
         cmocka_unit_test(a_long_word_is_cut_and_its_quote_closed),
         cmocka_unit_test(only_harmless_ascii_characters_are_plain),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -21,7 +21,7 @@ enum { LINE_BYTES = 100, MANY_LINES = 3 * RAFT_STDERR_BUFFER_BYTES / LINE_BYTES 
 /* Starts a child that prints numbered lines to ends[1], and then stops itself. */
 static pid_t print_and_stop(const int ends[2], unsigned count)
 {
-    assert_int_equal(fflush(NULL), 0);
+    assert_int_equal(fflush(nullptr), 0);
     pid_t child = fork();
     if (child == 0) {
         (void)dup2(ends[1], STDERR_FILENO);
@@ -46,7 +46,7 @@ static pid_t print_and_stop(const int ends[2], unsigned count)
 static void end_child(pid_t child)
 {
     assert_int_equal(kill(child, SIGKILL), 0);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
 }
 
 /* Reads until `count` lines have arrived in order or were reported as dropped. Returns the number
@@ -61,10 +61,10 @@ static unsigned read_lines(int fd, unsigned count)
     while (next < count) {
         assert_non_null(fgets(line, sizeof line, file));
         if (strncmp(line, notice, strlen(notice)) == 0) {
-            next += (unsigned)strtoul(line + strlen(notice), NULL, 10);
+            next += (unsigned)strtoul(line + strlen(notice), nullptr, 10);
         } else {
             assert_int_equal(strlen(line), LINE_BYTES);
-            assert_int_equal(strtoul(line, NULL, 10), next++);
+            assert_int_equal(strtoul(line, nullptr, 10), next++);
             arrived++;
         }
     }
@@ -109,5 +109,5 @@ int main(void)
         cmocka_unit_test(a_killed_process_has_written_all_lines_that_fit),
         cmocka_unit_test(only_lines_beyond_the_buffer_are_dropped_and_counted),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

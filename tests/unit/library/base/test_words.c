@@ -24,7 +24,7 @@ static const char *find_value(const void *context, const char *name)
     if (strcmp(name, "_B2") == 0) {
         return "$a";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns each word after a |, or after a ! if it counts as quoted. */
@@ -173,7 +173,7 @@ static void each_lookalike_is_named_by_its_own_code(void **state)
         char name[8];
         raft_text_encode(code, text + 1);
         const char *found = raft_text_find_lookalike(text);
-        if (found != NULL) {
+        if (found != nullptr) {
             snprintf(name, sizeof name, "U+%04X", code);
             assert_non_null(strstr(found, name));
             count++;
@@ -223,5 +223,5 @@ int main(void)
         cmocka_unit_test(a_list_says_how_many_are_left_out),
         cmocka_unit_test(each_lookalike_is_found_and_named),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -96,7 +96,7 @@ static inline void send_packet(struct network *network, raft_id from, raft_id to
     packet.message.type = RAFT_MESSAGE_APPEND;
     packet.message.term = network->term;
     packet.message.append = (struct raft_append){.count = 1, .entries = &entry};
-    raft_comms_send(network->nodes[from].comms, &packet, NULL);
+    raft_comms_send(network->nodes[from].comms, &packet, nullptr);
 }
 
 /* Runs all nodes until there is no input for a moment. */
@@ -106,11 +106,11 @@ static inline void run_network(struct network *network)
     for (int i = 0; i < NODES_MAX; i++) {
         const struct raft_comms *comms = network->nodes[i].comms;
         watched[i] =
-            (struct pollfd){.fd = comms != NULL ? raft_comms_fd(comms) : -1, .events = POLLIN};
+            (struct pollfd){.fd = comms != nullptr ? raft_comms_fd(comms) : -1, .events = POLLIN};
     }
     do {
         for (int i = 0; i < NODES_MAX; i++) {
-            if (network->nodes[i].comms != NULL) {
+            if (network->nodes[i].comms != nullptr) {
                 raft_comms_run(network->nodes[i].comms, raft_clock_ns() / 1000);
                 (void)raft_comms_read(network->nodes[i].comms, 64);
             }
@@ -141,7 +141,7 @@ static inline int set_up(void **state, bool is_tcp, bool has_key)
     static const uint8_t key[RAFT_KEY_BYTES] = {1, 2, 3};
     struct network *network = calloc(1, sizeof *network);
     assert_non_null(network);
-    *network = (struct network){.is_tcp = is_tcp, .key = has_key ? key : NULL, .term = 1};
+    *network = (struct network){.is_tcp = is_tcp, .key = has_key ? key : nullptr, .term = 1};
     *state = network;
     return 0;
 }
@@ -176,7 +176,7 @@ static inline int tear_down(void **state)
     return 0;
 }
 
-#define OVER(test, setup) {#test " (" #setup ")", test, setup, tear_down, NULL}
+#define OVER(test, setup) {#test " (" #setup ")", test, setup, tear_down, nullptr}
 #define WITHOUT_KEY(test) OVER(test, udp), OVER(test, tcp)
 #define WITH_KEY(test)    OVER(test, udp_key), OVER(test, tcp_key)
 

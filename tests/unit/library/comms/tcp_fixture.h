@@ -177,11 +177,11 @@ static inline void send_to_peer(const struct fixture *fixture, enum raft_message
     packet.message.type = type;
     packet.message.to = PEER;
     packet.message.term = 9;
-    if (entry != NULL) {
+    if (entry != nullptr) {
         packet.message.append =
             (struct raft_append){entry->index - 1, entry->index > 1, 0, 1, entry};
     }
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
 }
 
 /* Takes the next datagram that a connection brings. */
@@ -223,7 +223,7 @@ static inline int accept_one(const struct fixture *fixture)
 {
     struct pollfd watched = {.fd = fixture->peer, .events = POLLIN};
     assert_int_equal(poll(&watched, 1, -1), 1);
-    int fd = accept4(fixture->peer, NULL, NULL, SOCK_CLOEXEC);
+    int fd = accept4(fixture->peer, nullptr, nullptr, SOCK_CLOEXEC);
     assert_true(fd >= 0);
     return fd;
 }

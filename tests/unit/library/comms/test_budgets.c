@@ -143,5 +143,5 @@ int main(void)
         cmocka_unit_test(notes_of_configurations),
         cmocka_unit_test(addresses_of_all_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

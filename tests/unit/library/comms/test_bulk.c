@@ -138,10 +138,10 @@ static int teardown(void **state)
 
 static struct flight *find_next(struct fixture *fixture)
 {
-    struct flight *next = NULL;
+    struct flight *next = nullptr;
     for (uint32_t i = 0; i < FLIGHT_MAX; i++) {
         struct flight *flight = &fixture->flights[i];
-        if (flight->at != 0 && (next == NULL || flight->at < next->at ||
+        if (flight->at != 0 && (next == nullptr || flight->at < next->at ||
                                 (flight->at == next->at && flight->order < next->order))) {
             next = flight;
         }
@@ -180,7 +180,7 @@ static void run_all(struct fixture *fixture)
 {
     for (;;) {
         struct flight *next = find_next(fixture);
-        raft_time at = next != NULL ? next->at : UINT64_MAX;
+        raft_time at = next != nullptr ? next->at : UINT64_MAX;
         raft_time first = raft_bulk_due(fixture->sides[0].bulk);
         raft_time second = raft_bulk_due(fixture->sides[1].bulk);
         raft_time due = first < second ? first : second;
@@ -548,5 +548,5 @@ int main(void)
         CASE(the_queue_of_a_receiver_is_bounded),
         CASE(the_places_and_bytes_of_a_queue_come_back),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -23,7 +23,7 @@ static unsigned failing_malloc; /* 1 = the next call fails, 2 = the one after it
 /* Replaces malloc() in this process. A sanitizer may call it before it can check memory. */
 __attribute__((no_sanitize("address", "undefined"))) void *malloc(size_t size)
 {
-    return failing_malloc > 0 && --failing_malloc == 0 ? NULL : calloc(1, size);
+    return failing_malloc > 0 && --failing_malloc == 0 ? nullptr : calloc(1, size);
 }
 
 static void send_nothing(void *context, const struct raft_node_address *to,
@@ -367,5 +367,5 @@ int main(void)
         cmocka_unit_test(a_fragment_with_other_sizes_is_not_stored),
         cmocka_unit_test(a_packet_that_makes_progress_is_neither_given_up_nor_split),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

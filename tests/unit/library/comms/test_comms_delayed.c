@@ -150,7 +150,7 @@ static void a_link_is_released_when_another_fault_takes_its_slot(void **state)
     raft_time now = 100;
     const struct raft_comms_fault_options options = {
         .self = 7, .faults = &faults, .now = &now, .serializer = raft_serializer_msgpack()};
-    struct raft_comms *memory = raft_comms_memory_create(7, count_sent, NULL);
+    struct raft_comms *memory = raft_comms_memory_create(7, count_sent, nullptr);
     struct raft_comms_ops ops = *memory->ops;
     struct raft_comms *comms = raft_comms_fault_create(memory, &options);
     struct raft_fault fault = {
@@ -167,9 +167,9 @@ static void a_link_is_released_when_another_fault_takes_its_slot(void **state)
     memory->ops = &ops;
     raft_faults_init(&faults);
     memcpy(faults.ids, (raft_id[]){7, 4, 9}, 3 * sizeof(raft_id));
-    assert_int_equal(raft_comms_start(comms, ignore_packet, NULL), RAFT_OK);
+    assert_int_equal(raft_comms_start(comms, ignore_packet, nullptr), RAFT_OK);
     assert_int_equal(raft_faults_add(&faults, &fault, false, &id), RAFT_OK);
-    raft_comms_send(comms, &vote, NULL);
+    raft_comms_send(comms, &vote, nullptr);
     raft_comms_fault_run(comms);
     assert_true(inner.sent == 0 && inner.ran == now);
     assert_int_equal(raft_comms_fault_due(comms), 500);
@@ -194,7 +194,7 @@ static void an_adapter_is_refused_without_any_function_that_it_needs(void **stat
         X(start) X(send) X(introduce) X(forget) X(counters) X(fd) X(read) X(stop) X(destroy)
     };
 #undef X
-    struct raft_comms *memory = raft_comms_memory_create(7, count_sent, NULL);
+    struct raft_comms *memory = raft_comms_memory_create(7, count_sent, nullptr);
     char message[256];
     (void)state;
     assert_int_equal(raft_comms_check(memory, message, sizeof message), RAFT_OK);
@@ -221,5 +221,5 @@ int main(void)
         cmocka_unit_test(a_link_is_released_when_another_fault_takes_its_slot),
         cmocka_unit_test(an_adapter_is_refused_without_any_function_that_it_needs),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

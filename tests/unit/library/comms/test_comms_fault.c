@@ -127,7 +127,7 @@ static void send_to(struct fixture *fixture, raft_id to)
     packet.message.from = 1;
     packet.message.to = to;
     packet.message.term = ++fixture->term;
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
 }
 
 static void send_many(struct fixture *fixture, uint32_t count)
@@ -243,7 +243,7 @@ static void some_copies_of_the_lines_of_a_program_come_late(void **state)
     const struct raft_packet line = {.kind = RAFT_PACKET_LINE, .to = 2, .line.text = {"{}", 2}};
     (void)spoil_link(fixture, RAFT_LINK_DUP, RAFT_LINK_SHARE_MAX);
     for (int i = 0; i < 40; i++) {
-        raft_comms_send(fixture->comms, &line, NULL);
+        raft_comms_send(fixture->comms, &line, nullptr);
     }
     assert_in_range(count_shape(fixture, RAFT_SHAPE_DELAYED), 10, 30);
     assert_in_range(raft_comms_fault_due(fixture->comms), fixture->now + 1,
@@ -363,7 +363,8 @@ static void corrupted_datagrams_have_flipped_bits(void **state)
     assert_int_equal(fixture->count, 2);
     assert_true(fixture->sent[1].is_spoilt);
     assert_int_equal(count_shape(fixture, RAFT_SHAPE_CORRUPTED), 2);
-    fixture->ops.spoil = NULL; /* An adapter that cannot change bytes: damaged packets are lost. */
+    fixture->ops.spoil =
+        nullptr; /* An adapter that cannot change bytes: damaged packets are lost. */
     send_to(fixture, 2);
     run_at(fixture, 1020 * MS);
     assert_int_equal(fixture->count, 2);
@@ -492,5 +493,5 @@ int main(void)
         WITH(clients_have_no_links),
         WITH(a_simulated_network_makes_all_links_bad),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -70,9 +70,9 @@ static void a_refusal_is_a_hint_and_costs_no_other_datagram(void **state)
     assert_int_equal(raft_comms_udp_open(&options, &comms, message, sizeof message), RAFT_OK);
     assert_int_equal(raft_comms_start(comms, keep_packet, &got), RAFT_OK);
 
-    raft_comms_send(comms, &(struct raft_packet){.kind = RAFT_PACKET_STATE, .to = 2}, NULL);
+    raft_comms_send(comms, &(struct raft_packet){.kind = RAFT_PACKET_STATE, .to = 2}, nullptr);
     assert_true(is_readable(fds[0], PATIENCE_MS));
-    raft_comms_send(comms, &(struct raft_packet){.kind = RAFT_PACKET_STATE, .to = 3}, NULL);
+    raft_comms_send(comms, &(struct raft_packet){.kind = RAFT_PACKET_STATE, .to = 3}, nullptr);
     assert_true(is_readable(fds[2], PATIENCE_MS));
     assert_false(raft_comms_read(comms, 8));
     assert_int_equal(got.kind, RAFT_PACKET_HINT);
@@ -93,5 +93,5 @@ int main(void)
         cmocka_unit_test_prestate(a_refusal_is_a_hint_and_costs_no_other_datagram, v4),
         cmocka_unit_test_prestate(a_refusal_is_a_hint_and_costs_no_other_datagram, v6),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

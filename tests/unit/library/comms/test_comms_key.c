@@ -40,7 +40,7 @@ static int setup_key(void **state)
 
 static int teardown_key(void **state)
 {
-    node_key = NULL;
+    node_key = nullptr;
     raft_seal_destroy(&tape.seal);
     return teardown(state);
 }
@@ -108,7 +108,7 @@ static void nodes_with_the_key_reach_each_other(void **state)
     assert_int_equal(fixture->received, 1);
     assert_int_equal(fixture->last.message.id, 321);
     vote.to = PEER;
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     assert_int_equal(serve_peer(fixture), 1);
 }
 
@@ -227,7 +227,7 @@ static bool does_reach_peer(struct fixture *fixture)
     uint8_t byte;
     struct raft_packet vote = make_vote();
     vote.to = PEER;
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     bool is_here = recv(fixture->peer, &byte, 1, MSG_DONTWAIT) == 1;
     assert_int_equal(recv(fixture->outsider, &byte, 1, MSG_DONTWAIT), is_here ? -1 : 1);
     return is_here;
@@ -321,5 +321,5 @@ int main(void)
         CASE(a_node_without_a_key_notices_those_that_have_one),
 #undef WITH_KEY
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -66,7 +66,7 @@ static void a_peer_that_moved_has_its_new_endpoint_only(void **state)
     uint8_t byte;
     struct raft_endpoint endpoints[2];
     struct raft_endpoint moved;
-    struct raft_comms *comms = NULL;
+    struct raft_comms *comms = nullptr;
     int old_socket = open_socket(&endpoints[1], 2);
     int new_socket = open_socket(&moved, 2);
     struct raft_comms_udp_options options = {
@@ -80,15 +80,15 @@ static void a_peer_that_moved_has_its_new_endpoint_only(void **state)
     struct raft_packet vote = {.kind = RAFT_PACKET_MESSAGE, .from = 1, .to = 2};
     vote.message.type = RAFT_MESSAGE_VOTE;
     (void)state;
-    while (comms == NULL) { /* Another program may take the free port first. */
+    while (comms == nullptr) { /* Another program may take the free port first. */
         (void)close(open_socket(&endpoints[0], 1));
         enum raft_error error = raft_comms_udp_open(&options, &comms, message, sizeof message);
         assert_true(error == RAFT_OK || error == RAFT_BUSY);
     }
-    assert_int_equal(raft_comms_start(comms, count_packet, NULL), RAFT_OK);
+    assert_int_equal(raft_comms_start(comms, count_packet, nullptr), RAFT_OK);
     assert_int_equal(raft_comms_introduce(comms, &moved), RAFT_OK);
 
-    raft_comms_send(comms, &vote, NULL);
+    raft_comms_send(comms, &vote, nullptr);
     assert_int_equal(recv(new_socket, &byte, 1, 0), 1);
     assert_int_equal(recv(old_socket, &byte, 1, 0), -1);
 
@@ -108,5 +108,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_peer_that_moved_has_its_new_endpoint_only),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -112,7 +112,7 @@ static void a_node_is_answered_although_another_has_its_address(void **state)
         run_network(network);
     }
     struct raft_peers *peers = raft_network_peers(network->nodes[1].comms);
-    if (network->key == NULL) {
+    if (network->key == nullptr) {
         raft_peers_seek(move_and_be_dropped(network), MEMBER);
     } else {
         open_node(network, MEMBER, "127.0.0.3");
@@ -200,5 +200,5 @@ int main(void)
         WITH_KEY(an_unknown_node_with_another_key_gets_no_answer),
         WITH_KEY(nodes_reach_each_other_through_a_change_of_keys),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -180,7 +180,7 @@ static void accepting_pauses_without_descriptors(void **state)
 static void open_reports_errors(void **state)
 {
     struct fixture *fixture = *state;
-    struct raft_comms *second = NULL;
+    struct raft_comms *second = nullptr;
     char message[256] = "";
     assert_int_equal(open_comms(fixture, 1, &second, message, sizeof message), RAFT_BUSY);
     assert_null(second);
@@ -295,7 +295,7 @@ static void a_full_listener_replaces_the_connection_that_was_silent_longest(void
     struct fixture *fixture = *state;
     struct raft_stream_counts counts = {0};
     int epoll = epoll_create1(EPOLL_CLOEXEC);
-    struct raft_tcp_inbound *inbound = NULL;
+    struct raft_tcp_inbound *inbound = nullptr;
     raft_tcp_listener_init(&listener, &counts);
     listener.fd = dup(fixture->peer);
     assert_true(raft_tcp_listener_watch(&listener, epoll, 0));
@@ -334,5 +334,5 @@ int main(void)
         CASE(a_new_connection_that_is_meant_for_another_node_is_closed),
         CASE(a_full_listener_replaces_the_connection_that_was_silent_longest),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -124,11 +124,11 @@ static void send_message(const struct fixture *fixture, enum raft_message_type t
     packet.message.type = type;
     packet.message.to = 2;
     packet.message.term = 9;
-    if (entry != NULL) {
+    if (entry != nullptr) {
         packet.message.append =
             (struct raft_append){entry->index - 1, entry->index > 1, 0, 1, entry};
     }
-    raft_comms_send(fixture->nodes[0].comms, &packet, NULL);
+    raft_comms_send(fixture->nodes[0].comms, &packet, nullptr);
 }
 
 static void await_input(const struct fixture *fixture)
@@ -164,7 +164,7 @@ static void entries_that_were_overtaken_are_accepted(void **state)
     struct fixture *fixture = *state;
     const struct node *receiver = &fixture->nodes[1];
     struct raft_entry entry = {1, 1, RAFT_ENTRY_COMMAND, sizeof payload, payload};
-    send_message(fixture, RAFT_MESSAGE_VOTE, NULL);
+    send_message(fixture, RAFT_MESSAGE_VOTE, nullptr);
     while (receiver->votes == 0) {
         read_all(fixture);
     }
@@ -173,7 +173,7 @@ static void entries_that_were_overtaken_are_accepted(void **state)
     }
     unsigned before = receiver->heartbeats;
     for (unsigned i = 1; i <= 2 * RAFT_SEAL_WINDOW; i++) {
-        send_message(fixture, RAFT_MESSAGE_APPEND, NULL);
+        send_message(fixture, RAFT_MESSAGE_APPEND, nullptr);
         while (receiver->heartbeats < before + i) {
             (void)raft_comms_read(receiver->comms, 64);
         }
@@ -190,5 +190,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(entries_that_were_overtaken_are_accepted, setup, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

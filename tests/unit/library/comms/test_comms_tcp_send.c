@@ -23,8 +23,8 @@ static void votes_do_not_wait_behind_entries(void **state)
         send_to_peer(fixture, RAFT_MESSAGE_APPEND, &entry);
         assert_true(entry.index < 100); /* The queue has a limit. */
     }
-    send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
-    send_to_peer(fixture, RAFT_MESSAGE_APPEND, NULL);
+    send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
+    send_to_peer(fixture, RAFT_MESSAGE_APPEND, nullptr);
     int urgent = accept_one(fixture);
     for (raft_index i = 8; i < entry.index; i++) {
         assert_int_equal(take_heartbeat(urgent), 7);
@@ -82,7 +82,7 @@ static void heartbeats_follow_entries_on_a_quick_network(void **state)
     send_to_peer(fixture, RAFT_MESSAGE_APPEND, &entry);
     int bulk = accept_one(fixture);
     assert_int_equal(take_type(bulk), RAFT_MESSAGE_APPEND);
-    send_to_peer(fixture, RAFT_MESSAGE_APPEND, NULL);
+    send_to_peer(fixture, RAFT_MESSAGE_APPEND, nullptr);
     assert_int_equal(take_type(bulk), RAFT_MESSAGE_APPEND);
     close(bulk);
 }
@@ -93,7 +93,7 @@ static int reach_again(struct fixture *fixture)
     struct pollfd watched[2] = {{.fd = fixture->peer, .events = POLLIN},
                                 {.fd = raft_comms_fd(fixture->comms), .events = POLLIN}};
     do {
-        send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
+        send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
         assert_true(poll(watched, 2, 1) >= 0);
         (void)raft_comms_read(fixture->comms, 64);
     } while ((watched[0].revents & POLLIN) == 0);
@@ -110,8 +110,8 @@ static void a_peer_is_reached_again_after_its_restart(void **state)
         assert_int_equal(take_type(fd), RAFT_MESSAGE_VOTE);
         close(fd);
         close(fixture->peer);
-        send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
-        send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
+        send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
+        send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
         assert_int_equal(raft_endpoint_parse(&fixture->endpoints[1], &address), RAFT_OK);
         assert_int_equal(raft_stream_listen(&address, &fixture->peer, message, sizeof message),
                          RAFT_OK);
@@ -122,17 +122,17 @@ static void a_peer_is_reached_again_after_its_restart(void **state)
 static void a_peer_that_moved_is_reached_at_its_new_port(void **state)
 {
     struct fixture *fixture = *state;
-    send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
+    send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
     int former = accept_one(fixture);
     int left = fixture->peer;
     fixture->endpoints[1].port = 0;
     fixture->peer = listen_any(&fixture->endpoints[1]);
     assert_int_equal(raft_comms_introduce(fixture->comms, &fixture->endpoints[1]), RAFT_OK);
-    send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
+    send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
     int fd = accept_one(fixture);
     assert_int_equal(take_type(fd), RAFT_MESSAGE_VOTE);
     raft_comms_forget(fixture->comms, PEER);
-    send_to_peer(fixture, RAFT_MESSAGE_VOTE, NULL);
+    send_to_peer(fixture, RAFT_MESSAGE_VOTE, nullptr);
     assert_int_equal(count_drops(fixture, RAFT_DROP_SEND), 1);
     assert_int_equal(take_type(former), RAFT_MESSAGE_VOTE);
     uint8_t byte;
@@ -371,5 +371,5 @@ int main(void)
         CASE(an_answer_without_a_whole_header_ends_the_connection),
         CASE(a_connection_that_the_system_refuses_is_counted),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -28,7 +28,7 @@ static void a_message_from_a_peer_is_received(void **state)
     struct raft_comms_counters counters;
     struct raft_packet vote = make_vote();
     size_t bytes = encode(&vote, buffer);
-    if (fixture->comms == NULL) {
+    if (fixture->comms == nullptr) {
         SKIP("this system does not support the address family");
     }
     send_raw(fixture, fixture->peer, buffer, bytes);
@@ -89,11 +89,11 @@ static void a_node_can_be_added_and_removed(void **state)
     assert_int_equal(fixture->last.from, 3);
     vote.from = 1;
     vote.to = 3;
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     assert_true(recv(fixture->outsider, buffer, sizeof buffer, MSG_DONTWAIT) > 0);
     raft_comms_forget(fixture->comms, 1); /* This has no effect: a node cannot remove itself. */
     raft_comms_forget(fixture->comms, 3);
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     assert_int_equal(recv(fixture->outsider, buffer, sizeof buffer, MSG_DONTWAIT), -1);
     assert_int_equal(count_drops(fixture, RAFT_DROP_SEND), 1);
     for (raft_id id = 3; id <= RAFT_NODES_MAX; id++) {
@@ -112,7 +112,7 @@ static void a_reply_goes_to_the_address_of_the_request(void **state)
     struct raft_packet reply = {
         .kind = RAFT_PACKET_REPLY, .id = 17, .reply = {.seq = 4, .result = {"yes", 3}}};
     struct raft_datagram_header header;
-    if (fixture->comms == NULL) {
+    if (fixture->comms == nullptr) {
         SKIP("this system does not support the address family");
     }
     send_raw(fixture, fixture->outsider, buffer, encode(&request, buffer));
@@ -172,16 +172,16 @@ static void a_packet_that_cannot_be_sent_is_counted(void **state)
     struct raft_packet packet = make_vote();
     struct raft_packet reply = {.kind = RAFT_PACKET_REPLY, .reply.result = {large, sizeof large}};
     packet.to = 7;
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
     packet.to = 1;
-    raft_comms_send(fixture->comms, &packet, NULL);
-    raft_comms_send(fixture->comms, &reply, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
+    raft_comms_send(fixture->comms, &reply, nullptr);
     assert_int_equal(count_drops(fixture, RAFT_DROP_SEND), 3);
     close(fixture->peer);
     fixture->peer = bind_any(false, &(uint16_t){0});
     packet.to = PEER;
-    raft_comms_send(fixture->comms, &packet, NULL);
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
+    raft_comms_send(fixture->comms, &packet, nullptr);
     assert_false(raft_comms_udp_read(fixture->comms, 64));
     assert_int_equal(fixture->received, 0);
 }
@@ -203,7 +203,7 @@ static void the_largest_datagram_passes(void **state)
     assert_int_equal(fixture->received, 1);
     assert_int_equal(fixture->last.message.append.count, 1);
     packet.to = PEER;
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
     assert_int_equal(recv(fixture->peer, buffer, sizeof buffer, MSG_DONTWAIT), sizeof buffer);
 }
 
@@ -226,7 +226,7 @@ static void a_large_packet_is_sent_once(void **state)
     packet.message.type = RAFT_MESSAGE_APPEND;
     packet.message.append = (struct raft_append){0, 0, 0, 1, &entry};
     raft_comms_run(fixture->comms, now);
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
     uint64_t sent = count_sent(fixture);
     assert_true(sent > 2);
     raft_comms_run(fixture->comms, now + 1);
@@ -238,7 +238,7 @@ static void a_large_packet_is_sent_once(void **state)
 static void open_reports_errors(void **state)
 {
     struct fixture *fixture = *state;
-    struct raft_comms *second = NULL;
+    struct raft_comms *second = nullptr;
     char message[256] = "";
     assert_int_equal(open_node(fixture, 1, &second, message, sizeof message), RAFT_BUSY);
     assert_null(second);
@@ -258,14 +258,14 @@ static void open_reports_errors(void **state)
 static void a_client_accepts_only_replies_of_nodes(void **state)
 {
     struct fixture *fixture = *state;
-    struct raft_comms *client = NULL;
+    struct raft_comms *client = nullptr;
     char message[256] = "";
     struct raft_packet request = make_request();
     struct raft_comms_counters counters;
     assert_int_equal(open_node(fixture, 0, &client, message, sizeof message), RAFT_OK);
     struct fixture replies = {.received = 0};
     assert_int_equal(raft_comms_start(client, receive, &replies), RAFT_OK);
-    raft_comms_send(client, &request, NULL);
+    raft_comms_send(client, &request, nullptr);
     assert_false(raft_comms_udp_read(fixture->comms, 64));
     assert_int_equal(fixture->received, 1);
     struct raft_packet reply = {.kind = RAFT_PACKET_REPLY, .id = 17};
@@ -294,7 +294,7 @@ static void the_manual_has_all_reasons(void **state)
         char word[40];
         const char *name = raft_drop_name((enum raft_drop)i);
         (void)snprintf(word, sizeof word, "`%s`", name);
-        if (strstr(page, word) == NULL) {
+        if (strstr(page, word) == nullptr) {
             fail_msg("raftctl-troubleshooting(7) does not explain %s", name);
         }
     }
@@ -346,7 +346,7 @@ static void small_entries_wait_behind_large_ones_and_heartbeats_pass(void **stat
     for (int i = 0; i <= RAFT_BULK_QUEUE_MAX; i++, entry.index++, entry.bytes = 1) {
         assert_int_equal(count_drops(fixture, RAFT_DROP_FULL), 0);
         packet.message.append = (struct raft_append){entry.index - 1, 5, 0, 1, &entry};
-        raft_comms_send(fixture->comms, &packet, NULL);
+        raft_comms_send(fixture->comms, &packet, nullptr);
         const struct raft_append heartbeat = take_packet(fixture->peer).message.append;
         assert_true(heartbeat.prev_index == 7 && heartbeat.count == 0);
         for (int fragment = 0; i == 0 && fragment < 2; fragment++) {
@@ -354,7 +354,7 @@ static void small_entries_wait_behind_large_ones_and_heartbeats_pass(void **stat
         }
     }
     packet.message.append.count = 0;
-    raft_comms_send(fixture->comms, &packet, NULL);
+    raft_comms_send(fixture->comms, &packet, nullptr);
     assert_int_equal(count_drops(fixture, RAFT_DROP_FULL), 1);
     assert_int_equal(count_sent(fixture), RAFT_BULK_QUEUE_MAX + 4);
     raft_comms_forget(fixture->comms, PEER);
@@ -370,7 +370,7 @@ static void sent_bytes_are_counted_and_a_key_cannot_be_added(void **state)
     assert_int_equal(raft_comms_change_keys(fixture->comms, &(struct raft_keys){.count = 1}),
                      RAFT_INVALID);
     vote.to = PEER;
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     raft_comms_counters(fixture->comms, &counters);
     assert_int_equal(recv(fixture->peer, buffer, sizeof buffer, MSG_DONTWAIT), counters.bytes_sent);
 }
@@ -402,16 +402,16 @@ static void on_a_network_a_repeated_append_is_sent_in_small_fragments(void **sta
     size_t largest;
     for (int i = 0; i < 3; i++) {
         assert_true(i < 2 || raft_comms_introduce(fixture->comms, &far) == RAFT_OK);
-        raft_comms_send(fixture->comms, &append, NULL);
+        raft_comms_send(fixture->comms, &append, nullptr);
         assert_true(count_arrived(fixture, &largest) == 1 && largest > sizeof bytes);
     }
-    raft_comms_send(fixture->comms, &append, NULL);
+    raft_comms_send(fixture->comms, &append, nullptr);
     assert_int_equal(count_arrived(fixture, &largest), 1 + 4); /* a heartbeat and the parts */
     assert_in_range(largest, 1280, 1400);
     raft_comms_send(fixture->comms,
                     &(struct raft_packet){
                         .to = PEER, .message.type = RAFT_MESSAGE_VOTE, .kind = RAFT_PACKET_MESSAGE},
-                    NULL);
+                    nullptr);
     assert_int_equal(count_arrived(fixture, &largest), 1); /* A vote does not wait for them. */
     assert_true(raft_comms_due(fixture->comms) != UINT64_MAX);
     raft_comms_forget(fixture->comms, PEER);
@@ -442,5 +442,5 @@ int main(void)
         CASE(sent_bytes_are_counted_and_a_key_cannot_be_added),
         CASE(on_a_network_a_repeated_append_is_sent_in_small_fragments),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

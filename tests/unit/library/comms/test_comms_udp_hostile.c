@@ -166,7 +166,7 @@ static void a_packet_from_the_node_itself_is_dropped(void **state)
     struct raft_packet vote = make_vote();
     struct raft_comms_counters counters;
     vote.to = PEER;
-    raft_comms_send(fixture->comms, &vote, NULL);
+    raft_comms_send(fixture->comms, &vote, nullptr);
     ssize_t bytes = recv(fixture->peer, buffer, sizeof buffer, MSG_DONTWAIT);
     assert_true(bytes > 0);
     send_raw(fixture, fixture->peer, buffer, (size_t)bytes);
@@ -221,5 +221,5 @@ int main(void)
         CASE(a_packet_from_the_node_itself_is_dropped),
         CASE(random_datagrams_are_counted_and_never_answered),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -154,7 +154,7 @@ static void a_loopback_source_is_for_loopback_targets(void **state)
     assert_null(raft_peers_source(&peers, make_address("[::1]:1")));
     raft_peers_set_source(&peers, AF_INET, make_address("192.0.2.1:5"));
     assert_int_equal(raft_peers_source(&peers, make_address("192.0.2.2:1"))->v4.sin_port, 0);
-    raft_peers_set_source(&peers, AF_INET, NULL);
+    raft_peers_set_source(&peers, AF_INET, nullptr);
     assert_null(raft_peers_source(&peers, make_address("192.0.2.2:1")));
 }
 
@@ -363,5 +363,5 @@ int main(void)
         cmocka_unit_test(a_removal_counts_when_it_is_committed),
         cmocka_unit_test(an_address_list_with_one_bad_address_is_refused_as_a_whole),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -223,5 +223,5 @@ int main(void)
         cmocka_unit_test(silence_halves_the_proven_sizes_down_to_the_first_ones),
         cmocka_unit_test(a_trial_stays_only_if_it_reaches_its_rate),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

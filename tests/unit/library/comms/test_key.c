@@ -61,7 +61,7 @@ static void check(struct place *place, enum raft_error expected, const char *tex
 {
     assert_int_equal(
         raft_key_read(place->path, &place->keys, place->message, sizeof place->message), expected);
-    if (strstr(place->message, text) == NULL || strstr(place->message, place->path) == NULL) {
+    if (strstr(place->message, text) == nullptr || strstr(place->message, place->path) == nullptr) {
         fail_msg("%s", place->message);
     }
 }
@@ -212,5 +212,5 @@ int main(void)
         CASE(a_key_that_cannot_be_written_leaves_nothing),
 #undef CASE
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -134,5 +134,5 @@ int main(void)
         cmocka_unit_test(other_clients_and_other_numbers_are_no_repetition),
         cmocka_unit_test(repetitions_within_a_series_do_not_lengthen_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -243,5 +243,5 @@ int main(void)
         CASE(a_body_is_not_sent_before_the_pairing),
 #undef CASE
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -297,5 +297,5 @@ int main(void)
         CASE(sent_and_lost_datagrams_are_counted_exactly),
         CASE(only_the_beginning_of_an_incomplete_datagram_is_shown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -136,5 +136,5 @@ int main(void)
         cmocka_unit_test(only_the_nodes_own_socket_is_taken),
         cmocka_unit_test(a_datagram_is_sent_from_the_chosen_address),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

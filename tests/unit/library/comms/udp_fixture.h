@@ -37,7 +37,7 @@ struct fixture {
     bool stops_itself;
 };
 
-/* Of node 1; NULL = it has none. */
+/* Of node 1; nullptr = it has none. */
 static const uint8_t *node_key;
 
 static inline void receive(void *context, const struct raft_packet *packet,

@@ -27,7 +27,8 @@ struct place {
     char root[512]; /* top, or a folder in it */
     char path[600];
     int listener;
-    const char *reply; /* what the server sends after one line; NULL = it closes the connection */
+    const char
+        *reply; /* what the server sends after one line; nullptr = it closes the connection */
     char received[256];
     char message[1024];
 };
@@ -70,10 +71,10 @@ static void *serve_once(void *context)
     poll(&watched, 1, -1);
     int fd = -1;
     if (raft_control_accept(place->listener, &fd) != RAFT_OK) {
-        return NULL; /* The timeout of the program ends the test. */
+        return nullptr; /* The timeout of the program ends the test. */
     }
     watched.fd = fd;
-    while (memchr(place->received, '\n', used) == NULL && used < sizeof place->received - 1) {
+    while (memchr(place->received, '\n', used) == nullptr && used < sizeof place->received - 1) {
         poll(&watched, 1, -1);
         ssize_t got = recv(fd, place->received + used, sizeof place->received - 1 - used, 0);
         if (got <= 0) {
@@ -81,7 +82,7 @@ static void *serve_once(void *context)
         }
         used += (size_t)got;
     }
-    for (size_t sent = 0; place->reply != NULL && sent < strlen(place->reply);) {
+    for (size_t sent = 0; place->reply != nullptr && sent < strlen(place->reply);) {
         watched.events = POLLOUT;
         poll(&watched, 1, -1);
         ssize_t done =
@@ -92,7 +93,7 @@ static void *serve_once(void *context)
         sent += done > 0 ? (size_t)done : 0;
     }
     close(fd);
-    return NULL;
+    return nullptr;
 }
 
 static enum raft_error call(struct place *place, uint32_t timeout_ms, struct raft_json **answer)
@@ -111,16 +112,16 @@ static enum raft_error call_served(struct place *place, const char *reply,
     pthread_t server;
     place->reply = reply;
     listen_there(place);
-    assert_int_equal(pthread_create(&server, NULL, serve_once, place), 0);
+    assert_int_equal(pthread_create(&server, nullptr, serve_once, place), 0);
     enum raft_error error = call(place, 0, answer);
-    pthread_join(server, NULL);
+    pthread_join(server, nullptr);
     return error;
 }
 
 static void a_request_gets_its_answer(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     assert_int_equal(call_served(place, "{\"ok\":true,\"seq\":7}\n", &answer), RAFT_OK);
     assert_string_equal(place->received, "{\"verb\":\"ping\"}\n");
     assert_true(raft_json_bool(answer, "ok", false));
@@ -135,7 +136,7 @@ static void a_request_gets_its_answer(void **state)
 static void a_path_may_be_longer_than_107_bytes(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     size_t used = strlen(place->root);
     for (int i = 0; i < 4; i++) {
         used += (size_t)snprintf(place->root + used, sizeof place->root - used,
@@ -155,7 +156,7 @@ static void a_path_may_be_longer_than_107_bytes(void **state)
 static void a_socket_without_a_server_is_not_found(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     assert_int_equal(call(place, 1000, &answer), RAFT_NOT_FOUND);
     listen_there(place);
     close(place->listener);
@@ -166,7 +167,7 @@ static void a_socket_without_a_server_is_not_found(void **state)
 static void a_server_that_does_not_accept_is_a_timeout(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     listen_there(place); /* The kernel connects, but no process accepts. */
     assert_int_equal(call(place, 1, &answer), RAFT_TIMEOUT);
     assert_null(answer);
@@ -175,7 +176,7 @@ static void a_server_that_does_not_accept_is_a_timeout(void **state)
 static void a_full_backlog_is_a_timeout(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     enum raft_error error = RAFT_TIMEOUT;
     listen_there(place);
     assert_int_equal(listen(place->listener, 0), 0);
@@ -196,8 +197,8 @@ static void a_full_backlog_is_a_timeout(void **state)
 static void a_closed_connection_is_reported(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
-    assert_int_equal(call_served(place, NULL, &answer), RAFT_CLOSED);
+    struct raft_json *answer = nullptr;
+    assert_int_equal(call_served(place, nullptr, &answer), RAFT_CLOSED);
     assert_null(answer);
     close(place->listener);
     assert_int_equal(call_served(place, "{\"ok\":tr", &answer), RAFT_CLOSED);
@@ -206,7 +207,7 @@ static void a_closed_connection_is_reported(void **state)
 static void a_malformed_or_too_long_answer_is_refused(void **state)
 {
     struct place *place = *state;
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     assert_int_equal(call_served(place, "certainly\n", &answer), RAFT_MALFORMED);
     assert_null(answer);
     close(place->listener);
@@ -256,5 +257,5 @@ int main(void)
                                         leave_place),
         cmocka_unit_test(standard_answers_have_their_fields),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

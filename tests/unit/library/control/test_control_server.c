@@ -30,15 +30,15 @@ static struct raft_json *handle(void *context, uint32_t client, const struct raf
 {
     (void)context;
     requests[requests_count++] = client;
-    return strcmp(raft_json_string(request, "verb", ""), "now") == 0 ? raft_control_ok(0) : NULL;
+    return strcmp(raft_json_string(request, "verb", ""), "now") == 0 ? raft_control_ok(0) : nullptr;
 }
 
 static void serve(const char *path)
 {
     char message[256];
     requests_count = 0;
-    assert_int_equal(raft_control_server_open(path, handle, NULL, &server, message, sizeof message),
-                     RAFT_OK);
+    assert_int_equal(
+        raft_control_server_open(path, handle, nullptr, &server, message, sizeof message), RAFT_OK);
 }
 
 /* Handles all pending events. */
@@ -79,7 +79,7 @@ static const char *receive(int fd)
 static void a_request_waits_for_the_answer_to_the_previous_one(void **state)
 {
     (void)state;
-    serve(NULL);
+    serve(nullptr);
     int fd = add_client();
     send_text(fd, "{\"verb\":\"later\"}\n{\"verb\":\"now\"}\n{\"verb\":");
     assert_string_equal(receive(fd), "");
@@ -95,7 +95,7 @@ static void a_request_waits_for_the_answer_to_the_previous_one(void **state)
 static void a_client_that_stops_sending_gets_its_answer(void **state)
 {
     (void)state;
-    serve(NULL);
+    serve(nullptr);
     int fd = add_client();
     send_text(fd, "{\"verb\":\"later\"}\n");
     assert_int_equal(shutdown(fd, SHUT_WR), 0);
@@ -110,7 +110,7 @@ static void a_client_that_stops_sending_gets_its_answer(void **state)
 static void requests_of_a_disconnected_client_are_executed(void **state)
 {
     (void)state;
-    serve(NULL);
+    serve(nullptr);
     int fd = add_client();
     send_text(fd, "{\"verb\":\"now\"}\n{\"verb\":\"now\"}\n{\"verb\":\"later\"}\n");
     close(fd);
@@ -124,7 +124,7 @@ static void requests_of_a_disconnected_client_are_executed(void **state)
 static void a_malformed_or_too_long_request_is_refused(void **state)
 {
     (void)state;
-    serve(NULL);
+    serve(nullptr);
     int fd = add_client();
     send_text(fd, "certainly\n");
     assert_non_null(strstr(receive(fd), "the request is not JSON"));
@@ -196,7 +196,7 @@ static void a_large_answer_arrives_whole_and_the_last_one_is_sent_at_the_end(voi
     static char text[900000];
     size_t bytes = 0;
     (void)state;
-    serve(NULL);
+    serve(nullptr);
     int fd = add_client();
     send_text(fd, "{}\n{}\n");
     run();
@@ -206,7 +206,7 @@ static void a_large_answer_arrives_whole_and_the_last_one_is_sent_at_the_end(voi
     raft_control_server_answer(server, requests[0], answer);
     while (requests_count < 2 || bytes < sizeof text + strlen("{\"a\":\"\"}")) {
         const char *part = receive(fd);
-        assert_true(part[0] != '\0' && (bytes == 0 || strchr(part, '{') == NULL));
+        assert_true(part[0] != '\0' && (bytes == 0 || strchr(part, '{') == nullptr));
         bytes += strlen(part);
     }
     raft_control_server_answer(server, requests[1], raft_control_ok(2));
@@ -226,5 +226,5 @@ int main(void)
         cmocka_unit_test(a_new_client_replaces_an_inactive_one),
         cmocka_unit_test(a_large_answer_arrives_whole_and_the_last_one_is_sent_at_the_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -62,7 +62,7 @@ static inline pthread_t start_loop(struct raft_server *server)
     if (raft_server_start(server, message, sizeof message) != RAFT_OK) {
         fail_msg("%s", message);
     }
-    assert_int_equal(pthread_create(&thread, NULL, run_loop, server), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, run_loop, server), 0);
     return thread;
 }
 
@@ -126,7 +126,7 @@ static inline struct raft_server_config make_config(struct probe_app *app, struc
     config.key_file = "none";
     config.founding = RAFT_FOUNDING_MAJORITY; /* Some tests start only a part of their nodes. */
     config.app = &app->base;
-    config.log = log != NULL ? &log->base : NULL;
+    config.log = log != nullptr ? &log->base : nullptr;
     config.election_timeout = 20000;
     config.heartbeat_interval = 2000;
     return config;
@@ -145,7 +145,7 @@ static inline struct raft_server *open_server(const struct raft_server_config *c
 static inline void start_pair(struct raft_server *servers[2], pthread_t threads[2])
 {
     for (uint32_t i = 0; i < 2; i++) {
-        const struct raft_server_place others[] = {{2 - i, NULL, endpoints[1 - i]}};
+        const struct raft_server_place others[] = {{2 - i, nullptr, endpoints[1 - i]}};
         struct raft_server_config config = make_config(make_probe(), make_gate());
         config.self = (struct raft_server_place){.id = i + 1, .endpoint = endpoints[i]};
         config.others = others;
@@ -162,7 +162,7 @@ static inline uint64_t call(struct raft_server *server, const char *command)
     uint64_t sum = 0;
     const struct raft_server_wait wait = {TIMEOUT_MS, &sum, sizeof sum};
     struct raft_server_reply reply;
-    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, nullptr, nullptr), RAFT_OK);
     assert_int_equal(
         raft_server_call(server, (struct raft_span){command, strlen(command)}, &wait, &reply),
         RAFT_OK);
@@ -181,7 +181,8 @@ static inline uint64_t call_leader(struct raft_server *servers[2], const char *c
     struct raft_server_reply reply = {.status = RAFT_REPLY_NOT_LEADER};
     while (reply.status != RAFT_REPLY_OK) {
         raft_id leader = 0;
-        assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, &leader, NULL), RAFT_OK);
+        assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, &leader, nullptr),
+                         RAFT_OK);
         assert_int_equal(raft_server_call(servers[leader - 1],
                                           (struct raft_span){command, strlen(command)}, &wait,
                                           &reply),

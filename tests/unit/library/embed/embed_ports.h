@@ -34,7 +34,7 @@ struct probe_app {
         raft_id leader;
         raft_term term;
     } leaderships[LEADERSHIPS_MAX];
-    char *lost; /* receives the text of an unrecoverable error; NULL = not needed */
+    char *lost; /* receives the text of an unrecoverable error; nullptr = not needed */
 };
 
 static inline size_t apply_probe(struct raft_app *app, raft_index index, struct raft_span command,
@@ -89,7 +89,7 @@ static inline void note_leadership(struct raft_app *app, raft_id leader, raft_te
 static inline void note_lost(struct raft_app *app, enum raft_error error, const char *text)
 {
     struct probe_app *self = (struct probe_app *)app;
-    if (self->lost != NULL) {
+    if (self->lost != nullptr) {
         (void)snprintf(self->lost, 128, "%s %s", raft_error_name(error), text);
     }
 }

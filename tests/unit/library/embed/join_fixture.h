@@ -40,7 +40,7 @@ static inline void query(void *context, const void *question, size_t bytes,
 
 static inline void snapshot(void *context, struct raftctl_output *image)
 {
-    query(context, NULL, 0, image);
+    query(context, nullptr, 0, image);
 }
 
 static inline int restore(void *context, const void *image, size_t bytes)
@@ -82,7 +82,7 @@ static inline struct raftctl_node *try_node(uint32_t id)
 static inline struct raftctl_node *open_node(uint32_t id)
 {
     struct raftctl_node *node = try_node(id);
-    if (node == NULL) {
+    if (node == nullptr) {
         fail_msg("%s", message);
     }
     return node;
@@ -102,7 +102,7 @@ static inline void change(struct raftctl_node *leader, uint32_t id, const char *
     enum raftctl_error error = RAFTCTL_BUSY;
     while (error == RAFTCTL_BUSY || error == RAFTCTL_UNKNOWN) {
         (void)ask(leader);
-        error = address != NULL ? raftctl_add(leader, id, address) : raftctl_remove(leader, id);
+        error = address != nullptr ? raftctl_add(leader, id, address) : raftctl_remove(leader, id);
     }
     assert_int_equal(error, RAFTCTL_OK);
 }
@@ -112,7 +112,7 @@ static inline int remove_nodes(void **state)
     char folder[128];
     (void)state;
     election_ms = 0;
-    log_line = NULL;
+    log_line = nullptr;
     for (uint32_t id = 1; id <= 3; id++) {
         (void)snprintf(folder, sizeof folder, "%s/n%u", directory, id);
         if (access(folder, F_OK) == 0) {

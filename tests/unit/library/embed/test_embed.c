@@ -35,7 +35,7 @@ static void *submit_many(void *context)
             raft_server_submit(crowd->server, (struct raft_span){"x", 1}, count_done, crowd),
             RAFT_OK);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void test_any_thread_may_submit(void **state)
@@ -48,7 +48,7 @@ static void test_any_thread_may_submit(void **state)
     crowd.loop = start_loop(crowd.server);
     assert_int_equal(call(crowd.server, "x"), 1);
     for (int i = 0; i < THREADS; i++) {
-        assert_int_equal(pthread_create(&threads[i], NULL, submit_many, &crowd), 0);
+        assert_int_equal(pthread_create(&threads[i], nullptr, submit_many, &crowd), 0);
     }
     for (int i = 0; i < THREADS * PER_THREAD; i++) {
         while (sem_wait(&crowd.done) != 0) {
@@ -56,7 +56,7 @@ static void test_any_thread_may_submit(void **state)
         }
     }
     for (int i = 0; i < THREADS; i++) {
-        assert_int_equal(pthread_join(threads[i], NULL), 0);
+        assert_int_equal(pthread_join(threads[i], nullptr), 0);
     }
     /* Each command got one answer. Exactly the commands with a positive answer were applied. */
     assert_int_equal(call(crowd.server, "x"), crowd.ok + 2);
@@ -193,7 +193,7 @@ static void test_a_call_without_a_leader_is_refused(void **state)
     (void)state;
     char where[80] = "x";
     raft_id leader = 9;
-    const struct raft_server_place others[] = {{2, NULL, endpoints[1]}};
+    const struct raft_server_place others[] = {{2, nullptr, endpoints[1]}};
     struct raft_server_config config = make_config(make_probe(), make_gate());
     config.others = others;
     config.others_count = 1;
@@ -221,7 +221,8 @@ static void test_a_follower_returns_the_leaders_endpoint(void **state)
     const struct raft_server_wait wait = {.timeout_ms = TIMEOUT_MS};
     raft_id leader = 0;
     while (reply.status != RAFT_REPLY_NOT_LEADER) { /* The leader may change in the meantime. */
-        assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, &leader, NULL), RAFT_OK);
+        assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, &leader, nullptr),
+                         RAFT_OK);
         enum raft_error error = raft_server_call(servers[leader == 1 ? 1 : 0],
                                                  (struct raft_span){"", 0}, &wait, &reply);
         assert_true(error == RAFT_OK || error == RAFT_LIMIT);
@@ -266,7 +267,7 @@ static void test_a_callback_that_blocks_is_reported(void **state)
     thread = start_loop(server);
     assert_int_equal(call(server, "x"), 1);
     assert_int_equal(raft_server_errors(server, false, errors), 1);
-    assert_int_equal(raft_server_errors(server, false, NULL), 1);
+    assert_int_equal(raft_server_errors(server, false, nullptr), 1);
     assert_int_equal(errors[0].trouble, RAFT_TROUBLE_CALLBACK_BLOCKED);
     assert_string_equal(errors[0].text,
                         "app.apply blocked the event loop for 120 ms; the limit is 100 ms");
@@ -375,7 +376,7 @@ static void test_monitors(void **state)
 static void check_leaderships(void *context, struct raft_node *node)
 {
     const struct probe_app *app = context;
-    assert_true(node == NULL || app->leaderships_count >= 2);
+    assert_true(node == nullptr || app->leaderships_count >= 2);
     for (uint32_t i = 1; i < app->leaderships_count; i++) {
         assert_false(app->leaderships[i].leader == app->leaderships[i - 1].leader &&
                      app->leaderships[i].term == app->leaderships[i - 1].term);
@@ -449,14 +450,15 @@ static void test_a_failed_start_is_appended_to_the_report(void **state)
         log->fails_load = true;
         struct raft_server_config config = make_config(app, log);
         struct raft_server *server = open_server(&config);
-        char *why = i == 1 ? message : NULL; /* The app gets the reason in both cases. */
+        char *why = i == 1 ? message : nullptr; /* The app gets the reason in both cases. */
         assert_int_equal(raft_server_start(server, why, i == 1 ? sizeof message : 0), RAFT_CORRUPT);
         assert_string_equal(lost, "CORRUPT cannot start the node: stored data is damaged");
         assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_EXISTS);
         raft_server_free(&server);
         read_report(report, sizeof report);
         int starts = 0;
-        for (const char *at = strstr(report, "START "); at != NULL; at = strstr(at + 1, "START ")) {
+        for (const char *at = strstr(report, "START "); at != nullptr;
+             at = strstr(at + 1, "START ")) {
             starts++;
         }
         assert_int_equal(starts, i);
@@ -491,5 +493,5 @@ int main(void)
         TEST(test_a_failed_start_is_appended_to_the_report),
         TEST(test_a_broken_invariant_is_reported),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,7 +27,7 @@ static atomic_bool has_logged_word;
 /* A test that waits for ever is ended by the runner. */
 #define AWAIT(condition)                                                                           \
     while (!(condition)) {                                                                         \
-        (void)poll(NULL, 0, 5);                                                                    \
+        (void)poll(nullptr, 0, 5);                                                                 \
     }
 
 static void apply_with_reply(void *context, uint64_t index, const void *command, size_t bytes,
@@ -47,7 +47,7 @@ static void note_change(void *context, struct raftctl_node *node, enum raftctl_c
         assert_int_equal(raftctl_status_number(node, "leader"), id);
         program->leader = id;
     } else if (what == RAFTCTL_MEMBERS_CHANGED) {
-        program->members = (uint32_t)raftctl_list_members(node, NULL, 0, 0);
+        program->members = (uint32_t)raftctl_list_members(node, nullptr, 0, 0);
     } else if (what == RAFTCTL_REMOVED) {
         program->is_removed = true;
     } else {
@@ -58,7 +58,7 @@ static void note_change(void *context, struct raftctl_node *node, enum raftctl_c
 static void note_line(void *context, int level, const char *text)
 {
     (void)context, (void)level;
-    if (awaited_word != NULL && strstr(text, awaited_word) != NULL) {
+    if (awaited_word != nullptr && strstr(text, awaited_word) != nullptr) {
         has_logged_word = true;
     }
 }
@@ -92,7 +92,7 @@ static void start(uint32_t id, uint32_t founders, const char *reply)
                                           .digest = digest,
                                           .changed = note_change};
     programs[id].node = raftctl_open(&config, message, sizeof message);
-    if (programs[id].node == NULL) {
+    if (programs[id].node == nullptr) {
         fail_msg("%s", message);
     }
 }
@@ -100,7 +100,7 @@ static void start(uint32_t id, uint32_t founders, const char *reply)
 static void stop_node(uint32_t id)
 {
     raftctl_close(programs[id].node);
-    programs[id].node = NULL;
+    programs[id].node = nullptr;
 }
 
 static int stop_all(void **state)
@@ -108,8 +108,8 @@ static int stop_all(void **state)
     for (uint32_t id = 1; id <= NODES; id++) {
         stop_node(id);
     }
-    digest = NULL;
-    awaited_word = NULL;
+    digest = nullptr;
+    awaited_word = nullptr;
     has_logged_word = false;
     return remove_nodes(state);
 }
@@ -118,10 +118,10 @@ static int stop_all(void **state)
 static uint32_t await_leader(void)
 {
     for (uint32_t id = 1;; id = id % NODES + 1) {
-        if (programs[id].node != NULL && programs[id].leader == id) {
+        if (programs[id].node != nullptr && programs[id].leader == id) {
             return id;
         }
-        (void)poll(NULL, 0, 1);
+        (void)poll(nullptr, 0, 1);
     }
 }
 
@@ -131,7 +131,7 @@ static enum raftctl_error change_at_leader(uint32_t id, const char *address)
     enum raftctl_error error = RAFTCTL_NO_LEADER;
     while (error == RAFTCTL_NO_LEADER || error == RAFTCTL_UNKNOWN) {
         struct raftctl_node *leader = programs[await_leader()].node;
-        error = address != NULL ? raftctl_add(leader, id, address) : raftctl_remove(leader, id);
+        error = address != nullptr ? raftctl_add(leader, id, address) : raftctl_remove(leader, id);
     }
     return error;
 }
@@ -174,7 +174,7 @@ static void a_removed_node_learns_of_it(void **state)
     }
     AWAIT(programs[1].members == NODES && programs[3].leader != 0);
 
-    AWAIT(change_at_leader(3, NULL) == RAFTCTL_OK);
+    AWAIT(change_at_leader(3, nullptr) == RAFTCTL_OK);
     AWAIT(programs[3].is_removed && programs[1].members == 2);
     assert_false(programs[1].is_removed);
 }
@@ -222,8 +222,8 @@ static void a_voter_that_answers_stays_while_its_replacement_joins(void **state)
     }
 
     stop_node(3);
-    AWAIT(change_at_leader(3, NULL) == RAFTCTL_OK);
-    AWAIT(change_at_leader(4, NULL) == RAFTCTL_OK);
+    AWAIT(change_at_leader(3, nullptr) == RAFTCTL_OK);
+    AWAIT(change_at_leader(4, nullptr) == RAFTCTL_OK);
 }
 
 static uint64_t digest_count(void *context)
@@ -300,5 +300,5 @@ int main(void)
         TEST(the_digest_zero_is_published_as_none),
         TEST(without_a_digest_a_changed_reply_is_explained),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -44,7 +44,7 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
 
 static void snapshot(void *context, struct raftctl_output *image)
 {
-    query(context, NULL, 0, image);
+    query(context, nullptr, 0, image);
 }
 
 static int restore(void *context, const void *image, size_t bytes)
@@ -82,8 +82,8 @@ static void open_place(struct place *place)
     place->count = 0;
     do { /* Another process may have the port for a moment. */
         place->node = raftctl_open(&config, message, sizeof message);
-    } while (place->node == NULL && strstr(message, "in use") != NULL);
-    if (place->node == NULL) {
+    } while (place->node == nullptr && strstr(message, "in use") != nullptr);
+    if (place->node == nullptr) {
         fail_msg("%s", message);
     }
 }
@@ -126,7 +126,7 @@ static void *use_nodes(void *context)
             count_answer(raftctl_call(place->node, "x", 1, WAIT_MS, &count, &bytes));
             break;
         case 1:
-            assert_int_equal(raftctl_submit(place->node, "x", 1, note_answer, NULL), RAFTCTL_OK);
+            assert_int_equal(raftctl_submit(place->node, "x", 1, note_answer, nullptr), RAFTCTL_OK);
             break;
         case 2:
             (void)raftctl_ask(place->node, "?", 1, WAIT_MS, &count, &bytes);
@@ -137,7 +137,7 @@ static void *use_nodes(void *context)
         assert_int_equal(pthread_rwlock_unlock(&place->lock), 0);
     }
     working--;
-    return NULL;
+    return nullptr;
 }
 
 static void ask(struct raftctl_node *node)
@@ -191,11 +191,11 @@ static void use_all(const char *over)
         open_place(&places[i]);
     }
     for (uintptr_t i = 0; i < THREADS; i++) {
-        assert_int_equal(pthread_create(&threads[i], NULL, use_nodes, (void *)(i + 1)), 0);
+        assert_int_equal(pthread_create(&threads[i], nullptr, use_nodes, (void *)(i + 1)), 0);
     }
     restart_nodes();
     for (uint32_t i = 0; i < THREADS; i++) {
-        assert_int_equal(pthread_join(threads[i], NULL), 0);
+        assert_int_equal(pthread_join(threads[i], nullptr), 0);
     }
     close_all();
 }
@@ -242,5 +242,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(many_threads_use_nodes_over_udp, prepare, clean_up),
         cmocka_unit_test_setup_teardown(many_threads_use_nodes_over_tcp, prepare, clean_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,7 +27,7 @@ static void note_line(void *context, enum raft_line_level level, raft_id node, c
 {
     struct cluster *cluster = context;
     (void)level;
-    if ((cluster->odd == 0 || node == cluster->odd) && strstr(text, cluster->expected) != NULL) {
+    if ((cluster->odd == 0 || node == cluster->odd) && strstr(text, cluster->expected) != nullptr) {
         assert_int_equal(sem_post(&cluster->found), 0);
     }
 }
@@ -37,11 +37,11 @@ static void start_node(struct cluster *cluster, uint32_t i)
     char path[96];
     struct raft_server_place others[NODES - 1];
     struct raft_server_config config =
-        make_config(make_probe(), cluster->is_on_disk ? NULL : make_gate());
+        make_config(make_probe(), cluster->is_on_disk ? nullptr : make_gate());
     bool is_odd = i + 1 == cluster->odd;
     for (uint32_t j = 0; j < NODES - 1; j++) {
         uint32_t other = (i + 1 + j) % NODES;
-        others[j] = (struct raft_server_place){other + 1, NULL, endpoints[other]};
+        others[j] = (struct raft_server_place){other + 1, nullptr, endpoints[other]};
     }
     (void)snprintf(path, sizeof path, "%s/n%u", directory, i + 1);
     config.working_dir = path;
@@ -51,8 +51,8 @@ static void start_node(struct cluster *cluster, uint32_t i)
     config.election_timeout = 200000;
     config.heartbeat_interval = 20000;
     config.lines = (struct raft_server_lines){note_line, cluster};
-    config.key_file = NULL;
-    config.key = is_odd && cluster->key != NULL ? cluster->key : usual_key;
+    config.key_file = nullptr;
+    config.key = is_odd && cluster->key != nullptr ? cluster->key : usual_key;
     ((struct probe_app *)config.app)->sum = is_odd ? cluster->sum : 0;
     cluster->servers[i] = open_server(&config);
     cluster->threads[i] = start_loop(cluster->servers[i]);
@@ -125,7 +125,7 @@ static void a_node_with_another_key_says_so(void **state)
 static raft_id find_leader(struct raft_server *server)
 {
     raft_id leader = 0;
-    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, &leader, NULL), RAFT_OK);
+    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, &leader, nullptr), RAFT_OK);
     return leader;
 }
 
@@ -235,21 +235,22 @@ static void an_emptied_node_gets_its_vote_again(void **state)
 /* The longer list would let the two others found a cluster of their own. */
 static void the_only_founder_refuses_a_longer_list(void **state)
 {
-    const struct raft_server_place others[] = {{2, NULL, endpoints[1]}, {3, NULL, endpoints[2]}};
-    struct raft_server_config config = make_config(make_probe(), NULL);
+    const struct raft_server_place others[] = {{2, nullptr, endpoints[1]},
+                                               {3, nullptr, endpoints[2]}};
+    struct raft_server_config config = make_config(make_probe(), nullptr);
     struct raft_server *server = open_server(&config);
     pthread_t thread = start_loop(server);
     (void)state;
     (void)call(server, "abc");
     end_loop(&server, thread);
-    config = make_config(make_probe(), NULL);
+    config = make_config(make_probe(), nullptr);
     config.others = others;
     config.others_count = 2;
     server = open_server(&config);
     assert_int_equal(raft_server_start(server, message, sizeof message), RAFT_INVALID);
     assert_non_null(strstr(message, "n1 bootstrapped alone"));
     raft_server_free(&server);
-    config = make_config(make_probe(), NULL);
+    config = make_config(make_probe(), nullptr);
     server = open_server(&config);
     thread = start_loop(server);
     (void)call(server, "def");
@@ -262,7 +263,7 @@ static void remove_member(void *context, struct raft_node *node)
     raft_node_status(node, &status);
     struct raft_config target = status.core.config;
     assert_true(raft_config_set(&target, *(raft_id *)context, 0));
-    (void)raft_node_change(node, &target, 0, NULL); /* Refused if it leads no more. */
+    (void)raft_node_change(node, &target, 0, nullptr); /* Refused if it leads no more. */
 }
 
 static void a_removed_node_is_told_so(void **state)
@@ -347,5 +348,5 @@ int main(void)
                                         remove_directory),
     };
     assert_string_equal(raft_server_trouble_name(RAFT_TROUBLE_STATE_DIFFERS), "state_differs");
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

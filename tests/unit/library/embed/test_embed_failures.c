@@ -19,12 +19,12 @@ static void results_commands_and_texts_have_limits(void **state)
     bytes = sizeof count;
     assert_int_equal(raftctl_call(node, command, sizeof command - 1, WAIT_MS, &count, &bytes),
                      RAFTCTL_OK);
-    assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, NULL, NULL),
+    assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, nullptr, nullptr),
                      RAFTCTL_TOO_LARGE);
-    assert_int_equal(raftctl_ask(node, command, sizeof command, WAIT_MS, NULL, NULL),
+    assert_int_equal(raftctl_ask(node, command, sizeof command, WAIT_MS, nullptr, nullptr),
                      RAFTCTL_TOO_LARGE);
     assert_int_equal(ask(node), count);
-    size_t length = raftctl_members(node, NULL, 0);
+    size_t length = raftctl_members(node, nullptr, 0);
     assert_int_equal(length, strlen("1=") + strlen(endpoints[0]));
     for (size_t room = length; room <= length + 1; room++) {
         assert_int_equal(raftctl_members(node, text, room), length);
@@ -51,7 +51,7 @@ static void a_call_ends_when_the_node_fails(void **state)
     (void)snprintf(folder, sizeof folder, "%s/n1", directory);
     remove_files(folder);
     while (error == RAFTCTL_NO_ROOM) {
-        error = raftctl_call(node, "x", 1, UINT32_MAX, NULL, NULL);
+        error = raftctl_call(node, "x", 1, UINT32_MAX, nullptr, nullptr);
     }
     assert_true(error == RAFTCTL_UNKNOWN || error == RAFTCTL_CLOSED || error == RAFTCTL_BUSY);
     raftctl_close(node);
@@ -83,10 +83,10 @@ static enum raft_error refuse_once(struct raft_server *server, struct raft_span 
     *reply = (struct raft_server_reply){.status = RAFT_REPLY_NO_LEADER};
     if (late.refused_ms == 0) {
         late.refused_ms = raft_clock_ms();
-        assert_int_equal(pthread_create(&late.thread, NULL, add_second, NULL), 0);
+        assert_int_equal(pthread_create(&late.thread, nullptr, add_second, nullptr), 0);
         return RAFT_OK;
     }
-    assert_int_equal(pthread_join(late.thread, NULL), 0);
+    assert_int_equal(pthread_join(late.thread, nullptr), 0);
     assert_true(wait->timeout_ms <= WAIT_MS - (late.added_ms - late.refused_ms));
     return RAFT_TIMEOUT;
 }
@@ -95,9 +95,9 @@ static void the_wait_for_a_leader_uses_up_the_timeout(void **state)
 {
     struct raftctl_node *node = open_node(2);
     (void)state;
-    assert_int_equal(
-        raft_embed_call(node->server, refuse_once, (struct raft_span){0}, WAIT_MS, NULL, NULL),
-        RAFTCTL_UNKNOWN);
+    assert_int_equal(raft_embed_call(node->server, refuse_once, (struct raft_span){0}, WAIT_MS,
+                                     nullptr, nullptr),
+                     RAFTCTL_UNKNOWN);
     raftctl_close(node);
     raftctl_close(late.leader);
 }
@@ -169,7 +169,7 @@ static void a_lack_of_descriptors_is_an_error(void **state)
         assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
         struct raftctl_node *node = try_node(1);
         assert_int_equal(setrlimit(RLIMIT_NOFILE, &former), 0);
-        assert_true(node != NULL || strstr(message, "ulimit -n") != NULL);
+        assert_true(node != nullptr || strstr(message, "ulimit -n") != nullptr);
         raftctl_close(node);
     }
 }
@@ -186,9 +186,9 @@ static void look_around(void *context, enum raftctl_error error, const void *res
     raftctl_get_status(node, &status);
     assert_int_equal(status.term, 0);
     assert_int_equal(raftctl_members(node, members, sizeof members), 0);
-    assert_int_equal(raftctl_submit(node, "x", 1, NULL, NULL), RAFTCTL_CLOSED);
+    assert_int_equal(raftctl_submit(node, "x", 1, nullptr, nullptr), RAFTCTL_CLOSED);
     assert_int_equal(raftctl_remove(node, 1), RAFTCTL_CLOSED);
-    *(struct raftctl_node **)context = NULL;
+    *(struct raftctl_node **)context = nullptr;
 }
 
 static void a_callback_of_close_may_use_the_node(void **state)
@@ -205,17 +205,17 @@ static void a_node_that_did_not_open_is_invalid(void **state)
 {
     char text[64];
     (void)state;
-    assert_int_equal(raftctl_call(NULL, "x", 1, 0, NULL, NULL), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_ask(NULL, "x", 1, 0, NULL, NULL), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_submit(NULL, "x", 1, NULL, NULL), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_query(NULL, "x", 1, NULL, NULL), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_add(NULL, 2, "127.0.0.1:1"), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_remove(NULL, 2), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_read_keys(NULL, "key", text, sizeof text), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_members(NULL, text, sizeof text), 0);
-    assert_int_equal(raftctl_status_number(NULL, "id"), 0);
-    assert_int_equal(raftctl_fd(NULL), -1);
-    raftctl_dispatch(NULL);
+    assert_int_equal(raftctl_call(nullptr, "x", 1, 0, nullptr, nullptr), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_ask(nullptr, "x", 1, 0, nullptr, nullptr), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_submit(nullptr, "x", 1, nullptr, nullptr), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_query(nullptr, "x", 1, nullptr, nullptr), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_add(nullptr, 2, "127.0.0.1:1"), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_remove(nullptr, 2), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_read_keys(nullptr, "key", text, sizeof text), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_members(nullptr, text, sizeof text), 0);
+    assert_int_equal(raftctl_status_number(nullptr, "id"), 0);
+    assert_int_equal(raftctl_fd(nullptr), -1);
+    raftctl_dispatch(nullptr);
 }
 
 int main(void)
@@ -236,5 +236,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_callback_of_close_may_use_the_node, make_directory,
                                         remove_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -95,7 +95,7 @@ static bool open_members(struct member members[NODES], const char *transport, co
                                         .members = places,
                                         .id = i + 1,
                                         .transport = transport,
-                                        .key_file = key_file != NULL ? key_file : "none",
+                                        .key_file = key_file != nullptr ? key_file : "none",
                                         .election_ms = 10000, /* on a busy machine */
                                         .heartbeat_ms = 200,
                                         .context = &members[i],
@@ -107,9 +107,9 @@ static bool open_members(struct member members[NODES], const char *transport, co
         members[i] = (struct member){
             .id = i + 1, .lock = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
         members[i].node = raftctl_open(&config, message, sizeof message);
-        members[i].has_loop = key_file != NULL;
+        members[i].has_loop = key_file != nullptr;
         members[i].fd = -1;
-        if (members[i].node == NULL) {
+        if (members[i].node == nullptr) {
             assert_non_null(strstr(message, "in use"));
             return false;
         }
@@ -122,7 +122,7 @@ static void close_members(struct member members[NODES])
     char folder[128];
     for (uint32_t i = 0; i < NODES; i++) {
         raftctl_close(members[i].node);
-        members[i].node = NULL;
+        members[i].node = nullptr;
         (void)snprintf(folder, sizeof folder, "%s/n%u", directory, i + 1);
         if (access(folder, F_OK) == 0) {
             remove_files(folder);
@@ -228,7 +228,7 @@ static void close_leader(struct member members[NODES])
     uint64_t leader = raftctl_status_number(members[0].node, "leader");
     uint32_t place = leader != 0 ? (uint32_t)leader - 1 : 0;
     raftctl_close(members[place].node);
-    members[place].node = NULL;
+    members[place].node = nullptr;
     struct raftctl_node *other = members[(place + 1) % NODES].node;
     assert_int_equal(raftctl_ask(other, "?", 1, WAIT_MS, &tally, &bytes), RAFTCTL_OK);
 }
@@ -239,7 +239,7 @@ static void *use_node(void *context)
     send_commands(member);
     member->fd = member->has_loop ? raftctl_fd(member->node) : -1;
     flood_node(member);
-    return NULL;
+    return nullptr;
 }
 
 static void campaign(void *context, struct raft_node *node)
@@ -256,8 +256,8 @@ static void campaign(void *context, struct raft_node *node)
 static void elect(struct raftctl_node *node)
 {
     do {
-        assert_int_equal(raft_server_post(node->server, campaign, NULL), RAFT_OK);
-    } while (raft_server_wait_leader(node->server, 50, NULL, NULL) == RAFT_TIMEOUT);
+        assert_int_equal(raft_server_post(node->server, campaign, nullptr), RAFT_OK);
+    } while (raft_server_wait_leader(node->server, 50, nullptr, nullptr) == RAFT_TIMEOUT);
 }
 
 /* With a key, the programs have a loop of their own. */
@@ -269,11 +269,11 @@ static void play(const char *transport, const char *key_file)
         close_members(members);
     }
     for (uint32_t i = 0; i < NODES; i++) {
-        assert_int_equal(pthread_create(&threads[i], NULL, use_node, &members[i]), 0);
+        assert_int_equal(pthread_create(&threads[i], nullptr, use_node, &members[i]), 0);
     }
     elect(members[0].node);
     for (uint32_t i = 0; i < NODES; i++) {
-        assert_int_equal(pthread_join(threads[i], NULL), 0);
+        assert_int_equal(pthread_join(threads[i], nullptr), 0);
         assert_int_equal(members[i].failures, 0);
     }
     for (uint32_t i = 0; i < NODES; i++) {
@@ -285,7 +285,7 @@ static void play(const char *transport, const char *key_file)
             assert_int_equal(tally.last[id], FLOOD);
         }
     }
-    if (key_file != NULL) {
+    if (key_file != nullptr) {
         assert_int_equal(raftctl_read_keys(members[0].node, key_file, message, sizeof message),
                          RAFTCTL_OK);
         assert_int_equal(raftctl_read_keys(members[0].node, "/nowhere", message, sizeof message),
@@ -299,13 +299,13 @@ static void play(const char *transport, const char *key_file)
 static void each_node_takes_commands_over_udp(void **state)
 {
     (void)state;
-    play("udp", NULL);
+    play("udp", nullptr);
 }
 
 static void each_node_takes_commands_over_tcp(void **state)
 {
     (void)state;
-    play("tcp", NULL);
+    play("tcp", nullptr);
 }
 
 static void each_node_takes_commands_with_a_key(void **state)
@@ -339,5 +339,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_node_takes_commands_with_a_key, make_directory,
                                         remove_empty),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

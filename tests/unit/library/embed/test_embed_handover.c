@@ -14,7 +14,7 @@ static struct raft_server *open_node(uint32_t i)
     struct raft_server_config config = make_config(make_probe(), make_gate());
     for (uint32_t j = 0; j < NODES - 1; j++) {
         uint32_t other = (i + 1 + j) % NODES;
-        others[j] = (struct raft_server_place){other + 1, NULL, endpoints[other]};
+        others[j] = (struct raft_server_place){other + 1, nullptr, endpoints[other]};
     }
     (void)snprintf(path, sizeof path, "%s/n%u", directory, i + 1);
     config.working_dir = path;
@@ -51,7 +51,7 @@ static void a_leader_that_ends_hands_over(void **state)
         servers[i] = open_node(i);
         threads[i] = start_loop(servers[i]);
     }
-    assert_int_equal(raft_server_post(servers[0], campaign, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(servers[0], campaign, nullptr), RAFT_OK);
     for (uint32_t i = 0; i < NODES; i++) {
         add(servers[i]);
     }
@@ -71,5 +71,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_leader_that_ends_hands_over, make_directory,
                                         remove_directory),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -34,7 +34,7 @@ static void each_name_sets_its_own_field(void **state)
         assert_int_equal(raftctl_config_set(config, texts[i].name, text), RAFTCTL_OK);
         text[0] = 'x'; /* The configuration has a copy. */
         assert_string_equal(*(const char **)(bytes + texts[i].offset), "first");
-        assert_int_equal(raftctl_config_set(config, texts[i].name, NULL), RAFTCTL_OK);
+        assert_int_equal(raftctl_config_set(config, texts[i].name, nullptr), RAFTCTL_OK);
         assert_null(*(const char **)(bytes + texts[i].offset));
     }
     for (size_t i = 0; i < sizeof pointers / sizeof pointers[0]; i++) {
@@ -46,12 +46,12 @@ static void each_name_sets_its_own_field(void **state)
         assert_int_equal(raftctl_config_set(config, numbers[i].name, "4294967296"),
                          RAFTCTL_INVALID);
         assert_int_equal(raftctl_config_set(config, numbers[i].name, "1x"), RAFTCTL_INVALID);
-        assert_int_equal(raftctl_config_set(config, numbers[i].name, NULL), RAFTCTL_INVALID);
+        assert_int_equal(raftctl_config_set(config, numbers[i].name, nullptr), RAFTCTL_INVALID);
         assert_int_equal(*(const uint32_t *)(bytes + numbers[i].offset), UINT32_MAX);
     }
     assert_int_equal(raftctl_config_set(config, "size", "1"), RAFTCTL_INVALID);
     raftctl_config_free(config);
-    raftctl_config_free(NULL);
+    raftctl_config_free(nullptr);
 }
 
 /* The folder cannot be made, so a configuration without another mistake fails with "directory". */
@@ -79,14 +79,14 @@ static void check_mistake(const char *field, const void *value, const char *why)
 static void a_wrong_field_is_named_and_a_right_one_passes(void **state)
 {
     static const char *const rows[][3] = {
-        {"apply", NULL, "apply: "},
-        {"query", NULL, "apply: "},
-        {"snapshot", NULL, "apply: "},
-        {"restore", NULL, "apply: "},
+        {"apply", nullptr, "apply: "},
+        {"query", nullptr, "apply: "},
+        {"snapshot", nullptr, "apply: "},
+        {"restore", nullptr, "apply: "},
         {"applied", "a function", "applied: "},
         {"freeze", "a function", "freeze: "},
         {"cluster", "", "cluster: "},
-        {"members", NULL,
+        {"members", nullptr,
          "members: the list must include this node, as ID=ADDRESS:PORT (under raftctl up, add "
          "--embedded)"},
         {"members", "2=127.0.0.1:2", "members: the list must include this node"},
@@ -130,11 +130,11 @@ static void a_cluster_has_at_most_63_members(void **state)
 
 static void port_0_does_not_remove_a_member(void **state)
 {
-    struct raftctl_node node = {.server = NULL};
+    struct raftctl_node node = {.server = nullptr};
     (void)state;
     assert_int_equal(raftctl_add(&node, 2, "127.0.0.1:0"), RAFTCTL_INVALID);
     assert_int_equal(raftctl_add(&node, 0, "127.0.0.1:2"), RAFTCTL_INVALID);
-    assert_int_equal(raftctl_add(&node, 2, NULL), RAFTCTL_INVALID);
+    assert_int_equal(raftctl_add(&node, 2, nullptr), RAFTCTL_INVALID);
     assert_int_equal(raftctl_add(&node, 2, "127.0.0.1:2"), RAFTCTL_CLOSED);
 }
 
@@ -177,7 +177,7 @@ static void each_outcome_has_its_code(void **state)
         char result[8];
         size_t bytes = sizeof result;
         const struct raft_span command = {&outcomes[i], sizeof outcomes[i]};
-        assert_int_equal(raft_embed_call(NULL, report_outcome, command, 0, result, &bytes),
+        assert_int_equal(raft_embed_call(nullptr, report_outcome, command, 0, result, &bytes),
                          outcomes[i].expected);
         assert_int_equal(bytes, outcomes[i].expected == RAFTCTL_OK ? 3 : 0);
     }
@@ -353,5 +353,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_choices_of_a_program_reach_its_node, make_directory,
                                         remove_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -24,7 +24,7 @@ static void nodes_join_and_leave(void **state)
     struct raftctl_node *nodes[] = {open_node(1), open_node(2), open_node(3)};
     char expected[128];
     (void)state;
-    assert_int_equal(raftctl_call(nodes[0], "four", 4, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_call(nodes[0], "four", 4, WAIT_MS, nullptr, nullptr), RAFTCTL_NO_ROOM);
     assert_int_equal(raftctl_add(nodes[0], 2, "nowhere"), RAFTCTL_INVALID);
     change(nodes[0], 2, endpoints[1]);
     assert_int_equal(ask(nodes[1]), 4);
@@ -36,7 +36,7 @@ static void nodes_join_and_leave(void **state)
     await_members(nodes[1], expected); /* It was never told where node 3 is. */
     assert_int_equal(raftctl_remove(nodes[1], 3), RAFTCTL_NO_LEADER);
     assert_int_equal(raftctl_add(nodes[1], 3, endpoints[2]), RAFTCTL_NO_LEADER);
-    change(nodes[0], 2, NULL);
+    change(nodes[0], 2, nullptr);
     (void)snprintf(expected, sizeof expected, "1=%s 3=%s", endpoints[0], endpoints[2]);
     await_members(nodes[2], expected);
     for (uint32_t i = 0; i < 3; i++) {
@@ -77,16 +77,16 @@ static void a_result_that_was_cut_off_is_an_error_on_each_node(void **state)
 static void the_last_voter_stays_until_another_node_votes(void **state)
 {
     election_ms = 10000; /* Node 1 stays the leader on a busy machine. */
-    struct raftctl_node *nodes[] = {open_node(1), NULL};
+    struct raftctl_node *nodes[] = {open_node(1), nullptr};
     (void)state;
     (void)ask(nodes[0]); /* It leads. */
     assert_int_equal(raftctl_remove(nodes[0], 0), RAFTCTL_OK);
     assert_int_equal(raftctl_remove(nodes[0], 1), RAFTCTL_INVALID);
     change(nodes[0], 2, endpoints[1]);
-    assert_int_equal(raftctl_call(nodes[0], "x", 1, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_call(nodes[0], "x", 1, WAIT_MS, nullptr, nullptr), RAFTCTL_NO_ROOM);
     assert_int_equal(raftctl_remove(nodes[0], 1), RAFTCTL_BUSY); /* Node 2 has no data yet. */
     nodes[1] = open_node(2);
-    change(nodes[0], 1, NULL);
+    change(nodes[0], 1, nullptr);
     (void)ask(nodes[1]); /* It leads alone. */
     raftctl_close(nodes[0]);
     raftctl_close(nodes[1]);
@@ -97,7 +97,8 @@ static atomic_uint moves;
 static void count_move(void *context, int level, const char *text)
 {
     (void)context;
-    moves += level == RAFT_LINE_NOTICE && strstr(text, "its address in the member list is") != NULL;
+    moves +=
+        level == RAFT_LINE_NOTICE && strstr(text, "its address in the member list is") != nullptr;
 }
 
 static void a_node_warns_if_it_is_listed_at_another_address(void **state)
@@ -128,7 +129,7 @@ static void *add_third(void *context)
 {
     struct adding *adding = context;
     adding->error = raftctl_add(adding->node, 3, endpoints[2]);
-    return NULL;
+    return nullptr;
 }
 
 /* Returns when both nodes vote, and this is committed. */
@@ -156,13 +157,13 @@ static void a_change_without_a_commit_is_not_ok(void **state)
     raftctl_close(nodes[1]);
     pthread_t thread;
     struct adding first = {.node = nodes[0]};
-    assert_int_equal(pthread_create(&thread, NULL, add_third, &first), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, add_third, &first), 0);
     do {
         assert_true(raftctl_members(nodes[0], members, sizeof members) < sizeof members);
-    } while (strstr(members, " 3=") == NULL);
+    } while (strstr(members, " 3=") == nullptr);
     assert_int_equal(raftctl_remove(nodes[0], 3), RAFTCTL_BUSY);
     raftctl_close(nodes[0]);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     assert_int_equal(first.error, RAFTCTL_UNKNOWN);
 }
 
@@ -170,7 +171,7 @@ static void *move_second(void *context)
 {
     struct adding *adding = context;
     adding->error = raftctl_add(adding->node, 2, endpoints[2]);
-    return NULL;
+    return nullptr;
 }
 
 static void a_move_without_a_commit_is_not_ok(void **state)
@@ -185,18 +186,18 @@ static void a_move_without_a_commit_is_not_ok(void **state)
     raftctl_close(nodes[1]);
     pthread_t thread;
     struct adding move = {.node = nodes[0]};
-    assert_int_equal(pthread_create(&thread, NULL, move_second, &move), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, move_second, &move), 0);
     do {
         assert_true(raftctl_members(nodes[0], members, sizeof members) < sizeof members);
-    } while (strstr(members, endpoints[2]) == NULL);
+    } while (strstr(members, endpoints[2]) == nullptr);
     raftctl_close(nodes[0]);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     assert_int_equal(move.error, RAFTCTL_UNKNOWN);
 }
 
 static void an_empty_node_follows_a_leader_that_has_moved(void **state)
 {
-    struct raftctl_node *nodes[] = {open_node(1), NULL};
+    struct raftctl_node *nodes[] = {open_node(1), nullptr};
     (void)state;
     memcpy(endpoints[0], endpoints[2], sizeof endpoints[0]); /* No node listens there. */
     nodes[1] = open_node(2);
@@ -228,7 +229,8 @@ static void a_voter_that_has_just_ended_does_not_count(void **state)
     }
     raftctl_close(nodes[2 - leader]);
     (void)raftctl_remove(nodes[leader - 1], 9); /* Its loop has read the last replies. */
-    assert_int_not_equal(raftctl_ask(nodes[leader - 1], "?", 1, 50, NULL, NULL), RAFTCTL_NO_ROOM);
+    assert_int_not_equal(raftctl_ask(nodes[leader - 1], "?", 1, 50, nullptr, nullptr),
+                         RAFTCTL_NO_ROOM);
     enum raftctl_error error = raftctl_remove(nodes[leader - 1], leader);
     assert_true(error == RAFTCTL_BUSY || error == RAFTCTL_NO_LEADER);
     assert_true(raftctl_members(nodes[leader - 1], members, sizeof members) < sizeof members);
@@ -266,7 +268,7 @@ static void a_change_waits_for_the_first_commit_of_a_leader(void **state)
     struct raftctl_node *node = open_node(1);
     (void)state;
     (void)ask(node);
-    assert_int_equal(raft_server_post(node->server, replace_kind, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(node->server, replace_kind, nullptr), RAFT_OK);
     for (int i = 0; i < 2; i++) {
         early_requests = 2;
         assert_int_equal(raftctl_add(node, 2, endpoints[1]), RAFTCTL_OK);
@@ -298,7 +300,7 @@ static void a_callback_of_a_nested_dispatch_can_close_the_node(void **state)
     for (int i = 0; i < 3; i++) {
         assert_int_equal(raftctl_submit(node, "x", 1, dispatch_then_close, node), RAFTCTL_OK);
     }
-    assert_int_equal(raftctl_call(node, "x", 1, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
+    assert_int_equal(raftctl_call(node, "x", 1, WAIT_MS, nullptr, nullptr), RAFTCTL_NO_ROOM);
     raftctl_dispatch(node);
     assert_int_equal(results_count, 3);
     assert_int_equal(close(fd), -1); /* The node was freed. */
@@ -315,7 +317,7 @@ static void wait_for_resend(void *barrier, enum raftctl_error error, const void 
 static void *dispatch(void *node)
 {
     raftctl_dispatch(node);
-    return NULL;
+    return nullptr;
 }
 
 static void a_thread_can_send_again_while_its_done_runs_on_another(void **state)
@@ -329,12 +331,12 @@ static void a_thread_can_send_again_while_its_done_runs_on_another(void **state)
     assert_true(raftctl_fd(node) >= 0);
     (void)ask(node);
     raft_embed_answers_give(&request, RAFTCTL_BUSY, (struct raft_span){"", 0});
-    assert_int_equal(pthread_barrier_init(&barrier, NULL, 2), 0);
-    assert_int_equal(pthread_create(&thread, NULL, dispatch, node), 0);
+    assert_int_equal(pthread_barrier_init(&barrier, nullptr, 2), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, dispatch, node), 0);
     (void)pthread_barrier_wait(&barrier);
-    enum raftctl_error error = raftctl_call(node, "x", 1, WAIT_MS, NULL, NULL);
+    enum raftctl_error error = raftctl_call(node, "x", 1, WAIT_MS, nullptr, nullptr);
     (void)pthread_barrier_wait(&barrier);
-    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(pthread_join(thread, nullptr), 0);
     assert_int_equal(pthread_barrier_destroy(&barrier), 0);
     raftctl_close(node);
     assert_int_equal(error, RAFTCTL_NO_ROOM); /* It has run. */
@@ -367,5 +369,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_thread_can_send_again_while_its_done_runs_on_another,
                                         make_directory, remove_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

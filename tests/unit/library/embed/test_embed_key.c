@@ -13,8 +13,8 @@ static const uint8_t key[RAFT_KEY_BYTES] = {7, 7, 7};
 static struct raft_server *open_third(uint32_t i, const uint8_t *its_key)
 {
     char path[128];
-    const struct raft_server_place others[] = {{(i + 1) % 3 + 1, NULL, endpoints[(i + 1) % 3]},
-                                               {(i + 2) % 3 + 1, NULL, endpoints[(i + 2) % 3]}};
+    const struct raft_server_place others[] = {{(i + 1) % 3 + 1, nullptr, endpoints[(i + 1) % 3]},
+                                               {(i + 2) % 3 + 1, nullptr, endpoints[(i + 2) % 3]}};
     struct raft_server_config config = raft_server_defaults();
     (void)snprintf(path, sizeof path, "%s/n%u", directory, i + 1);
     config.cluster = "embed";
@@ -26,7 +26,7 @@ static struct raft_server *open_third(uint32_t i, const uint8_t *its_key)
     config.election_timeout = 200000;
     config.heartbeat_interval = 20000;
     config.key = its_key;
-    config.key_file = its_key != NULL ? NULL : "none";
+    config.key_file = its_key != nullptr ? nullptr : "none";
     return open_server(&config);
 }
 
@@ -45,7 +45,7 @@ static int64_t call_bank(struct raft_server *servers[3], uint32_t first, enum ra
     struct raft_bank_result result;
     while (reply.status != RAFT_REPLY_OK) {
         raft_id leader = 0;
-        assert_int_equal(raft_server_wait_leader(servers[first], TIMEOUT_MS, &leader, NULL),
+        assert_int_equal(raft_server_wait_leader(servers[first], TIMEOUT_MS, &leader, nullptr),
                          RAFT_OK);
         assert_int_equal(raft_server_call(servers[leader - 1], command, &wait, &reply), RAFT_OK);
     }
@@ -59,7 +59,7 @@ static void nodes_get_a_key_one_by_one(void **state)
     pthread_t threads[3];
     (void)state;
     for (uint32_t i = 0; i < 3; i++) {
-        servers[i] = open_third(i, NULL);
+        servers[i] = open_third(i, nullptr);
         threads[i] = start_loop(servers[i]);
     }
     int64_t balance = call_bank(servers, 0, RAFT_BANK_CREDIT, 42);
@@ -97,7 +97,7 @@ static void a_running_cluster_gets_a_new_key(void **state)
         assert_true(balance > former); /* A credit without an answer may have been applied too. */
     }
     assert_int_equal(raft_server_change_keys(servers[0], &none), RAFT_INVALID);
-    assert_int_equal(raft_server_change_keys(NULL, &none), RAFT_CLOSED);
+    assert_int_equal(raft_server_change_keys(nullptr, &none), RAFT_CLOSED);
     assert_int_equal(raft_server_read_keys(servers[0], "/no/key", message, sizeof message),
                      RAFT_NOT_FOUND);
     assert_non_null(strstr(message, "the key /no/key cannot be read"));
@@ -115,7 +115,7 @@ static void check(struct raft_server_config *config, enum raft_error error, cons
     config->app = &make_probe()->base;
     assert_int_equal(raft_server_open(config, &server, message, sizeof message), error);
     assert_null(server);
-    if (strstr(message, text) == NULL) {
+    if (strstr(message, text) == nullptr) {
         fail_msg("%s", message);
     }
 }
@@ -140,7 +140,7 @@ static void a_wrong_key_file_is_refused(void **state)
     check(&config, RAFT_PERMISSION, "has mode 0644");
     config.key = key;
     check(&config, RAFT_INVALID, "key_file: must be NULL when key is set");
-    config.key = NULL;
+    config.key = nullptr;
     assert_int_equal(chmod(path, 0600), 0);
     config.app = &make_probe()->base;
     struct raft_server *server = open_server(&config);
@@ -158,8 +158,8 @@ static bool is_in_memory(uint8_t (*byte_of)(size_t))
     size_t found = 0;
     FILE *maps = fopen("/proc/self/maps", "re");
     int memory = open("/proc/self/mem", O_RDONLY | O_CLOEXEC);
-    assert_true(maps != NULL && memory >= 0);
-    while (found < HALF && fgets(line, sizeof line, maps) != NULL) {
+    assert_true(maps != nullptr && memory >= 0);
+    while (found < HALF && fgets(line, sizeof line, maps) != nullptr) {
         char *rest;
         uint64_t at = strtoull(line, &rest, 16);
         uint64_t end = strtoull(rest + 1, &rest, 16);
@@ -167,7 +167,7 @@ static bool is_in_memory(uint8_t (*byte_of)(size_t))
             end = at;
         }
         for (; at < end && pread(memory, page, sizeof page, (off_t)at) > 0; at += sizeof page) {
-            bool may_match = found > 0 || memchr(page, byte_of(HALF), sizeof page) != NULL;
+            bool may_match = found > 0 || memchr(page, byte_of(HALF), sizeof page) != nullptr;
             for (size_t i = 0; may_match && found < HALF && i < sizeof page; i++) {
                 found = page[i] == byte_of(HALF + found) ? found + 1 : page[i] == byte_of(HALF);
             }
@@ -231,5 +231,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_wrong_key_file_is_refused, make_directory,
                                         remove_directory),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,15 +12,15 @@ static void add_member(void *context, struct raft_node *node)
     raft_node_status(node, &status);
     struct raft_config target = status.core.config;
     assert_true(raft_config_set(&target, 2, RAFT_MEMBER_LEARNER | RAFT_MEMBER_JOINING));
-    assert_int_equal(raft_node_change(node, &target, 0, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_change(node, &target, 0, nullptr), RAFT_REFUSAL_NONE);
 }
 
 /* The election timeout is long enough for a busy machine. */
 static struct raft_server *open_member(raft_id id)
 {
-    const struct raft_server_place others[] = {{1, NULL, endpoints[0]}};
+    const struct raft_server_place others[] = {{1, nullptr, endpoints[0]}};
     struct raft_server_config config = make_config(make_probe(), make_gate());
-    config.self = (struct raft_server_place){id, NULL, endpoints[id - 1]};
+    config.self = (struct raft_server_place){id, nullptr, endpoints[id - 1]};
     config.others = others;
     config.others_count = id - 1;
     config.joins = id == 2;
@@ -31,7 +31,7 @@ static struct raft_server *open_member(raft_id id)
 
 static void test_a_node_joins_a_running_cluster(void **state)
 {
-    const struct raft_server_place second = {2, NULL, endpoints[1]};
+    const struct raft_server_place second = {2, nullptr, endpoints[1]};
     struct raft_server *servers[] = {open_member(1), open_member(2)};
     pthread_t threads[] = {start_loop(servers[0]), start_loop(servers[1])};
     uint64_t sum = 0;
@@ -41,9 +41,9 @@ static void test_a_node_joins_a_running_cluster(void **state)
     (void)state;
     assert_int_equal(call(servers[0], "four"), 4);
     assert_int_equal(raft_server_introduce(servers[0], &second), RAFT_OK);
-    assert_int_equal(raft_server_post(servers[0], add_member, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(servers[0], add_member, nullptr), RAFT_OK);
     while (reply.status != RAFT_REPLY_OK) {
-        assert_int_equal(raft_server_wait_leader(servers[1], TIMEOUT_MS, NULL, leader), RAFT_OK);
+        assert_int_equal(raft_server_wait_leader(servers[1], TIMEOUT_MS, nullptr, leader), RAFT_OK);
         assert_int_equal(raft_server_ask(servers[1], (struct raft_span){0}, &wait, &reply),
                          RAFT_OK);
     }
@@ -57,21 +57,21 @@ static void test_a_node_joins_a_running_cluster(void **state)
 static void test_an_introduction_needs_an_address(void **state)
 {
     static const struct raft_server_place wrong[] = {
-        {0, NULL, "127.0.0.1:9101"},
-        {1, NULL, "127.0.0.1:9101"},
-        {2, NULL, "localhost"},
+        {0, nullptr, "127.0.0.1:9101"},
+        {1, nullptr, "127.0.0.1:9101"},
+        {2, nullptr, "localhost"},
         {2, "", "127.0.0.1:9101"},
     };
     struct raft_server_config config = make_config(make_probe(), make_gate());
     struct raft_server *server = open_server(&config);
-    const struct raft_server_place right = {2, NULL, endpoints[1]};
+    const struct raft_server_place right = {2, nullptr, endpoints[1]};
     const struct raft_server_place forgotten = {.id = 2};
     (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_int_equal(raft_server_introduce(server, &wrong[i]), RAFT_INVALID);
     }
-    assert_int_equal(raft_server_introduce(server, NULL), RAFT_INVALID);
-    assert_int_equal(raft_server_introduce(NULL, &right), RAFT_CLOSED);
+    assert_int_equal(raft_server_introduce(server, nullptr), RAFT_INVALID);
+    assert_int_equal(raft_server_introduce(nullptr, &right), RAFT_CLOSED);
     assert_int_equal(raft_server_introduce(server, &right), RAFT_OK);
     assert_int_equal(raft_server_introduce(server, &forgotten), RAFT_OK);
     pthread_t thread = start_loop(server);
@@ -86,5 +86,5 @@ int main(void)
         TEST(test_a_node_joins_a_running_cluster),
         TEST(test_an_introduction_needs_an_address),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -24,7 +24,7 @@ static void check_errors(const char *expected)
 {
     char text[1024];
     end_errors(former_fd, text, sizeof text);
-    if (strstr(text, expected) == NULL) {
+    if (strstr(text, expected) == nullptr) {
         fail_msg("expected \"%s\", got \"%s\"", expected, text);
     }
 }
@@ -38,19 +38,19 @@ static void test_without_a_server_calls_return_closed(void **state)
     char endpoint[80] = "?";
     raft_id leader = 9;
     (void)state;
-    assert_int_equal(raft_server_start(NULL, message, sizeof message), RAFT_CLOSED);
+    assert_int_equal(raft_server_start(nullptr, message, sizeof message), RAFT_CLOSED);
     assert_non_null(strstr(message, "there is no server"));
-    assert_int_equal(raft_server_submit(NULL, x, NULL, NULL), RAFT_CLOSED);
-    assert_int_equal(raft_server_query(NULL, x, NULL, NULL), RAFT_CLOSED);
-    assert_int_equal(raft_server_call(NULL, x, &wait, &reply), RAFT_CLOSED);
-    assert_int_equal(raft_server_ask(NULL, x, &wait, &reply), RAFT_CLOSED);
-    assert_int_equal(raft_server_wait_leader(NULL, UINT32_MAX, &leader, endpoint), RAFT_CLOSED);
+    assert_int_equal(raft_server_submit(nullptr, x, nullptr, nullptr), RAFT_CLOSED);
+    assert_int_equal(raft_server_query(nullptr, x, nullptr, nullptr), RAFT_CLOSED);
+    assert_int_equal(raft_server_call(nullptr, x, &wait, &reply), RAFT_CLOSED);
+    assert_int_equal(raft_server_ask(nullptr, x, &wait, &reply), RAFT_CLOSED);
+    assert_int_equal(raft_server_wait_leader(nullptr, UINT32_MAX, &leader, endpoint), RAFT_CLOSED);
     assert_int_equal(leader, 0);
     assert_string_equal(endpoint, "");
-    assert_int_equal(raft_server_errors(NULL, true, errors), 0);
-    raft_server_quit(NULL);
+    assert_int_equal(raft_server_errors(nullptr, true, errors), 0);
+    raft_server_quit(nullptr);
     catch_errors();
-    assert_int_not_equal(raft_server_run(NULL), 0);
+    assert_int_not_equal(raft_server_run(nullptr), 0);
     check_errors("raft_server_run: there is no server");
 }
 
@@ -62,13 +62,13 @@ static void test_a_missing_argument_is_refused(void **state)
     const struct raft_server_wait wait = {.timeout_ms = UINT32_MAX};
     const struct raft_span x = {"x", 1};
     struct raft_server_reply reply;
-    assert_int_equal(raft_server_call(server, x, NULL, &reply), RAFT_INVALID);
-    assert_int_equal(raft_server_ask(server, x, &wait, NULL), RAFT_INVALID);
-    assert_int_equal(raft_server_submit(server, (struct raft_span){NULL, 1}, NULL, NULL),
+    assert_int_equal(raft_server_call(server, x, nullptr, &reply), RAFT_INVALID);
+    assert_int_equal(raft_server_ask(server, x, &wait, nullptr), RAFT_INVALID);
+    assert_int_equal(raft_server_submit(server, (struct raft_span){nullptr, 1}, nullptr, nullptr),
                      RAFT_INVALID);
-    assert_int_equal(raft_server_post(server, NULL, NULL), RAFT_INVALID);
+    assert_int_equal(raft_server_post(server, nullptr, nullptr), RAFT_INVALID);
     raft_server_free(&server);
-    assert_int_equal(raft_server_open(NULL, &server, message, sizeof message), RAFT_INVALID);
+    assert_int_equal(raft_server_open(nullptr, &server, message, sizeof message), RAFT_INVALID);
     assert_null(server);
     assert_non_null(strstr(message, "config: "));
 }
@@ -89,7 +89,7 @@ static void test_an_unknown_field_of_the_status_gets_a_warning(void **state)
 {
     (void)state;
     catch_errors();
-    assert_int_equal(raftctl_status_number(&(struct raftctl_node){.server = NULL}, "commit"), 0);
+    assert_int_equal(raftctl_status_number(&(struct raftctl_node){.server = nullptr}, "commit"), 0);
     check_errors("raftctl_status_number: unknown field \"commit\"");
 }
 
@@ -169,7 +169,7 @@ static void free_again(void *context, const struct raft_server_reply *reply)
 {
     struct raft_server **server = context;
     assert_int_equal(reply->status, RAFT_REPLY_BUSY);
-    assert_int_equal(raft_server_submit(*server, (struct raft_span){"x", 1}, NULL, NULL),
+    assert_int_equal(raft_server_submit(*server, (struct raft_span){"x", 1}, nullptr, nullptr),
                      RAFT_CLOSED);
     raft_server_free(server);
 }
@@ -239,7 +239,7 @@ static void check_end(const struct raft_app_ops *ops, const char *reason)
     assert_non_null(file);
     report[fread(report, 1, sizeof report - 1, file)] = '\0';
     assert_int_equal(fclose(file), 0);
-    if (strstr(report, reason) == NULL) {
+    if (strstr(report, reason) == nullptr) {
         fail_msg("%s is not in %s", reason, report);
     }
 }
@@ -301,7 +301,7 @@ static bool load_slowly(struct raft_app *app, struct raft_span image, uint64_t *
 /* The data is not damaged, and must not be replaced. */
 static void test_a_snapshot_that_the_app_refuses_is_no_damage(void **state)
 {
-    struct raft_server_config config = make_config(make_probe(), NULL);
+    struct raft_server_config config = make_config(make_probe(), nullptr);
     raft_index snapshot = 0;
     (void)state;
     config.snapshot_every = 1;
@@ -361,7 +361,7 @@ static void test_a_state_on_disk_that_is_newer_than_the_log_is_refused(void **st
 {
     struct raft_app_ops ops = probe_ops;
     struct probe_app *app = make_probe();
-    struct raft_server_config config = make_config(app, NULL);
+    struct raft_server_config config = make_config(app, nullptr);
     (void)state;
     ops.applied = find_applied;
     ops.recall = recall_nothing;
@@ -394,5 +394,5 @@ int main(void)
         TEST(test_a_snapshot_that_the_app_refuses_is_no_damage),
         TEST(test_a_state_on_disk_that_is_newer_than_the_log_is_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

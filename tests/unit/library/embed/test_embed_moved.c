@@ -46,7 +46,7 @@ static struct raft_server *open_node(uint32_t i)
     struct raft_server_config config = make_config(make_probe(), make_gate());
     for (uint32_t j = 0; j < NODES - 1; j++) {
         uint32_t other = (i + 1 + j) % NODES;
-        others[j] = (struct raft_server_place){other + 1, NULL, endpoints[other]};
+        others[j] = (struct raft_server_place){other + 1, nullptr, endpoints[other]};
     }
     (void)snprintf(path, sizeof path, "%s/n%u", directory, i + 1);
     config.working_dir = path;
@@ -56,7 +56,7 @@ static struct raft_server *open_node(uint32_t i)
     config.election_timeout = (raft_time)HOUR_S * 1000000;
     config.forward = true;
     config.transport = RAFT_TRANSPORT_TCP;
-    config.key_file = NULL;
+    config.key_file = nullptr;
     config.key = key;
     return open_server(&config);
 }
@@ -93,7 +93,7 @@ static void a_node_at_another_address_is_found(void **state)
         servers[i] = open_node(i);
         threads[i] = start_loop(servers[i]);
         if (i > 0) { /* The first two can elect one of them. */
-            assert_int_equal(raft_server_post(servers[i], campaign, NULL), RAFT_OK);
+            assert_int_equal(raft_server_post(servers[i], campaign, nullptr), RAFT_OK);
             add(servers[i]);
         }
     }
@@ -110,5 +110,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_node_at_another_address_is_found, make_directory,
                                         remove_directory),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -45,7 +45,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
 {
     struct addrinfo **end = list;
     (void)service;
-    *list = NULL;
+    *list = nullptr;
     atomic_fetch_add(&lookups, 1);
     while (strncmp(name, "slow", 4) == 0 && sem_wait(&slow_answers) != 0) {
     }
@@ -64,12 +64,12 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
             end = &found->info.ai_next;
         }
     }
-    return *list != NULL ? 0 : EAI_NONAME;
+    return *list != nullptr ? 0 : EAI_NONAME;
 }
 
 void freeaddrinfo(struct addrinfo *list)
 {
-    while (list != NULL) {
+    while (list != nullptr) {
         struct addrinfo *next = list->ai_next;
         free(list);
         list = next;
@@ -79,7 +79,7 @@ void freeaddrinfo(struct addrinfo *list)
 int epoll_wait(int fd, struct epoll_event *events, int count, int ms)
 {
     atomic_fetch_add(&turns, 1);
-    return epoll_pwait(fd, events, count, ms, NULL);
+    return epoll_pwait(fd, events, count, ms, nullptr);
 }
 
 static void need_ipv6(void)
@@ -139,7 +139,7 @@ static void the_places_of_questions_come_back(void **state)
             assert_int_equal(sem_post(&slow_answers), 0);
             answer = await_answer(resolver);
             assert_string_equal(answer.why, gai_strerror(EAI_NONAME));
-            sum += strtoull(answer.name + strlen("slow"), NULL, 10);
+            sum += strtoull(answer.name + strlen("slow"), nullptr, 10);
         }
         assert_int_equal(sum, PLACES * (PLACES - 1) / 2);
         assert_int_equal(atomic_load(&lookups), PLACES);
@@ -187,7 +187,7 @@ static void ipv6_is_asked_if_ipv4_is_of_no_use(void **state)
 
 struct hosts {
     const char *own[NODES];  /* in the node's own configuration */
-    const char *seen[NODES]; /* in that of the other one; NULL = the same */
+    const char *seen[NODES]; /* in that of the other one; nullptr = the same */
     bool is_late;
     const uint8_t *key;
     bool idles; /* checks what the nodes do without commands */
@@ -200,7 +200,7 @@ static void note_line(void *context, enum raft_line_level level, raft_id node, c
 {
     (void)context;
     atomic_fetch_add(&errors, level == RAFT_LINE_ERROR);
-    if (strstr(text, "has no address") != NULL) {
+    if (strstr(text, "has no address") != nullptr) {
         assert_int_equal(sem_post(&misses[node - 1]), 0);
     }
 }
@@ -210,10 +210,10 @@ static struct raft_server *open_node(const struct hosts *hosts, enum raft_transp
 {
     char own[64];
     char seen[64];
-    const char *host = hosts->seen[1 - i] != NULL ? hosts->seen[1 - i] : hosts->own[1 - i];
+    const char *host = hosts->seen[1 - i] != nullptr ? hosts->seen[1 - i] : hosts->own[1 - i];
     (void)snprintf(own, sizeof own, "%s%s", hosts->own[i], strchr(endpoints[i], ':'));
     (void)snprintf(seen, sizeof seen, "%s%s", host, strchr(endpoints[1 - i], ':'));
-    const struct raft_server_place other = {2 - i, NULL, seen};
+    const struct raft_server_place other = {2 - i, nullptr, seen};
     struct raft_server_config config = make_config(make_probe(), make_gate());
     config.working_dir = path;
     config.self = (struct raft_server_place){.id = i + 1, .endpoint = own};
@@ -223,7 +223,7 @@ static struct raft_server *open_node(const struct hosts *hosts, enum raft_transp
     config.heartbeat_interval = 5000;
     config.transport = transport;
     config.key = hosts->key;
-    config.key_file = hosts->key != NULL ? NULL : "none";
+    config.key_file = hosts->key != nullptr ? nullptr : "none";
     config.lines.write = note_line;
     return open_server(&config);
 }
@@ -235,7 +235,7 @@ static void check_idle_cost(void)
     uint64_t began = raft_clock_ms();
     atomic_store(&turns, 0);
     atomic_store(&lookups, 0);
-    assert_int_equal(poll(NULL, 0, 150), 0);
+    assert_int_equal(poll(nullptr, 0, 150), 0);
     unsigned turned = atomic_load(&turns);
     unsigned looked = atomic_load(&lookups);
     uint64_t ms = raft_clock_ms() - began;
@@ -327,7 +327,8 @@ static void check_founding(const char *name, int family, bool is_late)
     char paths[NODES][96];
     char silent[64];
     char byte;
-    struct raft_endpoint last = {.port = (uint16_t)strtol(strchr(endpoints[2], ':') + 1, NULL, 10)};
+    struct raft_endpoint last = {.port =
+                                     (uint16_t)strtol(strchr(endpoints[2], ':') + 1, nullptr, 10)};
     union raft_socket_address address;
     (void)snprintf(last.host, sizeof last.host, "%s", family == AF_INET ? "127.0.0.1" : "::1");
     (void)snprintf(silent, sizeof silent, "%s:%u", name, last.port);
@@ -338,8 +339,9 @@ static void check_founding(const char *name, int family, bool is_late)
     for (uint32_t i = 0; i < NODES; i++) {
         char own[64];
         const struct raft_server_place others[] = {
-            {2 - i, NULL, endpoints[1 - i]}, {3, NULL, is_late && i == 1 ? "127.0.0.9:9" : silent}};
-        struct raft_server_config config = make_config(make_probe(), NULL);
+            {2 - i, nullptr, endpoints[1 - i]},
+            {3, nullptr, is_late && i == 1 ? "127.0.0.9:9" : silent}};
+        struct raft_server_config config = make_config(make_probe(), nullptr);
         (void)snprintf(paths[i], sizeof paths[i], "%s/n%u", directory, i + 1);
         (void)snprintf(own, sizeof own, "both.test%s", strchr(endpoints[i], ':'));
         config.working_dir = paths[i];
@@ -358,7 +360,7 @@ static void check_founding(const char *name, int family, bool is_late)
     }
     atomic_store(&is_zone_empty, false);
     threads[1] = start_loop(servers[1]);
-    assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_wait_leader(servers[0], TIMEOUT_MS, nullptr, nullptr), RAFT_OK);
     assert_int_equal(recv(fd, &byte, 1, 0), 1);
     assert_int_equal(close(fd), 0);
     for (uint32_t i = 0; i < NODES; i++) {
@@ -380,14 +382,14 @@ static void founders_first_ask_at_each_address_of_a_name(void **state)
 static void an_only_founder_with_a_name_gives_the_others_time(void **state)
 {
     char own[64];
-    struct raft_server_config config = make_config(make_probe(), NULL);
+    struct raft_server_config config = make_config(make_probe(), nullptr);
     (void)state;
     (void)snprintf(own, sizeof own, "second.test%s", strchr(endpoints[0], ':'));
     config.self.endpoint = own;
     uint64_t began = raft_clock_ms();
     struct raft_server *server = open_server(&config);
     pthread_t thread = start_loop(server);
-    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_wait_leader(server, TIMEOUT_MS, nullptr, nullptr), RAFT_OK);
     assert_true(raft_clock_ms() - began >= 16 * config.election_timeout / 1000); /* a lower limit */
     end_loop(&server, thread);
 }
@@ -422,5 +424,5 @@ int main(void)
         CASE(the_addresses_of_a_name_are_tried_in_turn),
     };
     assert_int_equal(sem_init(&slow_answers, 0, 0), 0);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

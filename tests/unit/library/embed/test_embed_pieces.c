@@ -103,7 +103,7 @@ static unsigned take(struct raftctl_config config, struct raft_image_buffer *ima
     run_command(app, 1);
     raft_image_buffer_init(image);
     bool goes_on = raft_app_freeze(app);
-    assert_int_equal(goes_on, config.freeze != NULL);
+    assert_int_equal(goes_on, config.freeze != nullptr);
     if (goes_on) {
         run_command(app, 2);
     }
@@ -208,14 +208,14 @@ static void freeze_needs_pieces(void **state)
     (void)state;
     assert_false(raft_embed_take(&config, &taken, why, sizeof why));
     assert_string_equal(why, "freeze: snapshot_piece must also be set");
-    config.snapshot = NULL;
+    config.snapshot = nullptr;
     config.snapshot_piece = snapshot_piece;
     assert_true(raft_embed_take(&config, &taken, why, sizeof why));
 }
 
 static uint64_t applied(void *context)
 {
-    return context != NULL;
+    return context != nullptr;
 }
 
 static void recall(void *context, uint64_t index, struct raftctl_output *result)
@@ -241,8 +241,8 @@ static void a_state_on_disk_needs_three_functions(void **state)
                                               .snapshot = snapshot,
                                               .restore = restore,
                                               .applied = applied,
-                                              .recall = others % 2 == 1 ? recall : NULL,
-                                              .stored = others / 2 == 1 ? stored : NULL,
+                                              .recall = others % 2 == 1 ? recall : nullptr,
+                                              .stored = others / 2 == 1 ? stored : nullptr,
                                               .founding = "not given"};
         memset(&taken, 1, sizeof taken);
         assert_int_equal(raft_embed_take(&config, &taken, why, sizeof why), others == 3);
@@ -260,7 +260,7 @@ static void apply_in_pieces(void *context, uint64_t index, const void *command, 
     assert_int_equal(raftctl_write(result, "abc", 3), RAFTCTL_NO_ROOM);
     assert_int_equal(raftctl_write(result, zeros, SIZE_MAX), RAFTCTL_NO_ROOM);
     assert_int_equal(raftctl_write(result, command, 2), RAFTCTL_OK);
-    assert_int_equal(raftctl_write(result, NULL, 0), RAFTCTL_OK);
+    assert_int_equal(raftctl_write(result, nullptr, 0), RAFTCTL_OK);
     assert_int_equal(raftctl_write(result, "f", 1), RAFTCTL_NO_ROOM);
 }
 
@@ -298,8 +298,8 @@ static void the_limit_of_a_result_holds_for_the_sum_of_its_pieces(void **state)
 static void an_image_has_the_digest_of_its_moment(void **state)
 {
     static struct program programs[2];
-    struct raft_app *taker = make_app(&programs[0], (struct raftctl_config){.context = NULL});
-    struct raft_app *loader = make_app(&programs[1], (struct raftctl_config){.context = NULL});
+    struct raft_app *taker = make_app(&programs[0], (struct raftctl_config){.context = nullptr});
+    struct raft_app *loader = make_app(&programs[1], (struct raftctl_config){.context = nullptr});
     struct raft_image_buffer image;
     (void)state;
     (void)take((struct raftctl_config){.snapshot_piece = snapshot_piece, .freeze = freeze}, &image);
@@ -340,7 +340,7 @@ static void each_field_is_set_by_its_name(void **state)
         if (rows[i].kind == 'n') {
             assert_int_equal(raftctl_config_set(config, rows[i].name, "4294967296"),
                              RAFTCTL_INVALID);
-            assert_int_equal(raftctl_config_set(config, rows[i].name, NULL), RAFTCTL_INVALID);
+            assert_int_equal(raftctl_config_set(config, rows[i].name, nullptr), RAFTCTL_INVALID);
             assert_memory_equal(place, &(uint32_t){UINT32_MAX}, sizeof(uint32_t));
             continue;
         }
@@ -381,5 +381,5 @@ int main(void)
         cmocka_unit_test(each_field_is_set_by_its_name),
         cmocka_unit_test(each_error_of_the_server_has_its_meaning),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -26,7 +26,7 @@ static void a_forked_child_keeps_neither_the_folder_nor_the_port(void **state)
     raftctl_close(node);
     raftctl_close(open_node(1));
     assert_int_equal(close(ends[0]) | close(ends[1]), 0);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
 }
 
 enum { BURST = 30, WORK_NS = 2000000 };
@@ -89,5 +89,5 @@ int main(void)
         TEST(a_forked_child_keeps_neither_the_folder_nor_the_port),
         TEST(the_loop_does_other_work_during_a_slow_burst),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -38,7 +38,7 @@ static void wait_on_the_loop(void *context, struct raft_node *node)
     visit->call = raft_server_call(visit->server, (struct raft_span){"x", 1}, &wait, &reply);
     visit->ask = raft_server_ask(visit->server, (struct raft_span){"x", 1}, &wait, &reply);
     visit->leader = 9;
-    visit->wait = raft_server_wait_leader(visit->server, UINT32_MAX, &visit->leader, NULL);
+    visit->wait = raft_server_wait_leader(visit->server, UINT32_MAX, &visit->leader, nullptr);
     assert_int_equal(sem_post(&visit->seen), 0);
 }
 
@@ -48,7 +48,7 @@ static void test_the_loop_does_not_wait_for_itself(void **state)
 {
     (void)state;
     struct raft_server_config config = make_config(make_probe(), make_gate());
-    const struct raft_server_place others[] = {{2, NULL, endpoints[1]}};
+    const struct raft_server_place others[] = {{2, nullptr, endpoints[1]}};
     for (uint32_t count = 0; count <= 1;
          count++) { /* without others it leads, otherwise there is no leader */
         struct visit visit = {.leader = 9};
@@ -80,7 +80,7 @@ static void test_the_loop_does_not_wait_for_itself(void **state)
 struct guest {
     struct raft_server_monitor monitor;
     struct raft_server *server;
-    struct guest *leaves; /* removed and freed when this monitor is called; NULL = none */
+    struct guest *leaves; /* removed and freed when this monitor is called; nullptr = none */
     struct guest *comes;  /* added when this monitor is called */
     unsigned told;
 };
@@ -93,11 +93,11 @@ static bool greet_state(void *context, enum raft_role from, enum raft_role to, r
     (void)to;
     (void)term;
     guest->told++;
-    guest->leaves = NULL;
-    if (guest->comes != NULL) {
+    guest->leaves = nullptr;
+    if (guest->comes != nullptr) {
         raft_server_add_monitor(guest->server, &guest->comes->monitor);
     }
-    if (leaves != NULL) {
+    if (leaves != nullptr) {
         raft_server_remove_monitor(guest->server, &leaves->monitor);
         free(leaves);
     }
@@ -148,16 +148,16 @@ static void test_the_callback_is_optional(void **state)
     const struct raft_span command = {"abc", 3};
     pthread_t thread = start_loop(server);
     assert_int_equal(call(server, "x"), 1);
-    assert_int_equal(raft_server_submit(server, command, NULL, NULL), RAFT_OK);
-    assert_int_equal(raft_server_query(server, command, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_submit(server, command, nullptr, nullptr), RAFT_OK);
+    assert_int_equal(raft_server_query(server, command, nullptr, nullptr), RAFT_OK);
     assert_int_equal(call(server, "x"), 5);
-    assert_int_equal(raft_server_post(server, NULL, NULL), RAFT_INVALID);
+    assert_int_equal(raft_server_post(server, nullptr, nullptr), RAFT_INVALID);
     end_loop(&server, thread);
 
     config = make_config(make_probe(), make_gate());
     server = open_server(&config); /* the loop never runs, so these commands are dropped */
-    assert_int_equal(raft_server_submit(server, command, NULL, NULL), RAFT_OK);
-    assert_int_equal(raft_server_query(server, command, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_submit(server, command, nullptr, nullptr), RAFT_OK);
+    assert_int_equal(raft_server_query(server, command, nullptr, nullptr), RAFT_OK);
     raft_server_free(&server);
 }
 
@@ -174,7 +174,8 @@ static void test_any_node_answers_a_query(void **state)
         const struct raft_server_wait wait = {TIMEOUT_MS, &sum, sizeof sum};
         struct raft_server_reply reply = {.status = RAFT_REPLY_NO_LEADER};
         while (reply.status != RAFT_REPLY_OK) { /* The leader may change in the meantime. */
-            assert_int_equal(raft_server_wait_leader(servers[i], TIMEOUT_MS, NULL, NULL), RAFT_OK);
+            assert_int_equal(raft_server_wait_leader(servers[i], TIMEOUT_MS, nullptr, nullptr),
+                             RAFT_OK);
             assert_int_equal(raft_server_ask(servers[i], (struct raft_span){"?", 1}, &wait, &reply),
                              RAFT_OK);
         }
@@ -288,7 +289,7 @@ static void test_a_server_whose_start_failed_does_not_run(void **state)
     assert_int_equal(raft_server_run(server), RAFT_SHM_EXIT_CORRUPT);
     assert_int_equal(raft_server_call(server, (struct raft_span){"x", 1}, &wait, &reply),
                      RAFT_CLOSED);
-    assert_int_equal(raft_server_wait_leader(server, UINT32_MAX, NULL, NULL), RAFT_CLOSED);
+    assert_int_equal(raft_server_wait_leader(server, UINT32_MAX, nullptr, nullptr), RAFT_CLOSED);
     raft_server_quit(server);
     raft_server_free(&server);
 }
@@ -312,20 +313,20 @@ static void test_a_broken_pipe_does_not_end_the_program(void **state)
     struct raft_server_config config = make_config(make_probe(), make_gate());
     struct raft_server *server = open_server(&config);
     struct sigaction action;
-    assert_int_equal(sigaction(SIGPIPE, NULL, &action), 0);
+    assert_int_equal(sigaction(SIGPIPE, nullptr, &action), 0);
     assert_true(action.sa_handler == SIG_DFL);
     pthread_t thread = start_loop(server);
-    assert_int_equal(raft_server_post(server, write_to_nobody, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(server, write_to_nobody, nullptr), RAFT_OK);
     end_loop(&server, thread);
-    assert_int_equal(sigaction(SIGPIPE, NULL, &action), 0);
+    assert_int_equal(sigaction(SIGPIPE, nullptr, &action), 0);
     assert_true(action.sa_handler == SIG_DFL);
 }
 
 static void *wait_in_vain(void *context)
 {
-    assert_int_equal(raft_server_wait_leader(context, UINT32_MAX, NULL, NULL), RAFT_CLOSED);
+    assert_int_equal(raft_server_wait_leader(context, UINT32_MAX, nullptr, nullptr), RAFT_CLOSED);
     raft_server_release(context);
-    return NULL;
+    return nullptr;
 }
 
 /* Some threads wait when it begins, and others come later. */
@@ -333,7 +334,7 @@ static void test_freeing_a_server_waits_for_the_threads_that_use_it(void **state
 {
     enum { USERS = 8 };
     (void)state;
-    const struct raft_server_place others[] = {{2, NULL, endpoints[1]}}; /* no leader */
+    const struct raft_server_place others[] = {{2, nullptr, endpoints[1]}}; /* no leader */
     struct raft_server_config config = make_config(make_probe(), make_gate());
     config.others = others;
     config.others_count = 1;
@@ -341,11 +342,11 @@ static void test_freeing_a_server_waits_for_the_threads_that_use_it(void **state
     pthread_t users[USERS];
     for (int i = 0; i < USERS; i++) {
         raft_server_acquire(server);
-        assert_int_equal(pthread_create(&users[i], NULL, wait_in_vain, server), 0);
+        assert_int_equal(pthread_create(&users[i], nullptr, wait_in_vain, server), 0);
     }
     raft_server_free(&server);
     for (int i = 0; i < USERS; i++) {
-        assert_int_equal(pthread_join(users[i], NULL), 0);
+        assert_int_equal(pthread_join(users[i], nullptr), 0);
     }
 }
 
@@ -364,5 +365,5 @@ int main(void)
         TEST(test_a_broken_pipe_does_not_end_the_program),
         TEST(test_freeing_a_server_waits_for_the_threads_that_use_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -72,7 +72,7 @@ static void ignore_stored(void *context, uint64_t index)
 
 static void note_failure(void *context, const char *why)
 {
-    if (strstr(why, "restore") != NULL && strstr(why, "returns 0") != NULL) {
+    if (strstr(why, "restore") != nullptr && strstr(why, "returns 0") != nullptr) {
         assert_int_equal(sem_post(&((struct program *)context)->failed), 0);
     }
 }
@@ -96,7 +96,7 @@ static struct raftctl_node *try_program(struct program *program, uint32_t id)
                                     .digest = hash_count,
                                     .failed = note_failure};
     if (program->has_no_digest) {
-        config.digest = NULL;
+        config.digest = nullptr;
     }
 
     if (program->is_on_disk) {
@@ -132,8 +132,8 @@ static struct raftctl_node *open_with_snapshot(struct program *program)
 {
     struct raftctl_node *node = try_program(program, 1);
     assert_int_equal(ask(node), 0);
-    assert_int_equal(raftctl_call(node, "abc", 3, WAIT_MS, NULL, NULL), RAFTCTL_NO_ROOM);
-    assert_int_equal(raft_server_post(node->server, take_snapshot, NULL), RAFT_OK);
+    assert_int_equal(raftctl_call(node, "abc", 3, WAIT_MS, nullptr, nullptr), RAFTCTL_NO_ROOM);
+    assert_int_equal(raft_server_post(node->server, take_snapshot, nullptr), RAFT_OK);
 
     struct raft_shm_node record;
     do {
@@ -151,8 +151,8 @@ static void restart_wrongly_then_rightly(bool is_large)
     /* A large snapshot is still being loaded when raftctl_open returns. */
     program = (struct program){.error = 1};
     struct raftctl_node *node = try_program(&program, 1);
-    assert_int_equal(node != NULL, is_large);
-    enum raftctl_error error = raftctl_ask(node, "?", 1, WAIT_MS, NULL, NULL);
+    assert_int_equal(node != nullptr, is_large);
+    enum raftctl_error error = raftctl_ask(node, "?", 1, WAIT_MS, nullptr, nullptr);
     assert_true(error != RAFTCTL_OK && error != RAFTCTL_NO_ROOM);
     await_failure(&program);
     raftctl_close(node);
@@ -205,7 +205,7 @@ static void close_finishes_a_backup_and_its_snapshot(void **state)
     struct program program = {.is_large = true, .has_no_digest = true};
     struct raftctl_node *node = open_with_snapshot(&program);
     for (int i = 0; i < 15; i++) {
-        assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, NULL, NULL),
+        assert_int_equal(raftctl_call(node, command, sizeof command, WAIT_MS, nullptr, nullptr),
                          RAFTCTL_NO_ROOM);
     }
     raft_server_read_record(node->server, &record);
@@ -215,7 +215,7 @@ static void close_finishes_a_backup_and_its_snapshot(void **state)
     program = (struct program){.is_large = false, .has_no_digest = true};
     node = try_program(&program, 1);
     assert_int_equal(ask(node), 3 + 15 * sizeof command);
-    assert_int_equal(raft_server_post(node->server, take_snapshot, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(node->server, take_snapshot, nullptr), RAFT_OK);
     assert_int_equal(ask(node), 3 + 15 * sizeof command);
     raftctl_close(node);
 
@@ -243,5 +243,5 @@ int main(void)
         TEST(a_wrong_state_on_disk_is_refused_after_a_restart_too),
         TEST(close_finishes_a_backup_and_its_snapshot),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -111,14 +111,14 @@ static void start(bool any_thread)
     assert_int_equal(sem_init(&scene.progress, 0, 0) | sem_init(&scene.resume, 0, 0), 0);
     scene.server = open_server(&config);
     assert_int_equal(raft_server_start(scene.server, message, sizeof message), RAFT_OK);
-    assert_int_equal(pthread_create(&scene.owner, NULL, run_owner, scene.server), 0);
+    assert_int_equal(pthread_create(&scene.owner, nullptr, run_owner, scene.server), 0);
     assert_int_equal(call(scene.server, ""), 0);
 }
 
 static void submit_one(void)
 {
     const struct raft_span command = {"x", 1};
-    assert_int_equal(raft_server_submit(scene.server, command, note_reply, NULL), RAFT_OK);
+    assert_int_equal(raft_server_submit(scene.server, command, note_reply, nullptr), RAFT_OK);
 }
 
 /* Submits commands until the write of one hangs. */
@@ -159,7 +159,7 @@ static void stop_from_task(void *context, struct raft_node *node)
 
 static void run_task(raft_server_task task)
 {
-    assert_int_equal(raft_server_post(scene.server, task, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(scene.server, task, nullptr), RAFT_OK);
     await(&scene.progress);
 }
 
@@ -307,8 +307,8 @@ static void continue_chain(void *context, const struct raft_server_reply *reply)
 static void begin_chain(void *context, struct raft_node *node)
 {
     (void)node;
-    raft_server_watch_turns(scene.server, watch_chain, NULL);
-    continue_chain(context, NULL);
+    raft_server_watch_turns(scene.server, watch_chain, nullptr);
+    continue_chain(context, nullptr);
 }
 
 static void a_node_that_keeps_every_write_still_publishes_its_state(void **state)
@@ -357,5 +357,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(raftctl_open_starts_a_stand_in_only_with_any_thread,
                                         make_directory, remove_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -38,8 +38,8 @@ static void reserve_port(struct cluster *cluster, uint32_t i)
 
 static void start_node(struct cluster *cluster, uint32_t i)
 {
-    const struct raft_server_place others[] = {{(i + 1) % 3 + 1, NULL, endpoints[(i + 1) % 3]},
-                                               {(i + 2) % 3 + 1, NULL, endpoints[(i + 2) % 3]}};
+    const struct raft_server_place others[] = {{(i + 1) % 3 + 1, nullptr, endpoints[(i + 1) % 3]},
+                                               {(i + 2) % 3 + 1, nullptr, endpoints[(i + 2) % 3]}};
     struct raft_server_config config = raft_server_defaults();
     config.cluster = "embed";
     config.working_dir = directory;
@@ -92,7 +92,7 @@ static int64_t credit(struct cluster *cluster, raft_id *leader)
 
 static void a_client_goes_on_with_the_next_leader(void **state)
 {
-    struct cluster cluster = {.client = NULL};
+    struct cluster cluster = {.client = nullptr};
     raft_id leader;
     (void)state;
     for (uint32_t i = 0; i < NODES; i++) {
@@ -107,7 +107,7 @@ static void a_client_goes_on_with_the_next_leader(void **state)
     end_loop(&cluster.servers[leader - 1], cluster.threads[leader - 1]);
     assert_int_equal(credit(&cluster, &leader), 3);
     for (uint32_t i = 0; i < NODES; i++) {
-        if (cluster.servers[i] != NULL) {
+        if (cluster.servers[i] != nullptr) {
             end_loop(&cluster.servers[i], cluster.threads[i]);
         }
         assert_int_equal(close(cluster.held[i]), 0);
@@ -118,7 +118,7 @@ static void a_client_goes_on_with_the_next_leader(void **state)
 static void an_unknown_transport_is_refused(void **state)
 {
     struct probe_app *app = make_probe();
-    struct raft_server_config config = make_config(app, NULL);
+    struct raft_server_config config = make_config(app, nullptr);
     (void)state;
     config.transport = RAFT_TRANSPORT_COUNT;
     assert_int_equal(raft_server_check(&config, message, sizeof message), RAFT_INVALID);
@@ -134,5 +134,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_unknown_transport_is_refused, make_directory,
                                         remove_directory),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

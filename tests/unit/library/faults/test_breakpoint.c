@@ -311,7 +311,7 @@ static void the_manual_has_all_words(void **state)
     }
     for (uint32_t i = 0; i < 32; i++) {
         const char *name = raft_break_type_name(i);
-        assert_true(strcmp(name, "unknown") == 0 || strstr(page, name) != NULL);
+        assert_true(strcmp(name, "unknown") == 0 || strstr(page, name) != nullptr);
     }
 #define X(name, text) assert_non_null(strstr(page, "`" text "`"));
     RAFT_BREAK_FIELDS(X)
@@ -327,7 +327,7 @@ static void read_example(char *line)
     char message[400] = "";
     uint64_t id = 0;
     char *next = strstr(line, " --");
-    while (next != NULL) {
+    while (next != nullptr) {
         char *option = next + 3;
         *next = '\0';
         next = strstr(option, " --");
@@ -359,7 +359,7 @@ static void the_examples_of_the_manual_are_valid(void **state)
     assert_non_null(end);
     *end = '\0';
     char *line = strstr(page, "\n### Points");
-    while (line != NULL && (line = strstr(line, ": `")) != NULL) {
+    while (line != nullptr && (line = strstr(line, ": `")) != nullptr) {
         char example[200];
         line += 3;
         (void)snprintf(example, sizeof example, "%.*s", (int)strcspn(line, "`"), line);
@@ -431,5 +431,5 @@ int main(void)
         cmocka_unit_test(each_point_takes_only_the_parts_that_it_has),
         cmocka_unit_test(the_point_must_be_the_same_and_a_role_must_be_equal),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -42,7 +42,7 @@ static bool make(const char *command, struct raft_fault *fault)
 {
     static struct raft_fault_line line;
     char text[128];
-    const char *words[8] = {NULL};
+    const char *words[8] = {nullptr};
     uint32_t count = 0;
     site = (struct raft_fault_site){
         RAFT_FAULT_IN_NODES,
@@ -51,7 +51,7 @@ static bool make(const char *command, struct raft_fault *fault)
         &site.clients,
         .clients = {UINT64_C(1) << APP | UINT64_C(1) << JOB, {[JOB] = "job", [APP] = "app"}}};
     snprintf(text, sizeof text, "%s", command);
-    for (char *rest = text; rest != NULL;) {
+    for (char *rest = text; rest != nullptr;) {
         words[count++] = strsep(&rest, " ");
     }
     memset(&line, 0, sizeof line);
@@ -126,7 +126,7 @@ static void test_a_new_node_joins_the_side_with_most_nodes(void **state)
 static void test_a_story_gets_only_the_links_between_nodes(void **state)
 {
     struct raft_fault fault;
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     (void)state;
     assert_true(make("link app n1:n2 delay=1s", &fault));
@@ -145,5 +145,5 @@ int main(void)
         cmocka_unit_test(test_a_new_node_joins_the_side_with_most_nodes),
         cmocka_unit_test(test_a_story_gets_only_the_links_between_nodes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

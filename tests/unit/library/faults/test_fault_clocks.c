@@ -128,5 +128,5 @@ int main(void)
         cmocka_unit_test_setup(a_product_of_rates_stays_within_the_limits, clear),
         cmocka_unit_test(values_are_written_as_they_are_read),
         cmocka_unit_test(other_values_are_refused)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -287,5 +287,5 @@ int main(void)
         cmocka_unit_test(test_bad_links_hold_for_later_nodes),
         cmocka_unit_test(test_the_arguments_end_before_the_options),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -191,5 +191,5 @@ int main(void)
         TEST(the_event_of_a_fault_tells_what_is_cut_afterwards),
         TEST(a_link_to_later_nodes_alone_is_no_link_yet),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -136,5 +136,5 @@ int main(void)
         cmocka_unit_test(test_replace_removes_all_cuts),
         cmocka_unit_test(test_heal_by_node_removes_its_faults),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

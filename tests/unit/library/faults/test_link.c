@@ -79,10 +79,10 @@ static void test_printed_text_can_be_read(void **state)
     assert_string_equal(text, "loss=20% dup=0.5% reorder=0.0001% corrupt=100% delay=1.5ms "
                               "jitter=59999.999ms");
     struct raft_link again = {.quality = {0}};
-    for (char *word = text, *next = NULL; word != NULL; word = next) {
+    for (char *word = text, *next = nullptr; word != nullptr; word = next) {
         enum raft_link_quality quality;
         next = strchr(word, ' ');
-        if (next != NULL) {
+        if (next != nullptr) {
             *next++ = '\0';
         }
         char *value = strchr(word, '=');
@@ -337,5 +337,5 @@ int main(void)
         cmocka_unit_test(test_a_bad_link_is_not_cut),
         cmocka_unit_test(test_the_text_of_a_fault_contains_its_effect),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

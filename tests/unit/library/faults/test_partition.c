@@ -390,5 +390,5 @@ int main(void)
         cmocka_unit_test(test_shapes_that_cut_nothing_are_refused),
         cmocka_unit_test(test_wrong_arguments_are_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

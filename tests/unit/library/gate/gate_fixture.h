@@ -186,7 +186,7 @@ static inline int tear_down(void **state)
     return 0;
 }
 
-/* Adds a breakpoint: types and terms may be NULL. */
+/* Adds a breakpoint: types and terms may be nullptr. */
 static inline uint64_t add_break(struct fixture *f, const char *point, const char *types,
                                  const char *terms, const char *action)
 {
@@ -194,8 +194,8 @@ static inline uint64_t add_break(struct fixture *f, const char *point, const cha
     char message[400] = "";
     uint64_t id = 0;
     if (raft_break_read_point(&one, point, message, sizeof message) != RAFT_OK ||
-        (types != NULL && raft_break_read_types(&one, types, message, sizeof message)) ||
-        (terms != NULL && raft_break_read_terms(&one, terms, message, sizeof message)) ||
+        (types != nullptr && raft_break_read_types(&one, types, message, sizeof message)) ||
+        (terms != nullptr && raft_break_read_terms(&one, terms, message, sizeof message)) ||
         raft_break_read_action(&one, action, message, sizeof message) != RAFT_OK ||
         raft_breaks_add(&f->breaks, &one, &id, message, sizeof message) != RAFT_OK) {
         fail_msg("%s", message);

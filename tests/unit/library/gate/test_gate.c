@@ -186,7 +186,7 @@ static void held_messages_are_passed_lost_and_copied_by_hand(void **state)
 static void a_new_leader_that_stops_has_sent_nothing_yet(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "role=leader", NULL, NULL, "freeze");
+    add_break(f, "role=leader", nullptr, nullptr, "freeze");
     lead(f, 1);
     assert_int_equal(f->hits_count, 1);
     assert_string_equal(f->hits[0].text, "n1 becomes leader in term 1");
@@ -202,7 +202,7 @@ static void a_new_leader_that_stops_has_sent_nothing_yet(void **state)
 static void a_message_passed_through_a_closed_gate_may_hit_the_next_breakpoint(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "term=1", NULL, NULL, "freeze");
+    add_break(f, "term=1", nullptr, nullptr, "freeze");
     add_break(f, "before-process", "append", "last=2", "freeze");
     raft_gate_close(f->gate);
     receive_append(f, 0, 2, 0);
@@ -225,9 +225,9 @@ static void a_message_passed_through_a_closed_gate_may_hit_the_next_breakpoint(v
 static void a_step_does_not_stop_before_its_own_input(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "before-process", NULL, NULL, "freeze");
-    add_break(f, "timer", NULL, NULL, "freeze");
-    add_break(f, "before-send", "vote", NULL, "freeze");
+    add_break(f, "before-process", nullptr, nullptr, "freeze");
+    add_break(f, "timer", nullptr, nullptr, "freeze");
+    add_break(f, "before-send", "vote", nullptr, "freeze");
     raft_gate_close(f->gate);
     receive_append(f, 0, 2, 0);
     assert_true(raft_gate_pass(f->gate, next_of(f, RAFT_GATE_MESSAGE), RAFT_GATE_DELIVER));
@@ -250,7 +250,7 @@ static void a_step_does_not_stop_before_its_own_input(void **state)
 static void a_vote_waits_for_its_write_also_when_that_is_held(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "before-persist", NULL, NULL, "freeze");
+    add_break(f, "before-persist", nullptr, nullptr, "freeze");
     receive_vote(f, 2, 4);
     assert_int_equal(f->writes_count, 0);
     expect_counts(f, 0, 1, 0);
@@ -267,7 +267,7 @@ static void a_vote_waits_for_its_write_also_when_that_is_held(void **state)
 static void a_node_that_is_killed_before_its_write_has_not_voted(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "before-persist", NULL, NULL, "kill");
+    add_break(f, "before-persist", nullptr, nullptr, "kill");
     receive_vote(f, 2, 4);
     assert_int_equal(f->hits[0].action, RAFT_BREAK_KILL);
     stop_node(f);
@@ -280,7 +280,7 @@ static void a_node_that_is_killed_before_its_write_has_not_voted(void **state)
 static void an_acknowledgement_that_is_held_has_its_write_on_disk(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "before-send", "append_reply", NULL, "hold");
+    add_break(f, "before-send", "append_reply", nullptr, "hold");
     receive_append(f, 0, 2, 0);
     expect_counts(f, 0, 0, 0);
     complete(f);
@@ -295,7 +295,7 @@ static void entries_are_applied_one_at_a_time(void **state)
     struct fixture *f = *state;
     receive_append(f, 0, 4, 0);
     complete(f);
-    add_break(f, "before-apply", NULL, "applied=1", "freeze");
+    add_break(f, "before-apply", nullptr, "applied=1", "freeze");
     receive_append(f, 4, 0, 4);
     for (raft_index applied = 1; applied < 4; applied++) {
         assert_int_equal(status_of(f).applied, applied);
@@ -313,7 +313,7 @@ static void entries_are_applied_one_at_a_time(void **state)
 static void a_timer_that_was_stopped_passes_the_next_time(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "timer", NULL, NULL, "freeze");
+    add_break(f, "timer", nullptr, nullptr, "freeze");
     time_out(f);
     assert_int_equal(status_of(f).core.role, RAFT_ROLE_FOLLOWER);
     raft_gate_open(f->gate);
@@ -357,5 +357,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_timer_that_was_stopped_passes_the_next_time, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -8,7 +8,7 @@
 static unsigned count_replies(struct fixture *f, const char *point, const char *action)
 {
     const char *type = strcmp(point, "before-send") == 0 ? "vote_reply" : "vote";
-    add_break(f, point, type, NULL, action);
+    add_break(f, point, type, nullptr, action);
     receive_vote(f, 2, 4);
     complete(f);
     return f->sent_count;
@@ -75,7 +75,8 @@ static void a_held_message_waits_until_it_is_passed_by_hand(void **state)
 {
     struct fixture *f = *state;
     struct raft_gate_message held;
-    add_break(f, "before-send", NULL, NULL, "delay=20ms"); /* Its end does not end the hold. */
+    add_break(f, "before-send", nullptr, nullptr,
+              "delay=20ms"); /* Its end does not end the hold. */
     assert_int_equal(count_replies(f, "before-send", "hold"), 0);
     f->now += 20000;
     assert_int_equal(raft_gate_run(f->gate), UINT64_MAX);
@@ -105,7 +106,7 @@ static void a_mark_changes_nothing(void **state)
 static void nothing_leaves_a_node_that_is_killed(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "role=leader", NULL, NULL, "kill");
+    add_break(f, "role=leader", nullptr, nullptr, "kill");
     lead(f, 1);
     assert_int_equal(f->sent_count, 2); /* the requests for votes */
     assert_int_equal(f->hits[0].action, RAFT_BREAK_KILL);
@@ -114,8 +115,8 @@ static void nothing_leaves_a_node_that_is_killed(void **state)
 static void all_breakpoints_that_match_act(void **state)
 {
     struct fixture *f = *state;
-    add_break(f, "before-process", "vote", NULL, "mark");
-    add_break(f, "before-process", NULL, NULL, "freeze");
+    add_break(f, "before-process", "vote", nullptr, "mark");
+    add_break(f, "before-process", nullptr, nullptr, "freeze");
     assert_int_equal(count_replies(f, "before-process", "duplicate"), 0);
     assert_int_equal(f->hits_count, 3);
     assert_true(raft_gate_is_closed(f->gate));
@@ -128,7 +129,7 @@ static void all_breakpoints_that_match_act(void **state)
 static void skip_and_count_limit_the_hits(void **state)
 {
     struct fixture *f = *state;
-    uint64_t id = add_break(f, "before-process", "vote", NULL, "drop");
+    uint64_t id = add_break(f, "before-process", "vote", nullptr, "drop");
     assert_int_equal(f->breaks.list[0].id, id);
     f->breaks.list[0].skip = 2;
     f->breaks.list[0].count = 3;
@@ -173,10 +174,10 @@ static void a_client_over_http_is_stopped_but_never_dropped(void **state)
     static const struct raft_gate_input_ops ops = {.deliver = take_request, .drop = take_request};
     struct raft_gate_input request = {.ops = &ops, .kind = RAFT_GATE_REQUEST, .has_point = true};
     struct fixture *f = *state;
-    add_break(f, "before-process", "request", NULL, "drop");
+    add_break(f, "before-process", "request", nullptr, "drop");
     assert_true(raft_gate_give(f->gate, &request));
     assert_int_equal(f->hits_count, 0);
-    add_break(f, "before-process", "request", NULL, "freeze");
+    add_break(f, "before-process", "request", nullptr, "freeze");
     assert_false(raft_gate_give(f->gate, &request));
     assert_string_equal(f->hits[0].text, "n1 processes a request of a client");
     assert_int_equal(requests_given, 1);
@@ -204,5 +205,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_client_over_http_is_stopped_but_never_dropped, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -37,7 +37,7 @@ static void calls_wait_behind_a_held_write_and_keep_their_arguments(void **state
     const struct raft_entry entry = {.index = 6};
     raft_gate_wrap(gate, &ports);
     struct raft_writer *writer = ports.writer;
-    add_break(f, "before-persist", NULL, NULL, "freeze");
+    add_break(f, "before-persist", nullptr, nullptr, "freeze");
     writer->ops->submit(writer, 1, &(struct raft_log_write){.term = 4});
     writer->ops->read(writer, 11, 5, 7, 100);
     writer->ops->store(writer, &(struct raft_snapshot){.index = 8}, texts, 3);
@@ -62,7 +62,7 @@ static void calls_wait_behind_a_held_write_and_keep_their_arguments(void **state
     assert_true(call->number == 12 && call->snapshot.index == 9);
     assert_true(call->offset == 200 && call->bytes_max == 300);
     call = call->next;
-    assert_true(call->number == 2 && call->write.entries[0].index == 6 && call->next == NULL);
+    assert_true(call->number == 2 && call->write.entries[0].index == 6 && call->next == nullptr);
     raft_operation_free_all(&calls);
     raft_gate_destroy(&gate);
 }
@@ -83,7 +83,7 @@ static void an_outcome_says_what_the_log_has_done(void **state)
     for (size_t i = 0; i < 6; i++) {
         struct raft_operation *operation = raft_operation_make(kinds[i], 1);
         operation->error = i == 1 || i == 3 ? RAFT_IO : RAFT_OK;
-        raft_operation_deliver(operation, NULL, f->gate);
+        raft_operation_deliver(operation, nullptr, f->gate);
     }
     expect_held(f->gate, texts, 6);
 }
@@ -101,10 +101,10 @@ static void only_messages_count_as_unsent(void **state)
     struct fixture *f = *state;
     int count = 0;
     raft_gate_listen(f->gate, count_held, &count);
-    add_break(f, "before-send", NULL, NULL, "freeze");
+    add_break(f, "before-send", nullptr, nullptr, "freeze");
     time_out(f);
     complete(f);
-    raft_gate_listen(f->gate, NULL, NULL);
+    raft_gate_listen(f->gate, nullptr, nullptr);
     assert_int_equal(count, 2); /* one for each peer */
 }
 
@@ -126,7 +126,9 @@ static void messages_show_their_fields_and_what_is_unknown(void **state)
         {{.type = RAFT_MESSAGE_APPEND_REPLY,
           .append_reply = {.ok = true, .hint_index = RAFT_UNREAD}},
          "no term, accepts"},
-        {{.type = RAFT_MESSAGE_APPEND, .term = 3, .append = {7, RAFT_UNREAD, RAFT_UNREAD, 2, NULL}},
+        {{.type = RAFT_MESSAGE_APPEND,
+          .term = 3,
+          .append = {7, RAFT_UNREAD, RAFT_UNREAD, 2, nullptr}},
          "term 3, 2 after 7^-, commit -"},
         {{.type = RAFT_MESSAGE_VOTE_REPLY, .term = 3, .vote_reply = {.pre = true}},
          "term 3 pre, refused"},
@@ -157,7 +159,7 @@ static void a_hit_has_the_state_of_the_node(void **state)
     receive_append(f, 0, 4, 0);
     receive_append(f, 4, 1, 0);
     complete(f);
-    add_break(f, "before-apply", NULL, "commit=4 & applied=3 & last=5 & leader=n2", "mark");
+    add_break(f, "before-apply", nullptr, "commit=4 & applied=3 & last=5 & leader=n2", "mark");
     receive_append(f, 5, 0, 4);
     assert_int_equal(f->hits_count, 1);
     assert_int_equal(f->hits[0].moment.value, 4);
@@ -187,7 +189,7 @@ static void an_input_of_the_host_waits_only_for_its_own_stream(void **state)
     static const char tcp, udp;
     struct fixture *f = *state;
     struct raft_gate_input inputs[7];
-    const void *const streams[] = {&tcp, &udp, &tcp, &udp, &tcp, NULL, &udp};
+    const void *const streams[] = {&tcp, &udp, &tcp, &udp, &tcp, nullptr, &udp};
     raft_gate_close(f->gate);
     for (uint64_t i = 0; i < 7; i++) {
         inputs[i] = (struct raft_gate_input){.ops = &ops,
@@ -205,7 +207,7 @@ static void an_input_of_the_host_waits_only_for_its_own_stream(void **state)
     assert_true(raft_gate_pass(f->gate, inputs[0].id, RAFT_GATE_DELIVER));
     raft_gate_drop_stream(f->gate, &tcp);
     assert_string_equal(noted, "-1 3 0 -2 -4 ");
-    raft_gate_drop_stream(f->gate, NULL);
+    raft_gate_drop_stream(f->gate, nullptr);
     raft_gate_open(f->gate);
     assert_string_equal(noted, "-1 3 0 -2 -4 -6 5 ");
 }
@@ -239,8 +241,8 @@ static void delays_add_up_and_the_earliest_message_is_next(void **state)
 {
     struct fixture *f = *state;
     struct raft_gate_message next;
-    add_break(f, "before-process", NULL, NULL, "delay=1ms");
-    add_break(f, "before-process", "vote", NULL, "delay=2ms");
+    add_break(f, "before-process", nullptr, nullptr, "delay=1ms");
+    add_break(f, "before-process", "vote", nullptr, "delay=2ms");
     receive_vote(f, 3, 1);
     receive_append(f, 0, 0, 0);
     raft_gate_close(f->gate);
@@ -353,5 +355,5 @@ int main(void)
         TEST(a_failure_and_a_read_of_the_host_pass_a_closed_gate),
         TEST(a_held_packet_has_its_own_bytes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -35,7 +35,7 @@ static unsigned find_next(const struct fixture *f, unsigned from, raft_id to)
 
 static void compare_with_free_run(const struct fixture *f)
 {
-    void *state = NULL;
+    void *state = nullptr;
     set_up(&state);
     struct fixture *free_run = state;
     live(free_run);
@@ -88,7 +88,7 @@ static void stop_at_each(void **state, bool steps)
     for (size_t i = 0; i < RAFT_POINT_COUNT; i++) {
         set_up(state);
         struct fixture *f = *state;
-        add_break(f, rows[i].point, NULL, NULL, "freeze");
+        add_break(f, rows[i].point, nullptr, nullptr, "freeze");
         f->thaws = true;
         f->steps = steps;
         live(f);
@@ -119,5 +119,5 @@ int main(void)
         cmocka_unit_test(a_node_that_is_thawed_after_each_hit_loses_and_doubles_nothing),
         cmocka_unit_test(a_node_that_is_stepped_after_each_hit_loses_and_doubles_nothing),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

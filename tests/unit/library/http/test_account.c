@@ -56,7 +56,7 @@ static bool open_pair(struct pair *pair, size_t way)
     pair->client = socket(address.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_true(pair->client >= 0);
     assert_int_equal(connect(pair->client, &address.any, raft_endpoint_bytes(&address)), 0);
-    pair->server = accept(pair->listener, NULL, NULL);
+    pair->server = accept(pair->listener, nullptr, nullptr);
     assert_true(pair->server >= 0);
     return true;
 }
@@ -167,7 +167,7 @@ static void test_an_unconnected_socket_has_no_account(void **state)
     assert_int_equal(close(fd), 0);
 }
 
-/* Returns the pair if a search has failed, else NULL. */
+/* Returns the pair if a search has failed, else nullptr. */
 static void *search_often(void *context)
 {
     const struct pair *pair = context;
@@ -177,7 +177,7 @@ static void *search_often(void *context)
     for (int i = 0; diag >= 0 && is_found && i < 20000; i++) {
         is_found = raft_account_find(diag, pair->server, &uid);
     }
-    return (diag < 0 || close(diag) == 0) && is_found ? NULL : context;
+    return (diag < 0 || close(diag) == 0) && is_found ? nullptr : context;
 }
 
 /* A program may embed several nodes, each with HTTP on its own thread. */
@@ -185,10 +185,10 @@ static void test_two_threads_search_at_once(void **state)
 {
     struct pair pair;
     pthread_t thread;
-    void *failed = NULL;
+    void *failed = nullptr;
     (void)state;
     assert_true(open_pair(&pair, 0));
-    assert_int_equal(pthread_create(&thread, NULL, search_often, &pair), 0);
+    assert_int_equal(pthread_create(&thread, nullptr, search_often, &pair), 0);
     const void *failed_here = search_often(&pair);
     assert_int_equal(pthread_join(thread, &failed), 0);
     assert_null(failed);
@@ -206,5 +206,5 @@ int main(void)
         cmocka_unit_test(test_an_unconnected_socket_has_no_account),
         cmocka_unit_test(test_two_threads_search_at_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -61,9 +61,9 @@ static void a_page_must_have_the_origin_of_the_node(void **state)
 
 static void a_local_name_is_as_the_manual_says(void **state)
 {
-    static const char *const local[] = {
-        NULL,          "db:80",         "db.",         "192.0.2.1:80", "[::1]:80",
-        "a.localhost", "a.localdomain", "a.LOCAL.:80", "a.b.internal"};
+    static const char *const local[] = {nullptr,         "db:80",       "db.",
+                                        "192.0.2.1:80",  "[::1]:80",    "a.localhost",
+                                        "a.localdomain", "a.LOCAL.:80", "a.b.internal"};
     static const char *const other[] = {"0.0.0.0:80",        "[::]",
                                         "[::ffff:7f00:1]",   "a.example",
                                         "a.xlocal",          "a.local.example",
@@ -99,5 +99,5 @@ int main(void)
         cmocka_unit_test(a_local_name_is_as_the_manual_says),
         cmocka_unit_test(conditions_and_connection_options_are_read),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -50,7 +50,7 @@ static void test_a_request_is_read(void **state)
          "0123456789"},
         {"POST HTTPS://y HTTP/1.1\r\nHost: x\r\nB: a\r\nA: b\t\r\n\r\n", "POST", "/", "y", "b", ""},
         {"\r\nGET / HTTP/1.1\r\nHost:\r\n\r\n", "GET", "/", "", "", ""},
-        {"GET / HTTP/1.0\r\n\r\n", "GET", "/", NULL, "", ""},
+        {"GET / HTTP/1.0\r\n\r\n", "GET", "/", nullptr, "", ""},
         {"GET / HTTP/1.1\nHost: x\n\n", "GET", "/", "x", "", ""},
         {"GET http://y:2/b?c HTTP/1.1\r\nHost: x\r\n\r\n", "GET", "/b?c", "y:2", "", ""},
         {"GET http://[::1]?c HTTP/1.1\r\nHost: x\r\n\r\n", "GET", "/?c", "[::1]", "", ""},
@@ -71,10 +71,10 @@ static void test_a_request_is_read(void **state)
             assert_int_equal(reader.part, RAFT_HTTP_WHOLE);
             assert_string_equal(reader.method, cases[i].method);
             assert_string_equal(reader.target, cases[i].target);
-            const char *a = raft_http_find_header(&reader, "a", NULL);
-            assert_string_equal(a != NULL ? a : "", cases[i].a);
-            assert_string_equal(reader.body.data != NULL ? reader.body.data : "", cases[i].body);
-            if (cases[i].host == NULL) {
+            const char *a = raft_http_find_header(&reader, "a", nullptr);
+            assert_string_equal(a != nullptr ? a : "", cases[i].a);
+            assert_string_equal(reader.body.data != nullptr ? reader.body.data : "", cases[i].body);
+            if (cases[i].host == nullptr) {
                 assert_null(reader.host);
             } else {
                 assert_string_equal(reader.host, cases[i].host);
@@ -183,7 +183,7 @@ static void test_ambiguous_requests_are_refused(void **state)
             }
             assert_int_equal(reader.part, RAFT_HTTP_REFUSED);
             assert_int_equal(reader.refusal.code, wrong[i].code);
-            if (strstr(reader.refusal.reason, wrong[i].reason) == NULL) {
+            if (strstr(reader.refusal.reason, wrong[i].reason) == nullptr) {
                 fail_msg("%s: %s", wrong[i].text, reader.refusal.reason);
             }
             raft_http_reader_next(&reader);
@@ -336,5 +336,5 @@ int main(void)
         cmocka_unit_test(test_100_continue_is_not_sent_to_http_1_0_or_after_the_body_has_begun),
         cmocka_unit_test(test_a_body_may_have_thousands_of_chunks),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -24,7 +24,7 @@ static void assert_text(const struct raft_json *json, const char *expected)
 
 static struct raft_json *parse(const char *text)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char message[128] = "";
     assert_int_equal(raft_json_parse(text, strlen(text), &json, message, sizeof message), RAFT_OK);
     return json;
@@ -32,7 +32,7 @@ static struct raft_json *parse(const char *text)
 
 static void assert_refused(const char *text, enum raft_error expected, const char *part)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char message[128] = "";
     assert_int_equal(raft_json_parse(text, strlen(text), &json, message, sizeof message), expected);
     assert_null(json);
@@ -49,10 +49,10 @@ static void builds_in_order_of_insertion(void **state)
     raft_json_add_number(json, "nan", (double)NAN);
     raft_json_add_bool(json, "yes", true);
     raft_json_add_null(json, "nothing");
-    raft_json_add_string(json, "none", NULL);
+    raft_json_add_string(json, "none", nullptr);
     struct raft_json *list = raft_json_array();
-    raft_json_add_integer(list, NULL, 1);
-    raft_json_add_string(list, NULL, "two");
+    raft_json_add_integer(list, nullptr, 1);
+    raft_json_add_string(list, nullptr, "two");
     raft_json_add(json, "list", list);
     assert_text(json,
                 "{\"zeta\":\"a \\\"quoted\\\" word\",\"alpha\":9223372036854775807,\"ms\":0.1,"
@@ -67,11 +67,11 @@ static void replaces_bytes_that_are_not_utf8(void **state)
 {
     (void)state;
     struct raft_json *json = raft_json_array();
-    raft_json_add_string(json, NULL, "gr\xc3\xbc\xc3\x9f");
-    raft_json_add_string(json, NULL, "a\xff\x62");
-    raft_json_add_string(json, NULL, "cut \xe2\x82");
-    raft_json_add_string(json, NULL, "\xc0\x80 \xed\xa0\x80");
-    raft_json_add_string(json, NULL, "\xf0\x9f\x98\x80\xf4\x90\x80\x80");
+    raft_json_add_string(json, nullptr, "gr\xc3\xbc\xc3\x9f");
+    raft_json_add_string(json, nullptr, "a\xff\x62");
+    raft_json_add_string(json, nullptr, "cut \xe2\x82");
+    raft_json_add_string(json, nullptr, "\xc0\x80 \xed\xa0\x80");
+    raft_json_add_string(json, nullptr, "\xf0\x9f\x98\x80\xf4\x90\x80\x80");
     assert_text(json,
                 "[\"gr\xc3\xbc\xc3\x9f\",\"a\xef\xbf\xbd\x62\",\"cut \xef\xbf\xbd\xef\xbf\xbd\","
                 "\"\xef\xbf\xbd\xef\xbf\xbd \xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd\","
@@ -93,7 +93,7 @@ static void reads_missing_values_as_defaults(void **state)
     assert_true(raft_json_bool(json, "missing", true));
     assert_null(raft_json_get(json, "missing"));
     assert_null(raft_json_take(json, "missing"));
-    assert_null(raft_json_take(NULL, "missing"));
+    assert_null(raft_json_take(nullptr, "missing"));
     struct raft_json *taken = raft_json_take(json, "x");
     assert_int_equal(raft_json_kind(taken), RAFT_JSON_NUMBER);
     assert_null(raft_json_get(json, "x"));
@@ -110,7 +110,7 @@ static void reads_missing_values_as_defaults(void **state)
     assert_int_equal(raft_json_kind(raft_json_get(json, "x")), RAFT_JSON_NUMBER);
     assert_int_equal(raft_json_kind(raft_json_get(json, "n")), RAFT_JSON_INTEGER);
     assert_int_equal(raft_json_kind(raft_json_get(json, "b")), RAFT_JSON_BOOL);
-    assert_int_equal(raft_json_kind(NULL), RAFT_JSON_NONE);
+    assert_int_equal(raft_json_kind(nullptr), RAFT_JSON_NONE);
     raft_json_free(&json);
 }
 
@@ -120,8 +120,8 @@ static void returns_defaults_for_values_that_are_no_objects(void **state)
     struct raft_json *json = parse("[1]");
     assert_null(raft_json_get(json, "key"));
     assert_int_equal(raft_json_integer(json, "key", 9), 9);
-    assert_int_equal(raft_json_integer(NULL, "key", 9), 9);
-    assert_string_equal(raft_json_string(NULL, "key", "none"), "none");
+    assert_int_equal(raft_json_integer(nullptr, "key", 9), 9);
+    assert_string_equal(raft_json_string(nullptr, "key", "none"), "none");
     raft_json_free(&json);
 }
 
@@ -144,7 +144,7 @@ static void limits_size_and_depth(void **state)
     memset(nested + 65, ']', 65);
     nested[130] = 0;
     assert_refused(nested, RAFT_MALFORMED, "deeper than 64");
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char message[128];
     assert_int_equal(raft_json_parse(nested + 1, 128, &json, message, sizeof message), RAFT_OK);
     raft_json_free(&json);
@@ -171,7 +171,7 @@ static void prints_with_and_without_indentation(void **state)
 {
     (void)state;
     struct raft_json *json = parse("{\"a\":[1]}");
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *file = open_memstream(&text, &bytes);
     raft_json_print(json, file, false);
@@ -190,7 +190,7 @@ static void names_the_keys_in_their_order(void **state)
     assert_string_equal(raft_json_key(json, 1), "a");
     assert_null(raft_json_key(json, 2));
     assert_null(raft_json_key(raft_json_get(json, "a"), 0));
-    assert_null(raft_json_key(NULL, 0));
+    assert_null(raft_json_key(nullptr, 0));
     raft_json_free(&json);
 }
 
@@ -204,7 +204,7 @@ static void assert_quoted(const char *bytes, size_t count, const char *expected)
 static void quotes_any_bytes(void **state)
 {
     (void)state;
-    assert_quoted(NULL, 0, "\"\"");
+    assert_quoted(nullptr, 0, "\"\"");
     assert_quoted("a \"b\"\\\n/", 8, "\"a \\\"b\\\"\\\\\\n/\"");
     assert_quoted("a\0b", 3, "\"a\\u0000b\"");
     assert_quoted("\xc3\xa9", 2, "\"\xc3\xa9\"");
@@ -217,12 +217,12 @@ static void an_unknown_value_is_null_and_a_count_is_never_negative(void **state)
     struct raft_json *list = raft_json_array();
     struct raft_json *more = parse("[{\"b\":1,\"a\":2}]");
     (void)state;
-    raft_json_add_known(list, NULL, false, 5);
-    raft_json_add_known(list, NULL, true, 0);
-    raft_json_add_id(list, NULL, 'n', 0);
-    raft_json_add_id(list, NULL, 'f', 12);
-    raft_json_add_count(list, NULL, UINT64_C(1) << 63);
-    raft_json_add_bytes(list, NULL, "a\0b", 3);
+    raft_json_add_known(list, nullptr, false, 5);
+    raft_json_add_known(list, nullptr, true, 0);
+    raft_json_add_id(list, nullptr, 'n', 0);
+    raft_json_add_id(list, nullptr, 'f', 12);
+    raft_json_add_count(list, nullptr, UINT64_C(1) << 63);
+    raft_json_add_bytes(list, nullptr, "a\0b", 3);
     raft_json_extend(list, more);
     char *text = raft_json_text_sorted(list);
     assert_string_equal(
@@ -235,7 +235,7 @@ static void an_integer_beyond_64_bits_is_refused_or_a_number(void **state)
 {
     const struct raft_span text = {"9223372036854775808", 19};
     struct raft_json_mistake mistake;
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     (void)state;
     assert_int_equal(raft_json_read(text, true, &json, &mistake), RAFT_TOO_LARGE);
     assert_int_equal(raft_json_read(text, false, &json, &mistake), RAFT_OK);
@@ -254,7 +254,7 @@ static void many_flat_values_are_not_deep(void **state)
     struct raft_json *json = parse(text);
     assert_text(json, text);
     assert_int_equal(raft_json_kind(raft_json_at(json, 140)), RAFT_JSON_BOOL);
-    raft_json_add_number(json, NULL, (double)INFINITY);
+    raft_json_add_number(json, nullptr, (double)INFINITY);
     assert_int_equal(raft_json_kind(raft_json_at(json, 142)), RAFT_JSON_NULL);
     raft_json_free(&json);
     for (int i = 0; i < 65; i++) {
@@ -280,5 +280,5 @@ int main(void)
         cmocka_unit_test(an_integer_beyond_64_bits_is_refused_or_a_number),
         cmocka_unit_test(many_flat_values_are_not_deep),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -59,7 +59,7 @@ static inline int teardown(void **state)
     struct fixture *fixture = *state;
     raft_log_close(&fixture->log);
     DIR *directory = opendir(fixture->directory);
-    for (struct dirent *file = readdir(directory); file != NULL; file = readdir(directory)) {
+    for (struct dirent *file = readdir(directory); file != nullptr; file = readdir(directory)) {
         if (file->d_name[0] != '.') {
             assert_int_equal(unlinkat(dirfd(directory), file->d_name, 0), 0);
         }

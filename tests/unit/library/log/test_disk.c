@@ -66,5 +66,5 @@ int main(void)
         cmocka_unit_test(a_network_file_system_is_named),
         cmocka_unit_test_setup_teardown(a_log_there_gives_one_warning, setup, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

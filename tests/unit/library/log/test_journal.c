@@ -94,7 +94,7 @@ static void a_journal_in_use_can_be_read(void **state)
     pid_t child = fork();
     if (child == 0) {
         close(done[1]);
-        fixture->log = NULL; /* the parent's */
+        fixture->log = nullptr; /* the parent's */
         int code = read_beside(fixture, done[0]);
         if (code != 0) {
             fprintf(stderr, "step %d: %s\n", code, fixture->message);
@@ -128,7 +128,7 @@ static void a_new_journal_has_whole_blocks(void **state)
     assert_int_equal(about.st_size, 11 * BLOCK);
 }
 
-/* The first entry of a leader is empty. A build with sanitizers ends if it is copied to NULL. */
+/* The first entry of a leader is empty. A build with sanitizers ends if it is copied to nullptr. */
 static void an_empty_entry_is_read_from_the_journal(void **state)
 {
     struct fixture *fixture = *state;
@@ -350,5 +350,5 @@ int main(void)
         CASE(a_reader_notices_that_the_journal_was_copied_meanwhile),
         CASE(a_journal_that_cannot_be_made_is_tried_again_much_later),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -463,5 +463,5 @@ int main(void)
         CASE(two_gaps_are_one_loss_and_a_reader_knows_what_it_cannot_check),
         CASE(a_frame_that_is_damaged_after_its_write_is_not_read),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -286,5 +286,5 @@ int main(void)
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(a_store_of_the_first_format_is_refused, setup, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

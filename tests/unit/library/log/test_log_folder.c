@@ -38,7 +38,7 @@ static int open_log(void **state)
     (void)snprintf(path, sizeof path, "%s/home/n1", top);
     const struct raft_log_lmdb_options options = {
         .directory = path, .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
     return 0;
 }
@@ -136,7 +136,7 @@ static void a_relative_path_stays_valid_after_chdir(void **state)
     raft_log_close(&opened);
     assert_int_equal(mkdir("n1", 0700), 0);
     assert_int_equal(chdir("home"), 0);
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
     assert_int_equal(chdir(top), 0);
     use_journal();
@@ -173,5 +173,5 @@ int main(void)
         TEST(a_relative_path_stays_valid_after_chdir),
         TEST(a_compaction_in_a_deleted_store_fails),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

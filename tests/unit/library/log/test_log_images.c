@@ -295,7 +295,7 @@ static void make_oversized(struct fixture *fixture)
 static void space_is_given_back_unless_this_process_reads_the_file(void **state)
 {
     struct fixture *fixture = *state;
-    struct fixture reader = {.log = NULL};
+    struct fixture reader = {.log = nullptr};
     struct raft_log_identity owner;
     bool is_checked;
     make_oversized(fixture);
@@ -388,5 +388,5 @@ int main(void)
         TEST(space_is_reserved_in_advance_as_far_as_it_is_there),
         TEST(a_large_entry_raises_the_format),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

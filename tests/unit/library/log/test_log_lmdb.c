@@ -160,7 +160,7 @@ static int break_files(const char *directory)
         char path[256] = "";
         (void)snprintf(name, sizeof name, "/proc/self/fd/%d", fd);
         ssize_t bytes = readlink(name, path, sizeof path - 1);
-        if (bytes > 0 && strstr(path, directory) != NULL && strstr(path, "lock") == NULL) {
+        if (bytes > 0 && strstr(path, directory) != nullptr && strstr(path, "lock") == nullptr) {
             int reader = open(path, O_RDONLY | O_CLOEXEC);
             broken += reader >= 0 && dup2(reader, fd) == fd;
             (void)close(reader);
@@ -200,7 +200,7 @@ static int limit_memory(struct fixture *fixture)
     struct rlimit limit = {.rlim_cur = 1UL << 30, .rlim_max = RLIM_INFINITY};
     unsigned long pages = 0;
     FILE *sizes = fopen("/proc/self/statm", "re");
-    if (sizes == NULL || fscanf(sizes, "%lu", &pages) != 1 || fclose(sizes) != 0) {
+    if (sizes == nullptr || fscanf(sizes, "%lu", &pages) != 1 || fclose(sizes) != 0) {
         return 1;
     }
     if (pages * (unsigned long)getpagesize() >
@@ -352,7 +352,7 @@ static int read_beside(struct fixture *fixture)
     raft_log_close(&fixture->log);
     fixture->options.read_only = false;
     int code = open_log(fixture) == RAFT_BUSY ? 0 : 4;
-    return held != NULL ? code : 5;
+    return held != nullptr ? code : 5;
 }
 
 static void a_store_in_use_can_be_read(void **state)
@@ -372,8 +372,8 @@ static off_t find_bytes(const char *path, off_t from, const void *bytes, size_t 
     ssize_t size = read(fd, file, sizeof file);
     close(fd);
     const char *found =
-        size > from ? memmem(file + from, (size_t)(size - from), bytes, count) : NULL;
-    return found == NULL ? -1 : (off_t)(found - file);
+        size > from ? memmem(file + from, (size_t)(size - from), bytes, count) : nullptr;
+    return found == nullptr ? -1 : (off_t)(found - file);
 }
 
 /* Flips one bit in each copy of these bytes, also in old pages. */
@@ -445,11 +445,11 @@ static void descriptors_close_on_exec(void **state)
     unsigned closed = 0;
     open_and_load(fixture);
     DIR *directory = opendir("/proc/self/fd");
-    while ((entry = readdir(directory)) != NULL) {
+    while ((entry = readdir(directory)) != nullptr) {
         char target[256] = "";
         ssize_t bytes = readlinkat(dirfd(directory), entry->d_name, target, sizeof target - 1);
-        if (bytes > 0 && strstr(target, fixture->directory) != NULL) {
-            int fd = (int)strtol(entry->d_name, NULL, 10);
+        if (bytes > 0 && strstr(target, fixture->directory) != nullptr) {
+            int fd = (int)strtol(entry->d_name, nullptr, 10);
             closed += (fcntl(fd, F_GETFD) & FD_CLOEXEC) != 0;
             seen++;
         }
@@ -460,7 +460,7 @@ static void descriptors_close_on_exec(void **state)
 }
 
 #define CASE(test)    cmocka_unit_test_setup_teardown(test, setup, teardown)
-#define JOURNAL(test) {#test " (journal)", test, setup_journal, teardown, NULL}
+#define JOURNAL(test) {#test " (journal)", test, setup_journal, teardown, nullptr}
 
 /* Only the magic number and the version in the first page tell the two formats apart. */
 static void a_file_of_another_lmdb_is_named_as_that(void **state)
@@ -507,5 +507,5 @@ int main(void)
         JOURNAL(a_store_in_use_can_be_read),
         JOURNAL(descriptors_close_on_exec),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

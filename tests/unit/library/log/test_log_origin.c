@@ -29,7 +29,7 @@ static void run(const char *command)
     int status = -1;
     pid_t pid = fork();
     if (pid == 0) {
-        execl("/bin/sh", "sh", "-ec", command, (char *)NULL);
+        execl("/bin/sh", "sh", "-ec", command, (char *)nullptr);
         _exit(127);
     }
     assert_int_equal(waitpid(pid, &status, 0), pid);
@@ -49,7 +49,7 @@ static uint64_t start(void)
         .directory = "n1", .identity = {.cluster = 1, .node = 1}, .journal_bytes = 65536};
     struct raft_log_label label = {.folder = FIRST_ID};
     struct raft_log_state state;
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &state), RAFT_OK);
     run(before_journal);
@@ -150,7 +150,7 @@ static void a_lost_database_is_no_new_store(void **state)
         assert_non_null(strstr(message, losses[i / 2][1]));
     }
     run("rm n1/journal");
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
 }
 
 static void a_crashed_store_without_last_write_is_a_copy(void **state)
@@ -228,13 +228,13 @@ static void a_compaction_that_starts_the_journal_renews_the_origin(void **state)
     struct raft_log_state ignored;
     (void)state;
     run("rm n1/*");
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
     assert_int_equal(raft_log_write(opened, &write, 1), RAFT_OK);
     run("mkdir n1/origin.0");
     const struct raft_log_journal *log = (const struct raft_log_journal *)opened;
-    while (log->journal == NULL) {
+    while (log->journal == nullptr) {
         assert_int_equal(raft_log_write(opened, &write, 1), RAFT_INVALID);
         raft_worker_wait(log->worker);
     }
@@ -265,7 +265,7 @@ static void write_around_a_copy(void)
                                                   .identity = {.cluster = 1, .node = 1}};
     struct raft_log_state state;
     run("rm -rf n1/journal backup");
-    assert_int_equal(raft_log_journal_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &state), RAFT_OK);
     run("cp -a n1 backup");
     const struct raft_log_write write = {.term = state.term + 1};
@@ -296,7 +296,7 @@ static void a_temporary_store_is_a_new_copy_each_time(void **state)
     struct raft_log_state ignored;
     (void)state;
     run("mkdir backup");
-    assert_int_equal(raft_log_lmdb_open(&options, &opened, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_lmdb_open(&options, &opened, nullptr, 0), RAFT_OK);
     assert_int_equal(raft_log_label(opened, &label), RAFT_OK);
     assert_int_equal(raft_log_load(opened, &ignored), RAFT_OK);
     raft_log_close(&opened);
@@ -325,5 +325,5 @@ int main(void)
         TEST(a_store_without_a_journal_notices_older_files),
         TEST(a_temporary_store_is_a_new_copy_each_time),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,7 +13,7 @@
 
 static MDB_env *open_env(const char *directory)
 {
-    MDB_env *env = NULL;
+    MDB_env *env = nullptr;
     assert_int_equal(mdb_env_create(&env), 0);
     assert_int_equal(mdb_env_set_maxdbs(env, 8), 0);
     assert_int_equal(mdb_env_open(env, directory, MDB_RDONLY, 0600), 0);
@@ -27,8 +27,8 @@ static void kill_a_reader(const char *directory)
     assert_int_equal(pipe(ready), 0);
     pid_t reader = fork();
     if (reader == 0) {
-        MDB_txn *txn = NULL;
-        bool is_reading = mdb_txn_begin(open_env(directory), NULL, MDB_RDONLY, &txn) == 0;
+        MDB_txn *txn = nullptr;
+        bool is_reading = mdb_txn_begin(open_env(directory), nullptr, MDB_RDONLY, &txn) == 0;
         (void)!write(ready[1], is_reading ? "y" : "n", 1);
         pause();
         _exit(0);
@@ -36,7 +36,7 @@ static void kill_a_reader(const char *directory)
     assert_int_equal(read(ready[0], &byte, 1), 1);
     assert_int_equal(byte, 'y');
     assert_int_equal(kill(reader, SIGKILL), 0);
-    assert_int_equal(waitpid(reader, NULL, 0), reader);
+    assert_int_equal(waitpid(reader, nullptr, 0), reader);
     close(ready[0]);
     close(ready[1]);
 }
@@ -65,7 +65,7 @@ static int find_lock(struct fixture *fixture)
     char path[128];
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     (void)snprintf(path, sizeof path, "%s/lock.mdb", fixture->directory);
-    fixture->log = NULL; /* It is the parent's. */
+    fixture->log = nullptr; /* It is the parent's. */
     int fd = open(path, O_RDWR | O_CLOEXEC);
     return fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK ? 0 : 1;
 }
@@ -73,13 +73,13 @@ static int find_lock(struct fixture *fixture)
 static struct raft_log *open_reader(struct fixture *fixture, enum raft_error expected)
 {
     struct raft_log_lmdb_options options = fixture->options;
-    struct raft_log *reader = NULL;
+    struct raft_log *reader = nullptr;
     struct raft_log_state found;
     options.read_only = true;
     assert_int_equal(
         raft_log_journal_open(&options, &reader, fixture->message, sizeof fixture->message),
         expected);
-    if (reader != NULL) {
+    if (reader != nullptr) {
         assert_int_equal(raft_log_load(reader, &found), RAFT_OK);
         assert_int_equal(found.last, fixture->state.last);
     }
@@ -115,7 +115,7 @@ static void a_fixed_log_keeps_what_its_node_truncates(void **state)
     struct fixture *fixture = *state;
     const struct raft_log_write cut = {.term = 2, .truncate = 1};
     struct raft_log_identity owner;
-    struct raft_log *fixed = NULL;
+    struct raft_log *fixed = nullptr;
     bool is_checked = false;
     char message[256];
     open_and_load(fixture);
@@ -139,8 +139,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_log_can_be_read_in_the_process_that_writes_it, setup,
                                         teardown),
         {"a_log_can_be_read_in_the_process_that_writes_it (journal)",
-         a_log_can_be_read_in_the_process_that_writes_it, setup_journal, teardown, NULL},
+         a_log_can_be_read_in_the_process_that_writes_it, setup_journal, teardown, nullptr},
         cmocka_unit_test_setup_teardown(a_fixed_log_keeps_what_its_node_truncates, setup, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -44,7 +44,7 @@ static bool enter_namespace(void)
 /* Mounts a small disk on the directory. Returns false if this user may not do that. */
 static bool mount_disk(struct fixture *fixture, const char *size)
 {
-    if (!enter_namespace() || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) != 0 ||
+    if (!enter_namespace() || mount("none", "/", "none", MS_REC | MS_PRIVATE, nullptr) != 0 ||
         mount("tmpfs", fixture->directory, "tmpfs", 0, size) != 0) {
         return false;
     }
@@ -59,7 +59,7 @@ static bool open_disk(struct fixture *fixture)
     }
 
     const struct raft_log_journal *log = raft_log_journal_find(fixture->log);
-    return (log != NULL && log->is_active) == fixture->has_journal;
+    return (log != nullptr && log->is_active) == fixture->has_journal;
 }
 
 static uint64_t count_frames(const struct fixture *fixture)
@@ -254,7 +254,7 @@ static int start_without_space(struct fixture *fixture)
         return step;
     }
     if (open_log(fixture) != RAFT_FULL ||
-        strstr(fixture->message, ": a node needs up to 8 MB to start") == NULL) {
+        strstr(fixture->message, ": a node needs up to 8 MB to start") == nullptr) {
         return 3;
     }
     bool is_started = ftruncate(open_ballast(fixture->directory), 0) == 0 && open_disk(fixture);
@@ -379,7 +379,7 @@ static void a_first_start_without_space_leaves_no_damage(void **state)
 #define BOTH(test)                                                                                 \
     cmocka_unit_test_setup_teardown(test, setup, teardown),                                        \
     {                                                                                              \
-        #test " (journal)", test, setup_journal, teardown, NULL                                    \
+        #test " (journal)", test, setup_journal, teardown, nullptr                                 \
     }
 
 /* Another writer takes the space that was given back. */
@@ -539,7 +539,7 @@ static bool store_image(struct fixture *fixture, raft_index index, uint64_t byte
 {
     const struct raft_snapshot snapshot = {.index = index, .term = 1, .bytes = bytes};
     char *image = calloc(1, bytes);
-    bool is_stored = image != NULL && append_one(fixture->log, index, 1, BYTES) == RAFT_OK &&
+    bool is_stored = image != nullptr && append_one(fixture->log, index, 1, BYTES) == RAFT_OK &&
                      commit(fixture->log, index) == RAFT_OK;
     for (uint64_t done = 0; is_stored && done < bytes;) {
         is_stored = raft_log_prepare(fixture->log, &snapshot, image, &done) == RAFT_OK;
@@ -699,5 +699,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_start_without_space_names_the_cause, setup_journal,
                                         teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -105,7 +105,7 @@ static void the_folders_above_a_new_store_are_synced(void **state)
         raft_log_close(&fixture->log);
     }
     DIR *folder = opendir(inner);
-    for (struct dirent *file = readdir(folder); file != NULL; file = readdir(folder)) {
+    for (struct dirent *file = readdir(folder); file != nullptr; file = readdir(folder)) {
         (void)unlinkat(dirfd(folder), file->d_name, 0);
     }
     assert_int_equal(closedir(folder) | rmdir(inner), 0);
@@ -169,5 +169,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(last_write_is_made_again_after_an_error, setup_journal,
                                         teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

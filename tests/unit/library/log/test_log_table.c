@@ -160,8 +160,8 @@ static void the_database_of_another_program_is_refused(void **state)
     MDB_dbi dbi;
     assert_int_equal(mdb_env_create(&env), 0);
     assert_int_equal(mdb_env_open(env, fixture->directory, 0, 0600), 0);
-    assert_int_equal(mdb_txn_begin(env, NULL, 0, &txn), 0);
-    assert_int_equal(mdb_dbi_open(txn, NULL, 0, &dbi), 0);
+    assert_int_equal(mdb_txn_begin(env, nullptr, 0, &txn), 0);
+    assert_int_equal(mdb_dbi_open(txn, nullptr, 0, &dbi), 0);
     assert_int_equal(mdb_put(txn, dbi, &text, &text, 0), 0);
     assert_int_equal(mdb_txn_commit(txn), 0);
     mdb_env_close(env);
@@ -187,9 +187,9 @@ static void a_store_whose_records_contradict_each_other_is_refused(void **state)
     } rows[] = {{2, 2, 2, true},  {2, 5, 5, true},  {3, 3, 4, true},  {7, 7, 7, true},
                 {1, 2, 2, false}, {2, 2, 6, false}, {3, 2, 4, false}, {2, 4, 3, false}};
     struct fixture *fixture = *state;
-    const struct raft_entry entries[] = {{3, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                         {4, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                         {5, 1, RAFT_ENTRY_NOOP, 0, NULL}};
+    const struct raft_entry entries[] = {{3, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                         {4, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                         {5, 1, RAFT_ENTRY_NOOP, 0, nullptr}};
     const struct raft_log_write write = {.term = 1,
                                          .install = &(struct raft_snapshot){2, 1, 1, 0},
                                          .image = "x",
@@ -284,5 +284,5 @@ int main(void)
         CASE(a_running_store_takes_only_the_id_of_its_original),
         CASE(last_write_has_the_newest_frame_and_shows_a_later_change),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -64,13 +64,13 @@ static void compare_contents(struct raft_log *const logs[2], const struct raft_l
 static void compare_reader(struct fixture *fixture, struct raft_log *twin)
 {
     struct raft_log_lmdb_options options = fixture->options;
-    struct raft_log *logs[2] = {NULL, twin};
+    struct raft_log *logs[2] = {nullptr, twin};
     struct raft_run runs[2][READ_MAX] = {{{0}}};
     raft_index configs[2][READ_MAX] = {{0}};
     uint32_t counts[2][2];
     options.read_only = true;
     raft_worker_wait(((struct raft_log_journal *)fixture->log)->worker);
-    assert_int_equal(raft_log_journal_open(&options, &logs[0], NULL, 0), RAFT_OK);
+    assert_int_equal(raft_log_journal_open(&options, &logs[0], nullptr, 0), RAFT_OK);
     const struct raft_log_state found = load(logs[0]);
     const struct raft_log_state state = load(twin);
     assert_true(found.term == state.term && found.vote == state.vote &&
@@ -207,5 +207,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_journal_and_its_readers_agree_with_a_log_in_memory,
                                         setup_journal, teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -48,5 +48,5 @@ static void without_a_thread_the_caller_runs_the_task(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(without_a_thread_the_caller_runs_the_task)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

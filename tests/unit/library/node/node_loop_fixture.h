@@ -20,7 +20,7 @@ enum { SENT_MAX = 256, T = 100 * 1000, WRITES_MAX = 64 };
 
 struct fixture {
     struct raft_writer writer;                         /* first: the port */
-    void (*adjust)(struct raft_node_options *options); /* before build(); may be NULL */
+    void (*adjust)(struct raft_node_options *options); /* before build(); may be nullptr */
     struct raft_log *log;
     struct raft_comms *comms;
     struct raft_app *app;
@@ -137,10 +137,10 @@ static inline void build(struct fixture *f, uint32_t voters, size_t tail_bytes_m
     struct raft_node_options options = choose_node_options(voters, T);
     options.tail_bytes_max = tail_bytes_max;
     options.clients_max = 4;
-    if (f->adjust != NULL) {
+    if (f->adjust != nullptr) {
         f->adjust(&options);
     }
-    if (f->log == NULL) {
+    if (f->log == nullptr) {
         f->log = raft_log_memory_open(&identity);
     }
     f->writer.ops = &writer_ops;
@@ -156,7 +156,7 @@ static inline int set_up(void **state)
 {
     struct fixture *f = calloc(1, sizeof *f);
     *state = f;
-    return f == NULL;
+    return f == nullptr;
 }
 
 static inline int tear_down(void **state)
@@ -202,7 +202,7 @@ static inline struct raft_span put_command(const char *value)
     return (struct raft_span){bytes, raft_kv_encode(&command, bytes, sizeof bytes)};
 }
 
-/* Returns the newest packet of a kind and, for messages, of a type; NULL if there is none. */
+/* Returns the newest packet of a kind and, for messages, of a type; nullptr if there is none. */
 static inline const struct raft_packet *
 find_sent(const struct fixture *f, enum raft_packet_kind kind, enum raft_message_type type)
 {
@@ -212,13 +212,13 @@ find_sent(const struct fixture *f, enum raft_packet_kind kind, enum raft_message
             return packet;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static inline const struct raft_reply *find_reply(const struct fixture *f)
 {
     const struct raft_packet *packet = find_sent(f, RAFT_PACKET_REPLY, RAFT_MESSAGE_VOTE);
-    return packet == NULL ? NULL : &packet->reply;
+    return packet == nullptr ? nullptr : &packet->reply;
 }
 
 /* Makes the node the leader of a cluster of three by a vote of node 2. */
@@ -248,7 +248,7 @@ static inline void lead(struct fixture *f)
 /* Node 2 acknowledges the newest append that it has received. */
 static inline void acknowledge(struct fixture *f)
 {
-    const struct raft_packet *newest = NULL;
+    const struct raft_packet *newest = nullptr;
     for (unsigned i = 0; i < f->sent_count; i++) {
         if (f->sent[i].kind == RAFT_PACKET_MESSAGE && f->sent[i].to == 2 &&
             f->sent[i].message.type == RAFT_MESSAGE_APPEND) {

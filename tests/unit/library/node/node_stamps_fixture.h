@@ -48,14 +48,14 @@ static inline int end(void **state)
 {
     void *old = f;
     (void)state;
-    f = NULL;
-    return old != NULL ? tear_down(&old) : 0;
+    f = nullptr;
+    return old != nullptr ? tear_down(&old) : 0;
 }
 
 static inline void begin(uint32_t founders, struct raft_node_options options)
 {
     void *state;
-    assert_int_equal(end(NULL) | set_up(&state), 0);
+    assert_int_equal(end(nullptr) | set_up(&state), 0);
     f = state;
     f->adjust = adjust;
     wanted = options;

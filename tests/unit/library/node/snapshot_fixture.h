@@ -181,7 +181,7 @@ static inline void build(struct fixture *f, uint32_t voters, uint32_t every)
     struct raft_node_options options = choose_node_options(voters, T);
     options.snapshot_every = every;
     options.snapshot_trailing = 2;
-    if (f->log == NULL) {
+    if (f->log == nullptr) {
         f->log = raft_log_memory_open(&identity);
     }
     f->writer.ops = &writer_ops;
@@ -207,7 +207,7 @@ static inline void destroy(struct fixture *f)
 static inline int set_up(void **state)
 {
     *state = calloc(1, sizeof(struct fixture));
-    return *state == NULL;
+    return *state == nullptr;
 }
 
 static inline int tear_down(void **state)
@@ -281,10 +281,10 @@ static inline void deliver(struct fixture *f, struct raft_packet packet)
     raft_comms_memory_deliver(f->comms, &packet, &peer);
 }
 
-/* Returns the newest packet of a kind, or NULL if none was sent since the last call. */
+/* Returns the newest packet of a kind, or nullptr if none was sent since the last call. */
 static inline const struct raft_packet *take_sent(struct fixture *f, enum raft_packet_kind kind)
 {
-    const struct raft_packet *found = NULL;
+    const struct raft_packet *found = nullptr;
     for (unsigned i = 0; i < f->sent_count; i++) {
         if (f->sent[i].kind == kind) {
             found = &f->sent[i];

@@ -24,7 +24,7 @@ static bool says(const struct raft_advice_node *node, enum raft_wait_kind kind, 
     char text[RAFT_ADVICE_TEXT];
     raft_node_advice(&(struct raft_node_wait){kind, 3}, node, text);
     assert_in_range(strlen(text), 1, RAFT_ADVICE_TEXT - 2);
-    return strstr(text, part) != NULL;
+    return strstr(text, part) != nullptr;
 }
 
 static void each_advice_is_complete_with_a_long_path(void **state)
@@ -86,5 +86,5 @@ int main(void)
         cmocka_unit_test(a_node_offers_to_vouch_only_for_its_own_folder),
         cmocka_unit_test(a_path_is_quoted_and_never_cut),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

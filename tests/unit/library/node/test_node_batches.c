@@ -29,7 +29,7 @@ static const struct raft_message *find_append(const struct fixture *f, raft_id t
             return &packet->message;
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void confirm_first_entry(struct fixture *f)
@@ -66,7 +66,7 @@ static void entries_that_are_being_read_survive_heartbeats_and_other_results(voi
     struct fixture *f = *state;
     begin_read(f);
     const uint64_t token = f->read_token;
-    raft_node_entries(f->node, token + 1, RAFT_OK, NULL, 0);
+    raft_node_entries(f->node, token + 1, RAFT_OK, nullptr, 0);
     run_at(f, T / 10);
     raft_node_gather(f->node);
     run_at(f, 2 * T / 10);
@@ -87,7 +87,7 @@ static void a_failed_read_is_repeated_once_with_more_room(void **state)
         assert_true(token != 0);
         assert_int_equal(f->read_bytes == RAFT_NODE_ENTRY_BYTES_MAX, round == 1);
         f->read_token = 0;
-        raft_node_entries(f->node, token, RAFT_NOT_FOUND, NULL, 0);
+        raft_node_entries(f->node, token, RAFT_NOT_FOUND, nullptr, 0);
     }
     assert_true(f->read_token == 0 || f->read_bytes < RAFT_NODE_ENTRY_BYTES_MAX);
     if (f->read_token == 0) {
@@ -120,9 +120,9 @@ static bool is_not_held(void *context, const struct raft_entry *entry)
 
 static void a_breakpoint_holds_an_entry_that_was_read_from_the_log(void **state)
 {
-    static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, NULL},
+    static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, nullptr},
                                                 {2, 1, RAFT_ENTRY_COMMAND, 1, "x"},
-                                                {3, 1, RAFT_ENTRY_NOOP, 0, NULL}};
+                                                {3, 1, RAFT_ENTRY_NOOP, 0, nullptr}};
     static raft_index held = 2;
     static struct raft_node_observer observer = {.context = &held, .apply = is_not_held};
     const struct raft_log_write write = {.term = 1, .commit = 3, .entries = entries, .count = 3};
@@ -305,5 +305,5 @@ int main(void)
         TEST(an_answered_read_does_not_shorten_the_time_of_the_next_one),
         TEST(a_node_that_joined_counts_as_removed_by_each_committed_removal),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

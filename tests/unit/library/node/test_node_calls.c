@@ -80,7 +80,7 @@ static void the_status_has_the_numbers_of_the_host(void **state)
 
 static void a_local_read_needs_no_leader_and_other_reads_are_limited(void **state)
 {
-    static const struct raft_entry entry = {1, 4, RAFT_ENTRY_NOOP, 0, NULL};
+    static const struct raft_entry entry = {1, 4, RAFT_ENTRY_NOOP, 0, nullptr};
     struct fixture *f = *state;
     const struct raft_packet local = {
         .kind = RAFT_PACKET_REQUEST,
@@ -131,7 +131,7 @@ static const struct raft_entry large[] = {
     {2, 1, RAFT_ENTRY_COMMAND, RAFT_DATAGRAM_BYTES_MAX / 2, zeros},
     {3, 2, RAFT_ENTRY_COMMAND, RAFT_DATAGRAM_BYTES_MAX / 2, zeros},
     {4, 2, RAFT_ENTRY_COMMAND, 300 * 1000, zeros},
-    {5, 3, RAFT_ENTRY_NOOP, 0, NULL}};
+    {5, 3, RAFT_ENTRY_NOOP, 0, nullptr}};
 
 static void answer_reads(struct fixture *f)
 {
@@ -208,7 +208,7 @@ static void the_addresses_of_a_truncated_configuration_are_forgotten(void **stat
         assert_int_equal(raft_node_places(f->node, places), 1);
         restart(f, 0);
     }
-    hear_entries(f, &(struct raft_entry){1, 2, RAFT_ENTRY_NOOP, 0, NULL}, 1, 0);
+    hear_entries(f, &(struct raft_entry){1, 2, RAFT_ENTRY_NOOP, 0, nullptr}, 1, 0);
     assert_int_equal(raft_node_places(f->node, places), 0);
 }
 
@@ -219,7 +219,7 @@ static void an_edit_ends_the_promises_before_it(void **state)
     hear_entries(f, large, 5, 0);
     assert_int_equal(f->promised_acked, 5);
     assert_non_null(raft_node_edit(f->node, &(struct raft_edit){.truncate = 9}));
-    hear_entries(f, &(struct raft_entry){1, 1, RAFT_ENTRY_NOOP, 0, NULL}, 1, 0);
+    hear_entries(f, &(struct raft_entry){1, 1, RAFT_ENTRY_NOOP, 0, nullptr}, 1, 0);
     assert_int_equal(raft_native_of(f->node)->promised.acked, 5);
     assert_null(raft_node_edit(f->node, &(struct raft_edit){.term = 1, .truncate = 2}));
     hear_entries(f, large, 2, 0);
@@ -286,5 +286,5 @@ int main(void)
         TEST(a_paused_timer_does_not_fire),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

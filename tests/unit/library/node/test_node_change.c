@@ -139,9 +139,9 @@ static void a_change_survives_a_restart(void **state)
     assert_int_equal(f->told.index, 0);
     persist_all(f);
     raft_config_voters(&target, 1);
-    assert_int_equal(raft_node_change(f->node, &target, 0, NULL), RAFT_REFUSAL_ALREADY);
+    assert_int_equal(raft_node_change(f->node, &target, 0, nullptr), RAFT_REFUSAL_ALREADY);
     assert_true(raft_config_set(&target, 7, RAFT_MEMBER_LEARNER));
-    assert_int_equal(raft_node_change(f->node, &target, 9, NULL), RAFT_REFUSAL_CHANGED);
+    assert_int_equal(raft_node_change(f->node, &target, 9, nullptr), RAFT_REFUSAL_CHANGED);
     assert_int_equal(raft_node_change(f->node, &target, 0, &index), RAFT_REFUSAL_NONE);
     assert_int_equal(index, 2);
     assert_int_equal(f->told.index, 2);
@@ -190,5 +190,5 @@ int main(void)
                                         teardown),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -108,5 +108,5 @@ int main(void)
         cmocka_unit_test(every_name_is_found_after_the_ring_wraps),
         cmocka_unit_test(clients_with_equal_numbers_are_kept_apart),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -303,7 +303,7 @@ static bool hear_reply(struct fixture *f, raft_time now)
     f->sent_count = 0;
     raft_node_advance(f->node, now);
     raft_comms_memory_deliver(f->comms, &packet, &(struct raft_address){.bytes = 0});
-    return find_sent(f, RAFT_PACKET_STATE, RAFT_MESSAGE_VOTE) != NULL;
+    return find_sent(f, RAFT_PACKET_STATE, RAFT_MESSAGE_VOTE) != nullptr;
 }
 
 /* The followers of an idle cluster send no more state packets. */
@@ -375,5 +375,5 @@ int main(void)
         TEST(older_digests_are_kept_at_longer_distances),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

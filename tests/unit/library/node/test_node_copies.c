@@ -221,7 +221,7 @@ static const struct raft_packet *find_vote(raft_id to)
             return &f->sent[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void an_election_of_copies_needs_each_vote_and_registers_them(void **state)
@@ -337,5 +337,5 @@ int main(void)
         cmocka_unit_test(no_entry_is_stored_before_its_founding),
         cmocka_unit_test(a_node_whose_disk_has_lost_all_entries_is_not_empty),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

@@ -67,5 +67,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(it_serves_no_snapshot, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_leader_gives_no_result, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -116,5 +116,5 @@ int main(void)
         cmocka_unit_test(parts_that_were_not_requested_are_refused),
         cmocka_unit_test(every_image_becomes_complete),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

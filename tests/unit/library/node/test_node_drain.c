@@ -24,7 +24,7 @@ static bool hold_entry(void *context, const struct raft_entry *entry)
 
 static bool has_sent_timeout_now(const struct fixture *f)
 {
-    return find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_TIMEOUT_NOW) != NULL;
+    return find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_TIMEOUT_NOW) != nullptr;
 }
 
 static void commit_without_applying(struct fixture *f)
@@ -40,7 +40,7 @@ static void commit_without_applying(struct fixture *f)
 static void apply_and_expect_success(struct fixture *f)
 {
     assert_int_equal(f->done_calls, 0);
-    f->observer.apply = NULL;
+    f->observer.apply = nullptr;
     raft_node_resume(f->node);
     assert_int_equal(f->done_calls, 1);
     assert_int_equal(f->done_status, RAFT_REPLY_OK);
@@ -50,7 +50,7 @@ static void a_transfer_waits_until_committed_commands_are_applied(void **state)
 {
     struct fixture *f = *state;
     commit_without_applying(f);
-    assert_int_equal(raft_node_transfer(f->node, 2, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_transfer(f->node, 2, nullptr), RAFT_REFUSAL_NONE);
     assert_false(has_sent_timeout_now(f));
 
     apply_and_expect_success(f);
@@ -61,7 +61,7 @@ static void the_host_can_end_the_drain_early(void **state)
 {
     struct fixture *f = *state;
     commit_without_applying(f);
-    assert_int_equal(raft_node_transfer(f->node, 2, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_transfer(f->node, 2, nullptr), RAFT_REFUSAL_NONE);
     raft_node_run(f->node);
     assert_false(has_sent_timeout_now(f));
 
@@ -98,7 +98,7 @@ static void a_former_leader_answers_its_committed_commands(void **state)
 {
     struct fixture *f = *state;
     commit_without_applying(f);
-    assert_int_equal(raft_node_transfer(f->node, 2, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_transfer(f->node, 2, nullptr), RAFT_REFUSAL_NONE);
     receive(f, &(struct raft_message){.type = RAFT_MESSAGE_APPEND,
                                       .from = 3,
                                       .to = 1,
@@ -147,5 +147,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_stopping_leader_commits_only_earlier_commands, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

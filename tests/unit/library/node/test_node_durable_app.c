@@ -124,7 +124,7 @@ static void no_app_starts_from_a_snapshot_with_a_changed_byte(void **state)
     destroy(f);
     for (int is_durable = 0; is_durable < 2; is_durable++) {
         for (size_t at = 0; at <= snapshot.bytes; at++) { /* The last round changes nothing. */
-            f->app = is_durable ? kept_open(&disk) : NULL;
+            f->app = is_durable ? kept_open(&disk) : nullptr;
             image[at] ^= 1;
             assert_int_equal(start_from(f, &snapshot, image),
                              at < snapshot.bytes ? RAFT_CORRUPT : RAFT_OK);
@@ -233,5 +233,5 @@ int main(void)
         TEST(a_lost_entry_that_the_app_contains_does_not_run_again),
         TEST(an_app_on_disk_starts_beside_a_large_snapshot),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -147,5 +147,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_client_of_a_removed_entry_gets_unknown, setup, teardown),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

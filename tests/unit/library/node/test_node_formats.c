@@ -143,7 +143,7 @@ static void the_digest_of_an_image_counts_only_at_its_index(void **state)
 static void assert_numbers(const char *text, const char *expected)
 {
     char found[64] = "";
-    for (const char *at = text; (at = strpbrk(at, "0123456789")) != NULL;) {
+    for (const char *at = text; (at = strpbrk(at, "0123456789")) != nullptr;) {
         int digits = (int)strspn(at, "0123456789");
         size_t used = strlen(found);
         (void)snprintf(found + used, sizeof found - used, "%s%s%.*s", used > 0 ? " " : "",
@@ -266,7 +266,7 @@ static void each_wait_names_its_peer_and_fits(void **state)
     for (enum raft_wait_kind kind = RAFT_WAIT_LISTENS; kind <= RAFT_WAIT_UNUSABLE; kind++) {
         raft_node_wait_text(&(struct raft_node_wait){kind, UINT32_MAX}, text, sizeof text);
         assert_in_range(strlen(text), 1, RAFT_NODE_WAIT_TEXT - 1);
-        assert_int_equal(strstr(text, "n4294967295") == NULL,
+        assert_int_equal(strstr(text, "n4294967295") == nullptr,
                          kind == RAFT_WAIT_LISTENS || kind == RAFT_WAIT_LEADER ||
                              kind == RAFT_WAIT_ELECTED || kind == RAFT_WAIT_RESTORES ||
                              kind == RAFT_WAIT_RECOVERED || kind == RAFT_WAIT_YIELDED ||
@@ -367,5 +367,5 @@ int main(void)
         cmocka_unit_test(the_digest_of_the_sessions_depends_on_each_field),
         cmocka_unit_test(frozen_sessions_keep_results_that_are_replaced_meanwhile),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

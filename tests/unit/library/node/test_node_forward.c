@@ -162,7 +162,7 @@ static void submit(struct fixture *f, raft_id id)
 {
     struct raft_node *node = raft_sim_node(f->sim, id);
     uint8_t command[LARGE_BYTES] = {0};
-    if (node == NULL || f->sent[id] == COMMANDS_MAX - 1) {
+    if (node == nullptr || f->sent[id] == COMMANDS_MAX - 1) {
         return;
     }
     struct request *request = malloc(sizeof *request);
@@ -478,5 +478,5 @@ int main(void)
         cmocka_unit_test(without_a_leader_a_command_is_refused),
         cmocka_unit_test(no_fault_repeats_or_swaps_commands),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

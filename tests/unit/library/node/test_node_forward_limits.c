@@ -87,13 +87,13 @@ static void note_answer(void *context, enum raft_reply_status status, raft_index
 static void send_commands(unsigned count, size_t bytes)
 {
     for (unsigned i = 0; i < count; i++) {
-        raft_node_submit(f->node, (struct raft_span){zeros, bytes}, note_answer, NULL);
+        raft_node_submit(f->node, (struct raft_span){zeros, bytes}, note_answer, nullptr);
     }
 }
 
 static bool has_sent(void)
 {
-    return find_sent(f, RAFT_PACKET_REQUEST, 0) != NULL;
+    return find_sent(f, RAFT_PACKET_REQUEST, 0) != nullptr;
 }
 
 /* Returns the batch that is sent after this time, and not before. Its commands are not valid. */
@@ -305,7 +305,7 @@ static void each_process_has_names_of_its_own(void **state)
 static void a_read_waits_for_a_leader_as_long_as_a_command(void **state)
 {
     (void)state;
-    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, nullptr);
     for (now = PATIENCE - 1; now <= PATIENCE; now++) {
         assert_true(answers[RAFT_REPLY_NO_LEADER] == 0 && raft_node_deadline(f->node) <= PATIENCE);
         raft_node_advance(f->node, now);
@@ -318,9 +318,9 @@ static void a_read_waits_for_a_leader_as_long_as_a_command(void **state)
 /* n2 leads, but does not answer. */
 static void a_read_is_repeated_until_its_time_is_over(void **state)
 {
-    const struct raft_packet *sent = NULL;
+    const struct raft_packet *sent = nullptr;
     (void)state;
-    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, nullptr);
     for (unsigned tenths = 1; tenths <= 120; tenths++) {
         assert_true(tenths > 100 || answers[RAFT_REPLY_NO_LEADER] == 0);
         now += SECOND / 10;
@@ -328,7 +328,7 @@ static void a_read_is_repeated_until_its_time_is_over(void **state)
         raft_node_advance(f->node, now);
         raft_node_run(f->node);
         sent = find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_READ);
-        assert_true(tenths != 10 || sent != NULL);
+        assert_true(tenths != 10 || sent != nullptr);
         pass(0);
         assert_true(raft_node_deadline(f->node) > now);
     }
@@ -338,7 +338,7 @@ static void a_read_is_repeated_until_its_time_is_over(void **state)
 /* Starts a read, and gives it the index of an entry that the node lacks. */
 static void read_ahead(void)
 {
-    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, NULL);
+    raft_node_query(f->node, (struct raft_span){zeros, 1}, note_answer, nullptr);
     struct raft_packet packet = *find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_READ);
     packet.message = (struct raft_message){.type = RAFT_MESSAGE_READ_REPLY,
                                            .from = 2,
@@ -483,5 +483,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_leader_takes_whole_and_new_batches_only, begin,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

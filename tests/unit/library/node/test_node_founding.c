@@ -345,5 +345,5 @@ int main(void)
         cmocka_unit_test(a_node_that_joins_names_its_leader_until_that_is_silent),
         cmocka_unit_test(a_voter_that_never_founds_calls_others_only_if_they_may_found),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

@@ -127,5 +127,5 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(trailing_entries_do_not_hide_a_snapshot, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

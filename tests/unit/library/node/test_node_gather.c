@@ -62,7 +62,7 @@ static void confirm(struct fixture *f)
                     .term = append->term,
                     .id = append->id,
                     .append_reply = {.ok = true, .index = last, .last = last}}};
-    raft_node_receive(f->node, &packet, NULL);
+    raft_node_receive(f->node, &packet, nullptr);
 }
 
 /* Node 1 leads a cluster of two, and its peer has the first entry. */
@@ -116,7 +116,7 @@ static void propose(struct fixture *f)
     uint8_t bytes[64];
     const struct raft_span command = {bytes, raft_kv_encode(&put, bytes, sizeof bytes)};
     for (int i = 0; i < COMMANDS; i++) {
-        raft_node_submit(f->node, command, ignore_answer, NULL);
+        raft_node_submit(f->node, command, ignore_answer, nullptr);
     }
 }
 
@@ -177,7 +177,7 @@ static void a_command_does_not_overtake_a_refused_batch(void **state)
     int busy = 0;
     for (int i = 0; i < 16; i++) {
         size_t size = i == 0 ? sizeof bytes - 150 * (size_t)KIB : sizeof bytes;
-        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, NULL);
+        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, nullptr);
     }
     raft_node_gather(f->node);
     raft_node_submit(f->node, (struct raft_span){bytes, 200 * (size_t)KIB}, count_busy, &busy);
@@ -196,7 +196,7 @@ static void a_refused_batch_is_proposed_up_to_its_first_refused_command(void **s
     int busy[3] = {0};
     for (int i = 0; i < 16; i++) {
         size_t size = i == 0 ? sizeof bytes - 150 * (size_t)KIB : sizeof bytes;
-        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, NULL);
+        raft_node_submit(f->node, (struct raft_span){bytes, size}, ignore_answer, nullptr);
     }
     raft_node_gather(f->node);
     for (int i = 0; i < 3; i++) {
@@ -213,7 +213,7 @@ static void more_commands_than_one_batch_holds_are_all_proposed(void **state)
     struct raft_node_status status;
     raft_node_gather(f->node);
     for (int i = 0; i <= RAFT_PROPOSALS_MAX; i++) {
-        raft_node_submit(f->node, (struct raft_span){"x", 1}, ignore_answer, NULL);
+        raft_node_submit(f->node, (struct raft_span){"x", 1}, ignore_answer, nullptr);
     }
     raft_node_release(f->node);
     raft_node_status(f->node, &status);
@@ -234,5 +234,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(more_commands_than_one_batch_holds_are_all_proposed, setup,
                                         teardown),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

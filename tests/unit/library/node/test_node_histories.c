@@ -76,5 +76,5 @@ int main(void)
         cmocka_unit_test(a_founded_node_refuses_the_commits_of_an_emptied_leader),
         cmocka_unit_test(a_node_without_a_founding_refuses_what_does_not_fit_its_log),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

@@ -378,5 +378,5 @@ int main(void)
         TEST(a_node_does_not_start_if_the_app_refuses_its_stored_snapshot),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

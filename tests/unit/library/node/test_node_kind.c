@@ -209,8 +209,8 @@ static void test_missing_reads_and_facts_have_defaults(void **state)
     assert_int_equal(raft_node_peers(node, peers), 0);
     assert_int_equal(raft_node_wait(node).kind, RAFT_WAIT_NOTHING);
     assert_int_equal(raft_node_fd(node), -1);
-    assert_int_equal(raft_node_tail(node, 1, 1, NULL, 1) + raft_node_places(node, NULL) +
-                         raft_node_differences(node, NULL),
+    assert_int_equal(raft_node_tail(node, 1, 1, nullptr, 1) + raft_node_places(node, nullptr) +
+                         raft_node_differences(node, nullptr),
                      0);
     assert_int_equal(raft_node_features(node, 1) + raft_node_founding(node), 0);
     assert_string_equal(raft_node_timer_name(node, 0), "timer");
@@ -227,5 +227,5 @@ int main(void)
         cmocka_unit_test(test_missing_requests_are_refused),
         cmocka_unit_test(test_missing_reads_and_facts_have_defaults),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -465,5 +465,5 @@ int main(void)
         NODE_TEST(the_newest_duplicate_gets_the_answer),
         NODE_TEST(a_gathered_command_is_refused_when_the_node_ends),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

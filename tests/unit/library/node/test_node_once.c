@@ -139,7 +139,7 @@ static void boot(struct fixture *f, uint32_t voters)
         .check = true,
     };
     raft_config_voters(&options.config, voters);
-    if (f->log == NULL) {
+    if (f->log == nullptr) {
         f->log = raft_log_memory_open(&identity);
     }
     f->durable = 0;
@@ -185,7 +185,7 @@ static int set_up(void **state)
 {
     struct fixture *f = calloc(1, sizeof *f);
     *state = f;
-    return f == NULL;
+    return f == nullptr;
 }
 
 static int tear_down(void **state)
@@ -348,7 +348,7 @@ static void batches_do_not_change_the_digest(void **state)
         for (uint32_t at = 0; at < ENTRIES_MAX; at += batch) {
             replicate(f, at, &names[at], batch, batch == 2 ? 0 : at + batch);
         }
-        replicate(f, ENTRIES_MAX, NULL, 0, ENTRIES_MAX);
+        replicate(f, ENTRIES_MAX, nullptr, 0, ENTRIES_MAX);
         digests[batch / 2] = digest_of(f);
         end_life(f);
         raft_log_close(&f->log);
@@ -398,7 +398,7 @@ static void seq_0_is_answered_by_a_leader_and_never_stored(void **state)
     boot(f, 3);
     request(f, name_of(1, 0, 0));
     assert_int_equal(f->reply.status, RAFT_REPLY_NO_LEADER);
-    replicate(f, 0, NULL, 0, 0);
+    replicate(f, 0, nullptr, 0, 0);
     request(f, name_of(1, 0, 0));
     assert_int_equal(f->reply.status, RAFT_REPLY_NOT_LEADER);
     assert_int_equal(f->reply.leader, 2);
@@ -454,5 +454,5 @@ int main(void)
         CASE(seq_0_is_answered_by_a_leader_and_never_stored),
         CASE(the_nodes_own_commands_have_no_session),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -135,5 +135,5 @@ int main(void)
         cmocka_unit_test(a_refusal_concerns_only_requested_reads),
         cmocka_unit_test(the_ring_is_reused),
     };
-    return cmocka_run_group_tests_name("node_reads", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("node_reads", tests, nullptr, nullptr);
 }

@@ -18,8 +18,8 @@ static void begin_on(uint64_t folder, uint32_t voters, uint32_t members, raft_in
         assert_true(raft_config_set(&config, id, id <= voters ? RAFT_MEMBER_VOTER : JOINING));
     }
     size_t bytes = raft_config_encode(&config, payload);
-    bytes += raft_metadata_write(&config, (struct raft_span){NULL, 0},
-                                 &(struct raft_member_places){NULL, 0}, &named, payload + bytes);
+    bytes += raft_metadata_write(&config, (struct raft_span){nullptr, 0},
+                                 &(struct raft_member_places){nullptr, 0}, &named, payload + bytes);
     const struct raft_entry entry = {.index = 1,
                                      .term = 1,
                                      .type = RAFT_ENTRY_CONFIG,
@@ -193,5 +193,5 @@ int main(void)
         cmocka_unit_test(other_clusters_do_not_yield_and_answer_each_query),
         cmocka_unit_test(one_of_two_restores_only_if_no_third_voter_can_have_more),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

@@ -21,7 +21,7 @@ static int set_up_removal(void **state)
 {
     struct removal *removal = calloc(1, sizeof *removal);
     *state = removal;
-    return removal == NULL;
+    return removal == nullptr;
 }
 
 /* voters 0: the node waits to be added. */
@@ -124,7 +124,7 @@ static void a_report_counts_once_and_only_if_it_is_as_new_as_the_own_log(void **
     struct raft_config config;
     raft_config_voters(&config, 3);
     const struct raft_entry entries[] = {
-        {1, 1, RAFT_ENTRY_NOOP, 0, NULL},
+        {1, 1, RAFT_ENTRY_NOOP, 0, nullptr},
         {2, 1, RAFT_ENTRY_CONFIG, (uint32_t)raft_config_encode(&config, bytes), bytes}};
     const struct raft_log_write write = {.term = 1, .entries = entries, .count = 2};
     assert_int_equal(raft_log_write(f->log, &write, 1), RAFT_OK);
@@ -161,7 +161,7 @@ static raft_index ask_for_vote(struct fixture *f, raft_id from)
     unsigned before = f->sent_count;
     receive(f, &vote);
     const struct raft_packet *packet = find_sent(f, RAFT_PACKET_STATE, RAFT_MESSAGE_VOTE);
-    return packet != NULL && packet >= &f->sent[before] ? packet->state.removed : 0;
+    return packet != nullptr && packet >= &f->sent[before] ? packet->state.removed : 0;
 }
 
 static void only_a_removed_node_is_told_so(void **state)
@@ -199,5 +199,5 @@ int main(void)
             tear_down),
         cmocka_unit_test_setup_teardown(only_a_removed_node_is_told_so, set_up_removal, tear_down),
     };
-    return cmocka_run_group_tests_name("node_removal", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("node_removal", tests, nullptr, nullptr);
 }

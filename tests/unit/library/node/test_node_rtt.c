@@ -95,5 +95,5 @@ int main(void)
         cmocka_unit_test(a_lost_request_does_not_block_the_measurement),
         cmocka_unit_test(each_peer_has_its_time_until_newer_peers_need_the_slot),
     };
-    return cmocka_run_group_tests_name("node_rtt", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("node_rtt", tests, nullptr, nullptr);
 }

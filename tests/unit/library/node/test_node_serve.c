@@ -113,7 +113,7 @@ static void a_member_of_the_previous_version_gets_a_snapshot_of_the_short_format
     raft_native_of(f->node)->options.compares = true;
     struct raft_config config = status_of(f).core.config;
     assert_true(raft_config_set(&config, 2, RAFT_MEMBER_LEARNER));
-    assert_int_equal(raft_node_change(f->node, &config, 0, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_change(f->node, &config, 0, nullptr), RAFT_REFUSAL_NONE);
     complete(f);
     assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
     assert_int_equal(store_format(f, &snapshot), RAFT_SESSIONS_DETAILED);
@@ -173,5 +173,5 @@ int main(void)
         TEST(a_member_of_the_previous_version_gets_a_snapshot_of_the_short_format),
         TEST(a_retry_after_a_snapshot_still_learns_that_its_result_was_cut_off),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

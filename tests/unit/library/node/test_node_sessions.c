@@ -235,7 +235,7 @@ static void a_command_name_is_stored_exactly(void **state)
     assert_int_equal(got.seq, name.seq);
     assert_int_equal(got.known, name.known);
     assert_false(raft_session_name_take((struct raft_span){bytes, sizeof bytes - 1}, &got));
-    assert_false(raft_session_name_take((struct raft_span){NULL, 0}, &got));
+    assert_false(raft_session_name_take((struct raft_span){nullptr, 0}, &got));
 }
 
 /* Clients repeat commands, give up and pause, over a network that delays copies. runs[] counts
@@ -462,5 +462,5 @@ int main(void)
         cmocka_unit_test(random_bytes_are_refused_as_an_image),
         cmocka_unit_test(an_empty_table_can_be_restored),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -279,7 +279,7 @@ static void a_loss_is_shown_by_a_present_leader_and_ends_after_the_catch_up(void
     assert_true(raft_config_set(&config, 1, RAFT_MEMBER_LEARNER));
     const struct raft_entry entries[] = {
         {1, 1, RAFT_ENTRY_CONFIG, (uint32_t)raft_config_encode(&config, payload), payload},
-        {2, 2, RAFT_ENTRY_NOOP, 0, NULL}};
+        {2, 2, RAFT_ENTRY_NOOP, 0, nullptr}};
     for (uint32_t count = 0; count <= 2; count++) {
         append.message.append =
             (struct raft_append){.commit = 2, .count = count, .entries = entries};
@@ -330,7 +330,7 @@ static void a_learner_with_a_new_folder_begins_without_entries(void **state)
     run_until(SECOND);
     struct raft_config target = read_status().config;
     assert_true(raft_config_set(&target, 4, RAFT_MEMBER_LEARNER));
-    assert_int_equal(raft_node_change(f->node, &target, 0, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_change(f->node, &target, 0, nullptr), RAFT_REFUSAL_NONE);
     complete_all(f);
     for (uint64_t round = 0; round < 3; round++) {
         run_until(now + T / 10);
@@ -386,5 +386,5 @@ int main(void)
         cmocka_unit_test(a_learner_with_a_new_folder_begins_without_entries),
         cmocka_unit_test(a_loss_from_before_a_restart_is_reported_as_over_once),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

@@ -52,8 +52,8 @@ static enum raft_error start_with(const struct raft_node_options *options, raft_
     const struct raft_log_write past = {.term = term, .vote = vote, .entries = &entry, .count = 1};
     struct raft_writer writer = {.ops = &writer_ops};
     struct raft_node_ports ports = {.log = raft_log_memory_open(&identity), .writer = &writer};
-    struct raft_app *app = NULL;
-    ports.comms = raft_comms_memory_create(1, drop_sent, NULL);
+    struct raft_app *app = nullptr;
+    ports.comms = raft_comms_memory_create(1, drop_sent, nullptr);
     assert_int_equal(raft_log_write(ports.log, &past, 1), RAFT_OK);
     struct raft_node *node = make_node(options, ports, &app);
     enum raft_error error = raft_node_start(node, 0);
@@ -147,5 +147,5 @@ int main(void)
         cmocka_unit_test(possible_start_states_are_accepted),
         cmocka_unit_test(pre_vote_halves_the_range_of_election_timeouts),
     };
-    return cmocka_run_group_tests_name("node_start", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("node_start", tests, nullptr, nullptr);
 }

@@ -56,7 +56,7 @@ static void hear_state(struct fixture *f, uint64_t incarnation, uint64_t known)
 static const struct raft_state *find_state(const struct fixture *f)
 {
     const struct raft_packet *packet = find_sent(f, RAFT_PACKET_STATE, RAFT_MESSAGE_VOTE);
-    return packet != NULL ? &packet->state : NULL;
+    return packet != nullptr ? &packet->state : nullptr;
 }
 
 static void both_nodes_know_each_other(void **state)
@@ -138,7 +138,7 @@ static void a_silent_leader_is_told_less_and_less(void **state)
     start(f);
     for (raft_time beat = 1; beat <= 4 + 8 + 16 + 32; beat++) {
         hear_leader(f, THEIRS, beat * HEARTBEAT);
-        count += find_state(f) != NULL ? 1 : 0;
+        count += find_state(f) != nullptr ? 1 : 0;
     }
     assert_int_equal(count, 4);
 }
@@ -154,7 +154,7 @@ static bool gets_vote(struct fixture *f, raft_term term, raft_index last)
     f->sent_count = 0;
     receive(f, &vote);
     complete_all(f);
-    return find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_VOTE_REPLY) != NULL;
+    return find_sent(f, RAFT_PACKET_MESSAGE, RAFT_MESSAGE_VOTE_REPLY) != nullptr;
 }
 
 /* Entries up to 50 may be committed because this node had them. */
@@ -208,9 +208,9 @@ static void in_a_new_cluster_it_votes_at_once(void **state)
 
 static void a_restarted_leader_learns_what_its_former_process_had_committed(void **state)
 {
-    static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                                {2, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                                {3, 1, RAFT_ENTRY_NOOP, 0, NULL}};
+    static const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                                {2, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                                {3, 1, RAFT_ENTRY_NOOP, 0, nullptr}};
     struct fixture *f = *state;
     struct raft_packet packet = {.kind = RAFT_PACKET_MESSAGE, .from = 2, .to = 1};
     start(f);
@@ -233,7 +233,7 @@ static void a_restarted_leader_learns_what_its_former_process_had_committed(void
 
 static void a_new_state_is_reported_three_times(void **state)
 {
-    static const struct raft_entry entry = {1, 1, RAFT_ENTRY_NOOP, 0, NULL};
+    static const struct raft_entry entry = {1, 1, RAFT_ENTRY_NOOP, 0, nullptr};
     struct fixture *f = *state;
     start(f);
     receive(f, &(struct raft_message){.type = RAFT_MESSAGE_APPEND,
@@ -246,7 +246,7 @@ static void a_new_state_is_reported_three_times(void **state)
     hear_state(f, THEIRS, MINE);
     for (raft_time beat = 1; beat <= 20; beat++) {
         hear_leader(f, THEIRS, beat * HEARTBEAT);
-        assert_int_equal(find_state(f) != NULL, beat == 4 || beat == 8);
+        assert_int_equal(find_state(f) != nullptr, beat == 4 || beat == 8);
     }
 }
 
@@ -281,5 +281,5 @@ int main(void)
         TEST(a_new_state_is_reported_three_times),
         TEST(a_new_peer_replaces_the_one_that_was_silent_longest),
     };
-    return cmocka_run_group_tests_name("node_states", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("node_states", tests, nullptr, nullptr);
 }

@@ -209,7 +209,7 @@ static void a_held_entry_outlives_the_others_of_its_chunk(void **state)
 {
     enum { ENTRIES = 3000, HELD = 1001 };
     struct raft_tail tail;
-    struct raft_tail_block *held = NULL;
+    struct raft_tail_block *held = nullptr;
     (void)state;
     raft_tail_init(&tail, 1);
     for (raft_term term = 1; term <= 2; term++) {
@@ -219,7 +219,7 @@ static void a_held_entry_outlives_the_others_of_its_chunk(void **state)
         for (raft_index index = 1; index <= ENTRIES; index++) {
             expect_entry(&tail, index, term);
         }
-        if (held == NULL) {
+        if (held == nullptr) {
             held = raft_tail_acquire(&tail, HELD);
         }
         raft_tail_truncate(&tail, 1);
@@ -241,5 +241,5 @@ int main(void)
         cmocka_unit_test(outbox_holds_until_durable_and_is_bounded),
         cmocka_unit_test(outbox_grows_and_keeps_order),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -106,7 +106,7 @@ static void a_new_voter_joins_as_a_learner_and_delays_the_founding_for_4_timeout
     (void)state;
     lead_without_founding();
     raft_config_voters(&target, 4);
-    assert_int_equal(raft_node_change(f->node, &target, 0, NULL), RAFT_REFUSAL_NONE);
+    assert_int_equal(raft_node_change(f->node, &target, 0, nullptr), RAFT_REFUSAL_NONE);
     complete_all(f);
     target = read_status().config;
     assert_int_equal(raft_config_flags(&target, 3), RAFT_MEMBER_VOTER);
@@ -159,5 +159,5 @@ int main(void)
         cmocka_unit_test(with_a_founding_only_a_voter_with_an_unknown_folder_is_delayed),
         cmocka_unit_test(an_empty_node_stamps_messages_unless_the_peer_is_known_to_be_older),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

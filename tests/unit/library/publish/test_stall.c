@@ -27,7 +27,7 @@ static bool disk_hangs(void *context, raft_id id)
 /* Compares the events at this time, each as "change waited_ms;". */
 static void expect(uint64_t ms, const char *wanted)
 {
-    const struct raft_stall_sample sample = {&status, ms * 1000, 50000, disk_hangs, NULL};
+    const struct raft_stall_sample sample = {&status, ms * 1000, 50000, disk_hangs, nullptr};
     char text[100] = "";
     while (raft_stall_next(&stall, &sample, &last)) {
         raft_text_append(text, sizeof text, "%s %d;", raft_shm_change_name(last.data.change),
@@ -166,5 +166,5 @@ int main(void)
         TEST(a_full_disk_stalls_from_a_refusal_until_there_is_space),
         TEST(a_program_may_have_only_older_entries_or_show_no_commits),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -18,7 +18,7 @@ enum {
 static inline void lead(struct fx *fx, uint32_t voters)
 {
     fx_init(fx, 1, voters);
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     if (voters > 1) {
         fx_lead(fx);
     } else {
@@ -55,7 +55,7 @@ static inline const struct raft_config *written_config(const struct fx *fx)
 {
     const struct raft_effect *persist = fx_find(fx, RAFT_EFFECT_PERSIST, 0);
 
-    return persist == NULL ? NULL : persist->persist.config;
+    return persist == nullptr ? nullptr : persist->persist.config;
 }
 
 #endif

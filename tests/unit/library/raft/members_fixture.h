@@ -33,7 +33,7 @@ static inline void append(struct fx *fx, raft_id from, raft_term term, struct ra
         entries[i].index = batch.prev_index + 1 + i;
         entries[i].term = items[i].term;
         entries[i].type = RAFT_ENTRY_COMMAND;
-        if (items[i].config != NULL) {
+        if (items[i].config != nullptr) {
             entries[i].type = RAFT_ENTRY_CONFIG;
             entries[i].bytes = (uint32_t)raft_config_encode(items[i].config, bytes[i]);
             entries[i].data = bytes[i];
@@ -55,7 +55,7 @@ static inline struct raft_append behind(raft_index prev, raft_term term, raft_in
 static inline void start_of(struct fx *fx, uint32_t voters)
 {
     fx_init(fx, 1, voters);
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
 }
 
 #endif

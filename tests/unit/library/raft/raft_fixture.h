@@ -75,7 +75,7 @@ static inline void fx_vote(struct fx *fx, raft_id from, raft_term term, struct r
                    .type = RAFT_MESSAGE_VOTE, .from = from, .term = term, .id = 77, .vote = vote});
 }
 
-/* An append whose entries have these terms (a list that ends with 0; NULL = a heartbeat). */
+/* An append whose entries have these terms (a list that ends with 0; nullptr = a heartbeat). */
 static inline void fx_append(struct fx *fx, raft_id from, raft_term term, struct raft_append append,
                              const raft_term *terms)
 {
@@ -83,7 +83,7 @@ static inline void fx_append(struct fx *fx, raft_id from, raft_term term, struct
 
     memset(entries, 0, sizeof entries);
     append.count = 0;
-    for (uint32_t i = 0; terms != NULL && terms[i] != 0; i++) {
+    for (uint32_t i = 0; terms != nullptr && terms[i] != 0; i++) {
         entries[i].index = append.prev_index + 1 + i;
         entries[i].term = terms[i];
         entries[i].type = RAFT_ENTRY_COMMAND;
@@ -131,7 +131,7 @@ static inline void fx_propose(struct fx *fx, uint32_t count, uint32_t bytes)
     fx_step(fx, &event);
 }
 
-/* Returns the nth effect of a type in the last step, NULL if there is none. */
+/* Returns the nth effect of a type in the last step, nullptr if there is none. */
 static inline const struct raft_effect *fx_find(const struct fx *fx, enum raft_effect_type type,
                                                 uint32_t nth)
 {
@@ -140,10 +140,10 @@ static inline const struct raft_effect *fx_find(const struct fx *fx, enum raft_e
             return &fx->effects[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns the message sent to a peer in the last step, NULL if none. */
+/* Returns the message sent to a peer in the last step, nullptr if none. */
 static inline const struct raft_effect *fx_sent_to(const struct fx *fx, raft_id to)
 {
     for (uint32_t i = 0; i < fx->count; i++) {
@@ -151,13 +151,13 @@ static inline const struct raft_effect *fx_sent_to(const struct fx *fx, raft_id 
             return &fx->effects[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
-/* Returns the last batch for a peer in the last step, NULL if none. */
+/* Returns the last batch for a peer in the last step, nullptr if none. */
 static inline const struct raft_effect *fx_batch_for(const struct fx *fx, raft_id peer)
 {
-    const struct raft_effect *found = NULL;
+    const struct raft_effect *found = nullptr;
 
     for (uint32_t i = 0; i < fx->count; i++) {
         if (fx->effects[i].type == RAFT_EFFECT_REPLICATE && fx->effects[i].replicate.peer == peer) {
@@ -196,7 +196,7 @@ static inline const struct raft_effect *fx_trace(const struct fx *fx, enum raft_
 
 static inline bool fx_traced(const struct fx *fx, enum raft_trace_code code)
 {
-    return fx_trace(fx, code) != NULL;
+    return fx_trace(fx, code) != nullptr;
 }
 
 /* Whether the last step reported a substate. */
@@ -256,7 +256,7 @@ static inline const struct raft_peer_status *fx_peer(const struct fx *fx, raft_i
             return &fx->status.peers[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Sends the open batch to a peer in full and acknowledges it; returns the batch's id. */
@@ -276,7 +276,7 @@ static inline uint64_t fx_carry(struct fx *fx, raft_id peer)
 static inline void fx_lead_with_peer(struct fx *fx)
 {
     fx_init(fx, 1, 3);
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_carry(fx, 2);
     fx_persist_all(fx);

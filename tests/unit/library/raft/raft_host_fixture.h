@@ -64,7 +64,7 @@ static inline void fx_take_persist(struct fx *fx, const struct raft_event *event
 {
     struct fx_persist *p = &fx->queue[fx->queued++];
     raft_index count = 0;
-    bool made = effect->persist.noop || effect->persist.config != NULL;
+    bool made = effect->persist.noop || effect->persist.config != nullptr;
     struct raft_config config;
 
     assert_true(fx->queued <= FX_PERSISTS_MAX);
@@ -108,7 +108,7 @@ static inline void fx_take_persist(struct fx *fx, const struct raft_event *event
         }
         p->terms[count++] = term;
     }
-    if (effect->persist.config != NULL) {
+    if (effect->persist.config != nullptr) {
         assert_true(count == 1 && !effect->persist.noop);
         fx_add_config(p->configs, &p->configs_count, p->append_first, effect->persist.config);
     }
@@ -148,7 +148,7 @@ static inline void fx_step(struct fx *fx, struct raft_event *event)
         }
     }
     broken = raft_check(fx->raft);
-    if (broken != NULL) {
+    if (broken != nullptr) {
         fail_msg("%s", broken);
     }
     raft_status(fx->raft, &fx->status);
@@ -196,7 +196,7 @@ static inline void fx_boot(struct fx *fx, bool fresh, uint64_t nonce)
 /* Starts the core from a disk with entries of these terms (a list that ends with 0). */
 static inline void fx_start(struct fx *fx, raft_term term, const raft_term *terms)
 {
-    for (raft_index i = 0; terms != NULL && terms[i] != 0; i++) {
+    for (raft_index i = 0; terms != nullptr && terms[i] != 0; i++) {
         fx->disk.log.terms[++fx->disk.log.last] = terms[i];
     }
     fx->disk.term = term;

@@ -99,9 +99,9 @@ static void a_hint_is_never_below_commit(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx_start(&fx, 3, log);
-    fx_append(&fx, 2, 3, after(3, 2, 2), NULL);
+    fx_append(&fx, 2, 3, after(3, 2, 2), nullptr);
     assert_int_equal(fx.status.commit, 2);
-    fx_append(&fx, 2, 3, after(3, 1, 2), NULL);
+    fx_append(&fx, 2, 3, after(3, 1, 2), nullptr);
     assert_int_equal(reply_of(&fx)->hint_index, 2);
     assert_int_equal(reply_of(&fx)->hint_term, 2);
     fx_finish(&fx);
@@ -179,7 +179,7 @@ static void test_committed_entries_are_never_removed(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx_start(&fx, 1, log);
-    fx_append(&fx, 2, 1, after(3, 1, 2), NULL);
+    fx_append(&fx, 2, 1, after(3, 1, 2), nullptr);
     assert_int_equal(fx.status.commit, 2);
     fx_append(&fx, 3, 2, after(1, 1, 0), more);
     assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
@@ -199,7 +199,7 @@ static void test_a_stale_append_removes_no_entries(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_append(&fx, 2, 1, after(0, 0, 0), all);
     fx_append(&fx, 2, 1, after(1, 1, 0), two);
     check_terms(&fx, all);
@@ -218,11 +218,11 @@ static void test_commit_is_bounded_by_the_verified_part(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 0, NULL);
+    fx_start(&fx, 0, nullptr);
     fx_append(&fx, 2, 1, after(0, 0, 1), old);
     assert_int_equal(fx.status.commit, 1);
     fx_persist_all(&fx);
-    fx_append(&fx, 3, 2, after(2, 1, 3), NULL);
+    fx_append(&fx, 3, 2, after(2, 1, 3), nullptr);
     assert_int_equal(reply_of(&fx)->index, 2);
     assert_int_equal(fx.status.commit, 2);
     fx_finish(&fx);
@@ -239,7 +239,7 @@ static void test_commit_never_decreases(void **state)
         many[i] = 1;
     }
     fx_init(&fx, 2, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     many[10] = 0;
     fx_append(&fx, 1, 1, after(0, 0, 0), many);
     many[10] = 1;
@@ -266,7 +266,7 @@ static void test_ack_waits_for_the_disk(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 0, NULL);
+    fx_start(&fx, 0, nullptr);
     fx_append(&fx, 2, 1, after(0, 0, 0), two);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.after, 1);
     fx_append(&fx, 2, 1, after(2, 1, 0), two);
@@ -288,11 +288,11 @@ static void heartbeat_is_answered_at_once(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_append(&fx, 2, 1, after(0, 0, 0), two);
     fx_persist_all(&fx);
     fx_append(&fx, 2, 1, after(2, 1, 0), two);
-    fx_append(&fx, 2, 1, after(4, 1, 3), NULL);
+    fx_append(&fx, 2, 1, after(4, 1, 3), nullptr);
     assert_true(reply_of(&fx)->ok);
     assert_int_equal(reply_of(&fx)->index, 2);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.after, 0);
@@ -311,7 +311,7 @@ static void an_append_may_be_accepted_in_part(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx.limits.trail_runs_max = 5;
-    fx_start(&fx, 9, NULL);
+    fx_start(&fx, 9, nullptr);
     fx_append(&fx, 2, 9, after(0, 0, 0), each);
     assert_int_equal(fx.status.last, 5);
     assert_int_equal(reply_of(&fx)->index, 5);
@@ -331,7 +331,7 @@ static void an_append_may_be_accepted_in_part(void **state)
     fx_finish(&fx);
 
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     for (raft_index i = 0; i < 20; i += 2) {
         fx_append(&fx, 2, 1, after(i < fx.status.last ? i : fx.status.last, i ? 1 : 0, 0), ones);
     }
@@ -463,7 +463,7 @@ static void test_second_leader_of_a_term_is_dropped(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 3, NULL);
+    fx_start(&fx, 3, nullptr);
     fx_append(&fx, 2, 4, after(0, 0, 0), more);
     fx_append(&fx, 3, 4, after(0, 0, 0), more);
     assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
@@ -496,5 +496,5 @@ int main(void)
         cmocka_unit_test(test_second_leader_of_a_term_is_dropped),
     };
 
-    return cmocka_run_group_tests_name("raft_append", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_append", tests, nullptr, nullptr);
 }

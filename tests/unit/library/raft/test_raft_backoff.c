@@ -17,7 +17,7 @@ static raft_time read_timeout(void)
 
 static void hear_leader(raft_term term)
 {
-    fx_append(&fx, 2, term, (struct raft_append){0}, NULL);
+    fx_append(&fx, 2, term, (struct raft_append){0}, nullptr);
     fx_persist_all(&fx);
 }
 
@@ -95,5 +95,5 @@ int main(void)
         FOLLOWER(a_vote_after_the_election_was_won_is_no_failure),
         FOLLOWER(a_winner_returns_to_the_narrow_range),
     };
-    return cmocka_run_group_tests_name("raft_backoff", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_backoff", tests, nullptr, nullptr);
 }

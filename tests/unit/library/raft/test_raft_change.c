@@ -308,7 +308,7 @@ static void test_a_removed_leader_may_choose_the_first_node(void **state)
     (void)state;
 
     fx_init(&fx, 2, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_persist_all(&fx);
     ack(&fx, 1, 1);
@@ -433,7 +433,7 @@ static void untimely_changes_are_refused(void **state)
         assert_int_equal(fx_change(&fx, &target, fx.status.config_index - 1), RAFT_REFUSAL_CHANGED);
         assert_int_equal(fx_change(&fx, &target, fx.status.config_index), RAFT_REFUSAL_NONE);
     }
-    fx_append(&fx, 2, 9, (struct raft_append){0}, NULL);
+    fx_append(&fx, 2, 9, (struct raft_append){0}, nullptr);
     assert_int_equal(change_one(&fx, 5, VOTER), RAFT_REFUSAL_NOT_LEADER);
     fx_time_out(&fx);
     assert_int_equal(change_one(&fx, 5, VOTER), RAFT_REFUSAL_NO_LEADER);
@@ -461,5 +461,5 @@ int main(void)
         cmocka_unit_test(untimely_changes_are_refused),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,7 +13,7 @@ static enum raft_refusal request(struct fx *fx, raft_id id, uint32_t flags, uint
                                .change = {.target = &target, .heard_within_ms = within_ms}};
     fx_step(fx, &event);
     enum raft_refusal refusal = fx_find(fx, RAFT_EFFECT_CHANGED, 0)->changed.refusal;
-    assert_int_equal(written_config(fx) != NULL, refusal == RAFT_REFUSAL_NONE);
+    assert_int_equal(written_config(fx) != nullptr, refusal == RAFT_REFUSAL_NONE);
     return refusal;
 }
 
@@ -89,7 +89,7 @@ static void a_new_leader_counts_only_replies(void **state)
     struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_persist_all(&fx);
     assert_int_equal(request(&fx, 2, 0, RECENTLY), RAFT_REFUSAL_NOT_READY);
@@ -133,5 +133,5 @@ int main(void)
         cmocka_unit_test(a_reply_before_the_request_began_does_not_count),
         cmocka_unit_test(a_change_that_keeps_the_voters_is_not_checked),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -444,7 +444,8 @@ static void prepare(struct fx *fx, enum base base)
         fx_time_out(fx);
         return;
     }
-    fx_append(fx, 2, 2, (struct raft_append){.prev_index = 2, .prev_term = 2, .commit = 1}, NULL);
+    fx_append(fx, 2, 2, (struct raft_append){.prev_index = 2, .prev_term = 2, .commit = 1},
+              nullptr);
     fx_persist_all(fx);
 }
 
@@ -458,7 +459,7 @@ static void each_broken_invariant_has_its_message(void **state)
         assert_null(raft_check(fx.raft));
         damages[i].do_it(fx.raft);
         broken = raft_check(fx.raft);
-        if (broken == NULL || strcmp(broken, damages[i].sentence) != 0) {
+        if (broken == nullptr || strcmp(broken, damages[i].sentence) != 0) {
             fail_msg("not \"%s\" but \"%s\"", damages[i].sentence, broken ? broken : "nothing");
         }
         fx_finish(&fx);
@@ -484,5 +485,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(each_broken_invariant_has_its_message),
                                        cmocka_unit_test(no_invariant_is_broken_before_the_start)};
-    return cmocka_run_group_tests_name("raft_check", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_check", tests, nullptr, nullptr);
 }

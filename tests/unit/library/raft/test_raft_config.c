@@ -189,5 +189,5 @@ int main(void)
         cmocka_unit_test(impossible_configurations_are_not_valid),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -56,7 +56,7 @@ static void a_message_of_an_unknown_type_is_dropped(void **state)
     static struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_receive(&fx,
                (struct raft_message){.type = (enum raft_message_type)99, .from = 2, .term = 1});
     assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
@@ -71,7 +71,7 @@ static void the_highest_term_and_index_are_accepted(void **state)
     struct raft_message reply = {.type = RAFT_MESSAGE_READ_REPLY, .from = 2, .term = 1};
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_vote(&fx, 2, RAFT_TERM_MAX + 1, (struct raft_vote){0});
     assert_true(fx_traced(&fx, RAFT_TRACE_MALFORMED_DROPPED));
     fx_vote(&fx, 2, RAFT_TERM_MAX, (struct raft_vote){0});
@@ -84,8 +84,8 @@ static void the_highest_term_and_index_are_accepted(void **state)
     fx_finish(&fx);
 
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
-    fx_append(&fx, 2, 1, (struct raft_append){0}, NULL);
+    fx_start(&fx, 1, nullptr);
+    fx_append(&fx, 2, 1, (struct raft_append){0}, nullptr);
     fx_step(&fx, &(struct raft_event){.type = RAFT_EVENT_READ, .read = {.id = 5}});
     reply.id = fx.raft->next_id - 1;
     reply.read_reply.index = RAFT_INDEX_MAX + 1;
@@ -214,5 +214,5 @@ int main(void)
         cmocka_unit_test(a_node_without_configuration_waits),
         cmocka_unit_test(a_reply_may_come_before_the_sent_event),
     };
-    return cmocka_run_group_tests_name("raft_corners", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_corners", tests, nullptr, nullptr);
 }

@@ -22,7 +22,7 @@ static void lead(struct fx *fx, const raft_id *followers)
     fx_init(fx, 1, 3);
     fx->options.pre_vote = true;
     fx->options.check_quorum = true;
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_persist_all(fx);
     pass_beats(fx, FX_BEAT, followers, 1);
@@ -123,5 +123,5 @@ int main(void)
         cmocka_unit_test(it_leaves_later_if_no_other_disk_is_known_to_work),
         cmocka_unit_test(a_slow_disk_is_no_reason),
     };
-    return cmocka_run_group_tests_name("raft_disk_hangs", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_disk_hangs", tests, nullptr, nullptr);
 }

@@ -5,7 +5,7 @@
  */
 #include "unit/library/raft/raft_fixture.h"
 
-/* Edits and returns the reason of a refusal, or NULL. */
+/* Edits and returns the reason of a refusal, or nullptr. */
 static const char *edit(struct fx *fx, struct raft_edit edit)
 {
     struct raft_event event = {.type = RAFT_EVENT_EDIT, .edit = &edit};
@@ -32,7 +32,7 @@ static void a_term_makes_a_node_a_follower(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     set_term(&fx, 3);
     fx_time_out(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
@@ -53,7 +53,7 @@ static void the_same_term_changes_no_role(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     assert_null(edit(&fx, (struct raft_edit){.term = fx.status.term}));
     assert_int_equal(fx.status.role, RAFT_ROLE_LEADER);
@@ -70,7 +70,7 @@ static void a_lower_term_follows_its_leader(void **state)
     fx_start(&fx, 8, (raft_term[]){1, 2, 0});
     set_term(&fx, 2);
     assert_true(fx_find(&fx, RAFT_EFFECT_PERSIST, 0)->persist.edited);
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 2, .prev_term = 2}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 2, .prev_term = 2}, nullptr);
     assert_false(fx_find(&fx, RAFT_EFFECT_PERSIST, 0)->persist.edited);
     assert_int_equal(fx.status.leader, 2);
     assert_int_equal(fx.status.term, 3);
@@ -83,8 +83,8 @@ static void a_vote_can_be_given_and_taken(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 4, NULL);
-    fx_append(&fx, 2, 4, (struct raft_append){0}, NULL);
+    fx_start(&fx, 4, nullptr);
+    fx_append(&fx, 2, 4, (struct raft_append){0}, nullptr);
     assert_null(edit(&fx, (struct raft_edit){.has_vote = true, .vote = 3}));
     assert_int_equal(fx.status.vote, 3);
     assert_int_equal(fx.status.leader, 2);
@@ -143,7 +143,7 @@ static void a_leader_forgets_what_its_peers_have(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_carry(&fx, 2);
     fx_propose(&fx, 2, 10);
@@ -227,7 +227,7 @@ static void a_new_node_has_no_vote(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 0, NULL);
+    fx_start(&fx, 0, nullptr);
     assert_string_equal(edit(&fx, (struct raft_edit){.has_vote = true, .vote = 2}),
                         "there is no vote in term 0");
     fx_finish(&fx);
@@ -274,5 +274,5 @@ int main(void)
         cmocka_unit_test(capacities_are_refused_in_time),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

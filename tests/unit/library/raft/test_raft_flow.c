@@ -27,7 +27,7 @@ static void lead(struct fx *fx)
     fx->limits.inflight_max = 16;
     fx->limits.inflight_bytes_max = BYTES_MAX;
     fx->limits.uncommitted_bytes_max = 20 * PAYLOAD;
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_carry(fx, 2);
     fx_persist_all(fx);
@@ -38,7 +38,7 @@ static struct raft_effect send_all(struct fx *fx)
 {
     struct raft_effect batch = {.type = RAFT_EFFECT_REPLICATE};
 
-    while (fx_batch_for(fx, 2) != NULL &&
+    while (fx_batch_for(fx, 2) != nullptr &&
            fx_batch_for(fx, 2)->replicate.last_max > fx_batch_for(fx, 2)->replicate.prev_index) {
         batch = *fx_batch_for(fx, 2);
         sent(fx, &batch, batch.replicate.prev_index + 1, PAYLOAD);
@@ -103,7 +103,7 @@ static void test_a_commit_frees_the_quota(void **state)
     raft_random_seed(&random, 126);
     lead(&fx);
     for (int round = 0; round < 40; round++) {
-        while (fx_find(&fx, RAFT_EFFECT_PROPOSED, 0) == NULL ||
+        while (fx_find(&fx, RAFT_EFFECT_PROPOSED, 0) == nullptr ||
                fx_find(&fx, RAFT_EFFECT_PROPOSED, 0)->proposed.refusal == RAFT_REFUSAL_NONE) {
             fx_propose(&fx, 1 + (uint32_t)raft_random_below(&random, 3),
                        1 + (uint32_t)raft_random_below(&random, 4 * PAYLOAD));
@@ -242,7 +242,7 @@ static void a_lost_large_probe_is_noticed_before_the_next_tick(void **state)
 static bool has_entries_for_peer(struct fx *fx)
 {
     const struct raft_effect *batch = fx_batch_for(fx, 2);
-    return batch != NULL && batch->replicate.last_max > batch->replicate.prev_index;
+    return batch != nullptr && batch->replicate.last_max > batch->replicate.prev_index;
 }
 
 /* An idle round trip takes `trip`. Entry 2 waits for `queued` longer, and entry 3 is lost. Returns
@@ -255,7 +255,7 @@ static bool pipelines_after_loss(raft_time trip, raft_time queued, bool recovers
     fx_init(&fx, 1, 3);
     fx.limits.inflight_max = 16;
     fx.limits.inflight_bytes_max = 1 << 18;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_carry(&fx, 2);
     fx_persist_all(&fx);
@@ -336,5 +336,5 @@ int main(void)
         cmocka_unit_test(test_a_new_term_frees_the_quota),
     };
 
-    return cmocka_run_group_tests_name("raft_flow", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_flow", tests, nullptr, nullptr);
 }

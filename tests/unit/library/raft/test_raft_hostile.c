@@ -79,7 +79,7 @@ static void fill_append(struct fx *fx, struct raft_random *random, struct raft_m
     }
     append->commit = odd_number(random, fx->status.commit);
     append->count = (uint32_t)raft_random_below(random, 5);
-    append->entries = raft_random_below(random, 50) == 0 ? NULL : entries;
+    append->entries = raft_random_below(random, 50) == 0 ? nullptr : entries;
     term = append->prev_term > 0 ? append->prev_term : 1;
     for (uint32_t i = 0; i < append->count; i++) {
         term += raft_random_below(random, 3) == 0;
@@ -235,7 +235,7 @@ static void run_seed(uint64_t seed)
     fx.limits.reads_max = 3;
     fx.limits.trail_runs_max = (seed & 4) != 0 ? 4 : 32;
     fx.limits.batch_max = (seed & 8) != 0 ? 2 : FX_ENTRIES_MAX;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     for (int i = 0; i < STEPS && fx.log.last < FX_LOG_MAX - 16; i++) {
         if (raft_random_below(&random, 3) != 0) {
             send_nonsense(&fx, &random);
@@ -273,5 +273,5 @@ int main(void)
     };
 
     raft_assert_set_hook(print_assert);
-    return cmocka_run_group_tests_name("raft_hostile", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_hostile", tests, nullptr, nullptr);
 }

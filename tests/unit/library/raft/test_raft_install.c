@@ -159,7 +159,7 @@ static void the_reply_waits_for_the_install(void **state)
     assert_null(fx_find(&fx, RAFT_EFFECT_FETCH, 0));
     assert_int_equal(find_reply(&fx, 1)->index, 2);
     fx_append(&fx, 1, 2, (struct raft_append){.prev_index = 20, .prev_term = 2, .commit = 20},
-              NULL);
+              nullptr);
     assert_int_equal(find_reply(&fx, 1)->index, 2); /* the reply to a heartbeat does not wait */
     fx_persist_all(&fx);
     fx_offer(&fx, 1, 2, fx_snapshot(20, 2));
@@ -372,7 +372,8 @@ static void restart_from_a_snapshot(void **state)
     fx_append(&fx, 1, 2, (struct raft_append){.prev_index = 5, .prev_term = 2}, more);
     assert_int_equal(find_reply(&fx, 1)->index, 6);
     fx_persist_all(&fx);
-    fx_append(&fx, 1, 2, (struct raft_append){.prev_index = 6, .prev_term = 2, .commit = 6}, NULL);
+    fx_append(&fx, 1, 2, (struct raft_append){.prev_index = 6, .prev_term = 2, .commit = 6},
+              nullptr);
     fx_vote(&fx, 3, 3, (struct raft_vote){.last_index = 4, .last_term = 2});
     assert_false(fx_sent_to(&fx, 3)->send.message.vote_reply.granted);
     fx_boot(&fx, false, FX_NONCE);
@@ -441,5 +442,5 @@ int main(void)
         cmocka_unit_test(a_truncation_may_reach_the_snapshot),
         cmocka_unit_test(a_received_snapshot_waits_for_room),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

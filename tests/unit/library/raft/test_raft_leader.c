@@ -65,7 +65,7 @@ static void test_counts_a_majority_of_durable_matches(void **state)
 
     (void)state;
     fx_init(&fx, 1, 5);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_ack(&fx, 2, fx.raft->next_id - 1, 1);
     fx_ack(&fx, 2, fx.raft->next_id - 1, 1);
@@ -146,5 +146,5 @@ int main(void)
         cmocka_unit_test(followers_get_a_new_commit_index_at_once),
     };
 
-    return cmocka_run_group_tests_name("raft_leader", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_leader", tests, nullptr, nullptr);
 }

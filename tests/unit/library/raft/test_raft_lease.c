@@ -14,12 +14,12 @@ static bool is_leased(struct fx *fx)
 
     fx_step(fx, &event);
     answer = fx_find(fx, RAFT_EFFECT_READ, 0);
-    if (answer != NULL) {
+    if (answer != nullptr) {
         assert_int_equal(answer->read.refusal, RAFT_REFUSAL_NONE);
         assert_int_equal(answer->read.index, fx->status.commit);
     }
-    assert_int_equal(answer != NULL, fx->status.lease);
-    return answer != NULL;
+    assert_int_equal(answer != nullptr, fx->status.lease);
+    return answer != nullptr;
 }
 
 static void init(struct fx *fx, uint32_t voters)
@@ -35,7 +35,7 @@ static void init(struct fx *fx, uint32_t voters)
 static void lead(struct fx *fx)
 {
     init(fx, 3);
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_carry(fx, 2);
     fx_persist_all(fx);
@@ -113,7 +113,7 @@ static void an_extra_round_needs_no_mark(void **state)
     (void)state;
     init(&fx, 5);
     fx.options.heartbeat_interval = FX_T / 16;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     marks = fx.raft->as_leader.marks_count;
     assert_false(is_leased(&fx));
@@ -132,7 +132,7 @@ static void no_lease_before_the_first_commit(void **state)
 
     (void)state;
     init(&fx, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     id = fx_batch_for(&fx, 2)->replicate.id;
     fx_ack(&fx, 2, id, 0);
@@ -146,7 +146,7 @@ static void outlast_transfer(struct fx *fx)
     while (fx->status.transferee != 0) {
         fx->now = fx->deadline;
         fx_plain(fx, RAFT_EVENT_TIME);
-        if (fx_batch_for(fx, 2) != NULL) {
+        if (fx_batch_for(fx, 2) != nullptr) {
             fx_ack(fx, 2, fx_batch_for(fx, 2)->replicate.id, 1);
         }
     }
@@ -190,16 +190,16 @@ static void without_the_option_there_is_no_lease(void **state)
 static void follow(struct fx *fx)
 {
     init(fx, 3);
-    fx_start(fx, 3, NULL);
+    fx_start(fx, 3, nullptr);
     fx->now += 2 * FX_T;
-    fx_append(fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     assert_int_equal(fx->status.leader, 2);
 }
 
 static bool grants(struct fx *fx, raft_term term, struct raft_vote vote)
 {
     fx_vote(fx, 3, term, vote);
-    return fx_sent_to(fx, 3) != NULL && fx_sent_to(fx, 3)->send.message.vote_reply.granted;
+    return fx_sent_to(fx, 3) != nullptr && fx_sent_to(fx, 3)->send.message.vote_reply.granted;
 }
 
 /* A node that has replied to a leader votes for no other node for one election timeout (T), in any
@@ -252,7 +252,7 @@ static void a_restarted_node_grants_no_vote_at_first(void **state)
 
     (void)state;
     init(&fx, 3);
-    fx_start(&fx, 3, NULL);
+    fx_start(&fx, 3, nullptr);
     assert_false(grants(&fx, 4, (struct raft_vote){0}));
     fx.now += FX_T - 1;
     assert_false(grants(&fx, 4, (struct raft_vote){0}));
@@ -265,7 +265,7 @@ static void a_restarted_node_grants_no_vote_at_first(void **state)
     fx_finish(&fx);
     init(&fx, 1);
     /* The only voter must wait too: an earlier leader of more nodes may still be running. */
-    fx_start(&fx, 3, NULL);
+    fx_start(&fx, 3, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     fx_time_out(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
@@ -280,9 +280,9 @@ static void an_early_election_waits_for_the_lease(void **state)
     init(&fx, 3);
     fx.options.pre_vote = true;
     fx.options.fast_failover = true;
-    fx_start(&fx, 3, NULL);
+    fx_start(&fx, 3, nullptr);
     fx.now += 2 * FX_T;
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     fx_step(&fx, &(struct raft_event){.type = RAFT_EVENT_UNREACHABLE, .unreachable.peer = 2});
     assert_int_equal(fx.status.leader, 0);
     assert_true(fx.status.election_deadline >= fx.now + FX_T);
@@ -298,7 +298,7 @@ static void a_lease_requires_a_majority_of_all_voters(void **state)
 
     (void)state;
     init(&fx, 5);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_persist_all(&fx);
     fx_pass(&fx, FX_BEAT);
@@ -332,5 +332,5 @@ int main(void)
         cmocka_unit_test(a_lease_requires_a_majority_of_all_voters),
     };
 
-    return cmocka_run_group_tests_name("raft_lease", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_lease", tests, nullptr, nullptr);
 }

@@ -19,7 +19,7 @@ static void refuse(struct fx *fx, uint64_t id, raft_index index, struct raft_las
 static uint64_t lead(struct fx *fx)
 {
     fx_init(fx, 1, 3);
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_carry(fx, 2);
     fx_propose(fx, 2, 0);
@@ -108,5 +108,5 @@ int main(void)
         cmocka_unit_test(a_request_older_than_the_acknowledgement_proves_nothing),
         cmocka_unit_test(other_rejections_do_not_lower_match),
     };
-    return cmocka_run_group_tests_name("raft_lost_peer", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_lost_peer", tests, nullptr, nullptr);
 }

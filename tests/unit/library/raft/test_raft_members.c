@@ -15,17 +15,17 @@ static void test_a_configuration_takes_effect_at_its_index(void **state)
 
     start_of(&fx, 3);
     append(&fx, 2, 1, behind(0, 0, 0),
-           (struct item[]){{1, NULL}, {1, NULL}, {1, &four}, {0, NULL}});
+           (struct item[]){{1, nullptr}, {1, nullptr}, {1, &four}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 3);
     assert_int_equal(fx.status.config.count, 4);
     assert_false(fx.status.config_committed);
     effect = fx_find(&fx, RAFT_EFFECT_CONFIG, 0);
     assert_int_equal(effect->config.index, 3);
     /* A truncation after its entry keeps it; a truncation at its entry removes it. */
-    append(&fx, 3, 2, behind(3, 1, 0), (struct item[]){{2, NULL}, {0, NULL}});
-    append(&fx, 2, 3, behind(3, 1, 0), (struct item[]){{3, NULL}, {0, NULL}});
+    append(&fx, 3, 2, behind(3, 1, 0), (struct item[]){{2, nullptr}, {0, nullptr}});
+    append(&fx, 2, 3, behind(3, 1, 0), (struct item[]){{3, nullptr}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 3);
-    append(&fx, 3, 4, behind(2, 1, 0), (struct item[]){{4, NULL}, {0, NULL}});
+    append(&fx, 3, 4, behind(2, 1, 0), (struct item[]){{4, nullptr}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 0);
     assert_int_equal(fx.status.config.count, 3);
     assert_true(fx.status.config_committed);
@@ -44,7 +44,7 @@ static void test_a_truncation_removes_configurations(void **state)
     for (int restarted = 0; restarted < 2; restarted++) {
         start_of(&fx, 3);
         append(&fx, 2, 1, behind(0, 0, 0),
-               (struct item[]){{1, NULL}, {1, &four}, {1, &five}, {1, NULL}, {0, NULL}});
+               (struct item[]){{1, nullptr}, {1, &four}, {1, &five}, {1, nullptr}, {0, nullptr}});
         assert_int_equal(fx.status.config_index, 3);
         fx_persist_all(&fx);
         if (restarted == 1) {
@@ -52,7 +52,7 @@ static void test_a_truncation_removes_configurations(void **state)
         }
         assert_int_equal(fx.status.config_index, 3);
         assert_int_equal(fx.status.config.count, 5);
-        append(&fx, 3, 2, behind(1, 1, 0), (struct item[]){{2, NULL}, {0, NULL}});
+        append(&fx, 3, 2, behind(1, 1, 0), (struct item[]){{2, nullptr}, {0, nullptr}});
         assert_int_equal(fx.status.config_index, 0);
         assert_int_equal(fx.status.config.count, 3);
         fx_finish(&fx);
@@ -67,7 +67,7 @@ static void a_restart_finds_the_committed_configuration(void **state)
 
     start_of(&fx, 3);
     append(&fx, 2, 1, behind(0, 0, 3),
-           (struct item[]){{1, NULL}, {1, &four}, {1, &five}, {1, &others}, {0, NULL}});
+           (struct item[]){{1, nullptr}, {1, &four}, {1, &five}, {1, &others}, {0, nullptr}});
     assert_int_equal(fx.status.commit, 3);
     fx_persist_all(&fx);
     fx.options.pre_vote = true;
@@ -75,7 +75,7 @@ static void a_restart_finds_the_committed_configuration(void **state)
     assert_int_equal(fx.status.commit, 3);
     assert_int_equal(fx.status.config_index, 4);
     assert_false(fx.status.config_committed);
-    append(&fx, 3, 2, behind(3, 1, 3), (struct item[]){{2, NULL}, {0, NULL}});
+    append(&fx, 3, 2, behind(3, 1, 3), (struct item[]){{2, nullptr}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 3);
     assert_int_equal(fx.status.config.count, 5);
     assert_true(fx.status.config_committed);
@@ -86,12 +86,12 @@ static void a_restart_finds_the_committed_configuration(void **state)
 static void entries_wait_for_room_for_configurations(void **state)
 {
     struct fx fx;
-    const struct item items[] = {{1, &four}, {1, &five}, {1, &four}, {1, NULL}, {0, NULL}};
+    const struct item items[] = {{1, &four}, {1, &five}, {1, &four}, {1, nullptr}, {0, nullptr}};
     (void)state;
 
     fx_init(&fx, 1, 3);
     fx.limits.configs_max = 3;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     append(&fx, 2, 1, behind(0, 0, 0), items);
     assert_int_equal(fx.status.last, 2);
     append(&fx, 2, 1, behind(2, 1, 0), items + 2);
@@ -106,12 +106,12 @@ static void entries_wait_for_room_for_configurations(void **state)
     fx_boot(&fx, false, FX_NONCE);
     assert_int_equal(fx.status.commit, 1);
     assert_int_equal(fx.status.config_index, 3);
-    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &others}, {1, &four}, {0, NULL}});
+    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &others}, {1, &four}, {0, nullptr}});
     /* Entries that now have room arrive with the next append. */
     assert_int_equal(fx.status.commit, 4);
-    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &others}, {1, &four}, {0, NULL}});
+    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &others}, {1, &four}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 6);
-    append(&fx, 2, 1, behind(6, 1, 6), (struct item[]){{0, NULL}});
+    append(&fx, 2, 1, behind(6, 1, 6), (struct item[]){{0, nullptr}});
     assert_true(fx.status.config_committed);
     /* This node did not count copies. */
     assert_int_equal(fx_trace(&fx, RAFT_TRACE_COMMITTED)->trace.b, 0);
@@ -167,13 +167,13 @@ static void test_a_joining_node_accepts_old_configurations(void **state)
     fx_plain(&fx, RAFT_EVENT_CAMPAIGN);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     append(&fx, 2, 1, behind(0, 0, 2),
-           (struct item[]){{1, &four}, {1, &others}, {1, NULL}, {0, NULL}});
+           (struct item[]){{1, &four}, {1, &others}, {1, nullptr}, {0, nullptr}});
     assert_int_equal(fx.status.last, 3);
     assert_int_equal(fx.status.election_deadline, UINT64_MAX);
-    append(&fx, 2, 1, behind(3, 1, 3), (struct item[]){{1, &joining}, {0, NULL}});
+    append(&fx, 2, 1, behind(3, 1, 3), (struct item[]){{1, &joining}, {0, nullptr}});
     assert_int_equal(fx.status.last, 4);
     assert_int_equal(raft_config_flags(&fx.status.config, 1), LEARNER | JOINING);
-    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &four}, {0, NULL}});
+    append(&fx, 2, 1, behind(4, 1, 4), (struct item[]){{1, &four}, {0, nullptr}});
     assert_true(fx.status.election_deadline != UINT64_MAX);
     fx_finish(&fx);
 }
@@ -187,9 +187,10 @@ static void a_snapshot_keeps_later_configurations(void **state)
 
     fx_init(&fx, 1, 3);
     fx.limits.configs_max = 5;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     append(&fx, 2, 1, behind(0, 0, 0),
-           (struct item[]){{1, NULL}, {1, &four}, {1, NULL}, {1, &five}, {1, NULL}, {0, NULL}});
+           (struct item[]){
+               {1, nullptr}, {1, &four}, {1, nullptr}, {1, &five}, {1, nullptr}, {0, nullptr}});
     event.received.snapshot = fx_snapshot(3, 1);
     event.received.config_index = 2;
     event.received.config = &four;
@@ -198,7 +199,7 @@ static void a_snapshot_keeps_later_configurations(void **state)
     assert_int_equal(fx.status.config_index, 4);
     assert_int_equal(fx.status.config.count, 5);
     assert_false(fx.status.config_committed);
-    append(&fx, 3, 2, behind(3, 1, 3), (struct item[]){{2, NULL}, {0, NULL}});
+    append(&fx, 3, 2, behind(3, 1, 3), (struct item[]){{2, nullptr}, {0, nullptr}});
     assert_int_equal(fx.status.config_index, 2);
     assert_int_equal(fx.status.config.count, 4);
     assert_true(fx.status.config_committed);
@@ -214,7 +215,7 @@ static void a_snapshot_may_end_with_a_configuration(void **state)
 
     start_of(&fx, 3);
     append(&fx, 2, 1, behind(0, 0, 0),
-           (struct item[]){{1, NULL}, {1, &four}, {1, NULL}, {0, NULL}});
+           (struct item[]){{1, nullptr}, {1, &four}, {1, nullptr}, {0, nullptr}});
     event.received.snapshot = fx_snapshot(2, 1);
     event.received.config_index = 2;
     event.received.config = &four;
@@ -241,5 +242,5 @@ int main(void)
         cmocka_unit_test(a_snapshot_may_end_with_a_configuration),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -12,7 +12,7 @@ static void test_a_learner_does_not_campaign(void **state)
     (void)state;
 
     start_of(&fx, 3);
-    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {0, NULL}});
+    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {0, nullptr}});
     fx_persist_all(&fx);
     assert_int_equal(fx.status.election_deadline, UINT64_MAX);
     fx_pass(&fx, 10 * FX_T);
@@ -25,7 +25,7 @@ static void test_a_learner_does_not_campaign(void **state)
     fx_pass(&fx, 10 * FX_T);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     /* After its promotion it has a timer. */
-    append(&fx, 2, 1, behind(1, 1, 1), (struct item[]){{1, &four}, {0, NULL}});
+    append(&fx, 2, 1, behind(1, 1, 1), (struct item[]){{1, &four}, {0, nullptr}});
     fx_time_out(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
     fx_finish(&fx);
@@ -45,7 +45,7 @@ static void test_a_vote_depends_only_on_term_and_log(void **state)
     fx_finish(&fx);
 
     start_of(&fx, 3);
-    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {0, NULL}});
+    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {0, nullptr}});
     fx_vote(&fx, 3, 2, vote); /* This node may have become a voter. */
     assert_true(fx_traced(&fx, RAFT_TRACE_VOTE_GRANTED));
     fx_finish(&fx);
@@ -66,7 +66,7 @@ static void a_removed_voter_may_campaign_until_the_commit(void **state)
     (void)state;
 
     start_of(&fx, 3);
-    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, NULL}});
+    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, nullptr}});
     fx_time_out(&fx);
     fx_persist_all(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
@@ -85,9 +85,9 @@ static void a_removed_voter_may_campaign_until_the_commit(void **state)
     fx_finish(&fx);
 
     start_of(&fx, 3);
-    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, NULL}});
+    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, nullptr}});
     assert_true(fx.status.election_deadline != UINT64_MAX);
-    append(&fx, 2, 1, behind(1, 1, 1), (struct item[]){{0, NULL}});
+    append(&fx, 2, 1, behind(1, 1, 1), (struct item[]){{0, nullptr}});
     assert_int_equal(fx.status.election_deadline, UINT64_MAX);
     fx_finish(&fx);
 }
@@ -96,7 +96,7 @@ static void a_removed_voter_may_campaign_until_the_commit(void **state)
 static void learn(struct fx *fx)
 {
     start_of(fx, 3);
-    append(fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {1, NULL}, {0, NULL}});
+    append(fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, &learning}, {1, nullptr}, {0, nullptr}});
     fx_persist_all(fx);
     assert_int_equal(fx->status.election_deadline, UINT64_MAX);
 }
@@ -149,13 +149,13 @@ static void a_node_that_hears_a_leader_stops_its_timer(void **state)
     fx.now += 2 * FX_T;
     fx_vote(&fx, 3, 2, lagging);
     assert_true(fx.status.election_deadline != UINT64_MAX);
-    append(&fx, 2, 1, behind(2, 1, 1), (struct item[]){{0, NULL}});
+    append(&fx, 2, 1, behind(2, 1, 1), (struct item[]){{0, nullptr}});
     assert_int_equal(fx.status.election_deadline, UINT64_MAX);
     fx.now += 2 * FX_T;
     fx_vote(&fx, 3, 2, lagging);
     fx_time_out(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
-    append(&fx, 2, fx.status.term, behind(2, 1, 1), (struct item[]){{0, NULL}});
+    append(&fx, 2, fx.status.term, behind(2, 1, 1), (struct item[]){{0, nullptr}});
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_int_equal(fx.status.election_deadline, UINT64_MAX);
     fx.now += 2 * FX_T;
@@ -175,7 +175,7 @@ static void a_snapshot_stops_the_timer_of_a_removed_voter(void **state)
     (void)state;
 
     start_of(&fx, 3);
-    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, NULL}});
+    append(&fx, 2, 1, behind(0, 0, 0), (struct item[]){{1, &others}, {0, nullptr}});
     assert_true(fx.status.election_deadline != UINT64_MAX);
     event.received.snapshot.index = 5;
     event.received.snapshot.term = 1;
@@ -197,7 +197,7 @@ static void test_votes_are_counted_by_id(void **state)
     fx_init(&fx, 30, 0);
     fx.config =
         (struct raft_config){5, {{7, VOTER}, {20, LEARNER}, {30, VOTER}, {31, VOTER}, {40, VOTER}}};
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_time_out(&fx);
     fx_persist_all(&fx);
     assert_null(fx_sent_to(&fx, 20));
@@ -224,8 +224,8 @@ static void a_removed_node_does_not_disturb_the_leader(void **state)
 
     fx_init(&fx, 1, 3);
     fx.options.check_quorum = true;
-    fx_start(&fx, 1, NULL);
-    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, NULL}, {0, NULL}});
+    fx_start(&fx, 1, nullptr);
+    append(&fx, 2, 1, behind(0, 0, 1), (struct item[]){{1, nullptr}, {0, nullptr}});
     fx_vote(&fx, 44, 99, (struct raft_vote){.last_index = 9, .last_term = 1});
     assert_int_equal(fx.status.term, 1);
     assert_true(fx_traced(&fx, RAFT_TRACE_VOTE_REFUSED));
@@ -258,5 +258,5 @@ int main(void)
         cmocka_unit_test(a_removed_node_does_not_disturb_the_leader),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -314,5 +314,5 @@ int main(void)
         cmocka_unit_test(a_promotion_is_made_once),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,7 +27,7 @@ static const struct raft_message *sent(const struct fx *fx)
 
 static void hear_leader(struct fx *fx, raft_id from, raft_term term)
 {
-    fx_append(fx, from, term, (struct raft_append){.prev_index = 2, .prev_term = 1}, NULL);
+    fx_append(fx, from, term, (struct raft_append){.prev_index = 2, .prev_term = 1}, nullptr);
     assert_int_equal(fx->status.leader, from);
 }
 
@@ -276,7 +276,7 @@ static void a_node_with_a_higher_term_joins_again(void **state)
     start(&fx, true, true);
     fx.disk.term = 9;
     fx_boot(&fx, false, 3);
-    fx_append(&fx, 2, 1, (struct raft_append){.prev_index = 2, .prev_term = 1}, NULL);
+    fx_append(&fx, 2, 1, (struct raft_append){.prev_index = 2, .prev_term = 1}, nullptr);
     assert_int_equal(sent(&fx)->term, 9);
     assert_false(sent(&fx)->append_reply.ok);
     fx_finish(&fx);
@@ -301,7 +301,7 @@ static void a_vote_that_arrives_during_the_next_pre_vote_counts_as_late_once(voi
     (void)state;
     fx_init(&fx, 1, 3);
     fx.options.pre_vote = true;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_time_out(&fx);
     fx_vote_reply(&fx, 2, true, true);
     fx_persist_all(&fx);
@@ -334,5 +334,5 @@ int main(void)
         cmocka_unit_test(a_vote_that_arrives_during_the_next_pre_vote_counts_as_late_once),
     };
 
-    return cmocka_run_group_tests_name("raft_prevote", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_prevote", tests, nullptr, nullptr);
 }

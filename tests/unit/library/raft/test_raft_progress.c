@@ -65,7 +65,7 @@ static void appends_in_flight_are_limited(void **state)
     (void)state;
     fx_lead_with_peer(&fx);
     fx_propose(&fx, 10, 1);
-    for (raft_index i = 2; fx_batch_for(&fx, 2) != NULL; i++) {
+    for (raft_index i = 2; fx_batch_for(&fx, 2) != nullptr; i++) {
         batch = *fx_batch_for(&fx, 2);
         id = batch.replicate.id;
         fx_answer_batch(&fx, &batch, i);
@@ -452,5 +452,5 @@ int main(void)
         cmocka_unit_test(a_long_round_trip_delays_repetition),
     };
 
-    return cmocka_run_group_tests_name("raft_progress", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_progress", tests, nullptr, nullptr);
 }

@@ -17,10 +17,10 @@ static void proposal_limits(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx.limits.uncommitted_bytes_max = 1000;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_propose(&fx, 1, 1);
     assert_int_equal(refusal_of(&fx), RAFT_REFUSAL_NO_LEADER);
-    fx_append(&fx, 2, 1, (struct raft_append){.commit = 0}, NULL);
+    fx_append(&fx, 2, 1, (struct raft_append){.commit = 0}, nullptr);
     fx_propose(&fx, 1, 1);
     assert_int_equal(refusal_of(&fx), RAFT_REFUSAL_NOT_LEADER);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_PROPOSED, 0)->proposed.leader, 2);
@@ -109,7 +109,7 @@ static bool is_granted(const struct fx *fx)
 {
     const struct raft_effect *sent = fx_find(fx, RAFT_EFFECT_SEND, 0);
 
-    return sent != NULL && sent->send.message.vote_reply.granted;
+    return sent != nullptr && sent->send.message.vote_reply.granted;
 }
 
 static void with_a_full_queue_of_writes_no_vote_is_granted(void **state)
@@ -168,5 +168,5 @@ int main(void)
         cmocka_unit_test(no_room_for_a_vote_in_this_term),
     };
 
-    return cmocka_run_group_tests_name("raft_propose", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_propose", tests, nullptr, nullptr);
 }

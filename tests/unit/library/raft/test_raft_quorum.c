@@ -78,5 +78,5 @@ int main(void)
         cmocka_unit_test(each_half_needs_its_majority),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

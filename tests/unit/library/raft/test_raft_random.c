@@ -129,11 +129,11 @@ static void random_clusters_are_safe_and_converge(void **state)
 {
     const char *one = getenv("RAFT_SEED");
     const char *many = getenv("RAFT_SEEDS");
-    uint64_t seeds = many != NULL ? strtoull(many, NULL, 10) : 300;
+    uint64_t seeds = many != nullptr ? strtoull(many, nullptr, 10) : 300;
 
     (void)state;
-    if (one != NULL) {
-        run_seed(strtoull(one, NULL, 10));
+    if (one != nullptr) {
+        run_seed(strtoull(one, nullptr, 10));
         return;
     }
     for (uint64_t seed = 1; seed <= seeds; seed++) {
@@ -169,5 +169,5 @@ int main(void)
     };
 
     raft_assert_set_hook(print_assert);
-    return cmocka_run_group_tests_name("raft_random", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_random", tests, nullptr, nullptr);
 }

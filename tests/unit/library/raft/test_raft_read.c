@@ -11,7 +11,7 @@ static void ask(struct fx *fx, uint64_t id)
     fx_step(fx, &event);
 }
 
-/* Returns the answer to a read in the last step, NULL if there is none. */
+/* Returns the answer to a read in the last step, nullptr if there is none. */
 static const struct raft_effect *answer_of(const struct fx *fx, uint64_t id)
 {
     for (uint32_t i = 0; i < fx->count; i++) {
@@ -19,7 +19,7 @@ static const struct raft_effect *answer_of(const struct fx *fx, uint64_t id)
             return &fx->effects[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void assert_index(const struct fx *fx, uint64_t id, raft_index index)
@@ -85,7 +85,7 @@ static void repeated_replies_of_one_peer_are_no_majority(void **state)
 
     (void)state;
     fx_init(&fx, 1, 5);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_persist_all(&fx);
     fx_ack(&fx, 2, fx.raft->next_id - 1, 1);
@@ -215,7 +215,7 @@ static void a_lone_voter_answers_at_once(void **state)
 
     (void)state;
     fx_init(&fx, 1, 1);
-    fx_start(&fx, 0, NULL);
+    fx_start(&fx, 0, nullptr);
     fx_persist_one(&fx);
     assert_int_equal(fx.status.role, RAFT_ROLE_LEADER);
     ask(&fx, 1);
@@ -239,7 +239,7 @@ static void a_new_leader_refuses_waiting_reads(void **state)
     beat = beat_for(&fx, 2);
     pass_on(&fx, 3, 90);
     ask(&fx, 2);
-    fx_append(&fx, 3, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(&fx, 3, 3, (struct raft_append){.prev_index = 0}, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_refused(&fx, 1, RAFT_REFUSAL_NOT_LEADER);
     assert_refused(&fx, 2, RAFT_REFUSAL_NOT_LEADER);
@@ -260,7 +260,7 @@ static void too_many_reads_are_refused_busy(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx.limits.reads_max = 3;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_carry(&fx, 2);
     fx_persist_all(&fx);
@@ -281,7 +281,7 @@ static void reads_are_refused_without_a_leader(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     ask(&fx, 1);
     assert_refused(&fx, 1, RAFT_REFUSAL_NO_LEADER);
     fx_time_out(&fx);
@@ -324,8 +324,8 @@ static void a_leader_answers_a_followers_read(void **state)
 static void follow(struct fx *fx)
 {
     fx_init(fx, 1, 3);
-    fx_start(fx, 3, NULL);
-    fx_append(fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_start(fx, 3, nullptr);
+    fx_append(fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     assert_int_equal(fx->status.leader, 2);
 }
 
@@ -389,13 +389,13 @@ static void a_follower_ignores_answers_to_old_requests(void **state)
     old = asked_id(&fx);
     fx_persist_all(&fx);
     fx_boot(&fx, false, FX_NONCE * 77);
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     ask(&fx, 1);
     assert_true(asked_id(&fx) != old);
     reply_read(&fx, 2, old, 5);
     assert_int_equal(fx.status.reads, 1);
     old = fx.raft->next_id - 1;
-    fx_append(&fx, 3, 4, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(&fx, 3, 4, (struct raft_append){.prev_index = 0}, nullptr);
     /* After a change of leader a new request is necessary. */
     assert_refused(&fx, 1, RAFT_REFUSAL_NOT_LEADER);
     reply_read(&fx, 3, old, 5);
@@ -411,7 +411,7 @@ static void a_follower_gives_up_after_an_election_timeout(void **state)
     follow(&fx);
     ask(&fx, 1);
     fx.now += FX_T / 2;
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     ask(&fx, 2);
     assert_int_equal(fx.deadline, fx.now + FX_T - FX_T / 2);
     fx.now = fx.deadline;
@@ -461,5 +461,5 @@ int main(void)
         cmocka_unit_test(reads_work_with_a_full_disk_or_a_transfer),
     };
 
-    return cmocka_run_group_tests_name("raft_read", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_read", tests, nullptr, nullptr);
 }

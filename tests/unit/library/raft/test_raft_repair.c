@@ -143,7 +143,7 @@ static void a_snapshot_repairs_it(void **state)
 static void refuse(struct fx *leader, struct fx *follower, uint64_t id, raft_index prev)
 {
     const struct raft_append append = {.prev_index = prev, .prev_term = 2};
-    fx_append(follower, 2, leader->status.term, append, NULL);
+    fx_append(follower, 2, leader->status.term, append, nullptr);
     struct raft_message reply = fx_sent_to(follower, 2)->send.message;
     assert_false(reply.append_reply.ok);
     fx_receive(leader, (struct raft_message){.type = reply.type,
@@ -212,5 +212,5 @@ int main(void)
         cmocka_unit_test(the_leader_sends_the_lost_entries_again),
         cmocka_unit_test(the_leader_offers_a_snapshot_if_it_has_removed_them),
     };
-    return cmocka_run_group_tests_name("raft_repair", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_repair", tests, nullptr, nullptr);
 }

@@ -9,8 +9,8 @@ static bool replace(struct fx *fx, raft_id id)
 {
     struct raft_event event = {.type = RAFT_EVENT_REPLACED, .replaced.peer = id};
     fx_step(fx, &event);
-    assert_int_equal(fx_traced(fx, RAFT_TRACE_REPLACED), written_config(fx) != NULL);
-    return written_config(fx) != NULL;
+    assert_int_equal(fx_traced(fx, RAFT_TRACE_REPLACED), written_config(fx) != nullptr);
+    return written_config(fx) != nullptr;
 }
 
 /* n1 leads five nodes. n4 and n5 have been silent for an election timeout less `early`
@@ -86,7 +86,7 @@ static void a_new_leader_commits_first(void **state)
     struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     assert_false(replace(&fx, 3));
     fx_lead(&fx);
     for (int half = 0; half < 2; half++) {
@@ -135,5 +135,5 @@ int main(void)
         cmocka_unit_test(a_learner_only_loses_its_progress),
         cmocka_unit_test(a_reply_counts_for_two_heartbeat_intervals),
     };
-    return cmocka_run_group_tests_name("raft_replaced", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_replaced", tests, nullptr, nullptr);
 }

@@ -257,5 +257,5 @@ int main(void)
         cmocka_unit_test(an_unreachable_peer_gets_the_offer_again),
         cmocka_unit_test(a_new_leader_may_have_only_a_snapshot),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

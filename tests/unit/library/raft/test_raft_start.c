@@ -98,7 +98,7 @@ static void entries_of_its_own_term_are_committed(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, own_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, own_terms, RAFT_ROLE_LEADER, nullptr, 0);
     assert_int_equal(fx.status.commit, 0);
     fx_carry(&fx, 2);
     assert_int_equal(fx.status.commit, 5);
@@ -116,7 +116,7 @@ static void a_lone_forced_leader_commits_with_its_first_entry(void **state)
 
     (void)state;
     fx_init(&fx, 1, 1);
-    force(&fx, old_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, old_terms, RAFT_ROLE_LEADER, nullptr, 0);
     assert_int_equal(fx.status.commit, 0);
     assert_int_equal(fx.deadline, UINT64_MAX);
     fx_propose(&fx, 2, 0);
@@ -125,7 +125,7 @@ static void a_lone_forced_leader_commits_with_its_first_entry(void **state)
     fx_finish(&fx);
 
     fx_init(&fx, 1, 1);
-    force(&fx, own_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, own_terms, RAFT_ROLE_LEADER, nullptr, 0);
     assert_int_equal(fx.status.commit, 5);
     fx_finish(&fx);
 }
@@ -137,7 +137,7 @@ static void a_read_of_a_forced_leader_appends_one_entry(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, old_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, old_terms, RAFT_ROLE_LEADER, nullptr, 0);
     ask(&fx, 1);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_READ), 0);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_PERSIST), 1);
@@ -161,7 +161,7 @@ static void a_read_waits_for_the_disk(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, old_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, old_terms, RAFT_ROLE_LEADER, nullptr, 0);
     fx_plain(&fx, RAFT_EVENT_SPACE_GONE);
     ask(&fx, 1);
     assert_int_equal(fx.status.last, 5);
@@ -178,8 +178,8 @@ static void a_forced_leader_steps_down_like_any_other(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, old_terms, RAFT_ROLE_LEADER, NULL, 0);
-    fx_append(&fx, 2, 7, (struct raft_append){.prev_index = 5, .prev_term = 4}, NULL);
+    force(&fx, old_terms, RAFT_ROLE_LEADER, nullptr, 0);
+    fx_append(&fx, 2, 7, (struct raft_append){.prev_index = 5, .prev_term = 4}, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_false(fx.status.forced);
     assert_int_equal(fx.status.leader, 2);
@@ -199,7 +199,7 @@ static void a_forced_candidate_requests_votes_in_its_term(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx.options.pre_vote = true;
-    force(&fx, old_terms, RAFT_ROLE_CANDIDATE, NULL, 0);
+    force(&fx, old_terms, RAFT_ROLE_CANDIDATE, nullptr, 0);
     assert_forced(&fx, RAFT_ROLE_CANDIDATE);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_PERSIST), 0);
     assert_int_equal(fx.status.votes, 1);
@@ -226,8 +226,8 @@ static void a_forced_candidate_accepts_a_leader(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, NULL, RAFT_ROLE_CANDIDATE, NULL, 0);
-    fx_append(&fx, 2, 999, (struct raft_append){0}, NULL);
+    force(&fx, nullptr, RAFT_ROLE_CANDIDATE, nullptr, 0);
+    fx_append(&fx, 2, 999, (struct raft_append){0}, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_int_equal(fx.status.term, 999);
     assert_int_equal(fx.status.leader, 2);
@@ -240,7 +240,7 @@ static void a_lone_forced_candidate_wins_at_once(void **state)
 
     (void)state;
     fx_init(&fx, 1, 1);
-    force(&fx, old_terms, RAFT_ROLE_CANDIDATE, NULL, 0);
+    force(&fx, old_terms, RAFT_ROLE_CANDIDATE, nullptr, 0);
     assert_int_equal(fx.status.role, RAFT_ROLE_LEADER);
     assert_int_equal(fx.status.term, 6);
     assert_int_equal(fx.log.terms[6], 6);
@@ -255,7 +255,7 @@ static void a_read_appends_nothing_if_the_log_has_an_entry_of_the_term(void **st
 
     (void)state;
     fx_init(&fx, 1, 3);
-    force(&fx, own_terms, RAFT_ROLE_LEADER, NULL, 0);
+    force(&fx, own_terms, RAFT_ROLE_LEADER, nullptr, 0);
     ask(&fx, 1);
     assert_int_equal(fx.status.last, 5);
     fx_finish(&fx);
@@ -276,5 +276,5 @@ int main(void)
         cmocka_unit_test(a_lone_forced_candidate_wins_at_once),
         cmocka_unit_test(a_read_appends_nothing_if_the_log_has_an_entry_of_the_term),
     };
-    return cmocka_run_group_tests_name("raft_start", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_start", tests, nullptr, nullptr);
 }

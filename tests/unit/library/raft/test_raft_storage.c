@@ -20,7 +20,7 @@ static bool is_ordered(const struct fx *fx, raft_id to)
 {
     const struct raft_effect *effect = fx_sent_to(fx, to);
 
-    return effect != NULL && effect->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW;
+    return effect != nullptr && effect->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW;
 }
 
 static void replies_report_a_full_disk(void **state)
@@ -30,14 +30,14 @@ static void replies_report_a_full_disk(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 3, NULL);
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, NULL);
+    fx_start(&fx, 3, nullptr);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, nullptr);
     assert_false(fx_sent_to(&fx, 2)->send.message.append_reply.full);
     fx_plain(&fx, RAFT_EVENT_SPACE_GONE);
     fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, more);
     assert_true(fx_sent_to(&fx, 2)->send.message.append_reply.full);
     assert_int_equal(fx_sent_to(&fx, 2)->send.message.append_reply.index, 0);
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 7, .prev_term = 3}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 7, .prev_term = 3}, nullptr);
     assert_false(fx_sent_to(&fx, 2)->send.message.append_reply.ok);
     assert_true(fx_sent_to(&fx, 2)->send.message.append_reply.full);
     fx_plain(&fx, RAFT_EVENT_SPACE_BACK);
@@ -125,7 +125,7 @@ static void test_the_target_has_space_and_the_longest_log(void **state)
 
     (void)state;
     fx_init(&fx, 1, 5);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_lead(&fx);
     fx_persist_all(&fx);
     beat_reply(&fx, 2, true);
@@ -271,7 +271,7 @@ static void a_node_with_a_reserve_stores_entries_and_campaigns(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 3, NULL);
+    fx_start(&fx, 3, nullptr);
     fx_plain(&fx, RAFT_EVENT_SPACE_LOW);
     fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 0}, more);
     assert_true(fx_sent_to(&fx, 2)->send.message.append_reply.full);
@@ -298,5 +298,5 @@ int main(void)
         cmocka_unit_test(a_transfer_prefers_a_peer_with_disk_space),
     };
 
-    return cmocka_run_group_tests_name("raft_storage", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_storage", tests, nullptr, nullptr);
 }

@@ -31,18 +31,18 @@ static void test_substates_of_a_follower(void **state)
     (void)state;
     start(&fx);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_STARTING);
-    append(&fx, 9, 3, 0, NULL);
+    append(&fx, 9, 3, 0, nullptr);
     assert_true(fx_showed(&fx, RAFT_SUBSTATE_JOINED));
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_OUT_OF_SYNC);
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_SYNCED);
     append(&fx, 2, 1, 0, two_of_3);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_PREPARED);
-    append(&fx, 4, 3, 0, NULL); /* Not committed yet. */
+    append(&fx, 4, 3, 0, nullptr); /* Not committed yet. */
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_PREPARED);
-    append(&fx, 4, 3, 4, NULL);
+    append(&fx, 4, 3, 4, nullptr);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_COMMITTED);
-    append(&fx, 4, 3, 4, NULL);
+    append(&fx, 4, 3, 4, nullptr);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_SYNCED);
     fx_time_out(&fx);
     assert_true(fx_showed(&fx, RAFT_SUBSTATE_LEADER_LOST));
@@ -103,11 +103,11 @@ static void leader_and_role_are_reported_once(void **state)
     (void)state;
     start(&fx);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_LEADER), 1);
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_LEADER), 1);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_LEADER, 0)->leader.leader, 2);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_LEADER, 0)->leader.term, 3);
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_LEADER), 0);
     fx_time_out(&fx);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_ROLE), 1);
@@ -115,7 +115,7 @@ static void leader_and_role_are_reported_once(void **state)
     fx_time_out(&fx);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_ROLE), 0);
     assert_int_equal(fx_count(&fx, RAFT_EFFECT_LEADER), 0);
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_ROLE, 0)->role.from, RAFT_ROLE_CANDIDATE);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_ROLE, 0)->role.to, RAFT_ROLE_FOLLOWER);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_LEADER, 0)->leader.leader, 2);
@@ -132,7 +132,7 @@ static void role_data_is_cleared(void **state)
     fx_lead(&fx);
     fx_persist_all(&fx);
     fx_propose(&fx, 3, 100);
-    append(&fx, 0, 0, 0, NULL);
+    append(&fx, 0, 0, 0, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_int_equal(fx.status.votes, 0);
     assert_int_equal(fx.status.uncommitted_bytes, 0);
@@ -176,7 +176,7 @@ static void a_transfer_ends_with_its_leadership(void **state)
     fx_step(&fx, &event);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_TRANSFERRING);
     fx_append(&fx, 3, fx.status.term + 1, (struct raft_append){.prev_index = 1, .prev_term = 2},
-              NULL);
+              nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     fx_persist_all(&fx);
     fx_lead(&fx);
@@ -191,10 +191,10 @@ static void time_never_goes_back(void **state)
     (void)state;
     start(&fx);
     fx.now = 5000;
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx.status.heard, 5000);
     fx.now = 1;
-    append(&fx, 2, 1, 0, NULL);
+    append(&fx, 2, 1, 0, nullptr);
     assert_int_equal(fx.status.heard, 5000);
     fx_finish(&fx);
 }
@@ -234,5 +234,5 @@ int main(void)
         cmocka_unit_test(every_enum_value_has_a_name),
     };
 
-    return cmocka_run_group_tests_name("raft_substate", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_substate", tests, nullptr, nullptr);
 }

@@ -31,7 +31,7 @@ static void each_role_has_its_timers(void **state)
     struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     assert_running(&fx, 1 << RAFT_TIMER_ELECTION);
     fx_time_out(&fx);
     assert_running(&fx, 1 << RAFT_TIMER_ELECTION | 1 << RAFT_TIMER_VOTE);
@@ -46,7 +46,7 @@ static void a_paused_timer_does_not_fire(void **state)
     struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     pause_timers(&fx, 1 << RAFT_TIMER_ELECTION);
     assert_true(fx.deadline == UINT64_MAX);
     fx.now += 10 * FX_T;
@@ -68,7 +68,7 @@ static void a_short_pause_changes_no_timer(void **state)
     struct fx fx;
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     raft_time deadline = fx.deadline;
     pause_timers(&fx, (1 << RAFT_TIMER_COUNT) - 1);
     fx.now = deadline - 1;
@@ -84,5 +84,5 @@ int main(void)
         cmocka_unit_test(a_paused_timer_does_not_fire),
         cmocka_unit_test(a_short_pause_changes_no_timer),
     };
-    return cmocka_run_group_tests_name("raft: timers", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft: timers", tests, nullptr, nullptr);
 }

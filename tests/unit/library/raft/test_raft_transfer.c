@@ -22,7 +22,7 @@ static void lead(struct fx *fx)
     fx_init(fx, 1, 3);
     fx->options.pre_vote = true;
     fx->options.check_quorum = true;
-    fx_start(fx, 1, NULL);
+    fx_start(fx, 1, nullptr);
     fx_lead(fx);
     fx_persist_all(fx);
 }
@@ -31,7 +31,7 @@ static bool is_ordered(const struct fx *fx, raft_id to)
 {
     const struct raft_effect *sent = fx_sent_to(fx, to);
 
-    return sent != NULL && sent->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW &&
+    return sent != nullptr && sent->send.message.type == RAFT_MESSAGE_TIMEOUT_NOW &&
            sent->send.message.term == fx->status.term;
 }
 
@@ -47,10 +47,10 @@ static void refusals(void **state)
 
     (void)state;
     fx_init(&fx, 1, 3);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     transfer(&fx, 2);
     assert_int_equal(refusal_of(&fx), RAFT_REFUSAL_NO_LEADER);
-    fx_append(&fx, 2, 1, (struct raft_append){0}, NULL);
+    fx_append(&fx, 2, 1, (struct raft_append){0}, nullptr);
     transfer(&fx, 0);
     assert_int_equal(refusal_of(&fx), RAFT_REFUSAL_NOT_LEADER);
     fx_finish(&fx);
@@ -69,7 +69,7 @@ static void refusals(void **state)
     fx_finish(&fx);
 
     fx_init(&fx, 1, 1);
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_persist_all(&fx);
     transfer(&fx, 0);
     assert_int_equal(refusal_of(&fx), RAFT_REFUSAL_NO_SUCH_PEER);
@@ -186,8 +186,8 @@ static void timeout_now_starts_an_election_without_pre_vote(void **state)
     fx_init(&fx, 1, 3);
     fx.options.pre_vote = true;
     fx.options.check_quorum = true;
-    fx_start(&fx, 1, NULL);
-    fx_append(&fx, 2, 4, (struct raft_append){0}, NULL);
+    fx_start(&fx, 1, nullptr);
+    fx_append(&fx, 2, 4, (struct raft_append){0}, nullptr);
     fx_persist_all(&fx);
     order(&fx, 2, 3); /* From an old term. */
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
@@ -214,7 +214,7 @@ static void a_campaign_event_acts_like_a_timeout(void **state)
     (void)state;
     fx_init(&fx, 1, 3);
     fx.options.pre_vote = true;
-    fx_start(&fx, 1, NULL);
+    fx_start(&fx, 1, nullptr);
     fx_plain(&fx, RAFT_EVENT_CAMPAIGN);
     assert_int_equal(fx.status.substate, RAFT_SUBSTATE_PRE_VOTE);
     fx_finish(&fx);
@@ -239,5 +239,5 @@ int main(void)
         cmocka_unit_test(a_campaign_event_acts_like_a_timeout),
     };
 
-    return cmocka_run_group_tests_name("raft_transfer", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_transfer", tests, nullptr, nullptr);
 }

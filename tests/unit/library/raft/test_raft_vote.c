@@ -81,13 +81,13 @@ static void test_only_leader_and_granted_vote_restart_the_timer(void **state)
     fx_vote(&fx, 2, 4, vote_at(1, 1));
     assert_false(is_granted(&fx));
     assert_int_equal(fx.status.election_deadline, at);
-    fx_append(&fx, 2, 2, (struct raft_append){.prev_index = 3, .prev_term = 2}, NULL);
+    fx_append(&fx, 2, 2, (struct raft_append){.prev_index = 3, .prev_term = 2}, nullptr);
     assert_int_equal(fx.status.election_deadline, at);
     fx_vote(&fx, 3, 4, vote_at(3, 2));
     assert_true(is_granted(&fx));
     assert_int_equal(fx.status.election_deadline, 1000 + FX_T);
     fx.now = 2000;
-    fx_append(&fx, 3, 4, (struct raft_append){.prev_index = 3, .prev_term = 2}, NULL);
+    fx_append(&fx, 3, 4, (struct raft_append){.prev_index = 3, .prev_term = 2}, nullptr);
     assert_int_equal(fx.status.election_deadline, 2000 + FX_T);
     fx_finish(&fx);
 }
@@ -152,7 +152,7 @@ static void test_majorities(void **state)
         uint32_t votes = 1;
 
         fx_init(&fx, 1, sizes[i]);
-        fx_start(&fx, 0, NULL);
+        fx_start(&fx, 0, nullptr);
         if (sizes[i] > 1) {
             fx_time_out(&fx);
         }
@@ -201,11 +201,11 @@ static void test_a_candidate_follows_a_leader_of_its_term(void **state)
     fx_start(&fx, 3, log_112);
     fx_time_out(&fx);
     fx_persist_all(&fx);
-    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 3, .prev_term = 2}, NULL);
+    fx_append(&fx, 2, 3, (struct raft_append){.prev_index = 3, .prev_term = 2}, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_CANDIDATE);
     assert_false(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.message.append_reply.ok);
     assert_int_equal(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.message.term, 4);
-    fx_append(&fx, 2, 4, (struct raft_append){.prev_index = 3, .prev_term = 2}, NULL);
+    fx_append(&fx, 2, 4, (struct raft_append){.prev_index = 3, .prev_term = 2}, nullptr);
     assert_int_equal(fx.status.role, RAFT_ROLE_FOLLOWER);
     assert_int_equal(fx.status.leader, 2);
     assert_true(fx_find(&fx, RAFT_EFFECT_SEND, 0)->send.message.append_reply.ok);
@@ -463,5 +463,5 @@ int main(void)
         cmocka_unit_test(a_learner_never_campaigns),
     };
 
-    return cmocka_run_group_tests_name("raft_vote", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("raft_vote", tests, nullptr, nullptr);
 }

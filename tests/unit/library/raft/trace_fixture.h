@@ -72,7 +72,7 @@ static inline void trace_check(const struct raft_effect *effect)
     assert_true((numbers & TRACE_B) != 0 || effect->trace.b == 0);
 }
 
-/* Returns the first trace of a code, NULL if there is none. */
+/* Returns the first trace of a code, nullptr if there is none. */
 static inline const struct raft_effect *trace_find(const struct raft_effect *effects,
                                                    uint32_t count, enum raft_trace_code code)
 {
@@ -81,7 +81,7 @@ static inline const struct raft_effect *trace_find(const struct raft_effect *eff
             return &effects[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 #endif

@@ -48,7 +48,7 @@ static inline enum raft_error write_gate(struct raft_log *log, const struct raft
     }
     atomic_fetch_add(&gate->tries, 1);
     enum raft_error error = (enum raft_error)atomic_load(&gate->error);
-    if (writes[0].count == 0 && writes[0].install == NULL) {
+    if (writes[0].count == 0 && writes[0].install == nullptr) {
         error = gate->takes_others ? RAFT_OK : RAFT_FULL;
     } else if (writes[0].count == 0 && gate->takes_others) {
         error = RAFT_OK;

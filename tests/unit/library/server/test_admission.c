@@ -106,7 +106,7 @@ static void a_slow_burst_that_is_over_causes_no_refusal(void **state)
 static void small_updates_pass_a_full_window_up_to_a_limit(void **state)
 {
     struct raft_admission admission = {.target_ms = TARGET_MS};
-    struct raft_admitted small = {.admission = NULL};
+    struct raft_admitted small = {.admission = nullptr};
     unsigned count = 0;
     (void)state;
     for (size_t i = 0; i < 4; i++) {
@@ -130,5 +130,5 @@ int main(void)
         cmocka_unit_test(commits_that_are_well_in_time_cause_no_refusal),
         cmocka_unit_test(a_slow_burst_that_is_over_causes_no_refusal),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -25,7 +25,7 @@ static void test_status_has_role_and_term(void **state)
     struct answer answer = call("GET", "/status?pretty=no", "");
     assert_int_equal(answer.code, 200);
     assert_string_equal(find_header(&answer, "Content-Type"), "application/json");
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char message[128];
     assert_int_equal(raft_json_parse(answer.body, answer.bytes, &json, message, sizeof message),
                      RAFT_OK);
@@ -178,22 +178,23 @@ static void check_refusal(const char *host, uint16_t port, const char *token, co
     assert_int_equal(make_world_of(1), 0);
     assert_int_not_equal(raft_server_start(world.server, message, sizeof message), RAFT_OK);
     assert_non_null(strstr(message, sentence));
-    assert_int_equal(end_world(NULL), 0);
+    assert_int_equal(end_world(nullptr), 0);
 }
 
 static void test_an_address_is_loopback_or_has_a_token(void **state)
 {
     (void)state;
     hold_port();
-    check_refusal("0.0.0.0", http_place.port, NULL, "0.0.0.0 is not a loopback address");
+    check_refusal("0.0.0.0", http_place.port, nullptr, "0.0.0.0 is not a loopback address");
     check_refusal("::", http_place.port, "", ":: is not a loopback address");
-    check_refusal("local host", http_place.port, NULL, "\"local host\" is not a numeric address");
+    check_refusal("local host", http_place.port, nullptr,
+                  "\"local host\" is not a numeric address");
     check_refusal("192.0.2.1", http_place.port, "x", "http: cannot listen on 192.0.2.1 port");
     assert_int_equal(listen(http_holder, 1), 0);
-    check_refusal("127.0.0.1", http_place.port, NULL, "Address already in use");
+    check_refusal("127.0.0.1", http_place.port, nullptr, "Address already in use");
     assert_int_equal(close(http_holder), 0);
     http_holder = -1;
-    http = (struct raft_http_options){.token = NULL};
+    http = (struct raft_http_options){.token = nullptr};
 }
 
 int main(void)
@@ -208,5 +209,5 @@ int main(void)
         WITH(test_kv_keeps_any_key_and_any_value, make_plain),
         cmocka_unit_test(test_an_address_is_loopback_or_has_a_token),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

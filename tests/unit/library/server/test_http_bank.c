@@ -48,7 +48,7 @@ static void check_named_update(const char *path, const char *body, const char *w
     struct answer answer = call_with("POST", path, name, body, strlen(body));
     const char *found = find_header(&answer, "X-Raft-Warning");
     char word[16];
-    if (found == NULL) {
+    if (found == nullptr) {
         found = "";
     }
     (void)snprintf(word, sizeof word, "%.*s", (int)strcspn(found, ":"), found);
@@ -88,7 +88,7 @@ static void test_a_known_index_from_the_entry_on_is_warned_of(void **state)
                        knowns[i]);
         struct answer answer = call_with("POST", "/bank/credit", name, body, strlen(body));
         assert_int_equal(answer.code, 200);
-        assert_int_equal(strstr(answer.head, "X-Raft-Warning: repeatable: ") != NULL, i < 2);
+        assert_int_equal(strstr(answer.head, "X-Raft-Warning: repeatable: ") != nullptr, i < 2);
         forget(&answer);
     }
 }
@@ -141,7 +141,7 @@ static void test_an_error_in_json_has_its_position(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct answer answer = call_with("POST", "/bank/credit", "", cases[i].body, cases[i].bytes);
         assert_int_equal(answer.code, 400);
-        if (strstr(find_header(&answer, "X-Raft-Reason"), cases[i].reason) == NULL) {
+        if (strstr(find_header(&answer, "X-Raft-Reason"), cases[i].reason) == nullptr) {
             fail_msg("%s: %s", cases[i].reason, find_header(&answer, "X-Raft-Reason"));
         }
         forget(&answer);
@@ -160,5 +160,5 @@ int main(void)
         WITH(test_an_amount_is_an_integer, make_bank),
         WITH(test_an_error_in_json_has_its_position, make_bank),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -81,7 +81,7 @@ static void test_a_read_meets_its_conditions(void **state)
         struct answer answer = is_head ? hear_head(fd) : hear(fd);
         assert_int_equal(answer.code, cases[i / 2].code);
         assert_int_equal(strncmp(answer.body, body, strlen(body)), 0);
-        assert_true((find_header(&answer, "Content-Length") == NULL) == (answer.code == 304));
+        assert_true((find_header(&answer, "Content-Length") == nullptr) == (answer.code == 304));
         forget(&answer);
     }
     assert_int_equal(close(fd), 0);
@@ -161,5 +161,5 @@ int main(void)
         WITH(test_a_client_can_ask_for_the_end_of_the_connection, make_plain),
         WITH(test_a_refused_head_is_answered_without_a_body, make_plain),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -280,7 +280,7 @@ static void test_the_server_stops_with_calls_waiting(void **state)
     assert_true(say(fd, "GET /kv/a HTTP/1.1\r\nHost: x\r\n\r\nGET /kv/b HTTP/1.1\r\n\r\n"));
     int other = dial();
     assert_true(say(other, "PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\non"));
-    assert_int_equal(end_world(NULL), 0);
+    assert_int_equal(end_world(nullptr), 0);
     assert_int_equal(close(fd), 0);
     assert_int_equal(close(other), 0);
     assert_int_equal(make_world_of(1), 0);
@@ -333,7 +333,7 @@ static void test_the_number_of_connections_is_limited(void **state)
     struct answer answer = call("GET", "/metrics", "");
     const char *line = strstr(answer.body, "\nraft_http_connections ");
     assert_non_null(line);
-    assert_true(strtoul(strchr(line, ' '), NULL, 10) <= 16);
+    assert_true(strtoul(strchr(line, ' '), nullptr, 10) <= 16);
     forget(&answer);
     for (size_t i = 0; i < 40; i++) {
         check_closed(crowd[i]);
@@ -393,5 +393,5 @@ int main(void)
         WITH(test_the_number_of_connections_is_limited, make_small),
         WITH(test_no_input_stops_the_server, make_plain),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -55,5 +55,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_wrong_node_is_not_healthy, make_one, end_http_world),
         cmocka_unit_test_setup_teardown(after_an_edit_nothing_is_said, make_one, end_http_world),
     };
-    return cmocka_run_group_tests_name("http_differs", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("http_differs", tests, nullptr, nullptr);
 }

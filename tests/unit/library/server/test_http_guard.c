@@ -292,5 +292,5 @@ int main(void)
         WITH(test_an_open_node_serves_another_user, make_open),
         WITH(test_another_user_with_the_token_is_served, make_guarded),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

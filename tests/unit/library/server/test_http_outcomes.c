@@ -22,7 +22,7 @@ static int begin(const char *line, const char *headers, const char *body)
 static const char *header(const char *name)
 {
     const char *value = find_header(&last, name);
-    return value != NULL ? value : "";
+    return value != nullptr ? value : "";
 }
 
 /* Reads the answer into `last`, and compares the beginning of its code and reason. */
@@ -166,9 +166,9 @@ static void the_session_reaches_the_node_and_the_index_the_client(void **state)
 static struct raft_http_call *begin_waiting(const char *line, int *fd)
 {
     stub.is_silent = true;
-    stub.done_context = NULL;
+    stub.done_context = nullptr;
     *fd = begin(line, "", "");
-    while (stub.done_context == NULL) {
+    while (stub.done_context == nullptr) {
         run_loop();
     }
     return stub.done_context;
@@ -189,7 +189,7 @@ static void only_an_update_has_an_unknown_outcome_at_its_deadline(void **state)
     }
     for (size_t i = 0; i < COUNT(rows); i++) {
         assert_ptr_equal(TAILQ_FIRST(&server->waiting), calls[i]);
-        assert_true(event_pending(server->expire, EV_TIMEOUT, NULL));
+        assert_true(event_pending(server->expire, EV_TIMEOUT, nullptr));
         calls[i]->deadline = 1;
         raft_http_call_expire(-1, 0, server);
         finish(fds[i], rows[i][1]);
@@ -209,7 +209,7 @@ static void frozen_time_does_not_count_for_a_deadline(void **state)
     struct raft_http_call *late = begin_waiting("PUT /kv/a", &fds[1]);
     (void)state;
     raft_http_freeze(server, true);
-    assert_false(event_pending(server->expire, EV_TIMEOUT, NULL));
+    assert_false(event_pending(server->expire, EV_TIMEOUT, nullptr));
     early->deadline = 10 + LONG_MS;
     server->frozen_since = 15;
     late->deadline = 90 + LONG_MS;
@@ -217,7 +217,7 @@ static void frozen_time_does_not_count_for_a_deadline(void **state)
     raft_http_freeze(server, false);
     assert_in_range(late->deadline - LONG_MS, before, raft_clock_ms());
     assert_int_equal(early->deadline, late->deadline - 5);
-    assert_true(event_pending(server->expire, EV_TIMEOUT, NULL));
+    assert_true(event_pending(server->expire, EV_TIMEOUT, nullptr));
 
     stub.refusal = RAFT_REFUSAL_NOT_READY; /* A short pause ends before these deadlines. */
     int fd = begin("PUT /members", "", "{'members':[{'id':7,'as':'learner'}]}");
@@ -266,7 +266,7 @@ static void each_phase_of_a_connection_has_its_own_limit(void **state)
         raft_http_connections_sweep(-1, 0, server);
         assert_int_equal(server->connections_count, 1);
         connection->phase = rows[i].phase;
-        assert_true(event_pending(server->sweep, EV_TIMEOUT, NULL));
+        assert_true(event_pending(server->sweep, EV_TIMEOUT, nullptr));
         raft_http_connections_sweep(-1, 0, server);
         assert_int_equal(server->connections_count, 0);
         check_closed(fd);
@@ -330,7 +330,7 @@ static void health_names_the_first_problem(void **state)
         struct raft_node_difference difference;
         bool is_removed, is_behind;
         enum raft_reply_status probe;
-        const char *expected; /* NULL = the sentence of the wait */
+        const char *expected; /* nullptr = the sentence of the wait */
     } rows[] = {{.expected = "200"},
                 {.probe = RAFT_REPLY_NO_LEADER, .expected = "503 no leader with a majority"},
                 {.probe = RAFT_REPLY_NO_LEADER,
@@ -341,8 +341,8 @@ static void health_names_the_first_problem(void **state)
                 {.difference = {.node = 9, .differs = 1}, .expected = "200"},
                 {.difference = {.node = ID, .lost = 1}, .expected = "503 its data was lost"},
                 {RAFT_WAIT_VOTE, {.node = ID, .lost = 1}, .expected = "503 its data was lost"},
-                {RAFT_WAIT_VOTE, {.node = ID, .lost = 1, .heals = true}, .expected = NULL},
-                {RAFT_WAIT_JOINS, .expected = NULL},
+                {RAFT_WAIT_VOTE, {.node = ID, .lost = 1, .heals = true}, .expected = nullptr},
+                {RAFT_WAIT_JOINS, .expected = nullptr},
                 {RAFT_WAIT_FOREIGN, .expected = "200"},
                 {RAFT_WAIT_UPGRADE, .expected = "200"}};
     char wait[4 + RAFT_NODE_WAIT_TEXT] = "503 ";
@@ -354,8 +354,8 @@ static void health_names_the_first_problem(void **state)
         stub.is_behind = rows[i].is_behind;
         stub.reply = rows[i].probe;
         raft_node_wait_text(&stub.wait, wait + 4, RAFT_NODE_WAIT_TEXT);
-        check("GET /health", "", rows[i].expected != NULL ? rows[i].expected : wait);
-        assert_int_equal(strstr(last.body, "\"cause\"") != NULL,
+        check("GET /health", "", rows[i].expected != nullptr ? rows[i].expected : wait);
+        assert_int_equal(strstr(last.body, "\"cause\"") != nullptr,
                          last.code == 200 && rows[i].wait != 0);
     }
     stub.wait.kind = RAFT_WAIT_NOTHING;
@@ -587,7 +587,7 @@ int main(void)
         STARTED(a_request_for_another_cluster_is_refused),
         STARTED(each_counter_has_its_own_metric),
     };
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, nullptr, nullptr);
     forget(&last);
     return failed;
 }

@@ -433,7 +433,7 @@ static void test_a_client_that_does_not_read_does_not_delay_others(void **state)
         assert_int_equal(close(stuck[i]), 0);
     }
     check_call("PUT", "/topic", "{\"topic\": \"newer\"}", 200, YES);
-    assert_int_equal(end_world(NULL), 0); /* while other clients are receiving their answers */
+    assert_int_equal(end_world(nullptr), 0); /* while other clients are receiving their answers */
     for (size_t i = 10; i < 20; i++) {
         assert_int_equal(close(stuck[i]), 0);
     }
@@ -453,7 +453,7 @@ static unsigned long count_connections(void)
     struct answer answer = call("GET", "/metrics", "");
     const char *line = strstr(answer.body, "\nraft_http_connections ");
     assert_non_null(line);
-    unsigned long count = strtoul(strchr(line, ' '), NULL, 10);
+    unsigned long count = strtoul(strchr(line, ' '), nullptr, 10);
     forget(&answer);
     return count;
 }
@@ -479,7 +479,7 @@ static void test_a_client_that_never_reads_is_disconnected(void **state)
     fd = dial_small();
     assert_true(say(fd, "GET /force-view-state-machine HTTP/1.1\r\nHost: x\r\n\r\n"));
     assert_int_equal(recv(fd, bytes, 1, 0), 1);
-    assert_int_equal(end_world(NULL), 0); /* while the client is receiving its answer */
+    assert_int_equal(end_world(nullptr), 0); /* while the client is receiving its answer */
     assert_int_equal(close(fd), 0);
     assert_int_equal(make_world_of(1), 0);
 }
@@ -506,5 +506,5 @@ int main(void)
         WITH(test_a_client_that_does_not_read_does_not_delay_others, make_queue),
         WITH(test_a_client_that_never_reads_is_disconnected, make_short_limit),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -113,7 +113,7 @@ static int make_server(void **state)
     (void)state;
     server_order[0] = sim_order[0] = '\0';
     shm = raft_shm_private(1);
-    wire = raft_comms_memory_create(1, lose_packet, NULL);
+    wire = raft_comms_memory_create(1, lose_packet, nullptr);
     struct raft_server_options options = {
         .node = {.core = {.id = 1,
                           .election_timeout = T,
@@ -223,7 +223,7 @@ static void both_hosts_take_their_inputs_in_the_same_order(void **state)
 
 static void note_task(void *context, struct raft_node *node)
 {
-    *(bool *)context = node != NULL;
+    *(bool *)context = node != nullptr;
 }
 
 /* A later message comes before an earlier request. */
@@ -238,7 +238,7 @@ static void a_server_takes_each_kind_in_its_turn(void **state)
     bool has_run = false;
     (void)state;
     raft_server_turn_begin(server);
-    assert_int_equal(raft_server_submit(server, command, NULL, NULL), RAFT_OK);
+    assert_int_equal(raft_server_submit(server, command, nullptr, nullptr), RAFT_OK);
     assert_int_equal(raft_server_post(server, note_task, &has_run), RAFT_OK);
     assert_true(raft_mailbox_deliver(server->mailbox));
     raft_comms_memory_deliver(wire, &heartbeat, &nowhere);
@@ -262,5 +262,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_server_takes_each_kind_in_its_turn, make_server,
                                         end_server),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -202,5 +202,5 @@ int main(void)
         TEST(test_only_written_persists_are_reported),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -219,5 +219,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_new_entry_of_a_program_refreshes_its_record, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

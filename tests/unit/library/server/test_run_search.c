@@ -104,5 +104,5 @@ int main(void)
         cmocka_unit_test(a_million_entries_on_disk_take_a_few_reads_for_each_run),
         cmocka_unit_test(only_the_newest_of_many_runs_are_found),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

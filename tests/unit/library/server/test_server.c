@@ -102,13 +102,13 @@ static void test_a_node_with_lost_votes_does_not_start(void **state)
             start_recovered(cases[i].term, cases[i].vote, cases[i].count, message, sizeof message);
         assert_int_equal(error, cases[i].is_kept ? RAFT_OK : RAFT_CORRUPT);
         assert_int_equal(strstr(message, "n3 has forgotten what it promised (term 7, entry 2") !=
-                             NULL,
+                             nullptr,
                          !cases[i].is_kept);
         struct raft_shm_node node;
         assert_true(raft_shm_node_read(world.shm, SLOT, &node));
         assert_int_equal(node.promised_term, 7);
-        assert_int_equal(end_world(NULL), 0);
-        assert_int_equal(make_promised_world(NULL), 0);
+        assert_int_equal(end_world(nullptr), 0);
+        assert_int_equal(make_promised_world(nullptr), 0);
     }
 }
 
@@ -305,7 +305,7 @@ static void test_timers_follow_the_cluster_clock(void **state)
     raft_shm_clock_write(world.shm, &clock);
     start_server();
     char *first = read_election_timer();
-    assert_true(strtod(first, NULL) >= 50); /* It began when the clock already stood still. */
+    assert_true(strtod(first, nullptr) >= 50); /* It began when the clock already stood still. */
     for (int i = 0; i < 100; i++) {
         char *later = read_election_timer();
         assert_string_equal(later, first);
@@ -384,5 +384,5 @@ int main(void)
         TEST(test_exit_codes_of_errors),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

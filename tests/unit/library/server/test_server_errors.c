@@ -20,10 +20,10 @@ static void the_newest_errors_are_kept_and_the_oldest_comes_first(void **state)
 {
     static struct raft_server server;
     static struct raft_server_error list[RAFT_ERRORS_KEPT];
-    const struct raft_server_lines lines = {.write = NULL};
+    const struct raft_server_lines lines = {.write = nullptr};
     char text[16];
     (void)state;
-    server.errors = raft_errors_create(NULL, 1, &lines);
+    server.errors = raft_errors_create(nullptr, 1, &lines);
     for (uint32_t count = 1; count <= 2 * RAFT_ERRORS_KEPT + 1; count++) {
         uint32_t kept = count < RAFT_ERRORS_KEPT ? count : (uint32_t)RAFT_ERRORS_KEPT;
         snprintf(text, sizeof text, "%u", count);
@@ -34,7 +34,7 @@ static void the_newest_errors_are_kept_and_the_oldest_comes_first(void **state)
             assert_string_equal(list[i].text, text);
         }
     }
-    assert_int_equal(raft_server_errors(&server, true, NULL), RAFT_ERRORS_KEPT);
+    assert_int_equal(raft_server_errors(&server, true, nullptr), RAFT_ERRORS_KEPT);
     raft_errors_handled(server.errors, RAFT_TROUBLE_DISK_FULL, "new");
     assert_int_equal(raft_server_errors(&server, false, list), 1);
     assert_string_equal(list[0].text, "new");
@@ -55,7 +55,7 @@ static void troubles_that_need_an_operator_are_errors(void **state)
         RAFT_TROUBLE_CALLBACK_BLOCKED};
     enum raft_line_level level = RAFT_LINE_EVENT;
     const struct raft_server_lines lines = {note_level, &level};
-    struct raft_server_errors *errors = raft_errors_create(NULL, 1, &lines);
+    struct raft_server_errors *errors = raft_errors_create(nullptr, 1, &lines);
     (void)state;
     for (size_t i = 0; i < 4; i++) {
         level = RAFT_LINE_EVENT;
@@ -76,7 +76,7 @@ static void a_callback_is_reported_only_above_its_bound(void **state)
     struct raft_server_watchdog watchdog;
     uint64_t now = 0;
     (void)state;
-    server.errors = raft_errors_create(NULL, 1, &(struct raft_server_lines){.write = NULL});
+    server.errors = raft_errors_create(nullptr, 1, &(struct raft_server_lines){.write = nullptr});
     for (uint32_t given = 0; given <= 7; given += 7) {
         const struct raft_server_patience patience = {given, {read_clock, &now}};
         raft_watchdog_init(&watchdog, &patience, server.errors);
@@ -84,7 +84,7 @@ static void a_callback_is_reported_only_above_its_bound(void **state)
             uint64_t begin = raft_watchdog_begin(&watchdog);
             now += ((given != 0 ? given : 50) + more) * 1000000;
             raft_watchdog_end(&watchdog, begin, "apply");
-            assert_int_equal(raft_server_errors(&server, true, NULL), more);
+            assert_int_equal(raft_server_errors(&server, true, nullptr), more);
         }
     }
     raft_errors_free(&server.errors);
@@ -113,5 +113,5 @@ int main(void)
         cmocka_unit_test(a_callback_is_reported_only_above_its_bound),
         cmocka_unit_test(each_error_has_its_exit_code),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -77,7 +77,7 @@ static enum raft_refusal accept_third_request(struct raft_node *node,
 static int start_world(void **state)
 {
     static struct raft_node_kind kind;
-    given = mmap(NULL, sizeof *given, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    given = mmap(nullptr, sizeof *given, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     assert_true(given != MAP_FAILED);
     *given = distinct;
     int failed = make_half(state);
@@ -96,7 +96,7 @@ static void check_parts(const char *text, const char *parts)
 {
     for (size_t at = 0; at < strlen(parts); at += strcspn(parts + at, "|") + 1) {
         size_t bytes = strcspn(parts + at, "|");
-        if (memmem(text, strlen(text), parts + at, bytes) == NULL) {
+        if (memmem(text, strlen(text), parts + at, bytes) == nullptr) {
             fail_msg("no %.*s in %s", (int)bytes, parts + at, text);
         }
     }
@@ -114,7 +114,7 @@ static void check_inspect(const char *parts)
 {
     struct raft_json *answer = ask("{\"verb\":\"inspect\"}");
     char *text = raft_json_text(answer);
-    for (char *quote = strchr(text, '"'); quote != NULL; quote = strchr(quote, '"')) {
+    for (char *quote = strchr(text, '"'); quote != nullptr; quote = strchr(quote, '"')) {
         *quote = '\'';
     }
     check_parts(text, parts);
@@ -220,7 +220,8 @@ static void check_health(raft_id leader, uint32_t unknown, const char *reason)
     struct answer answer = call("GET", "/health", "");
     assert_int_equal(answer.code, 503);
     assert_string_equal(find_header(&answer, "X-Raft-Reason"), reason);
-    assert_int_equal(find_header(&answer, "X-Raft-Leader") != NULL, leader == ID && unknown == 0);
+    assert_int_equal(find_header(&answer, "X-Raft-Leader") != nullptr,
+                     leader == ID && unknown == 0);
     forget(&answer);
 }
 

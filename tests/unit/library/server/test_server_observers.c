@@ -235,7 +235,7 @@ static void marks_follow_the_log_and_votes_survive_a_restart(void **state)
     observer->promise(&server, 7, 4, 1);
     observer->promise(&server, 8, 0, 1);
     observer->appended(&server, &entries[0]);
-    node.observers = NULL;
+    node.observers = nullptr;
     raft_server_marks_init(&server);
     assert_int_equal(read_marks(RAFT_SHM_MARK_ENTRY) + read_marks(RAFT_SHM_MARK_APPLIED), 0);
     assert_int_equal(read_marks(RAFT_SHM_MARK_VOTE), 1);
@@ -264,9 +264,9 @@ static void append(raft_index index, raft_term term)
 
 static void a_start_shows_the_terms_of_the_log(void **state)
 {
-    const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                         {2, 1, RAFT_ENTRY_NOOP, 0, NULL},
-                                         {3, 5, RAFT_ENTRY_NOOP, 0, NULL}};
+    const struct raft_entry entries[] = {{1, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                         {2, 1, RAFT_ENTRY_NOOP, 0, nullptr},
+                                         {3, 5, RAFT_ENTRY_NOOP, 0, nullptr}};
     const struct raft_log_write write = {.term = 6, .entries = entries, .count = 3};
     (void)state;
     assert_int_equal(raft_log_write(world.log, &write, 1), RAFT_OK);
@@ -404,5 +404,5 @@ int main(void)
         TEST(only_messages_with_news_are_recorded),
         TEST(a_leader_waits_since_its_commit_index_last_moved),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

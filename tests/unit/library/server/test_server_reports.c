@@ -240,11 +240,11 @@ static void a_cause_is_reported_once_and_its_end_two_seconds_later(void **state)
         uint32_t ms, sent, refused;
         const char *text;
     } rows[] = {{1, 0, 1, "no message leaves: "},
-                {500, 0, 2, NULL},
-                {501, 1, 3, NULL},
-                {2499, 1, 3, NULL},
+                {500, 0, 2, nullptr},
+                {501, 1, 3, nullptr},
+                {2499, 1, 3, nullptr},
                 {2500, 1, 3, "messages leave again"},
-                {9000, 1, 3, NULL},
+                {9000, 1, 3, nullptr},
                 {9001, 1, 4, "no message leaves: "}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -252,8 +252,8 @@ static void a_cause_is_reported_once_and_its_end_two_seconds_later(void **state)
         stub.counters = (struct raft_comms_counters){
             .sent = rows[i].sent, .refused = rows[i].refused, .refusal = EPERM};
         run_turn();
-        assert_int_equal(count_events(RAFT_SHM_EVENT_CAUSE), rows[i].text != NULL);
-        if (rows[i].text != NULL) {
+        assert_int_equal(count_events(RAFT_SHM_EVENT_CAUSE), rows[i].text != nullptr);
+        if (rows[i].text != nullptr) {
             check_prefix(event.text, rows[i].text);
         }
     }
@@ -266,18 +266,18 @@ static void another_version_is_reported_once_for_each_sender(void **state)
         uint32_t version;
         const char *text;
     } rows[] = {{9, 77, "n9 at 127.0.0.9:9 has wire version 77"},
-                {9, 77, NULL},
+                {9, 77, nullptr},
                 {0, 77, "a client at"},
                 {9, RAFT_WIRE_VERSION | RAFT_WIRE_SEALED, "n9 at 127.0.0.9:9 has a key"},
-                {9, 77, NULL}};
+                {9, 77, nullptr}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         stub.counters.dropped[rows[i].version == 77 ? RAFT_DROP_VERSION : RAFT_DROP_KEY]++;
         stub.counters.other_version = (struct raft_comms_other_version){
             rows[i].version, {.id = rows[i].sender, .host = "127.0.0.9", .port = 9}};
         run_turn();
-        assert_int_equal(count_events(RAFT_SHM_EVENT_CLUSTER), rows[i].text != NULL);
-        if (rows[i].text != NULL) {
+        assert_int_equal(count_events(RAFT_SHM_EVENT_CLUSTER), rows[i].text != nullptr);
+        if (rows[i].text != nullptr) {
             check_prefix(event.text, rows[i].text);
         }
     }
@@ -518,5 +518,5 @@ int main(void)
         TEST(leadership_goes_only_to_a_node_that_stays),
         TEST(new_keys_reach_the_transport_and_its_refusal_is_logged),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

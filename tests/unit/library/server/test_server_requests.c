@@ -45,7 +45,7 @@ static enum raft_refusal note_change(struct raft_node *node,
         raft_text_append(asked, sizeof asked, "%s ",
                          raft_server_member_kind(raft_config_flags(request->target, id)));
     }
-    for (uint32_t i = 0; request->places != NULL && i < request->places->count; i++) {
+    for (uint32_t i = 0; request->places != nullptr && i < request->places->count; i++) {
         const struct raft_member_place *place = &request->places->list[i];
         raft_text_append(asked, sizeof asked, "%u=%s:%u,%s:%u", place->id, place->endpoint.host,
                          place->endpoint.port, place->http.host, place->http.port);
@@ -76,7 +76,7 @@ static int set_up(void **state)
     kind.places = give_places;
     kind.request_change = note_change;
     kind.edit = note_edit;
-    kind.release = NULL;
+    kind.release = nullptr;
     world.server->node->kind = &kind;
     world.server->publisher.silent = true;
     return failed;
@@ -85,10 +85,10 @@ static int set_up(void **state)
 /* Writes `asked` or the error. The text has ' for ". */
 static void run(raft_server_verb *verb, const char *format, const char *part)
 {
-    struct raft_json *request = NULL;
+    struct raft_json *request = nullptr;
     char text[256], message[256];
     (void)snprintf(text, sizeof text, format, part);
-    for (char *quote = strchr(text, '\''); quote != NULL; quote = strchr(quote, '\'')) {
+    for (char *quote = strchr(text, '\''); quote != nullptr; quote = strchr(quote, '\'')) {
         *quote = '"';
     }
     assert_int_equal(raft_json_parse(text, strlen(text), &request, message, sizeof message),
@@ -170,7 +170,7 @@ static void only_an_edit_that_was_made_clears_the_promises(void **state)
     assert_true(raft_shm_node_read(world.shm, SLOT, &record));
     assert_true(record.edited == 0 && record.promised_term == 7);
     assert_true(record.promised_vote == 4 && record.promised_index == 2);
-    edit_refusal = NULL;
+    edit_refusal = nullptr;
     run(raft_server_answer_poke, "{%s}", edit);
     assert_string_equal(asked, "");
     assert_true(raft_shm_node_read(world.shm, SLOT, &record));
@@ -195,8 +195,9 @@ static void a_refused_transfer_has_the_exit_code_of_its_reason(void **state)
 
 static void set_leader(raft_id leader)
 {
-    for (struct raft_node_observer *at = world.server->node->observers; at != NULL; at = at->next) {
-        if (at->leader != NULL) {
+    for (struct raft_node_observer *at = world.server->node->observers; at != nullptr;
+         at = at->next) {
+        if (at->leader != nullptr) {
             at->leader(at->context, leader, 1);
         }
     }

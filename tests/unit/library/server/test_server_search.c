@@ -33,7 +33,7 @@ int getaddrinfo(const char *name, const char *service, const struct addrinfo *hi
                                             .sin_addr.s_addr = htonl(0x7f000000 + first_host + i)};
         found[i] = (struct addrinfo){.ai_addr = (struct sockaddr *)&addresses[i],
                                      .ai_addrlen = sizeof addresses[i],
-                                     .ai_next = i == 0 ? &found[1] : NULL};
+                                     .ai_next = i == 0 ? &found[1] : nullptr};
     }
     *list = found;
     return 0;
@@ -75,14 +75,15 @@ static int tear_down(void **state)
     return end_stub_server(state);
 }
 
-/* Begins with the hosts of this node and of n9; NULL = it knows no other node. */
+/* Begins with the hosts of this node and of n9; nullptr = it knows no other node. */
 static void begin(const char *own, const char *other, const char *calls)
 {
     struct raft_known_endpoints known = {.list = {{.id = ID, .port = 3}, {.id = 9, .port = 9}},
-                                         .count = other != NULL ? 2 : 1,
+                                         .count = other != nullptr ? 2 : 1,
                                          .numeric = {{.id = ID, .host = "127.0.0.3", .port = 3}}};
     (void)snprintf(known.list[0].host, sizeof known.list[0].host, "%s", own);
-    (void)snprintf(known.list[1].host, sizeof known.list[1].host, "%s", other != NULL ? other : "");
+    (void)snprintf(known.list[1].host, sizeof known.list[1].host, "%s",
+                   other != nullptr ? other : "");
     raft_discovery_begin(world.server, &known);
     check_calls(calls);
 }
@@ -267,7 +268,7 @@ static void a_node_with_a_name_and_without_peers_waits_to_be_found(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         bool waits = rows[i].wait_ms != 0;
         set_timeout(rows[i].timeout_ms);
-        begin(rows[i].host, NULL, waits ? "awaits n3; " : "");
+        begin(rows[i].host, nullptr, waits ? "awaits n3; " : "");
         (void)turn_after(waits ? rows[i].wait_ms - 1 : 0, "");
         (void)turn_after(1, waits ? "awaits n0; " : "");
         assert_int_equal(tear_down(state) + set_up(state), 0);
@@ -287,5 +288,5 @@ int main(void)
         TEST(a_name_without_an_address_is_reported_once),
         TEST(a_node_with_a_name_and_without_peers_waits_to_be_found),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

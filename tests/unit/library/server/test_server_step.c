@@ -16,7 +16,7 @@ static void check_done(const char *request, const char *expected)
     const struct raft_json *sent = raft_json_get(answer, "sent");
     int used = snprintf(text, sizeof text, "%s: %s%s", raft_json_string(input, "kind", "none"),
                         raft_json_string(input, "text", ""), raft_json_string(answer, "error", ""));
-    for (size_t i = 0; changes != NULL && i < raft_json_count(changes); i++) {
+    for (size_t i = 0; changes != nullptr && i < raft_json_count(changes); i++) {
         const struct raft_json *change = raft_json_at(changes, i);
         char *from = raft_json_text(raft_json_get(change, "from"));
         char *to = raft_json_text(raft_json_get(change, "to"));
@@ -25,11 +25,11 @@ static void check_done(const char *request, const char *expected)
         free(from);
         free(to);
     }
-    for (size_t i = 0; notes != NULL && i < raft_json_count(notes); i++) {
+    for (size_t i = 0; notes != nullptr && i < raft_json_count(notes); i++) {
         used += snprintf(text + used, sizeof text - (size_t)used, "; %s",
                          raft_json_string_at(notes, i));
     }
-    for (size_t i = 0; sent != NULL && i < raft_json_count(sent); i++) {
+    for (size_t i = 0; sent != nullptr && i < raft_json_count(sent); i++) {
         used += snprintf(text + used, sizeof text - (size_t)used, "; sent %s",
                          raft_json_string_at(sent, i));
     }
@@ -201,5 +201,5 @@ int main(void)
         TEST(test_a_breakpoint_kills_the_node, make_world, end_world),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

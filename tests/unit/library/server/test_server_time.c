@@ -216,5 +216,5 @@ int main(void)
         TEST(test_a_parked_node_ends_cleanly, make_clients_world, end_http_world),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

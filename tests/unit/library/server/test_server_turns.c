@@ -77,7 +77,7 @@ static int set_up(void **state)
     stub_comms.ops = &comms_ops;
     log_ops = *world.log->ops;
     log_ops.write = write_slowly;
-    log_ops.prepare = NULL;
+    log_ops.prepare = nullptr;
     log_ops.compact = fail_to_compact;
     log_ops.read_image = fail_to_read_image;
     world.log->ops = &log_ops;
@@ -155,7 +155,7 @@ static void receive(const struct raft_packet *packet)
 static const char *accept_edit(struct raft_node *node, const struct raft_edit *edit)
 {
     (void)node, (void)edit;
-    return NULL;
+    return nullptr;
 }
 
 /* Freezes the node, and begins a step whose write does not end. Returns the socket of the step. */
@@ -236,7 +236,7 @@ static void a_repeated_request_waits_once_and_a_local_read_not_at_all(void **sta
         {.client = {1}, .seq = 1},
         {.client = {1}, .seq = 3, .read = RAFT_READ_LOCAL}};
     (void)state;
-    assert_int_equal(raft_comms_start(stub.ports.comms, note_request, NULL), RAFT_OK);
+    assert_int_equal(raft_comms_start(stub.ports.comms, note_request, nullptr), RAFT_OK);
     raft_shm_freeze_slots(world.shm, 1 << SLOT);
     run_turn();
     for (size_t i = 0; i < COUNT(requests); i++) {
@@ -276,5 +276,5 @@ int main(void)
         TEST(a_repeated_request_waits_once_and_a_local_read_not_at_all),
         TEST(only_a_running_node_may_take_its_time_to_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -223,10 +223,10 @@ static void a_refusal_holds_for_the_later_commands_of_the_thread(void **state)
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         server->options.node.forwards = i % 2 != 0;
         stub.reply = rows[i / 2].reply;
-        assert_int_equal(raft_server_query(server, command, NULL, NULL), RAFT_OK);
-        assert_int_equal(raft_server_submit(server, command, NULL, NULL), RAFT_OK);
-        assert_int_equal(raft_server_submit(server, command, note_reply, NULL), RAFT_OK);
-        assert_int_equal(raft_server_query(server, command, NULL, NULL), RAFT_OK);
+        assert_int_equal(raft_server_query(server, command, nullptr, nullptr), RAFT_OK);
+        assert_int_equal(raft_server_submit(server, command, nullptr, nullptr), RAFT_OK);
+        assert_int_equal(raft_server_submit(server, command, note_reply, nullptr), RAFT_OK);
+        assert_int_equal(raft_server_query(server, command, nullptr, nullptr), RAFT_OK);
         run_turn();
         check_calls(i % 2 != 0 && rows[i / 2].blocks_with_forwarding
                         ? "query; submit; busy; query; "
@@ -237,20 +237,20 @@ static void a_refusal_holds_for_the_later_commands_of_the_thread(void **state)
 static void *run_server(void *server)
 {
     (void)raft_server_run(server);
-    return NULL;
+    return nullptr;
 }
 
 static struct raftctl_node start_thread(void)
 {
     struct raftctl_node node = {.server = world.server};
-    assert_int_equal(pthread_create(&node.thread, NULL, run_server, world.server), 0);
+    assert_int_equal(pthread_create(&node.thread, nullptr, run_server, world.server), 0);
     return node;
 }
 
 static void end_thread(const struct raftctl_node *node)
 {
     raft_server_quit(world.server);
-    assert_int_equal(pthread_join(node->thread, NULL), 0);
+    assert_int_equal(pthread_join(node->thread, nullptr), 0);
 }
 
 static void a_result_fills_its_buffer_and_a_late_one_does_not_touch_it(void **state)
@@ -298,7 +298,7 @@ static void each_refusal_of_a_removal_has_its_code(void **state)
     (void)state;
     stub.refusal = RAFT_REFUSAL_ALREADY;
     assert_int_equal(raftctl_remove(&node, 7), RAFTCTL_NO_LEADER);
-    assert_int_equal(raft_server_post(world.server, become_leader, NULL), RAFT_OK);
+    assert_int_equal(raft_server_post(world.server, become_leader, nullptr), RAFT_OK);
     for (size_t i = 0; i < COUNT(rows); i++) {
         stub.refusal = (enum raft_refusal)rows[i][0];
         assert_int_equal(raftctl_remove(&node, 9), rows[i][1]);
@@ -374,7 +374,7 @@ static void each_field_of_a_configuration_reaches_the_node(void **state)
     char message[256];
     (void)state;
     for (int is_set = 0; is_set < 2; is_set++) {
-        struct raft_server *server = NULL;
+        struct raft_server *server = nullptr;
         const struct raft_server_config config = {
             .cluster = "c",
             .working_dir = world.directory,
@@ -454,5 +454,5 @@ int main(void)
         MADE(each_field_of_a_configuration_reaches_the_node),
         STARTED(a_step_does_not_list_a_lost_message_as_sent),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

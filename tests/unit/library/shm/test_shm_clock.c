@@ -166,5 +166,5 @@ int main(void)
         cmocka_unit_test(test_the_time_of_a_mapping_never_goes_back),
         cmocka_unit_test(test_the_wall_clock_is_set_anew_only_for_another_boot_time),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

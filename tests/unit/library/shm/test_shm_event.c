@@ -380,7 +380,7 @@ static void test_the_bell_wakes_a_sleeper(void **state)
     char path[TEMP_PATH_BYTES];
     char message[256];
     assert_int_equal(close(temp_file(path)), 0);
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     assert_int_equal(raft_shm_create(path, 1, &shm, message, sizeof message), RAFT_OK);
     uint32_t seen = raft_shm_bell(shm);
     int woken[2];
@@ -388,7 +388,7 @@ static void test_the_bell_wakes_a_sleeper(void **state)
     pid_t pid = fork();
     assert_true(pid >= 0);
     if (pid == 0) {
-        struct raft_shm *reader = NULL;
+        struct raft_shm *reader = nullptr;
         if (raft_shm_open(path, false, &reader, message, sizeof message) == RAFT_OK &&
             raft_shm_bell_wait(reader, seen, UINT64_MAX)) {
             (void)!write(woken[1], "w", 1);
@@ -463,5 +463,5 @@ int main(void)
         cmocka_unit_test(test_progress_rings_at_most_once_a_millisecond),
         cmocka_unit_test(test_one_ring_serves_all_earlier_writers),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

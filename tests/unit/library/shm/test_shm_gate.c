@@ -110,7 +110,7 @@ static void *read_time(void *context)
         atomic_fetch_add(&race->aheads, now - start > 2 * passed + 2);
         last = now;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Freezes like a node that hits a breakpoint. */
@@ -120,7 +120,7 @@ static void *freeze_often(void *context)
     while (!atomic_load(&race->is_over)) {
         (void)raft_shm_freeze(race->shm);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void run_race(void *(*other)(void *))
@@ -130,10 +130,10 @@ static void run_race(void *(*other)(void *))
     uint32_t count = 0;
     race.shm = raft_shm_private(1);
     while (count < READERS) {
-        assert_int_equal(pthread_create(&threads[count++], NULL, read_time, &race), 0);
+        assert_int_equal(pthread_create(&threads[count++], nullptr, read_time, &race), 0);
     }
-    if (other != NULL) {
-        assert_int_equal(pthread_create(&threads[count++], NULL, other, &race), 0);
+    if (other != nullptr) {
+        assert_int_equal(pthread_create(&threads[count++], nullptr, other, &race), 0);
     }
     for (uint32_t i = 0; i < ROUNDS; i++) {
         (void)raft_shm_freeze(race.shm);
@@ -143,7 +143,7 @@ static void run_race(void *(*other)(void *))
     }
     atomic_store(&race.is_over, true);
     while (count > 0) {
-        assert_int_equal(pthread_join(threads[--count], NULL), 0);
+        assert_int_equal(pthread_join(threads[--count], nullptr), 0);
     }
     assert_int_equal(race.backs, 0);
     assert_int_equal(race.aheads, 0);
@@ -155,7 +155,7 @@ static void run_race(void *(*other)(void *))
 static void time_never_goes_back_or_jumps(void **state)
 {
     (void)state;
-    run_race(NULL);
+    run_race(nullptr);
 }
 
 static void nodes_may_freeze_while_the_supervisor_thaws(void **state)
@@ -309,5 +309,5 @@ int main(void)
         cmocka_unit_test(a_node_stays_parked_while_the_cluster_is_frozen),
         cmocka_unit_test(a_damaged_breakpoint_is_limited),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

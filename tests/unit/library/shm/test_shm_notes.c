@@ -223,5 +223,5 @@ int main(void)
                                         tear_down),
         cmocka_unit_test(a_private_table_has_neither),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

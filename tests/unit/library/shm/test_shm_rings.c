@@ -186,7 +186,8 @@ static void a_record_of_a_ring_is_whole_or_lost(void **state)
                               &(struct raft_shm_log_change){.last = 5});
     fixture.shm->table->messages[2].records[0][0] = 0; /* It is being overwritten. */
     assert_int_equal(raft_shm_messages_read(fixture.shm, 2, &cursor, list, 3), 2);
-    assert_true(cursor.lost == 1 && list[0].number == 2 && list[0].message.append.entries == NULL);
+    assert_true(cursor.lost == 1 && list[0].number == 2 &&
+                list[0].message.append.entries == nullptr);
     assert_true(list[1].kind == RAFT_SHM_KEPT && list[1].node == 8 && list[1].change.last == 5);
     assert_int_equal(list[1].time, raft_shm_now(fixture.shm));
 }
@@ -318,7 +319,7 @@ static void a_writer_holds_no_number_during_a_page_fault(void **state)
         uint64_t seq = raft_shm_event_write(fixture.shm, 1, &event);
         assert_true(faults.count == count || faults.seq < seq);
     }
-    assert_int_equal(sigaction(SIGSEGV, &old, NULL), 0);
+    assert_int_equal(sigaction(SIGSEGV, &old, nullptr), 0);
 }
 
 int main(void)
@@ -342,5 +343,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_next_timeout_is_the_earliest_unless_one_has_passed,
                                         set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

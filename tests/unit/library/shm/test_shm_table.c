@@ -46,7 +46,7 @@ static int remove_directory(void **state)
 
 static struct raft_shm *create(uint64_t cluster)
 {
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     assert_int_equal(raft_shm_create(path, cluster, &shm, message, sizeof message), RAFT_OK);
     assert_non_null(shm);
     return shm;
@@ -64,7 +64,7 @@ static void patch(size_t offset, const void *bytes, size_t count)
 static void check_refused(enum raft_error error, const char *sentence)
 {
     for (int writable = 0; writable <= 1; writable++) {
-        struct raft_shm *shm = NULL;
+        struct raft_shm *shm = nullptr;
         assert_int_equal(raft_shm_open(path, writable != 0, &shm, message, sizeof message), error);
         assert_null(shm);
         assert_non_null(strstr(message, sentence));
@@ -224,7 +224,7 @@ static void test_links_and_directories_are_refused(void **state)
 static void test_an_unusable_directory_is_named(void **state)
 {
     (void)state;
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     assert_int_equal(raft_shm_create("/nowhere/at/all", CLUSTER, &shm, message, sizeof message),
                      RAFT_NOT_FOUND);
     assert_null(shm);
@@ -258,7 +258,7 @@ static void test_names(void **state)
 /* A write to a mapped file without space would end the process with SIGBUS. */
 static void test_a_table_without_space_is_refused(void **state)
 {
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     struct rlimit usual;
     (void)state;
     assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
@@ -291,5 +291,5 @@ int main(void)
         TEST(test_names),
     };
 #undef TEST
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -45,7 +45,7 @@ static int teardown(void **state)
 
 static struct raft_shm *map_again(const struct fixture *fixture)
 {
-    struct raft_shm *shm = NULL;
+    struct raft_shm *shm = nullptr;
     char message[256];
     assert_int_equal(raft_shm_open(fixture->path, false, &shm, message, sizeof message), RAFT_OK);
     return shm;
@@ -138,5 +138,5 @@ int main(void)
         CASE(test_a_new_mapping_shows_the_present_wall_clock),
         CASE(test_messages_are_ordered_without_the_wall_clock),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -62,5 +62,5 @@ int main(void)
         cmocka_unit_test(one_linearizable_read_decides),
         cmocka_unit_test(a_stale_key_is_lost_only_if_every_node_lacks_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -407,5 +407,5 @@ int main(void)
         cmocka_unit_test(an_operation_of_unknown_outcome_explains_what_it_can),
         cmocka_unit_test(concurrent_pushes_may_have_either_order),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

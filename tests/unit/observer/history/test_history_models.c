@@ -104,5 +104,5 @@ int main(void)
         cmocka_unit_test(a_bank_refuses_exactly_what_leaves_its_range),
         cmocka_unit_test(a_register_and_a_queue_answer_by_their_content),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -210,5 +210,5 @@ int main(void)
         cmocka_unit_test(queues_agree_with_a_search_of_all_orders),
         cmocka_unit_test(banks_agree_with_a_search_of_all_orders),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

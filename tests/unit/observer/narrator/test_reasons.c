@@ -336,5 +336,5 @@ int main(void)
         TEST(a_leader_that_reaches_all_is_not_called_cut_off),
         TEST(nodes_1_and_65_have_their_own_triggers),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

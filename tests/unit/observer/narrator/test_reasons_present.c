@@ -62,7 +62,7 @@ static void expect(enum raft_reason_kind kind, const char *part)
     raft_view_judge(&view);
     assert_int_equal(raft_reasons_find(&view, &elections, &reason), kind != RAFT_REASON_NONE);
     snprintf(text, sizeof text, "%s %s", reason.text, reason.more);
-    if (reason.kind != kind || strstr(text, part) == NULL) {
+    if (reason.kind != kind || strstr(text, part) == nullptr) {
         fail_msg("no \"%s\" in \"%s\" of kind %d", part, text, (int)reason.kind);
     }
 }
@@ -356,5 +356,5 @@ int main(void)
         cmocka_unit_test_teardown(a_candidate_is_described_by_its_present_round, tear_down),
         cmocka_unit_test_teardown(a_learner_counts_for_no_reason, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

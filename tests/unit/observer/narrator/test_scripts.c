@@ -75,8 +75,9 @@ static void deliver(struct raft_message message)
 
 static void append(raft_id to, struct raft_last previous, uint32_t count, raft_index commit)
 {
-    deliver((struct raft_message){RAFT_MESSAGE_APPEND, LEADER, to, TERM, ++last_id,
-                                  .append = {previous.index, previous.term, commit, count, NULL}});
+    deliver(
+        (struct raft_message){RAFT_MESSAGE_APPEND, LEADER, to, TERM, ++last_id,
+                              .append = {previous.index, previous.term, commit, count, nullptr}});
 }
 
 static void answer(raft_id from, bool ok, raft_index index)
@@ -125,20 +126,20 @@ static const char *render(void)
     return text;
 }
 
-/* The list ends with NULL. */
+/* The list ends with nullptr. */
 static void expect_in_order(const char *const *parts)
 {
     const char *text = render();
-    for (const char *at = text; *parts != NULL; parts++) {
+    for (const char *at = text; *parts != nullptr; parts++) {
         at = strstr(at, *parts);
-        if (at == NULL) {
+        if (at == nullptr) {
             fail_msg("\"%s\" is missing or too early in\n%s", *parts, text);
             return;
         }
     }
 }
 
-#define EXPECT(...) expect_in_order((const char *const[]){__VA_ARGS__, NULL})
+#define EXPECT(...) expect_in_order((const char *const[]){__VA_ARGS__, nullptr})
 
 static void a_write_counts_the_answers_in_the_order_of_the_leader(void **state)
 {
@@ -357,5 +358,5 @@ int main(void)
         TEST(a_repair_is_not_settled_while_its_last_answer_travels),
         TEST(a_snapshot_replaces_a_conflicting_log),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -53,7 +53,7 @@ static void expect(struct raft_fact fact, const char *text, const char *part)
     assert_true(raft_describe_step(recording, &out));
     recording->facts.count = 0;
     assert_string_equal(out.text, text);
-    if (part[0] == '\0' || strstr(out.why.text, part) == NULL) {
+    if (part[0] == '\0' || strstr(out.why.text, part) == nullptr) {
         assert_string_equal(out.why.text, part);
     }
 }
@@ -209,5 +209,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_fault_of_a_step_gets_a_sentence, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_vote_names_only_a_known_term, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -50,7 +50,7 @@ static void expect(const char *text, const char *why)
     raft_recording_end(recording, ++now);
     read_step(recording, raft_recording_steps(recording) - 1, &said[0], &said[1]);
     assert_string_equal(said[0], text);
-    assert_string_equal(said[1] != NULL ? said[1] : "", why);
+    assert_string_equal(said[1] != nullptr ? said[1] : "", why);
 }
 
 static void the_first_commit_index_of_a_server_is_no_new_commit(void **state)
@@ -99,7 +99,7 @@ static void commit_index_0_of_a_program_is_unknown(void **state)
     (void)state;
     begin(RAFT_KNOWN_TIMER);
     raft_recording_end(recording, ++now);
-    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(recording, "", nullptr, SIZE_MAX);
     char *text = raft_json_text(json);
     assert_non_null(strstr(text, "\"commit\",1,null,\"messages\"]"));
     free(text);
@@ -113,5 +113,5 @@ int main(void)
         cmocka_unit_test(a_later_message_does_not_move_the_step_of_a_commit),
         cmocka_unit_test(commit_index_0_of_a_program_is_unknown),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

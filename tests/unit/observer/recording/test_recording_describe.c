@@ -55,7 +55,7 @@ static void expect(const char *text, const char *why)
     raft_recording_end(recording, ++now);
     read_step(recording, raft_recording_steps(recording) - 1, &said[0], &said[1]);
     assert_string_equal(said[0], text);
-    assert_string_equal(said[1] != NULL ? said[1] : "", why);
+    assert_string_equal(said[1] != nullptr ? said[1] : "", why);
 }
 
 static void turn(raft_id id, enum raft_role role, raft_term term)
@@ -142,7 +142,7 @@ static void a_stream_that_has_missed_changes_begins_again(void **state)
             struct raft_json *lines = raft_recording_stream_read(stream);
             assert_string_equal(raft_json_string(raft_json_at(lines, 0), "title", ""), "title");
             assert_non_null(
-                raft_json_string(raft_json_at(lines, 0), "begins", NULL)); /* no seq 1 */
+                raft_json_string(raft_json_at(lines, 0), "begins", nullptr)); /* no seq 1 */
             raft_json_free(&lines);
         }
     }
@@ -156,7 +156,7 @@ static void nodes_without_room_are_mentioned(void **state)
     for (raft_id id = 1; id <= RAFT_NODES_MAX + 1; id++) {
         turn(id, RAFT_ROLE_FOLLOWER, 1);
     }
-    struct raft_json *json = raft_recording_json(recording, "title", NULL, 1 << 30);
+    struct raft_json *json = raft_recording_json(recording, "title", nullptr, 1 << 30);
     assert_non_null(strstr(raft_json_string(json, "begins", ""), "Only the first 63 nodes"));
     raft_json_free(&json);
 }
@@ -323,7 +323,7 @@ static void a_verdict_names_a_vote_that_has_not_arrived(void **state)
 
 static void expect_last_fact(const char *wanted)
 {
-    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(recording, "", nullptr, SIZE_MAX);
     const struct raft_json *events = raft_json_get(json, "events");
     char *text = raft_json_text(raft_json_at(events, raft_json_count(events) - 2));
     assert_string_equal(text, wanted);
@@ -504,5 +504,5 @@ int main(void)
         cmocka_unit_test(queued_pre_votes_are_told_once_for_each_candidate),
         cmocka_unit_test(an_answer_of_the_round_before_is_named_with_new_ones),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

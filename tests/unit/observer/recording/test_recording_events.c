@@ -136,5 +136,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_new_watcher_of_a_running_node_makes_no_step, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

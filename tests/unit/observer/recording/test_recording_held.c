@@ -68,7 +68,7 @@ static bool is_held(enum trouble trouble)
         raft_recording_event(table.recording, trouble == HEALED ? &healed : &hit, 4);
     }
     raft_recording_table_read(&table, &view, true);
-    bool is_in_flight = raft_recording_in_flight(table.recording, 0) != NULL;
+    bool is_in_flight = raft_recording_in_flight(table.recording, 0) != nullptr;
     raft_recording_table_free(&table);
     raft_shm_close(&shm);
     return is_in_flight;
@@ -87,5 +87,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_that_may_be_lost_is_not_called_held),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

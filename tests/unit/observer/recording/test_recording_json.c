@@ -71,7 +71,7 @@ static void read_event(struct page *page, const struct raft_json *event)
     const char *kind = raft_json_string_at(event, 1);
     int64_t n = raft_json_integer_at(event, 2, 0);
     int64_t number = raft_json_integer_at(event, 3, 0);
-    if (kind == NULL) { /* a head */
+    if (kind == nullptr) { /* a head */
         *page = (struct page){.steps = 0};
     } else if (strcmp(kind, "node") == 0) {
         snprintf(page->nodes[n].role, 16, "%s", raft_json_string_at(event, 3));
@@ -143,13 +143,13 @@ static void assert_shows(const struct page *page, const struct raft_recording *r
 static size_t check_json(const struct raft_recording *recording, size_t bytes_max)
 {
     struct page page = {.steps = 0};
-    struct raft_json *json = raft_recording_json(recording, "test", NULL, bytes_max);
+    struct raft_json *json = raft_recording_json(recording, "test", nullptr, bytes_max);
     read_events(&page, raft_json_get(json, "events"));
     assert_shows(&page, recording);
     assert_int_equal(raft_json_integer(json, "quorum", 0),
                      raft_scene_voters(raft_recording_present(recording)) / 2 + 1);
     if (page.steps < raft_recording_steps(recording)) {
-        assert_non_null(raft_json_string(json, "begins", NULL));
+        assert_non_null(raft_json_string(json, "begins", nullptr));
     }
     raft_json_free(&json);
     return page.steps;
@@ -250,7 +250,7 @@ static void note_message(void *context, bool outgoing, const struct raft_message
 /* Returns the JSON, with n3 for n33. */
 static char *write_text(const struct raft_recording *recording)
 {
-    struct raft_json *json = raft_recording_json(recording, "test", NULL, ANY_BYTES);
+    struct raft_json *json = raft_recording_json(recording, "test", nullptr, ANY_BYTES);
     char *text = raft_json_text(json);
     char *to = text;
     for (const char *at = text; *at != '\0'; at++) {
@@ -455,7 +455,7 @@ static void a_step_does_not_get_the_time_of_the_read(void **state)
     raft_recording_event(table.recording, &up, raft_shm_wall(shm) - 1000000000);
     raft_recording_message(table.recording, true, &vote, 0);
     raft_recording_table_read(&table, &view, true);
-    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(table.recording, "", nullptr, SIZE_MAX);
     char *text = raft_json_text(json);
     assert_non_null(strstr(text, "[0.0,\"unseen\","));
     assert_non_null(strstr(text, "[0.0,\"say\","));
@@ -476,7 +476,7 @@ static void an_overdue_message_is_not_called_lost(void **state)
     tell_process(table.recording, 1, true, raft_shm_wall(shm) - 2 * RAFT_FLOWS_OVERDUE_NS);
     raft_recording_message(table.recording, true, &vote, 0);
     raft_recording_table_read(&table, &view, true);
-    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(table.recording, "", nullptr, SIZE_MAX);
     char *text = raft_json_text(json);
     assert_non_null(strstr(text, "\"unseen\",1]"));
     free(text);
@@ -495,5 +495,5 @@ int main(void)
         cmocka_unit_test(a_step_does_not_get_the_time_of_the_read),
         cmocka_unit_test(an_overdue_message_is_not_called_lost),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

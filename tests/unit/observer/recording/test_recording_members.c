@@ -94,8 +94,8 @@ static uint32_t count_open_facts(struct raft_fact one, struct raft_fact other)
     one.node = 1;
     other.node = 2;
 
-    raft_steps_record(recording, &one, NULL);
-    raft_steps_record(recording, &other, NULL);
+    raft_steps_record(recording, &one, nullptr);
+    raft_steps_record(recording, &other, nullptr);
 
     uint32_t count = recording->facts.count;
     raft_recording_free(&recording);
@@ -124,5 +124,5 @@ int main(void)
         cmocka_unit_test(a_late_win_of_an_older_term_does_not_restore_its_members),
         cmocka_unit_test(facts_share_a_step_only_if_one_sentence_fits_their_members),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

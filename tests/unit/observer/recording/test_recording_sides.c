@@ -56,5 +56,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_node_on_no_side_connects_the_sides),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -62,9 +62,9 @@ static void a_step_joins_the_events_within_50_ms_of_its_first_one(void **state)
 
 static void assert_has(const struct raft_recording *recording, const char *wanted)
 {
-    struct raft_json *json = raft_recording_json(recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(recording, "", nullptr, SIZE_MAX);
     char *text = raft_json_text(json);
-    if (strstr(text, wanted) == NULL) {
+    if (strstr(text, wanted) == nullptr) {
         fail_msg("%s is not in %s", wanted, text);
     }
     free(text);
@@ -263,7 +263,7 @@ static void only_messages_with_news_are_recorded_and_each_has_its_label(void **s
             snprintf(label, sizeof label, "%u from %u", last->send.count,
                      (unsigned)last->send.first);
         }
-        assert_string_equal(recording->count > count && last->text != NULL ? last->text : label,
+        assert_string_equal(recording->count > count && last->text != nullptr ? last->text : label,
                             rows[i].label);
     }
 }
@@ -480,9 +480,9 @@ static void a_crash_during_an_installation_is_no_loss_of_all_entries(void **stat
         }
         raft_recording_load(run, &node, 2000 * MS);
         raft_recording_end(run, 3000 * MS);
-        struct raft_json *json = raft_recording_json(run, "", NULL, SIZE_MAX);
+        struct raft_json *json = raft_recording_json(run, "", nullptr, SIZE_MAX);
         char *text = raft_json_text(json);
-        assert_int_equal(strstr(text, "n1 has lost") != NULL, is_wiped);
+        assert_int_equal(strstr(text, "n1 has lost") != nullptr, is_wiped);
         free(text);
         raft_json_free(&json);
         raft_recording_free(&run);
@@ -515,5 +515,5 @@ int main(void)
         cmocka_unit_test_teardown(many_entries_are_shown_as_a_snapshot_or_a_count, finish),
         cmocka_unit_test_teardown(a_candidate_of_a_program_shows_the_end_of_its_log, finish),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -67,7 +67,7 @@ static void expect_steps(bool has_reasons, const char *wanted)
         if (change->kind == RAFT_RECORDING_SENTENCE) {
             raft_text_append(text, sizeof text, "%s%s", text[0] != '\0' ? " / " : "", change->text);
         }
-        if (change->why != NULL && has_reasons) {
+        if (change->why != nullptr && has_reasons) {
             raft_text_append(text, sizeof text, " (%s)", change->why);
         }
     }
@@ -94,9 +94,9 @@ static void expect_node(raft_id id, const char *wanted)
 
 static bool has_json(const char *part)
 {
-    struct raft_json *json = raft_recording_json(table.recording, "", NULL, SIZE_MAX);
+    struct raft_json *json = raft_recording_json(table.recording, "", nullptr, SIZE_MAX);
     char *text = raft_json_text(json);
-    bool is_found = strstr(text, part) != NULL;
+    bool is_found = strstr(text, part) != nullptr;
     free(text);
     raft_json_free(&json);
     return is_found;
@@ -442,7 +442,7 @@ static void each_failed_check_is_one_step_at_its_place(void **state)
         [RAFT_LIVE_ELECTION] = "{\"text\":\"proved:\",\"node\":\"n2\",\"rule\":\"its rule\"}",
         [RAFT_LIVE_VOTES] = "{\"text\":\"found\",\"cluster_time_ms\":300}",
         [RAFT_LIVE_APPEND_ONLY] = "{\"text\":\"answers\",\"end_us\":100000}"};
-    struct raft_view_checks checks = {.live = NULL};
+    struct raft_view_checks checks = {.live = nullptr};
     (void)state;
     start_led();
     for (size_t i = 0; i < 3; i++) {
@@ -484,5 +484,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(each_failed_check_is_one_step_at_its_place, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -347,5 +347,5 @@ int main(void)
         cmocka_unit_test_setup(test_half_of_the_voters_commit_nothing, begin),
         cmocka_unit_test_setup(test_a_field_that_the_run_has_shown_is_known, begin),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -275,5 +275,5 @@ int main(void)
         cmocka_unit_test_teardown(terms_are_found_by_the_times_of_their_requests, forget),
         cmocka_unit_test_teardown(the_voters_of_a_win_count_until_the_members_change, forget),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

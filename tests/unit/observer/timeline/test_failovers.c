@@ -457,7 +457,7 @@ static void an_outage_lasts_until_a_restarted_program_shows_its_role(void **stat
     process(4000, 2, RAFT_SHM_PROCESS_UP);
     add(4100, (struct raft_shm_event){
                   .type = RAFT_SHM_EVENT_LEADER, .node = 2, .leader = {.id = 1, .term = 1}});
-    assert_int_equal(find_longest_us(NULL), 4000000);
+    assert_int_equal(find_longest_us(nullptr), 4000000);
 }
 
 static void only_missing_events_leave_a_change_without_a_time(void **state)
@@ -549,5 +549,5 @@ int main(void)
         cmocka_unit_test_setup(the_node_that_began_the_higher_term_has_deposed_the_leader, set_up),
         cmocka_unit_test_setup(only_terms_with_divided_votes_count_as_split_votes, set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

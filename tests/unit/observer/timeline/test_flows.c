@@ -51,7 +51,7 @@ static void note_fate(void *context, const struct raft_message_flow *flow)
 
 static const char *read_fates(enum raft_flows_end end)
 {
-    const struct raft_flows_source source = {fixture.shm, &fixture.view, note_fate, NULL};
+    const struct raft_flows_source source = {fixture.shm, &fixture.view, note_fate, nullptr};
     memset(fates, 0, sizeof fates);
     raft_flows_read(&traced, &source, end);
     return fates;
@@ -423,5 +423,5 @@ int main(void)
         cmocka_unit_test_teardown(test_all_records_are_fetched_in_their_order, end_cases),
         cmocka_unit_test_teardown(test_a_decided_flow_is_reported_once, end_cases),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

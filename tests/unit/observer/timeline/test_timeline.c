@@ -431,5 +431,5 @@ int main(void)
         TEST(a_restarted_program_has_no_role_or_term_until_it_shows_them),
         TEST(the_state_of_a_sample_follows_the_process_first),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -41,7 +41,7 @@ static struct {
 
 static inline void replace_all(char *text, char old, char new)
 {
-    while ((text = strchr(text, old)) != NULL) {
+    while ((text = strchr(text, old)) != nullptr) {
         *text = new;
     }
 }
@@ -95,7 +95,7 @@ static void note_entry(struct raft_adapter *from, uint64_t hash,
     const char *command = strstr(evidence->line, " (entry ");
     (void)from, (void)hash;
     raft_text_append(host.told, sizeof host.told, "entry:%.5s%.20s ", note,
-                     command != NULL ? command : "");
+                     command != nullptr ? command : "");
 }
 
 static void note_log(struct raft_adapter *from, struct raft_span line)
@@ -130,7 +130,7 @@ static inline void expect_told(const char *wanted)
 
 static void note_broken(void *from, const struct raft_program_verdict *verdict, const char *text)
 {
-    struct raft_note_verdict note = raft_adapter_describe(from, verdict, 1, text, NULL);
+    struct raft_note_verdict note = raft_adapter_describe(from, verdict, 1, text, nullptr);
     const struct raft_json *messages = note.messages;
     assert_string_equal(note.text, text);
     assert_string_equal(note.rule, raft_adapter_rule(verdict->rule)->rule);
@@ -161,7 +161,7 @@ __attribute__((format(printf, 3, 4))) static inline void pass(const char *from, 
     if (strcmp(from, "n1") == 0) {
         assert_false(raft_adapter_take(&adapter, packet.line.text));
     } else {
-        raft_adapter_receive(&adapter, &packet, NULL);
+        raft_adapter_receive(&adapter, &packet, nullptr);
     }
 }
 
@@ -187,7 +187,7 @@ static inline void begin(void)
     static const struct raft_node_kind kind = {.receive = raft_adapter_receive,
                                                .status = raft_adapter_status};
     struct raft_node_options options = {.core = {.id = 1, .election_timeout = 1000000}};
-    struct raft_node_ports ports = {.comms = raft_comms_memory_create(1, keep_packet, NULL)};
+    struct raft_node_ports ports = {.comms = raft_comms_memory_create(1, keep_packet, nullptr)};
     raft_config_voters(&options.config, 3);
     memset(&host, 0, sizeof host);
     memset(&names, 0, sizeof names);

@@ -65,5 +65,5 @@ int main(void)
         cmocka_unit_test(a_snapshot_is_installed_when_the_log_goes_on_after_it),
         cmocka_unit_test(a_vote_is_probed_only_if_the_answer_is_read),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

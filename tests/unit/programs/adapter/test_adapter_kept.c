@@ -65,7 +65,7 @@ static void a_log_is_tested_before_a_leader_fills_it_again(void **state)
         answer("n3", PROBE, 4, rows[i].accepts_probe);
         assert_int_equal(host.packets, packets);
         answer("n3", 4, 4, rows[i].accepts_entries);
-        assert_int_equal(strstr(host.verdicts, "n1 forgot entry 3") != NULL, rows[i].is_accused);
+        assert_int_equal(strstr(host.verdicts, "n1 forgot entry 3") != nullptr, rows[i].is_accused);
         if (rows[i].is_accused) {
             assert_non_null(strstr(host.proofs, "\"prev_log_index\":3,\"prev_log_term\":1,"
                                                 "\"entries\":[],\"leader_commit\":0}"));
@@ -103,13 +103,14 @@ static void later_elections_must_show_the_entry(void **state)
     for (int commit = 0; commit <= 3; commit += 3) {
         acknowledge_and_restart(commit);
         pass("n1", "n2", "%s", empty_log);
-        assert_int_equal(strstr(host.verdicts, "n1 lost entry 3") != NULL, commit == 3);
+        assert_int_equal(strstr(host.verdicts, "n1 lost entry 3") != nullptr, commit == 3);
         end();
 
         acknowledge_and_restart(commit);
         pass("n3", "n1", "%s", empty_log);
         pass("n1", "n3", "'type':'request_vote_res','in_reply_to':7,'term':5,'vote_granted':true");
-        assert_int_equal(strstr(host.verdicts, "had the committed entry 3") != NULL, commit == 3);
+        assert_int_equal(strstr(host.verdicts, "had the committed entry 3") != nullptr,
+                         commit == 3);
         end();
     }
 }
@@ -121,5 +122,5 @@ int main(void)
         cmocka_unit_test(no_probe_is_sent_if_a_correct_program_may_refuse_it),
         cmocka_unit_test(later_elections_must_show_the_entry),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -57,7 +57,7 @@ static void a_vote_is_tested_if_other_requests_came_before_the_answer(void **sta
         answer("n2", SECOND_PROBE, grants > 1);
         assert_true(host.packets == 2 && adapter.promised.vote == 2); /* Probes change nothing. */
         assert_int_equal(host.verdicts[0] != 0, grants > 0);
-        assert_int_equal(strstr(host.verdicts, "n1 forgot its vote for n2 in term 5") != NULL,
+        assert_int_equal(strstr(host.verdicts, "n1 forgot its vote for n2 in term 5") != nullptr,
                          grants == 1);
         assert_int_equal(host.verdict.rule == RAFT_PROGRAM_RULE_VOTE_KEPT, grants == 1);
         assert_int_equal(count_proofs(), grants > 0 ? 6 : 0); /* three requests and their answers */
@@ -70,18 +70,12 @@ static void a_probe_is_sent_only_if_it_names_another_candidate(void **state)
 {
     static const char *const rows[][3] = {
         /* a field of the request of n2, program_fields, and that field in the probe */
-        {"'who':'n2'", "", "'who':'n3'"},
-        {"'CandidateId':2", "", "'CandidateId':3"},
-        {"'CandidateId':1", "", "'CandidateId':2"},
-        {"'candidate_id':2", "", "'candidate_id':3"},
-        {"'CandidateId':7", "", NULL},
-        {"'clock':7", "", NULL},
-        {"'force':false", "", "'force':false"},
-        {"'transfer':true", "", NULL},
-        {"'clock':7", "ignore=clock", "'clock':7"},
-        {"'clock':2", "ignore=clock", NULL},
-        {"'clock':'1'", "ignore=clock", NULL},
-        {"'sender':7", "ignore=sender", NULL}};
+        {"'who':'n2'", "", "'who':'n3'"},           {"'CandidateId':2", "", "'CandidateId':3"},
+        {"'CandidateId':1", "", "'CandidateId':2"}, {"'candidate_id':2", "", "'candidate_id':3"},
+        {"'CandidateId':7", "", nullptr},           {"'clock':7", "", nullptr},
+        {"'force':false", "", "'force':false"},     {"'transfer':true", "", nullptr},
+        {"'clock':7", "ignore=clock", "'clock':7"}, {"'clock':2", "ignore=clock", nullptr},
+        {"'clock':'1'", "ignore=clock", nullptr},   {"'sender':7", "ignore=sender", nullptr}};
     char why[128];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -90,7 +84,8 @@ static void a_probe_is_sent_only_if_it_names_another_candidate(void **state)
         ask("n2", 5, rows[i][0]);
         answer("n2", 5, true);
         restart();
-        if (rows[i][2] != NULL ? strstr(host.written, rows[i][2]) == NULL : host.written[0] != 0) {
+        if (rows[i][2] != nullptr ? strstr(host.written, rows[i][2]) == nullptr
+                                  : host.written[0] != 0) {
             fail_msg("%s: the probe is \"%s\"", rows[i][0], host.written);
         }
         end();
@@ -352,7 +347,7 @@ static const char *quote(enum raft_program_rule rule, raft_id from, int64_t id)
     static char marks[32];
     note_broken(&adapter, &(struct raft_program_verdict){rule, 5, {{from, id}}}, "");
     marks[0] = 0;
-    for (const char *at = host.proofs; (at = strstr(at, "\"m\":\"")) != NULL; at++) {
+    for (const char *at = host.proofs; (at = strstr(at, "\"m\":\"")) != nullptr; at++) {
         raft_text_append(marks, sizeof marks, "%c", at[5]);
     }
     return marks;
@@ -386,15 +381,15 @@ static void a_verdict_quotes_a_request_its_answers_and_the_newest_message(void *
     pass("n1", "c2", "'type':'read_ok','m':'?'");
     assert_string_equal(quote(RAFT_PROGRAM_RULE_LOG_CUT, 2, 7), "cdg!");
     assert_string_equal(quote(RAFT_PROGRAM_RULE_LOG_CUT, 2, -1), "!");
-    assert_true(strstr(host.proofs, "0 ... 0") != NULL && strlen(host.proofs) == 456);
+    assert_true(strstr(host.proofs, "0 ... 0") != nullptr && strlen(host.proofs) == 456);
     assert_string_equal(quote(RAFT_PROGRAM_RULE_COMMIT_MAJORITY, 0, 0), "1x3z!");
     end();
 }
 
 static bool names_cause(const struct raft_program_verdict *verdict, const char *cause)
 {
-    struct raft_note_verdict note = raft_adapter_describe(&adapter, verdict, 1, "", NULL);
-    bool is_named = strstr(note.causes, cause) != NULL;
+    struct raft_note_verdict note = raft_adapter_describe(&adapter, verdict, 1, "", nullptr);
+    bool is_named = strstr(note.causes, cause) != nullptr;
     raft_note_verdict_finish(&note);
     return is_named;
 }
@@ -449,7 +444,8 @@ static void the_host_learns_when_the_unread_fields_change(void **state)
     begin();
     pass("n2", "n1", "'type':'request_vote','term':1,'last_log_term':0,'cLogLength':0");
     assert_true(raft_adapter_unread(&adapter, RAFT_LIVE_VOTES, why, sizeof why));
-    assert_true(strstr(why, "add last_log_index=NAME") != NULL && strstr(why, "ignore") == NULL);
+    assert_true(strstr(why, "add last_log_index=NAME") != nullptr &&
+                strstr(why, "ignore") == nullptr);
     end();
 
     begin();
@@ -493,7 +489,7 @@ static void the_host_gets_each_term_of_a_leader_and_each_entry_once(void **state
         expect_told(i == 0 ? "log:2 notice:1 log:3 notice:2 " : "log:2 log:3 ");
     }
     end();
-    assert_true(adapter.led == 0 && adapter.promised.term == 0 && adapter.facts == NULL);
+    assert_true(adapter.led == 0 && adapter.promised.term == 0 && adapter.facts == nullptr);
 }
 
 static size_t count_parsed(void)
@@ -545,7 +541,7 @@ static void an_answer_without_an_id_is_for_the_probe_only_once(void **state)
          PROBE + 3);
     assert_int_equal(host.packets, 3);
     pass("n1", "n3", GRANT_5);
-    assert_true(host.packets == 3 && strstr(host.written, "'msg_id':1000000008") != NULL);
+    assert_true(host.packets == 3 && strstr(host.written, "'msg_id':1000000008") != nullptr);
     pass("n1", "n2", GRANT_5);
     assert_int_equal(host.verdict.rule, RAFT_PROGRAM_RULE_ONE_VOTE);
     assert_non_null(strstr(host.verdicts, "n1 voted twice in term 5: for n3 and for n2"));
@@ -576,5 +572,5 @@ int main(void)
         cmocka_unit_test(a_parsed_message_is_reused_until_names_are_learnt),
         cmocka_unit_test(an_answer_without_an_id_is_for_the_probe_only_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

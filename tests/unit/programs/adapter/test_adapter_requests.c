@@ -18,14 +18,14 @@ static const struct raft_reply *const reply = &host.packet.reply;
 static const struct raft_kv_command put = {RAFT_KV_PUT, TEXT("k"), .value = TEXT("v")};
 static const struct raft_kv_command get = {RAFT_KV_GET, .key = TEXT("k")};
 
-/* The id of the packet counts the calls. command NULL: a hello. */
+/* The id of the packet counts the calls. command nullptr: a hello. */
 static uint64_t submit(uint8_t client, uint64_t seq, const struct raft_kv_command *command)
 {
     static uint64_t id;
     uint8_t bytes[256];
     struct raft_packet packet = {
         .kind = RAFT_PACKET_REQUEST, .id = ++id, .request = {.client[15] = client, .seq = seq}};
-    if (command != NULL) {
+    if (command != nullptr) {
         packet.request.command =
             (struct raft_span){bytes, raft_kv_encode(command, bytes, sizeof bytes)};
     }
@@ -115,10 +115,10 @@ static void the_answer_to_a_read(void **state)
                 {"'type':'read_ok','value':[1]", RAFT_KV_OK, "[1]"},
                 {"'type':'read_ok','value':null,'term':1", RAFT_KV_NOT_FOUND, ""},
                 {"'type':'read_ok','key':'k','msg_id':4", RAFT_KV_NOT_FOUND, ""},
-                {"'type':'read_ok','val':7", -1, NULL},
-                {"'type':'write_ok','code':20", -1, NULL},
-                {"'type':'error'", -1, NULL},
-                {"'type':'error','code':'20'", -1, NULL}};
+                {"'type':'read_ok','val':7", -1, nullptr},
+                {"'type':'write_ok','code':20", -1, nullptr},
+                {"'type':'error'", -1, nullptr},
+                {"'type':'error','code':'20'", -1, nullptr}};
     (void)state;
     begin();
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -166,7 +166,7 @@ static void commands_that_the_program_does_not_get(void **state)
     assert_true(host.writes == 0 && host.packets == 2 && host.result[0] == RAFT_KV_BAD);
     submit(2, 2, &(struct raft_kv_command){RAFT_KV_CAS, TEXT("k"), TEXT("\xff"), TEXT("v")});
     assert_non_null(strstr(host.result, "the expected value is not UTF-8"));
-    submit(1, 0, NULL);
+    submit(1, 0, nullptr);
     assert_true(host.writes == 0 && reply->status == RAFT_REPLY_OK && reply->index != 0);
     host.is_full = true;
     submit(1, 2, &put);
@@ -181,7 +181,7 @@ static void a_follower_names_its_leader(void **state)
     begin();
     pass("n3", "n1", "'type':'append_entries','msg_id':1,'term':1");
     pass("n1", "n3", "'type':'append_entries_res','in_reply_to':1,'term':1,'success':true");
-    submit(1, 0, NULL);
+    submit(1, 0, nullptr);
     assert_true(reply->status == RAFT_REPLY_NOT_LEADER && reply->leader == 3);
     submit(1, 1, &put);
     answer("'type':'error','code':11");
@@ -293,7 +293,7 @@ static void a_node_that_is_alone_leads(void **state)
     raft_adapter_status(&adapter.base, &status);
     assert_true(status.core.role == RAFT_ROLE_LEADER && status.core.leader == 1);
     assert_int_equal(RAFT_KNOWN_ALL & ~status.unknown, RAFT_KNOWN_ROLE | RAFT_KNOWN_LEADER);
-    submit(1, 0, NULL);
+    submit(1, 0, nullptr);
     assert_int_equal(reply->status, RAFT_REPLY_OK);
     end();
 }
@@ -322,7 +322,7 @@ static void init_has_the_members_and_the_timing(void **state)
     (void)state;
     begin();
     for (int has_extras = 0; has_extras < 2; has_extras++) {
-        struct raft_json *body = raft_adapter_init(7, &options, has_extras ? "/d" : NULL);
+        struct raft_json *body = raft_adapter_init(7, &options, has_extras ? "/d" : nullptr);
         assert_true(raft_adapter_send(&adapter, 0, &body));
         assert_non_null(
             strstr(host.written, "'type':'init','msg_id':1,'node_id':'n7','node_ids':['n4','n7']"));
@@ -348,7 +348,7 @@ static void a_request_over_http_is_answered_once(void **state)
     int calls = 0;
     (void)state;
     begin();
-    raft_adapter_submit(&adapter.base, NULL,
+    raft_adapter_submit(&adapter.base, nullptr,
                         (struct raft_span){bytes, raft_kv_encode(&get, bytes, sizeof bytes)},
                         count_done, &calls);
     answer("'type':'read_ok','value':'a'");
@@ -378,5 +378,5 @@ int main(void)
         cmocka_unit_test(init_has_the_members_and_the_timing),
         cmocka_unit_test(a_request_over_http_is_answered_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -451,5 +451,5 @@ int main(void)
         cmocka_unit_test(a_delivered_message_has_one_id),
         cmocka_unit_test(names_are_normalized_and_learnt_once),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -25,7 +25,7 @@ static struct program p;
 static void start(const char *fields)
 {
     char why[256];
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     assert_true(raft_program_names_add(&p.names, fields, why, sizeof why));
 }
 
@@ -180,24 +180,25 @@ static void results_may_be_words(void **state)
     } rows[] = {
         {"", "'type': 'append_entries_res', 'term': 1, 'info': 'Fine'", 0, "info:Fine"},
         {"", "'type': 'append_entries_res', 'term': 1, 'rejected': true", 0, "rejected:true"},
-        {"", "'type': 'append_entries_res', 'term': 1, 'success': 1", 2, NULL},
-        {"", "'type': 'append_entries_res', 'term': 1, 'success': 'SUCCESS'", 2, NULL},
-        {"", "'type': 'append_entries_res', 'term': 1, 'success': 'FAILURE_PREVLOG'", 0, NULL},
+        {"", "'type': 'append_entries_res', 'term': 1, 'success': 1", 2, nullptr},
+        {"", "'type': 'append_entries_res', 'term': 1, 'success': 'SUCCESS'", 2, nullptr},
+        {"", "'type': 'append_entries_res', 'term': 1, 'success': 'FAILURE_PREVLOG'", 0, nullptr},
         {"", "'type': 'append_entries_res', 'term': 1, 'success': 'LATER'", 0, "success:LATER"},
         {"", "'type': 'append_entries_res', 'term': 1, 'ack': 'ok'", 0, "ack:ok"},
         {"success=rejected:false", "'type': 'append_entries_res', 'term': 1, 'rejected': false", 2,
-         NULL},
-        {"success=info:Fine", "'type': 'append_entries_res', 'term': 1, 'info': 'fine'", 0, NULL},
+         nullptr},
+        {"success=info:Fine", "'type': 'append_entries_res', 'term': 1, 'info': 'fine'", 0,
+         nullptr},
         {"success=info:Good,info:Fine term=a,b append_entries_reply=back",
-         "'type': 'back', 'b': 1, 'info': 'Fine'", 2, NULL}};
+         "'type': 'back', 'b': 1, 'info': 'Fine'", 2, nullptr}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         start(rows[i].fields);
         program_gets(&p, 2, APPEND TWO "'leader_commit': 0");
         program_sends(&p, 2, rows[i].reply);
         assert_true(look().core.leader == 2 && look().core.last == rows[i].last);
-        assert_int_equal(p.lesson.unread, rows[i].hint != NULL ? BIT(SUCCESS) : 0);
-        assert_true(rows[i].hint == NULL || strstr(p.lesson.text, rows[i].hint) != NULL);
+        assert_int_equal(p.lesson.unread, rows[i].hint != nullptr ? BIT(SUCCESS) : 0);
+        assert_true(rows[i].hint == nullptr || strstr(p.lesson.text, rows[i].hint) != nullptr);
         program_end(&p, "");
     }
 }
@@ -462,5 +463,5 @@ int main(void)
         cmocka_unit_test(a_reply_with_term_0_hides_the_term),
         cmocka_unit_test(the_timing_is_measured),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

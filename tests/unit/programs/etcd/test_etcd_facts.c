@@ -409,5 +409,5 @@ int main(void)
         TEST(a_probe_gives_what_no_message_has_shown),
         TEST(only_a_new_acknowledgement_without_a_request_shows_a_snapshot),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -37,7 +37,7 @@ static void note(void *context, struct raft_span bytes, struct raft_etcd_message
     char text[RAFT_GATE_TEXT];
     (void)buffer;
     raft_buffer_add(&seen->all, bytes.data, bytes.bytes);
-    if (message == NULL) {
+    if (message == nullptr) {
         raft_buffer_add(&seen->plain, bytes.data, bytes.bytes);
         return;
     }
@@ -84,7 +84,7 @@ static void expect_recording(const char *name, const char *expected)
     raft_etcd_flow_read(&seen->flow, (struct raft_span){data, first});
     raft_etcd_flow_write(&seen->flow, (struct raft_span){data + first, bytes - first});
     assert_null(seen->flow.problem);
-    if (strstr(seen->messages, expected) == NULL) {
+    if (strstr(seen->messages, expected) == nullptr) {
         fail_msg("%s has:\n%s", name, seen->messages);
     }
     (void)end(&state);
@@ -344,5 +344,5 @@ int main(void)
         TEST(the_response_to_another_request_passes_as_bytes),
         TEST(a_stream_of_an_older_version_passes_as_bytes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

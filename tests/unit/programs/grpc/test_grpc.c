@@ -21,7 +21,7 @@
 
 static void expect_part(const char *text, const char *part)
 {
-    if (strstr(text, part) == NULL) {
+    if (strstr(text, part) == nullptr) {
         fail_msg("%s does not contain %s", text, part);
     }
 }
@@ -147,14 +147,14 @@ static void only_one_message_with_the_status_ok_is_a_success(void **state)
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_grpc_call *call = raft_grpc_open(&request);
-        const struct raft_grpc_response *response = NULL;
-        for (size_t k = 0; response == NULL; k++) {
+        const struct raft_grpc_response *response = nullptr;
+        for (size_t k = 0; response == nullptr; k++) {
             assert_true(k < rows[i].bytes.bytes);
             response = raft_grpc_receive(
                 call, (struct raft_span){(const char *)rows[i].bytes.data + k, 1});
         }
 
-        expect_part(response->failure != NULL ? response->failure : response->text.data,
+        expect_part(response->failure != nullptr ? response->failure : response->text.data,
                     rows[i].result);
         raft_grpc_close(&call);
     }
@@ -244,5 +244,5 @@ int main(void)
         cmocka_unit_test(a_draft_follows_the_names_of_the_file),
         cmocka_unit_test(a_draft_prefers_the_service_of_raft_to_a_front_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

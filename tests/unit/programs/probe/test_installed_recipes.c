@@ -58,7 +58,7 @@ static struct raft_recipe recipe;
 static void copy_without_server(const char *installed, int fd)
 {
     FILE *from = fopen(installed, "re");
-    char *line = NULL;
+    char *line = nullptr;
     size_t room = 0;
     assert_non_null(from);
     while (getline(&line, &room, from) > 0) {
@@ -95,7 +95,7 @@ static void expect_in_bytes(const char *rule, struct raft_span answer, const cha
     struct raft_probe_text text = {.bytes = answer};
     assert_non_null(field);
     char *value = raft_probe_field_read(field, &text);
-    assert_string_equal(value != NULL ? value : "(none)", wanted);
+    assert_string_equal(value != nullptr ? value : "(none)", wanted);
     free(value);
     raft_probe_field_free(&field);
 }
@@ -310,5 +310,5 @@ int main(void)
         cmocka_unit_test(nomad_has_no_commit_index_right_after_a_restart),
         cmocka_unit_test(the_peers_of_a_follower_of_nats_are_not_the_voters),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

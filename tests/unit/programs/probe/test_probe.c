@@ -23,7 +23,7 @@ static void expect(const char *rule, const char *answer, const char *wanted)
     struct raft_probe_text text = {.bytes = {answer, strlen(answer)}, .status = 404};
     assert_non_null(field);
     char *value = raft_probe_field_read(field, &text);
-    assert_string_equal(value != NULL ? value : "(none)", wanted);
+    assert_string_equal(value != nullptr ? value : "(none)", wanted);
     free(value);
     raft_json_free(&text.json);
     raft_probe_field_free(&field);
@@ -142,7 +142,8 @@ static void test_a_slow_search_ends(void **state)
 
 /* -- requests ---------------------------------------------------------------------------------- */
 
-/* A server that gives each request its next reply; "" closes the connection, NULL says nothing. */
+/* A server that gives each request its next reply; "" closes the connection, nullptr says nothing.
+ */
 struct mock {
     struct raft_probe *probe;
     int listener;
@@ -153,7 +154,7 @@ struct mock {
     bool hangs_up; /* closes the connection after a reply */
     int requests;
     char request[1024];            /* the last one */
-    struct raft_probe_field *rule; /* is applied to each answer; NULL = none */
+    struct raft_probe_field *rule; /* is applied to each answer; nullptr = none */
     bool is_done;
     struct raft_probe_answer answer;
     char text[64];
@@ -166,7 +167,7 @@ static void note_answer(void *context, struct raft_probe_answer *answer)
     mock->is_done = true;
     free(raft_probe_field_read(mock->rule, &answer->text));
     mock->answer = *answer;
-    if (answer->failure != NULL) {
+    if (answer->failure != nullptr) {
         (void)snprintf(mock->failure, sizeof mock->failure, "%s", answer->failure);
         mock->answer.failure = mock->failure;
     }
@@ -205,7 +206,7 @@ static void serve(struct mock *mock)
     if (got > 0) {
         mock->request[got] = 0;
     }
-    if (reply != NULL &&
+    if (reply != nullptr &&
         (write(mock->connection, reply, strlen(reply)) <= 0 || mock->resets || mock->hangs_up)) {
         const struct linger linger = {.l_onoff = mock->resets};
         setsockopt(mock->connection, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
@@ -216,7 +217,7 @@ static void serve(struct mock *mock)
 
 static void run(struct mock *mock, struct raft_probe_request request)
 {
-    request.url = request.argv == NULL ? mock->url : NULL;
+    request.url = request.argv == nullptr ? mock->url : nullptr;
     request.folder = "/";
     if (request.timeout_ms == 0) {
         request.timeout_ms = 600000;
@@ -234,7 +235,7 @@ static void run(struct mock *mock, struct raft_probe_request request)
             serve(mock);
         } else if ((fds[1].revents & POLLIN) != 0 && (fds[1].revents & POLLHUP) == 0) {
             close(mock->connection);
-            mock->connection = accept(mock->listener, NULL, NULL);
+            mock->connection = accept(mock->listener, nullptr, nullptr);
         }
         raft_probe_poll(mock->probe, false);
     }
@@ -263,7 +264,7 @@ static void test_a_write_is_not_repeated(void **state)
     assert_true(mock->answer.is_success);
     assert_string_equal(mock->text, "ok");
     run(mock, (struct raft_probe_request){.method = "PUT", .is_write = true});
-    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    assert_true(mock->answer.failure != nullptr && mock->answer.is_sent);
     assert_int_equal(mock->requests, 2);
 }
 
@@ -273,13 +274,13 @@ static void test_a_part_of_a_header_is_no_answer(void **state)
     mock->replies[0] = "HTTP/1.1 200 OK\r\n";
     mock->hangs_up = true;
     run(mock, (struct raft_probe_request){.method = "GET"});
-    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    assert_true(mock->answer.failure != nullptr && mock->answer.is_sent);
     assert_false(mock->answer.is_success);
     mock->replies[1] = "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n";
     mock->replies[2] = "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nok";
     for (int i = 1; i <= 2; i++) {
         run(mock, (struct raft_probe_request){.method = "GET"});
-        assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+        assert_true(mock->answer.failure != nullptr && mock->answer.is_sent);
     }
 }
 
@@ -299,10 +300,10 @@ static void test_silence_is_unknown_and_a_closed_port_is_not(void **state)
 {
     struct mock *mock = *state;
     run(mock, (struct raft_probe_request){.method = "PUT", .is_write = true, .timeout_ms = 20});
-    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    assert_true(mock->answer.failure != nullptr && mock->answer.is_sent);
     assert_int_equal(shutdown(mock->listener, SHUT_RDWR), 0); /* The port stays ours. */
     run(mock, (struct raft_probe_request){.method = "PUT", .is_write = true});
-    assert_true(mock->answer.failure != NULL && !mock->answer.is_sent);
+    assert_true(mock->answer.failure != nullptr && !mock->answer.is_sent);
 }
 
 static void test_tcp_ends_with_its_pattern(void **state)
@@ -345,21 +346,23 @@ static void test_a_reset_is_not_the_end_of_an_answer(void **state)
 static void test_commands_are_bounded(void **state)
 {
     struct mock *mock = *state;
-    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "echo a; exit 1", NULL}});
-    assert_true(mock->answer.failure == NULL && !mock->answer.is_success);
+    run(mock,
+        (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "echo a; exit 1", nullptr}});
+    assert_true(mock->answer.failure == nullptr && !mock->answer.is_success);
     assert_string_equal(mock->text, "a\n");
-    run(mock, (struct raft_probe_request){.argv = (char *[]){"yes", NULL}});
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"yes", nullptr}});
     assert_string_equal(mock->answer.failure, "the response exceeds 2 MiB");
     assert_true(mock->answer.is_too_large && mock->answer.is_sent);
-    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "pwd >&2", NULL}});
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "pwd >&2", nullptr}});
     assert_true(mock->answer.is_success);
     assert_string_equal(mock->text, "/\n");
-    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "kill -9 $$", NULL}});
-    assert_true(mock->answer.failure != NULL && !mock->answer.is_success && mock->answer.is_sent);
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"sh", "-c", "kill -9 $$", nullptr}});
+    assert_true(mock->answer.failure != nullptr && !mock->answer.is_success &&
+                mock->answer.is_sent);
     run(mock,
-        (struct raft_probe_request){.argv = (char *[]){"sleep", "600", NULL}, .timeout_ms = 20});
+        (struct raft_probe_request){.argv = (char *[]){"sleep", "600", nullptr}, .timeout_ms = 20});
     assert_string_equal(mock->answer.failure, "no response within 0.02 s");
-    run(mock, (struct raft_probe_request){.argv = (char *[]){"/no/such/program", NULL}});
+    run(mock, (struct raft_probe_request){.argv = (char *[]){"/no/such/program", nullptr}});
     assert_false(mock->answer.is_sent);
 }
 
@@ -367,9 +370,9 @@ static void test_commands_are_bounded(void **state)
 static struct raft_probe_request make_session_request(struct mock *mock, const char *line)
 {
     static char *argv[] = {"sh", "-c", "while read -r line; do n=$((n + 1)); eval \"$line\"; done",
-                           NULL};
+                           nullptr};
     char why[64];
-    if (mock->rule == NULL) {
+    if (mock->rule == nullptr) {
         mock->rule = raft_probe_field_make("^\\d+$", why, sizeof why);
     }
     return (struct raft_probe_request){
@@ -391,7 +394,7 @@ static void test_a_session_is_reused_only_after_a_known_response(void **state)
         {"kill -9 $PPID; exec sleep 600\n", "killed by a signal"}, /* its keeper */
         {"printf '7\\n8\\n'\n", "more than one line"},
         {"yes | tr -d '\\n'\n", "exceeds 2 MiB"},
-        {"echo hello\n", NULL}};
+        {"echo hello\n", nullptr}};
     struct mock *mock = *state;
     expect_count(mock, "1");
 
@@ -399,7 +402,7 @@ static void test_a_session_is_reused_only_after_a_known_response(void **state)
         expect_count(mock, "2");
         run(mock, make_session_request(mock, cases[i][0]));
         assert_true(mock->answer.is_sent);
-        if (cases[i][1] != NULL) {
+        if (cases[i][1] != nullptr) {
             assert_non_null(mock->answer.failure);
             assert_non_null(strstr(mock->answer.failure, cases[i][1]));
         }
@@ -413,7 +416,7 @@ static void test_a_late_response_is_not_that_of_the_next_request(void **state)
     struct raft_probe_request late = make_session_request(mock, "read -r next; echo 99\n");
     late.timeout_ms = 20;
     run(mock, late);
-    assert_true(mock->answer.failure != NULL && mock->answer.is_sent);
+    assert_true(mock->answer.failure != nullptr && mock->answer.is_sent);
     expect_count(mock, "1");
 }
 
@@ -462,5 +465,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_busy_session_does_not_hold_up_other_requests,
                                         open_mock, close_mock),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

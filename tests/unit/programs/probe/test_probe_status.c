@@ -156,7 +156,7 @@ static void add_fields(enum raft_recipe_source source, const char *names)
     struct raft_recipe_step step = {.source = source};
     for (enum raft_recipe_rule rule = 0; rule <= RAFT_RECIPE_SELF; rule++) {
         const char *name = raft_recipe_rule_name(rule);
-        if (strstr(names, name) != NULL) {
+        if (strstr(names, name) != nullptr) {
             (void)snprintf(step.rules[rule], sizeof step.rules[rule], "%s=(\\S*)", name);
         }
     }
@@ -294,10 +294,10 @@ static void test_without_a_role_the_term_of_a_leader_is_loose(void **state)
     assert_false(knows(RAFT_SHM_LOOSE_TERM));
     shows(0, "leader=n2 term=4", "follower 4 2 - -");
     assert_true(knows(RAFT_SHM_LOOSE_TERM) && reading.is_term_old);
-    remove_probes(NULL);
+    remove_probes(nullptr);
     add_fields(RAFT_RECIPE_FILE, "term leader");
     shows(0, "leader=n1 term=3", "leader - 1 - -");
-    remove_probes(NULL);
+    remove_probes(nullptr);
     add_fields(RAFT_RECIPE_HTTP, "leader");
     add_fields(RAFT_RECIPE_HTTP, "term");
     give(1, "term=3");
@@ -338,7 +338,7 @@ static void test_a_number_names_a_node_only_if_raftctl_has_given_it(void **state
         (void)snprintf(other.program, sizeof other.program, "%s", rows[i].program);
         give(0, rows[i].answer);
         assert_int_equal(knows(RAFT_KNOWN_LEADER) ? (int)status.core.leader : -1, rows[i].leader);
-        assert_int_equal(raft_probe_other_leader(&reading) != NULL, rows[i].leader < 0);
+        assert_int_equal(raft_probe_other_leader(&reading) != nullptr, rows[i].leader < 0);
     }
 }
 
@@ -442,7 +442,7 @@ static void test_only_a_file_may_leave_out_the_role_of_a_follower(void **state)
         reading.is_term_old = false;
         give(0, "role=candidate");
         assert_true(reading.is_term_old);
-        remove_probes(NULL);
+        remove_probes(nullptr);
     }
 }
 
@@ -535,5 +535,5 @@ int main(void)
         TEST(test_a_raftnode_may_name_a_leader_that_is_not_listed),
         TEST(test_only_a_file_may_leave_out_the_role_of_a_follower),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -13,7 +13,7 @@
 
 static void start(struct run *run, const char *script, bool has_clock)
 {
-    char *argv[] = {"sh", "-c", (char *)script, NULL};
+    char *argv[] = {"sh", "-c", (char *)script, nullptr};
     open_pipes(run);
     if (launch(run, argv, has_clock, REAL_TIME) != RAFT_OK) {
         fail_msg("%s", run->message);
@@ -23,7 +23,7 @@ static void start(struct run *run, const char *script, bool has_clock)
 /* *state: whether the clock is controlled. */
 static bool has_clock(void **state)
 {
-    return *state != NULL;
+    return *state != nullptr;
 }
 
 static void a_program_reads_and_writes(void **state)
@@ -54,8 +54,8 @@ static void a_killed_program_names_its_signal(void **state)
 static void a_program_that_cannot_start_is_named(void **state)
 {
     struct run run;
-    char *missing[] = {"no-such-program", NULL};
-    char *folder[] = {"/tmp", NULL};
+    char *missing[] = {"no-such-program", nullptr};
+    char *folder[] = {"/tmp", nullptr};
     open_pipes(&run);
     assert_int_equal(launch(&run, missing, has_clock(state), REAL_TIME), RAFT_NOT_FOUND);
     assert_non_null(strstr(run.message, "no-such-program"));
@@ -88,7 +88,7 @@ static void it_gets_its_signals(void **state)
     sigprocmask(SIG_BLOCK, &all, &former);
     start(&run, "trap 'echo caught' TERM; echo ready; while :; do read line; done",
           has_clock(state));
-    sigprocmask(SIG_SETMASK, &former, NULL);
+    sigprocmask(SIG_SETMASK, &former, nullptr);
     expect_line(&run, "ready");
     kill((pid_t)raft_program_pid(run.program), SIGTERM);
     write_line(&run);
@@ -131,7 +131,7 @@ static void a_pause_ends_with_the_present_clock(void **state)
     }
     read_time = read_stopped_time;
     start(&run, "echo ready; while read line; do date +%s%N; done", true);
-    read_time = NULL;
+    read_time = nullptr;
     expect_line(&run, "ready");
     pid_t pid = (pid_t)raft_program_pid(run.program);
     kill(pid, SIGSTOP);
@@ -142,7 +142,7 @@ static void a_pause_ends_with_the_present_clock(void **state)
     kill(pid, SIGCONT);
     write_line(&run);
     read_line(&run, line, sizeof line);
-    assert_in_range(strtoull(line, NULL, 10), 1000 * SECOND, date_max);
+    assert_in_range(strtoull(line, nullptr, 10), 1000 * SECOND, date_max);
     write_line(&run);
     expect_line(&run, line);
     stop_program(&run);
@@ -170,7 +170,7 @@ static void all_that_it_starts_ends_with_it(void **state)
 
 static void it_ends_when_its_host_is_killed(void **state)
 {
-    char *argv[] = {"sh", "-c", family, NULL};
+    char *argv[] = {"sh", "-c", family, nullptr};
     struct run run;
     open_pipes(&run);
     pid_t host = fork();
@@ -185,7 +185,7 @@ static void it_ends_when_its_host_is_killed(void **state)
     expect_line(&run, "ready");
     kill(-host, SIGKILL);
     expect_line(&run, "");
-    assert_int_equal(waitpid(host, NULL, 0), host);
+    assert_int_equal(waitpid(host, nullptr, 0), host);
     close(run.in[0]);
     close(run.in[1]);
     close(run.out[0]);
@@ -197,7 +197,7 @@ static void its_group_ends_when_the_keeper_is_killed(void **state)
     char keeper[16];
     start(&run, "sleep 1000 & echo $PPID; wait", has_clock(state));
     read_line(&run, keeper, sizeof keeper);
-    pid_t pid = (pid_t)strtol(keeper, NULL, 10);
+    pid_t pid = (pid_t)strtol(keeper, nullptr, 10);
     assert_true(pid > 1);
     kill(pid, SIGKILL);
     expect_end(&run, -1, SIGKILL);
@@ -277,8 +277,8 @@ static void it_is_served_until_it_is_idle_and_has_no_request(void **state)
 }
 
 #define BOTH(test)                                                                                 \
-    {#test ", real time", test, NULL, NULL, NULL},                                                 \
-        {#test ", its own clock", test, NULL, NULL, "yes"}
+    {#test ", real time", test, nullptr, nullptr, nullptr},                                        \
+        {#test ", its own clock", test, nullptr, nullptr, "yes"}
 
 int main(void)
 {
@@ -297,5 +297,5 @@ int main(void)
         BOTH(it_rests_when_it_waits),
         BOTH(it_is_served_until_it_is_idle_and_has_no_request),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -42,7 +42,7 @@ static void start(struct run *run, char *const *argv, uint64_t rate)
 static void start_waits(struct run *run, const char *name, char *what, uint64_t rate)
 {
     char path[600];
-    char *argv[] = {path, what, NULL};
+    char *argv[] = {path, what, nullptr};
     snprintf(path, sizeof path, "%s/%s", folder, name);
     start(run, argv, rate);
 }
@@ -138,7 +138,7 @@ static long count_stops(const struct run *run)
     snprintf(path, sizeof path, "/proc/%d/status",
              (int)raft_process_parent((pid_t)raft_program_pid(run->program)));
     assert_true(raft_file_read(path, status, sizeof status));
-    return strtol(strstr(status, name) + strlen(name), NULL, 10);
+    return strtol(strstr(status, name) + strlen(name), nullptr, 10);
 }
 
 /* Returns the stops during the short waits of naps.go. */
@@ -164,7 +164,7 @@ static void a_server_in_go_stops_only_at_other_speeds(void **state)
     snprintf(command, sizeof command, "go build -o '%s' '%s/naps.go'", program,
              CHECKOUT "/tests/programs/clock");
     assert_int_equal(system(command), 0);
-    char *argv[] = {"env", program, NULL};
+    char *argv[] = {"env", program, nullptr};
     start(&run, argv, REAL_TIME);
     expect_line(&run, "ready");
 
@@ -272,7 +272,7 @@ static uint64_t read_used(const struct run *run)
     char line[64];
     write_line(run);
     read_line(run, line, sizeof line);
-    return strtoull(line, NULL, 10);
+    return strtoull(line, nullptr, 10);
 }
 
 static void processor_time_stops_with_it(void **state)
@@ -320,7 +320,7 @@ static void programs_that_it_starts_have_its_clock(void **state)
     static const char script[] =
         "env sh -c '\"$0\" 3600 poll & sleep 3599; wait; echo done' \"$0\"";
     char path[600];
-    char *argv[] = {"sh", "-c", (char *)script, path, NULL};
+    char *argv[] = {"sh", "-c", (char *)script, path, nullptr};
     struct run run;
     (void)state;
     skip_without_clock();
@@ -348,7 +348,7 @@ static void python_has_its_clock(void **state)
         "asyncio.run(asyncio.sleep(3600))]\n"
         "for way in ways: threading.Thread(target=late, args=[way]).start()\n"
         "print('ready', flush=True)\n";
-    char *argv[] = {"python3", "-c", (char *)script, NULL};
+    char *argv[] = {"python3", "-c", (char *)script, nullptr};
     struct run run;
     (void)state;
     skip_without_clock();
@@ -370,7 +370,7 @@ static void python_has_its_clock(void **state)
 static void a_signal_ends_a_wait(void **state)
 {
     char *argv[] = {"sh", "-c", "trap 'echo caught; exit 3' TERM; echo ready; sleep 3600 & wait",
-                    NULL};
+                    nullptr};
     struct run run;
     (void)state;
     skip_without_clock();
@@ -388,7 +388,7 @@ static void a_signal_ends_a_wait(void **state)
 static void start_way(struct run *run, char *what, char *way)
 {
     char path[600];
-    char *argv[] = {path, what, way, NULL};
+    char *argv[] = {path, what, way, nullptr};
     snprintf(path, sizeof path, "%s/clock_waits", folder);
     start(run, argv, REAL_TIME);
 }
@@ -429,7 +429,7 @@ static void timers_that_keep_real_time_are_named(void **state)
         expect_line(&run, "started");
 
         const char *name = raft_program_real_timer(run.program);
-        assert_non_null(strstr(name != NULL ? name : "none", kinds[i]));
+        assert_non_null(strstr(name != nullptr ? name : "none", kinds[i]));
         stop_program(&run);
     }
 }
@@ -477,7 +477,7 @@ static void a_user_without_rights_can_stop_it(void **state)
     skip_without_clock();
     pid_t user = fork();
     if (user == 0) {
-        bool is_user = geteuid() != 0 || (setgroups(0, NULL) == 0 && setgid(65534) == 0 &&
+        bool is_user = geteuid() != 0 || (setgroups(0, nullptr) == 0 && setgid(65534) == 0 &&
                                           setuid(65534) == 0 && prctl(PR_SET_DUMPABLE, 1) == 0);
         bool works = is_user && raft_program_test(why, sizeof why);
         if (!works) {
@@ -503,7 +503,7 @@ static void a_self_test_that_cannot_start_says_so(void **state)
     assert_non_null(strstr(why, "cannot start the program sleep"));
 }
 
-#define WITH(test, program) {#test ", " program, test, NULL, NULL, program}
+#define WITH(test, program) {#test ", " program, test, nullptr, nullptr, program}
 
 /* With an argument, it runs only the tests that need Go. */
 int main(int argc, char **argv)
@@ -541,7 +541,7 @@ int main(int argc, char **argv)
     *strrchr(folder, '/') = 0;
 
     if (argc > 1) {
-        return cmocka_run_group_tests_name(argv[1], runtimes, NULL, NULL);
+        return cmocka_run_group_tests_name(argv[1], runtimes, nullptr, nullptr);
     }
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

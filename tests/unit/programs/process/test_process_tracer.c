@@ -203,7 +203,7 @@ static void a_pause_ends_with_the_changes_that_it_has_missed(void **state)
 {
     (void)state;
     for (int changed = 0; changed < 4; changed++) {
-        uint64_t *fields[] = {NULL, &cluster_time.real, &cluster_time.shown, &cluster_time.rate};
+        uint64_t *fields[] = {nullptr, &cluster_time.real, &cluster_time.shown, &cluster_time.rate};
         begin();
         expect_stop(1, PTRACE_EVENT_STOP, SIGSTOP, "listen1 ");
         real += 10;
@@ -228,5 +228,5 @@ int main(void)
         cmocka_unit_test(only_steps_of_a_stopped_clock_count_as_work),
         cmocka_unit_test(a_pause_ends_with_the_changes_that_it_has_missed),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

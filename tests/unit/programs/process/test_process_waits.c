@@ -321,5 +321,5 @@ int main(void)
         cmocka_unit_test(a_wait_of_go_fails_even_after_the_kernel_has_moved_it_back),
         cmocka_unit_test(only_a_signal_with_a_handler_ends_a_wait),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -457,5 +457,5 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(traffic_that_faults_miss_is_reported, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

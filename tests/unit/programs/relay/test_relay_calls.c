@@ -36,13 +36,13 @@ static void *run_thread(void *context)
         }
         (void)!write(thread->ends[1], &result, sizeof result);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void start_thread(void *context)
 {
     struct thread *thread = context;
-    (void)pthread_create(&thread->id, NULL, run_thread, thread);
+    (void)pthread_create(&thread->id, nullptr, run_thread, thread);
 }
 
 static void run_relays(void)
@@ -86,19 +86,19 @@ static void begin(const struct raft_relay_decoder *wanted)
     }
     decoder = wanted;
     listener = client = accepted = -1;
-    (void)set_up(NULL);
+    (void)set_up(nullptr);
 }
 
 static int end(void **state)
 {
-    if (shm == NULL) { /* It was skipped. */
+    if (shm == nullptr) { /* It was skipped. */
         return 0;
     }
-    raft_relay_set_gate(relays[1], NULL);
+    raft_relay_set_gate(relays[1], nullptr);
     (void)tear_down(state);
     for (uint32_t i = 0; i < NODES; i++) {
         close(threads[i].ends[0]);
-        (void)pthread_join(threads[i].id, NULL);
+        (void)pthread_join(threads[i].id, nullptr);
         close(threads[i].ends[1]);
     }
     raft_file_close(&listener);
@@ -125,7 +125,7 @@ static void open_connection(void)
 static void accept_connection(void)
 {
     await(listener);
-    accepted = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+    accepted = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
     assert_true(accepted >= 0);
 }
 
@@ -164,7 +164,7 @@ static void await_piece(void)
 static void a_cut_stalls_one_direction_and_loses_no_byte(void **state)
 {
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     set_fault(true, RAFT_LINK_LOSS, 0);
     open_connection();
     put(client, "a");
@@ -194,7 +194,7 @@ static void a_cut_stalls_one_direction_and_loses_no_byte(void **state)
     expect_read(client, "y");
     raft_file_close(&accepted);
     expect_read(client, "");
-    assert_true(relays[0]->connections == NULL && relays[1]->connections == NULL);
+    assert_true(relays[0]->connections == nullptr && relays[1]->connections == nullptr);
 }
 
 static void the_bytes_that_wait_are_limited_and_all_arrive(void **state)
@@ -203,7 +203,7 @@ static void the_bytes_that_wait_are_limited_and_all_arrive(void **state)
     static char bytes[1 << 16];
     size_t written = 0;
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     open_connection();
     accept_connection();
     set_fault(true, RAFT_LINK_LOSS, 0);
@@ -230,7 +230,7 @@ static void a_closed_gate_holds_pieces_and_datagrams(void **state)
     static const raft_time now;
     struct raft_gate_message held[4];
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     struct raft_gate *gate =
         raft_gate_create(&(struct raft_gate_options){2, &now, .breaks = &breaks});
     open_connection();
@@ -257,7 +257,7 @@ static void a_closed_gate_holds_pieces_and_datagrams(void **state)
     expect_read(sockets[1], "y");
     put(client, "b");
     await_piece();
-    raft_relay_set_gate(relays[1], NULL); /* The stream cannot go on without this piece. */
+    raft_relay_set_gate(relays[1], nullptr); /* The stream cannot go on without this piece. */
     expect_nothing(accepted);
     assert_null(relays[1]->connections);
     raft_gate_destroy(&gate);
@@ -330,7 +330,7 @@ static void await_proxy(void)
 static void each_way_to_send_a_datagram_is_cut(void **state)
 {
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     struct raft_relay_name name = raft_relay_make_name(sockets[0], &ports[1]);
     struct iovec parts[] = {{"a", 1}, {"bc", 2}};
     struct mmsghdr two[2] = {
@@ -369,7 +369,7 @@ static void each_way_to_send_a_datagram_is_cut(void **state)
 static void a_port_that_cannot_be_bound_keeps_its_owner(void **state)
 {
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     client = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     const struct raft_relay_name name = raft_relay_make_name(client, &ports[1]);
     assert_int_equal(call(0, (long[7]){SYS_bind, client, ARG(&name.any), name.bytes}), -EADDRINUSE);
@@ -384,7 +384,7 @@ static void only_the_unix_socket_of_another_node_is_reported(void **state)
 {
     struct raft_relay_name name = {.path.sun_family = AF_UNIX, .bytes = sizeof name.path};
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     listener = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     client = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     assert_int_equal(call(1, (long[7]){SYS_bind, listener, ARG(&name.any), sizeof(sa_family_t)}),
@@ -399,7 +399,7 @@ static void only_the_unix_socket_of_another_node_is_reported(void **state)
 static void a_wrong_call_gets_the_error_of_the_kernel(void **state)
 {
     (void)state;
-    begin(NULL);
+    begin(nullptr);
     client = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     listener = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     const struct raft_relay_name ipv4 = raft_relay_make_name(client, &ports[1]);
@@ -425,5 +425,5 @@ int main(void)
         cmocka_unit_test_teardown(only_the_unix_socket_of_another_node_is_reported, end),
         cmocka_unit_test_teardown(a_wrong_call_gets_the_error_of_the_kernel, end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

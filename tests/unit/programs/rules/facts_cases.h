@@ -51,13 +51,13 @@ static void add_field(const char *key, char *value)
     char *term = strchr(value, '^');
     if (strcmp(key, "e") == 0) {
         ADD(body_text, ",'entries':[");
-        for (const char *one; (one = strsep(&value, ",")) != NULL;) {
-            ADD(body_text, "{'term':%s}%s", one, value != NULL ? "," : "]");
+        for (const char *one; (one = strsep(&value, ",")) != nullptr;) {
+            ADD(body_text, "{'term':%s}%s", one, value != nullptr ? "," : "]");
         }
         return;
     }
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        if (strcmp(key, keys[i][0]) == 0 && term != NULL) {
+        if (strcmp(key, keys[i][0]) == 0 && term != nullptr) {
             *term = 0;
             ADD(body_text, ",'%s':%s", keys[i][2], term + 1);
         }
@@ -71,7 +71,7 @@ static void add_field(const char *key, char *value)
 static const char *make_body(char *words)
 {
     const char *type = strsep(&words, " ");
-    bool has_entries = words != NULL && (strstr(words, " e=") || strstr(words, " entries="));
+    bool has_entries = words != nullptr && (strstr(words, " e=") || strstr(words, " entries="));
     raft_text_format(body_text, sizeof body_text, "'type':'%s'", type);
     for (size_t i = 0; i < sizeof types / sizeof *types; i++) {
         if (strcmp(type, types[i][0]) == 0) {
@@ -79,7 +79,7 @@ static const char *make_body(char *words)
                              has_entries ? "'append_entries'" : types[i][1]);
         }
     }
-    for (char *word; (word = strsep(&words, " ")) != NULL;) {
+    for (char *word; (word = strsep(&words, " ")) != nullptr;) {
         const char *key = strsep(&word, "=");
         add_field(key, word);
     }
@@ -112,7 +112,7 @@ static void add_unread_result(void *context, bool is_sent, const struct raft_mes
     char text[RAFT_GATE_TEXT];
     (void)is_sent;
     raft_gate_message_text(message, text, sizeof text);
-    program_note(context, "%s", strstr(text, "not read") != NULL ? "result-not-read " : "");
+    program_note(context, "%s", strstr(text, "not read") != nullptr ? "result-not-read " : "");
 }
 
 /* Adds the fields of the status that have changed. */
@@ -182,7 +182,7 @@ static void add_reading(const char *body)
     char text[1200];
     char why[256];
     raft_text_format(text, sizeof text, "{'src':'n2','dest':'n1','body':{%s}}", body);
-    for (char *at = text; (at = strchr(at, '\'')) != NULL;) {
+    for (char *at = text; (at = strchr(at, '\'')) != nullptr;) {
         *at = '"';
     }
     assert_int_equal(
@@ -215,7 +215,7 @@ static void add_reading(const char *body)
 static void begin_case(const char *verb, char *rest)
 {
     uint32_t numbers[4] = {0};
-    for (size_t i = 0; rest != NULL && i < 4; i++) {
+    for (size_t i = 0; rest != nullptr && i < 4; i++) {
         numbers[i] = (uint32_t)strtoul(rest, &rest, 10);
     }
     raft_facts_destroy(&subject.facts);
@@ -231,7 +231,7 @@ static void begin_case(const char *verb, char *rest)
     subject.observer.trace = add_trace;
     subject.observer.message = add_unread_result;
     subject.observer.committed = add_committed;
-    subject.observer.commit = NULL;
+    subject.observer.commit = nullptr;
     add_results(false);
 }
 
@@ -240,7 +240,7 @@ static void play_step(char *rest)
     const char *verb = strsep(&rest, " ");
     char why[128];
     if (strcmp(verb, "to") == 0 || strcmp(verb, "from") == 0) {
-        raft_id peer = (raft_id)strtoul(strsep(&rest, " "), NULL, 10);
+        raft_id peer = (raft_id)strtoul(strsep(&rest, " "), nullptr, 10);
         (verb[0] == 't' ? program_sends : program_gets)(&subject, peer, make_body(rest));
     } else if (strcmp(verb, "read") == 0) {
         add_reading(make_body(rest));
@@ -248,7 +248,7 @@ static void play_step(char *rest)
         const struct raft_program_promise promised = subject.facts->promised;
         raft_facts_restart(subject.facts, &promised, subject.now);
     } else if (strcmp(verb, "wait") == 0) {
-        subject.now += strtoull(rest, NULL, 10) * 1000;
+        subject.now += strtoull(rest, nullptr, 10) * 1000;
     } else if (strcmp(verb, "names") == 0) {
         assert_true(raft_program_names_add(&subject.names, rest, why, sizeof why));
     } else if (strcmp(verb, "exact") == 0) {
@@ -283,7 +283,7 @@ static void play_cases(const char *name)
     for (; file[at] == played[at] && file[at] != 0; at++) {
         number += file[at] == '\n';
     }
-    if (getenv("UPDATE") != NULL) {
+    if (getenv("UPDATE") != nullptr) {
         assert_true(raft_file_replace(path, (struct raft_span){played, strlen(played)}, 0));
     } else if (file[at] != played[at]) {
         fail_msg("%s:%zu: expected \"%.60s\", got \"%.200s\"", path, number, file + at,

@@ -10,7 +10,7 @@
 /* n1 follows n2 in term 3 and has the entries 1 (empty), 2 and 3. */
 static inline void follow(struct program *p, uint32_t nodes)
 {
-    program_start(p, 1, nodes, NULL);
+    program_start(p, 1, nodes, nullptr);
     program_gets(p, 2,
                  "'type': 'append_entries', 'msg_id': 10, 'term': 3, 'leader_id': 'n2', "
                  "'prev_log_index': 1, 'prev_log_term': 0, 'entries': [{'term': 2, 'op': 'a'}, "

@@ -19,7 +19,7 @@ static void second_vote_in_a_term(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  "'type': 'request_vote', 'msg_id': 1841, 'term': 7, 'last_log_index': 1, "
                  "'last_log_term': 0");
@@ -45,7 +45,7 @@ static void candidate_votes_for_another(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   "'type': 'request_vote', 'msg_id': 5, 'term': 7, 'last_log_index': 1, "
                   "'last_log_term': 0");
@@ -87,7 +87,7 @@ static void leader_votes_for_another(void **state)
     (void)state;
     for (raft_id last_voter = 2; last_voter <= 3; last_voter++) {
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         for (raft_id voter = 2; voter <= last_voter; voter++) {
             program_sends(&p, voter,
                           "'type': 'request_vote', 'msg_id': 5, 'term': 7, 'last_log_index': 1, "
@@ -207,7 +207,7 @@ static void refusals_after_a_restart(void **state)
                 id, rows[i].hint);
             program_sends(&p, 2, body);
         }
-        if ((strstr(p.broken, "n1 forgot entry 3") != NULL) != rows[i].is_accused) {
+        if ((strstr(p.broken, "n1 forgot entry 3") != nullptr) != rows[i].is_accused) {
             fail_msg("row %zu: %s", i, p.broken);
         }
         raft_facts_destroy(&p.facts);
@@ -291,7 +291,7 @@ static void own_vote_counted_twice(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 5, NULL);
+    program_start(&p, 1, 5, nullptr);
     for (raft_id to = 2; to <= 5; to++) {
         program_sends(&p, to,
                       "'type': 'request_vote', 'msg_id': 1, 'term': 2, 'last_log_index': 1, "
@@ -467,7 +467,7 @@ static void inconsistent_sender_proves_nothing(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  "'type': 'append_entries', 'msg_id': 3, 'term': 3, 'prev_log_index': 0, "
                  "'prev_log_term': 0, 'entries': [{'term': 0}], 'leader_commit': 0");
@@ -525,7 +525,7 @@ static void late_append_is_named_after_a_restart_if_the_log_ends_there(void **st
         raft_facts_restart(p.facts, &(struct raft_program_promise){.term = 3, .last = 6}, 0);
         program_sends(&p, 2, requests[i]);
         assert_non_null(strstr(p.broken, "forgot entry 6"));
-        assert_int_equal(strstr(p.broken, "the shorter message 11") != NULL, i == 0);
+        assert_int_equal(strstr(p.broken, "the shorter message 11") != nullptr, i == 0);
         raft_facts_destroy(&p.facts);
     }
 }
@@ -559,5 +559,5 @@ int main(void)
         cmocka_unit_test(term_has_one_place_in_arrays),
         cmocka_unit_test(late_append_is_named_after_a_restart_if_the_log_ends_there),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -68,7 +68,7 @@ static void vote_for_an_unknown_request_promises_nothing(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2, "'type': 'probe', 'msg_id': 1, 'term': 1");
     program_sends(&p, 2, "'type': 'vote_res', 'in_reply_to': 1, 'term': 1, 'vote_granted': true");
     assert_null(strstr(p.seen, "promise"));
@@ -100,7 +100,7 @@ static void current_term_beside_term_is_another_field(void **state)
     (void)state;
     struct program p;
     char body[128];
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     for (raft_id from = 2; from <= 3; from++) {
         (void)snprintf(body, sizeof body,
                        "'type': 'request_vote', 'msg_id': 9, 'CurrentTerm': 1, 'Term': %u", from);
@@ -220,7 +220,7 @@ static void leader_that_shows_an_inherited_commit_late(void **state)
     (void)state;
     for (int is_restarted = 0; is_restarted <= 1; is_restarted++) {
         struct program p;
-        program_start(&p, 1, 3, is_restarted ? &(struct raft_program_promise){.term = 3} : NULL);
+        program_start(&p, 1, 3, is_restarted ? &(struct raft_program_promise){.term = 3} : nullptr);
         if (!is_restarted) {
             program_gets(&p, 3, "'type': 'catch_up', 'upto': 4");
         }
@@ -323,7 +323,7 @@ static void success_that_other_fields_contradict(void **state)
         assert_int_equal(raft_facts_ignores_replies(&p.names), !is_plain);
         answer(&p, 12, 5, "'success': true");
         campaign(&p, 4, 3);
-        assert_int_equal(strstr(p.broken, "lost entry 6") != NULL, is_plain);
+        assert_int_equal(strstr(p.broken, "lost entry 6") != nullptr, is_plain);
         assert_int_equal(p.broken[0] != 0, is_plain);
         raft_facts_destroy(&p.facts);
     }
@@ -341,7 +341,7 @@ static void success_with_a_field_that_is_not_understood(void **state)
         answer(&p, 12, prev, "'success': true, 'hint': 4");
         answer(&p, 13, prev + 1, "'success': true, 'hint': 4");
         campaign(&p, 4, 3);
-        assert_int_equal(strstr(p.broken, "lost entry 6") != NULL, prev == 3);
+        assert_int_equal(strstr(p.broken, "lost entry 6") != nullptr, prev == 3);
         assert_int_equal(p.broken[0] != 0, prev == 3);
         raft_facts_destroy(&p.facts);
     }
@@ -377,11 +377,11 @@ static void second_vote_for_the_leader(void **state)
     (void)state;
     for (raft_id first = 2; first <= 3; first++) {
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         grant(&p, first);
         answer(&p, 11, 5, "'success': false");
         grant(&p, 5 - first);
-        assert_int_equal(strstr(p.broken, "voted twice") != NULL, first == 2);
+        assert_int_equal(strstr(p.broken, "voted twice") != nullptr, first == 2);
         assert_int_equal(p.facts->promised.vote, first == 2 ? 3 : 0);
         raft_facts_destroy(&p.facts);
     }
@@ -392,7 +392,7 @@ static void leader_that_steps_back_after_success(void **state)
     (void)state;
     for (int id = 10; id <= 12; id += 2) { /* 10 is a late message. */
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         answer(&p, 11, 5, "'success': true");
         answer(&p, id, 4, "'success': true");
         campaign(&p, 4, 3);
@@ -465,5 +465,5 @@ int main(void)
         cmocka_unit_test(refused_heartbeat_that_must_fit),
         cmocka_unit_test(leader_that_gets_only_late_answers),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -126,7 +126,7 @@ static int write_fields(char *text, size_t room, const struct raft_message *mess
 
 static void omit_empty(char *text, const char *start)
 {
-    for (char *at = text; start != NULL && (at = strstr(at, start)) != NULL; at++) {
+    for (char *at = text; start != nullptr && (at = strstr(at, start)) != nullptr; at++) {
         const char *value = strchr(at, ':') + 1;
         size_t bytes = strcspn(value, ",}");
         if (*value == '0' || *value == 'f' || strncmp(value, "[]", 2) == 0) {
@@ -146,18 +146,18 @@ static char *write_line(const struct world *world, const struct raft_message *me
     char *fields = text + end;
     end += write_fields(fields, sizeof text - (size_t)end, message, dialect->shift);
     char *rest = strchr(fields, ',');
-    if (dialect->is_nested && rest != NULL) {
+    if (dialect->is_nested && rest != nullptr) {
         memmove(rest + 8, rest, strlen(rest) + 1);
         static const char nested[] = {',', '"', 'a', 'r', 'g', 's', '"', ':', '{'};
         memcpy(rest, nested, sizeof nested);
         end += 8;
     }
     end += snprintf(text + end, sizeof text - (size_t)end, ",\"term\":%d%s,\"%s\":%lld}}",
-                    (int)message->term, dialect->is_nested && rest != NULL ? "}" : "",
+                    (int)message->term, dialect->is_nested && rest != nullptr ? "}" : "",
                     is_reply ? "in_reply_to" : "msg_id", (long long)(message->id & INT64_MAX));
     omit_empty(text, dialect->omitted);
     for (char *at = text;
-         dialect->renamed != NULL && (at = strstr(at, dialect->renamed)) != NULL;) {
+         dialect->renamed != nullptr && (at = strstr(at, dialect->renamed)) != nullptr;) {
         memset(at + 1, 'X', strspn(dialect->renamed + 1, "abcdefghijklmnopqrstuvwxyz_"));
     }
     char *copy = malloc((size_t)end + 1);
@@ -299,7 +299,7 @@ static void disturb(struct world *world)
 {
     struct raft_random *random = &world->random;
     struct program *program = &world->programs[1 + raft_random_below(random, world->nodes)];
-    bool is_up = raft_sim_node(world->sim, program->id) != NULL;
+    bool is_up = raft_sim_node(world->sim, program->id) != nullptr;
     switch (raft_random_below(random, 8)) {
     case 0:
         raft_sim_partition(world->sim, raft_random_below(random, UINT64_C(1) << world->nodes));
@@ -329,11 +329,11 @@ static void run_world(uint64_t seed, bool tell, const struct dialect *dialect, s
 {
     struct raft_sim_options options;
     static const struct dialect paper;
-    raft_time seconds = dialect != NULL ? SECONDS / 4 : SECONDS;
+    raft_time seconds = dialect != nullptr ? SECONDS / 4 : SECONDS;
     memset(world, 0, sizeof *world);
     raft_random_seed(&world->random, seed);
     world->tell = tell;
-    world->dialect = dialect != NULL ? dialect : &paper;
+    world->dialect = dialect != nullptr ? dialect : &paper;
     world->nodes = raft_random_below(&world->random, 2) == 0 ? 3 : 5;
     world->late_max = raft_random_below(&world->random, 2) == 0 ? 0 : 8 * MS;
     raft_sim_options_init(&options, world->nodes, seed);
@@ -362,12 +362,12 @@ static void run_world(uint64_t seed, bool tell, const struct dialect *dialect, s
         disturb(world);
     }
     for (raft_id id = 1; id <= world->nodes; id++) {
-        if (raft_sim_node(world->sim, id) != NULL) {
+        if (raft_sim_node(world->sim, id) != nullptr) {
             crash(&world->programs[id]);
         }
         raft_facts_destroy(&world->programs[id].facts);
     }
-    if (raft_sim_failure(world->sim) != NULL) {
+    if (raft_sim_failure(world->sim) != nullptr) {
         fail_msg("seed %llu: %s", (unsigned long long)seed, raft_sim_failure(world->sim));
     }
     raft_sim_destroy(&world->sim);
@@ -376,7 +376,7 @@ static void run_world(uint64_t seed, bool tell, const struct dialect *dialect, s
 static uint64_t read_option(const char *name, uint64_t fallback)
 {
     const char *text = getenv(name);
-    return text == NULL ? fallback : strtoull(text, NULL, 10);
+    return text == nullptr ? fallback : strtoull(text, nullptr, 10);
 }
 
 static void correct_programs_break_no_rule(void **state)
@@ -389,7 +389,7 @@ static void correct_programs_break_no_rule(void **state)
     uint64_t applied = 0;
     uint64_t snapshots = 0;
     for (uint64_t seed = first; seed < first + count; seed++) {
-        run_world(seed, only != 0, NULL, &world);
+        run_world(seed, only != 0, nullptr, &world);
         if (world.broken[0] != '\0') {
             fail_msg("seed %llu: %s", (unsigned long long)seed, world.broken);
         }
@@ -475,5 +475,5 @@ int main(void)
     const struct CMUnitTest tests[] = {cmocka_unit_test(correct_programs_break_no_rule),
                                        cmocka_unit_test(unread_names_accuse_no_program),
                                        cmocka_unit_test(omitted_values_accuse_no_program)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

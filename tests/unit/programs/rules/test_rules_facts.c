@@ -18,7 +18,7 @@ static void leader_is_seen(void **state)
     (void)state;
     struct program p;
     struct raft_node_status status;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   "'type': 'request_vote', 'msg_id': 1, 'term': 1, 'candidate_id': 'n1', "
                   "'last_log_index': 1, 'last_log_term': 0");
@@ -57,7 +57,7 @@ static void follower_is_seen(void **state)
     struct program p;
     struct raft_node_status status;
     struct raft_entry entries[4];
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  "'type': 'append_entries', 'msg_id': 10, 'term': 3, 'prev_log_index': 0, "
                  "'prev_log_term': 0, 'entries': [{'term': 2, 'op': 'a'}, {'term': 3, 'op': 'b'}], "
@@ -91,7 +91,7 @@ static void replies_without_numbers(void **state)
     (void)state;
     struct program p;
     struct raft_node_status status;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  "'type': 'append_entries', 'term': 3, 'prev_log_index': 0, 'prev_log_term': 0, "
                  "'entries': [{'term': 3, 'op': 'a'}], 'leader_commit': 0");
@@ -142,7 +142,7 @@ static void old_entries_are_forgotten(void **state)
     struct raft_node_status status;
     enum { BATCH = 1000, BATCHES = 102 };
     static char body[BATCH * 16 + 256];
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     for (int i = 0; i < BATCHES; i++) {
         int end = snprintf(body, sizeof body,
                            "'type': 'append_entries', 'msg_id': %d, 'term': 1, 'prev_log_index': "
@@ -190,7 +190,7 @@ static void the_bytes_of_open_requests_come_back(void **state)
     struct raft_entry entry;
     char body[200];
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     pass_large_entry(&p, 1, 0, false);
     assert_in_range(p.facts->open_bytes, 60000, 61000);
     pass_large_entry(&p, 2, 0, true);
@@ -225,7 +225,7 @@ static void the_state_is_known_at_a_commit_in_the_first_message(void **state)
     (void)state;
     for (int is_leader = 0; is_leader <= 1; is_leader++) {
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         p.observer.committed = note_unknown;
         if (is_leader) {
             program_sends(&p, 2, append);
@@ -260,5 +260,5 @@ int main(void)
         cmocka_unit_test(restart_keeps_promises),
         cmocka_unit_test(old_entries_are_forgotten),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

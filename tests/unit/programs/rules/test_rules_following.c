@@ -223,5 +223,5 @@ int main(void)
         cmocka_unit_test(only_the_adapter_judges_the_term_of_a_program),
         cmocka_unit_test(a_follower_must_answer_entries_but_not_heartbeats),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

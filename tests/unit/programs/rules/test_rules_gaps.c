@@ -104,7 +104,7 @@ static void leader_has_stored_its_acknowledgements(void **state)
     (void)state;
     for (int has_promise = 0; has_promise <= 1; has_promise++) {
         struct program p;
-        program_start(&p, 1, 3, has_promise ? &has_led : NULL);
+        program_start(&p, 1, 3, has_promise ? &has_led : nullptr);
         append(&p, 3, 3, "", 0);
         program_gets(&p, 2,
                      "'type': 'append_entries_res', 'in_reply_to': 5, 'term': 4, 'success': true");
@@ -117,7 +117,7 @@ static void candidate_asks_again_without_entries_that_it_had_not_stored(void **s
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   "'type': 'append_entries', 'msg_id': 9, 'term': 3, 'prev_log_index': 1, "
                   "'prev_log_term': 3, 'entries': [{'term': 3}, {'term': 3}], 'leader_commit': 0");
@@ -133,7 +133,7 @@ static void first_leader_may_have_the_term_0(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2, "'type': 'request_vote', 'msg_id': 8, 'term': 0");
     assert_false(knows(&p, RAFT_KNOWN_ROLE));
     program_sends(&p, 2, "'type': 'append_entries', 'msg_id': 9, 'term': 0, 'entries': []");
@@ -145,7 +145,7 @@ static void unread_entries_make_the_log_unknown(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     ask(&p, 2, 4, 3);
     get_vote(&p);
     append(&p, 3, 3, "", 0);
@@ -190,7 +190,7 @@ static void candidate_gives_the_length_of_its_log(void **state)
     (void)state;
     for (int last = 0; last <= 3; last += 3) {
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         ask_after(&p, last + 1, last);
         get_vote(&p);
         append(&p, last, last, "", 0);
@@ -222,7 +222,7 @@ static void heartbeat_with_an_unused_element(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     ask(&p, 2, 4, 0);
     get_vote(&p);
     append(&p, 0, 0, "{'term': 0, 'command': null}", 0);
@@ -240,7 +240,7 @@ static void entries_without_their_place_make_the_log_unknown(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     ask(&p, 2, 4, 9);
     get_vote(&p);
     append(&p, 9, 3, "", 0);
@@ -269,7 +269,7 @@ static void heartbeat_without_an_election_is_remembered(void **state)
 {
     (void)state;
     struct program p;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     ask(&p, 2, 4, 3);
     get_vote(&p);
     program_sends(&p, 2, "'type': 'append_entries', 'msg_id': 2, 'term': 4, 'leader_id': 'n1'");
@@ -390,7 +390,7 @@ static void two_votes_with_a_field_that_is_not_understood(void **state)
                 {{", 'who': 'n2'", ", 'who': 'n3'"}, {"", ""}, true}};
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct program p;
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         grant(&p, 2, rows[i].requests[0], rows[i].replies[0]);
         grant(&p, 3, rows[i].requests[1], rows[i].replies[1]);
         assert_int_equal(p.broken[0] != 0, rows[i].is_accused);
@@ -495,5 +495,5 @@ int main(void)
         cmocka_unit_test(snapshot_shows_only_a_lower_bound),
         cmocka_unit_test(snapshot_has_replaced_the_known_entries),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

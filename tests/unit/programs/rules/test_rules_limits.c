@@ -223,5 +223,5 @@ int main(void)
         cmocka_unit_test(the_real_time_until_a_deadline_follows_the_rate),
         cmocka_unit_test(each_timer_of_each_process_has_one_place),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

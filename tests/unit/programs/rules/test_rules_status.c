@@ -41,7 +41,7 @@ static bool has_trace(enum raft_trace_code code, raft_id peer, uint64_t a, uint6
 {
     char wanted[64];
     raft_text_format(wanted, sizeof wanted, "[%d %u %d %d]", code, peer, (int)a, (int)b);
-    return strstr(traces, wanted) != NULL;
+    return strstr(traces, wanted) != nullptr;
 }
 
 /* peer: n1 sends to it, or gets the message from it if the number is negative. */
@@ -463,7 +463,7 @@ static void a_restart_keeps_term_and_vote(void **state)
 static void a_rule_is_reported_once_in_each_term(void **state)
 {
     (void)state;
-    program_start(&p, 1, 4, NULL);
+    program_start(&p, 1, 4, nullptr);
     for (int term = 7; term <= 7 + RAFT_PROGRAM_VOTES; term += RAFT_PROGRAM_VOTES) {
         for (int from = 2; from <= 4; from++) {
             p.broken[0] = 0;
@@ -545,5 +545,5 @@ int main(void)
         cmocka_unit_test(the_verdict_is_about_the_node_that_its_text_names),
         cmocka_unit_test(an_entry_is_uncompared_if_no_append_has_reached_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -30,7 +30,7 @@ static void pre_votes_under_the_name_of_votes(void **state)
                                         "'pre_vote': false",    "'round': 1"};
     (void)state;
     for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         for (raft_id from = 2; from <= 3; from++) {
             program_gets(&p, from, TEXT(VOTE LAST "'term': 4, %s", marks[i]));
             program_sends(&p, from, GRANT "'term': 4");
@@ -43,7 +43,7 @@ static void pre_votes_under_the_name_of_votes(void **state)
 static void answer_without_an_id_may_be_that_of_a_pre_vote(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     for (raft_id from = 2; from <= 3; from++) {
         program_gets(&p, from, "'type': 'request_vote', " LAST "'term': 4, 'pre_vote': true");
         program_gets(&p, from, "'type': 'request_vote', " LAST "'term': 4, 'pre_vote': false");
@@ -55,7 +55,7 @@ static void answer_without_an_id_may_be_that_of_a_pre_vote(void **state)
 static void ok_beside_another_flag_is_no_vote(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     for (raft_id from = 2; from <= 3; from++) {
         program_gets(&p, from, VOTE LAST "'term': 4");
         program_sends(&p, from,
@@ -67,7 +67,7 @@ static void ok_beside_another_flag_is_no_vote(void **state)
 static void candidate_asks_itself_too(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2, VOTE LAST "'term': 4");
     program_sends(&p, 1, VOTE LAST "'term': 4");
     program_gets(&p, 3, VOTE LAST "'term': 4");
@@ -180,7 +180,7 @@ static void entries_that_name_another_place_are_not_read(void **state)
     for (size_t i = 0; i < 3; i++) {
         follow(&p, 3);
         offer(&p, 11, 3, lists[i], true);
-        assert_int_equal(strstr(p.seen, "+4@") != NULL, i == 2);
+        assert_int_equal(strstr(p.seen, "+4@") != nullptr, i == 2);
         program_end(&p, "");
     }
 }
@@ -188,7 +188,7 @@ static void entries_that_name_another_place_are_not_read(void **state)
 static void heartbeat_with_fields_left_at_zero(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  APPEND "'msg_id': 2, 'term': 1, 'prev_index': -1, 'prev_term': -1, 'entries': "
                         "[{'term': 1, 'op': 7}], 'commit': -1");
@@ -205,7 +205,7 @@ static void heartbeat_with_fields_left_at_zero(void **state)
 static void last_index_of_minus_one_shifts_nothing(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2, VOTE "'term': 1, 'last_log_index': -1, 'last_log_term': -1");
     program_gets(&p, 2,
                  APPEND "'msg_id': 2, 'term': 1, 'prev_index': 0, 'prev_term': 0, 'entries': "
@@ -221,7 +221,7 @@ static void index_before_the_first_entry_may_mean_none(void **state)
     static const int rows[][3] = {{0, 2, false}, {-1, 1, false}, {0, 1, true}, {-1, 2, true}};
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         program_sends(&p, 2,
                       TEXT(APPEND "'term': 1, 'prev_index': %d, 'prev_term': 0, 'entries': "
                                   "[{'term': 1}, {'term': 1}]",
@@ -231,7 +231,7 @@ static void index_before_the_first_entry_may_mean_none(void **state)
                                   "[{'term': 1, 'op': 7}]",
                            rows[i][1]));
         assert_string_equal(p.lesson.learnt, rows[i][2] ? " from_zero=unknown" : "");
-        assert_int_equal(strstr(p.seen, "=7 ") == NULL, rows[i][2]);
+        assert_int_equal(strstr(p.seen, "=7 ") == nullptr, rows[i][2]);
         program_end(&p, "");
     }
 }
@@ -239,7 +239,7 @@ static void index_before_the_first_entry_may_mean_none(void **state)
 static void index_of_a_dummy_entry_does_not_mean_none(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   APPEND "'term': 1, 'prev_index': 1, 'prev_term': 0, 'entries': "
                          "[{'term': 1}, {'term': 1}]");
@@ -253,7 +253,7 @@ static void index_of_a_dummy_entry_does_not_mean_none(void **state)
 static void reply_of_a_renamed_append_may_have_an_old_term(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   "'type': 'handle_append_entries', 'msg_id': 2, 'term': 2, 'prev_index': 0, "
                   "'prev_term': 0, 'entries': [{'term': 2}]");
@@ -271,7 +271,7 @@ static void reply_of_a_renamed_append_may_have_an_old_term(void **state)
 static void commit_index_beyond_an_empty_log(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2, VOTE "'term': 1, 'last_log_index': 0, 'last_log_term': 0");
     program_gets(&p, 2, GRANT "'term': 1");
     program_sends(&p, 2, APPEND "'term': 1, 'prev_index': 0, 'prev_term': 0, 'commit': 1");
@@ -304,7 +304,7 @@ static void log_is_repaired_after_a_pre_vote(void **state)
 static void pre_vote_has_the_id_of_an_old_request(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 3, VOTE LAST "'term': 4");
     program_sends(&p, 3, GRANT "'term': 4");
     program_gets(&p, 2, VOTE LAST "'term': 4");
@@ -321,7 +321,7 @@ static void an_append_need_not_follow_the_first_entries(void **state)
     enum { NEW_TERM, SNAPSHOT, REFUSAL, OLD_ENTRY, NO_REASON };
     (void)state;
     for (int reason = NEW_TERM; reason <= NO_REASON; reason++) {
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         program_sends(&p, 2,
                       APPEND "'term': 2, 'prev_index': 0, 'prev_term': 0, 'entries': "
                              "[{'term': 1, 'op': 5}, {'term': 1, 'op': 6}]");
@@ -344,7 +344,7 @@ static void an_append_need_not_follow_the_first_entries(void **state)
 static void first_entries_are_accepted_after_a_late_refusal(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_sends(&p, 2,
                   APPEND "'msg_id': 2, 'term': 2, 'prev_index': 0, 'prev_term': 0, "
                          "'entries': [{'term': 2}]");
@@ -364,7 +364,7 @@ static void a_reply_of_an_older_term_has_the_id_of_a_new_append(void **state)
 {
     (void)state;
     for (int term = 2; term <= 3; term++) {
-        program_start(&p, 1, 3, NULL);
+        program_start(&p, 1, 3, nullptr);
         program_sends(&p, 2,
                       APPEND "'msg_id': 4, 'term': 3, 'prev_index': 5, 'prev_term': 2, "
                              "'entries': [{'term': 3}]");
@@ -379,7 +379,7 @@ static void a_reply_of_an_older_term_has_the_id_of_a_new_append(void **state)
 static void a_lost_append_is_repeated_after_a_snapshot(void **state)
 {
     (void)state;
-    program_start(&p, 1, 3, NULL);
+    program_start(&p, 1, 3, nullptr);
     program_gets(&p, 2,
                  "'type': 'install_snapshot', 'msg_id': 10, 'term': 3, 'last_included_index': 3, "
                  "'last_included_term': 3");
@@ -441,5 +441,5 @@ int main(void)
         cmocka_unit_test(a_lost_append_is_repeated_after_a_snapshot),
         cmocka_unit_test(a_doubt_names_its_message_and_a_remedy),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

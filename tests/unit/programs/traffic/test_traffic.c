@@ -99,7 +99,7 @@ static void note_error(void *context, enum raft_traffic_side side, const char *t
 static int end(void **state)
 {
     (void)state;
-    if (seen.connection != NULL) {
+    if (seen.connection != nullptr) {
         raft_traffic_close(&seen.connection);
     }
     raft_traffic_state_destroy(&seen.states[0]);
@@ -114,20 +114,20 @@ static void begin(const char *fields, const char *proto)
 {
     static const struct raft_node_observer observer = {.message = note_message};
     char why[256];
-    end(NULL);
+    end(nullptr);
     assert_true(raft_program_names_add(&seen.names, fields, why, sizeof why));
-    seen.proto = proto != NULL ? raft_proto_load(proto, why, sizeof why) : NULL;
+    seen.proto = proto != nullptr ? raft_proto_load(proto, why, sizeof why) : nullptr;
     seen.connection = raft_traffic_open(
-        &(struct raft_traffic_sink){take, note_skipped, NULL, seen.proto, note_error});
+        &(struct raft_traffic_sink){take, note_skipped, nullptr, seen.proto, note_error});
     for (raft_id i = 0; i < 2; i++) {
         seen.states[i] = raft_traffic_state_create(&(struct raft_facts_options){
             .self = i + 1,
             .config = {.count = 3, .members = {{1, 1}, {2, 1}, {3, 1}}},
-            .observer = i == 0 ? &observer : NULL});
+            .observer = i == 0 ? &observer : nullptr});
     }
     seen.record.node = 1;
     seen.witness = raft_traffic_witness_create(&(struct raft_traffic_witness_options){
-        &seen.record, seen.states[0], ignore_finding, share_nothing, read_nothing, NULL});
+        &seen.record, seen.states[0], ignore_finding, share_nothing, read_nothing, nullptr});
 }
 
 /* Sends a text byte by byte, with ' for ". Each | changes the sender; n1 is the first. */
@@ -202,7 +202,7 @@ static void each_format_gives_the_same_messages(void **state)
 static void grpc_asks_for_its_names(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     play("grpc");
     assert_non_null(
         strstr(seen.skipped, "--proto FILE; it begins with \"/demo.v1.Raft/RequestVote"));
@@ -229,14 +229,14 @@ static void what_cannot_be_read_is_reported_once(void **state)
     (void)state;
     memset(filler, 'x', sizeof filler);
     for (size_t i = 0; i < COUNT(rows); i++) {
-        begin("", NULL);
+        begin("", nullptr);
         raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER, rows[i].first);
         for (size_t sent = 0; sent <= RAFT_TRAFFIC_BYTES_MAX; sent += sizeof filler) {
             raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER,
                               (struct raft_span){filler, sizeof filler});
         }
         talk(APPEND(""));
-        if (strstr(seen.skipped, rows[i].why) == NULL) {
+        if (strstr(seen.skipped, rows[i].why) == nullptr) {
             fail_msg("row %zu: %s", i, seen.skipped);
         }
         assert_string_equal(strchr(seen.skipped, '\n'), "\n");
@@ -251,7 +251,7 @@ static void a_too_large_value_is_refused_also_in_one_piece(void **state)
     memset(value + 4, ' ', sizeof value - 4);
     value[sizeof value - 1] = '}';
 
-    begin("", NULL);
+    begin("", nullptr);
     raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER,
                       (struct raft_span){value, sizeof value});
     assert_non_null(strstr(seen.skipped, "end: a message has more than 2 MiB"));
@@ -260,7 +260,7 @@ static void a_too_large_value_is_refused_also_in_one_piece(void **state)
 static void the_data_of_a_snapshot_of_hashicorp_is_not_read(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk("\x02\x81\xafProtocolVersion\x03" APPEND(""));
     assert_string_equal(seen.messages, "");
     assert_string_equal(seen.skipped, "");
@@ -269,7 +269,7 @@ static void the_data_of_a_snapshot_of_hashicorp_is_not_read(void **state)
 static void short_lines_of_text_are_reported(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk("VOTE 1 n1\n\nPING 1\n");
     assert_string_equal(seen.skipped, "");
     talk("PING 1\nPING 1\n");
@@ -350,7 +350,7 @@ static void messages_show_the_state(void **state)
     };
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        begin(rows[i].fields, NULL);
+        begin(rows[i].fields, nullptr);
         talk(rows[i].talk);
         if (strcmp(describe(), rows[i].states) != 0) {
             fail_msg("%s: %s", rows[i].talk, describe());
@@ -363,7 +363,7 @@ static void call(raft_id peer, const char *method, const char *request, const ch
 {
     const char *bodies[] = {request, reply};
     uint64_t number = seen.now;
-    for (unsigned i = 0; i < 2 && bodies[i] != NULL; i++) {
+    for (unsigned i = 0; i < 2 && bodies[i] != nullptr; i++) {
         struct raft_traffic_value value = {.side = i,
                                            .part = RAFT_TRAFFIC_CALL + i,
                                            .number = number,
@@ -372,7 +372,7 @@ static void call(raft_id peer, const char *method, const char *request, const ch
         struct raft_traffic_route route = {.from = 2, .to = peer};
         struct raft_traffic_reading reading;
         char why[128];
-        if (i == 0 && reply != NULL) {
+        if (i == 0 && reply != nullptr) {
             route = (struct raft_traffic_route){.from = peer, .to = 2};
         }
         assert_int_equal(
@@ -389,29 +389,29 @@ static void call(raft_id peer, const char *method, const char *request, const ch
 static void a_node_that_keeps_a_lower_term_shows_it(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     call(1, "Heartbeat", TERM(7), YES(2));
     assert_string_equal(describe(), "- F "); /* It may have taken 7 after it has read 2. */
     call(1, "Heartbeat", TERM(7), YES(2));
     assert_string_equal(describe(), "- F2 ");
-    call(1, "RequestVote", TERM(3), NULL);
+    call(1, "RequestVote", TERM(3), nullptr);
     assert_string_equal(describe(), "- C3 ");
     call(1, "Heartbeat", TERM(7), YES(3));
-    call(3, "RequestVote", TERM(3), NULL); /* It may be late. */
+    call(3, "RequestVote", TERM(3), nullptr); /* It may be late. */
     assert_string_equal(describe(), "- F ");
     call(1, "Heartbeat", TERM(7), YES(7));
     call(1, "Heartbeat", TERM(7), YES(3)); /* It was overtaken. */
-    call(3, "RequestVote", TERM(3), NULL);
+    call(3, "RequestVote", TERM(3), nullptr);
     assert_string_equal(describe(), "- F7 ");
 }
 
 static void a_message_below_the_lower_term_is_late(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     call(1, "Heartbeat", TERM(7), YES(3));
     call(1, "Heartbeat", TERM(7), YES(3));
-    call(1, "RequestVote", TERM(2), NULL);
+    call(1, "RequestVote", TERM(2), nullptr);
     assert_string_equal(describe(), "- F3 ");
 }
 
@@ -419,12 +419,12 @@ static void a_term_of_0_may_be_an_unused_field(void **state)
 {
     (void)state;
     for (int omits_zeros = 0; omits_zeros < 2; omits_zeros++) {
-        begin("", NULL);
+        begin("", nullptr);
         seen.omits_zeros = omits_zeros;
         call(1, "Heartbeat", TERM(7), YES(0));
         call(1, "Heartbeat", TERM(7), YES(0));
         assert_string_equal(describe(), omits_zeros ? "- F " : "- F0 ");
-        call(1, "RequestVote", TERM(8), NULL);
+        call(1, "RequestVote", TERM(8), nullptr);
         call(1, "Heartbeat", TERM(9), YES(0));
         assert_string_equal(describe(), "- F9 ");
     }
@@ -435,23 +435,23 @@ static void leaders_may_change_within_a_term(void **state)
     static const char unused[] = "{\"term\":0,\"granted\":false}";
     struct raft_node_status status;
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     seen.omits_zeros = true;
     call(1, "Heartbeat", unused, unused);
     call(3, "Elect", unused, YES(0));
     call(3, "Heartbeat", unused, unused);
     raft_traffic_status(seen.states[1], seen.now, &status);
     assert_int_equal(status.core.leader, 3);
-    call(1, "Elect", unused, NULL);
+    call(1, "Elect", unused, nullptr);
     assert_string_equal(describe(), "- C0 ");
-    call(1, "Heartbeat", unused, NULL);
+    call(1, "Heartbeat", unused, nullptr);
     assert_string_equal(describe(), "- L0 ");
 }
 
 static void a_node_that_may_have_changed_unseen_is_unknown(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk(LED);
     raft_traffic_expect_message(seen.states[0], seen.now);
     raft_traffic_expect_message(seen.states[1], seen.now);
@@ -468,7 +468,7 @@ static void a_node_that_may_have_changed_unseen_is_unknown(void **state)
 static void an_unread_append_may_end_an_election(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk("{'type':'request_vote','term':7}|{'type':'request_vote','term':7}");
     seen.now += 600000000;
     assert_string_equal(describe(), "C7 C7 ");
@@ -483,7 +483,7 @@ static void an_unread_append_may_end_an_election(void **state)
 static void a_candidate_that_does_not_answer_the_winner_is_unknown(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk("|{'type':'request_vote','term':7}|" APPEND(""));
     seen.now += 600000000;
     assert_string_equal(describe(), "L7/3 - ");
@@ -494,7 +494,7 @@ static void a_candidate_that_does_not_answer_the_winner_is_unknown(void **state)
 static void only_an_unknown_key_may_hide_a_field(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     talk("{'type':'heartbeat','term':7,'from':1,'own_port':7001}");
     assert_false(seen.may_hide_commit);
     talk("{'type':'heartbeat','term':7,'safe':3}");
@@ -506,7 +506,7 @@ static void only_an_unknown_key_may_hide_a_field(void **state)
 static void the_state_is_unknown_while_leaders_alternate(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     for (int i = 0; i < 8; i++) {
         talk(LED "{'term':2," LOG "}|{'term':2,'success':true}");
     }
@@ -522,7 +522,7 @@ static void the_state_is_unknown_while_leaders_alternate(void **state)
 static void rejected_heartbeats_of_an_old_term_are_not_another_group(void **state)
 {
     (void)state;
-    begin("", NULL);
+    begin("", nullptr);
     for (int i = 0; i < 8; i++) {
         talk(LED "{'term':2," LOG "}|{'term':7,'success':false}");
     }
@@ -554,13 +554,13 @@ static void two_claims_prove_only_what_no_group_explains(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char doubt[256] = "";
-        begin(rows[i].fields, NULL);
+        begin(rows[i].fields, nullptr);
         talk(rows[i].one);
         struct raft_traffic_claim first = seen.record.claims[0];
-        begin(rows[i].fields, NULL);
+        begin(rows[i].fields, nullptr);
         talk(rows[i].other);
         bool is_proved = raft_traffic_prove(&first, seen.record.claims, doubt, sizeof doubt);
-        if (is_proved != (rows[i].doubt[0] == 0) || strstr(doubt, rows[i].doubt) == NULL) {
+        if (is_proved != (rows[i].doubt[0] == 0) || strstr(doubt, rows[i].doubt) == nullptr) {
             fail_msg("%s: %s", rows[i].one, doubt);
         }
         raft_traffic_mark(&first.marks, "port", "2");
@@ -580,7 +580,7 @@ static void error_responses_are_reported(void **state)
         {"|{'id':1,'result':{},'error':null}", ""}};
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        begin("", NULL);
+        begin("", nullptr);
         talk(rows[i][0]);
         assert_string_equal(seen.errors, rows[i][1]);
     }
@@ -589,7 +589,7 @@ static void error_responses_are_reported(void **state)
     const struct raft_span grpc[] = {
         SPAN("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\1\4\0\0\0\1\4\4/R/A"),
         SPAN("\0\0\0\4\0\0\0\0\0\0\0\42\1\5\0\0\0\1\0\13grpc-status\0012\0\14grpc-message\4full")};
-    begin("", NULL);
+    begin("", nullptr);
     raft_traffic_feed(seen.connection, RAFT_TRAFFIC_OPENER, grpc[0]);
     raft_traffic_feed(seen.connection, RAFT_TRAFFIC_ACCEPTOR, grpc[1]);
     assert_string_equal(seen.errors, "n2 /R/A: gRPC status 2: full");
@@ -605,10 +605,10 @@ static void an_object_that_is_encoded_twice_is_read(void **state)
 #undef TWICE
     (void)state;
     for (size_t i = 0; i < COUNT(framings); i++) {
-        begin("", NULL);
+        begin("", nullptr);
         talk(framings[i]);
         assert_string_equal(seen.skipped, "");
-        if (strstr(seen.messages, "term 7, log ends") == NULL) {
+        if (strstr(seen.messages, "term 7, log ends") == nullptr) {
             fail_msg("framing %zu gives: %s", i, seen.messages);
         }
     }
@@ -638,5 +638,5 @@ int main(void)
         cmocka_unit_test(two_claims_prove_only_what_no_group_explains),
         cmocka_unit_test_teardown(an_object_that_is_encoded_twice_is_read, end),
     };
-    return cmocka_run_group_tests(tests, NULL, end);
+    return cmocka_run_group_tests(tests, nullptr, end);
 }

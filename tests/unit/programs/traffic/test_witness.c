@@ -49,9 +49,9 @@ static raft_time now;
 static void note_finding(void *context, const struct raft_traffic_finding *finding)
 {
     (void)context;
-    raft_text_append(found, sizeof found, "%s%s (", finding->doubt != NULL ? "doubt: " : "",
+    raft_text_append(found, sizeof found, "%s%s (", finding->doubt != nullptr ? "doubt: " : "",
                      finding->text);
-    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != NULL; i++) {
+    for (size_t i = 0; i < RAFT_TRAFFIC_LINES_MAX && finding->lines[i] != nullptr; i++) {
         raft_text_append(found, sizeof found, "%.8s,", finding->lines[i]);
     }
 
@@ -70,7 +70,7 @@ static void share(void *context)
 
 static bool read_other(void *context, uint32_t slot, struct raft_traffic_record *other)
 {
-    if (slot >= NODES || &nodes[slot] == context || nodes[slot].shared == NULL) {
+    if (slot >= NODES || &nodes[slot] == context || nodes[slot].shared == nullptr) {
         return false;
     }
     raft_traffic_read_record(nodes[slot].shared, other);
@@ -125,7 +125,7 @@ static void pass(struct raft_traffic_route route, char way, const char *text)
 static void play(const char *steps)
 {
     char *copy = raft_strdup(steps);
-    for (char *quote = copy; (quote = strchr(quote, '\'')) != NULL;) {
+    for (char *quote = copy; (quote = strchr(quote, '\'')) != nullptr;) {
         *quote = '"';
     }
     found[0] = 0;
@@ -455,5 +455,5 @@ int main(void)
         cmocka_unit_test(a_paused_follower_answers_more_requests_than_are_kept),
         cmocka_unit_test(an_http_response_is_quoted_with_its_status),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -35,8 +35,8 @@ static inline struct raft_entry make_entry(raft_index index, raft_term term, con
     return (struct raft_entry){
         .index = index,
         .term = term,
-        .type = payload == NULL ? RAFT_ENTRY_NOOP : RAFT_ENTRY_COMMAND,
-        .bytes = payload == NULL ? 0 : (uint32_t)strlen(payload),
+        .type = payload == nullptr ? RAFT_ENTRY_NOOP : RAFT_ENTRY_COMMAND,
+        .bytes = payload == nullptr ? 0 : (uint32_t)strlen(payload),
         .data = payload,
     };
 }
@@ -140,7 +140,7 @@ static inline void begin_led(struct fixture *f)
 {
     begin(f);
     elect(f, 1, 1);
-    store_all(f, make_entry(1, 1, NULL));
+    store_all(f, make_entry(1, 1, nullptr));
     for (raft_id id = 1; id <= 3; id++) {
         commit(f, id, 1);
     }
@@ -157,7 +157,7 @@ static inline void expect_fine(const struct fixture *f)
  * message begins with the name. */
 static inline void expect_broken(struct fixture *f, const char *name)
 {
-    if (f->audit->broken == NULL) {
+    if (f->audit->broken == nullptr) {
         fail_msg("%s reported no error", name);
     }
     assert_string_equal(f->audit->broken->name, name);

@@ -133,7 +133,7 @@ static const struct pair *find_pair(const struct pair *pairs, size_t count, uint
             return &pairs[i];
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 static void a_map_keeps_the_first_value(void **state)
@@ -154,13 +154,13 @@ static void a_map_keeps_the_first_value(void **state)
         }
         uint64_t said = raft_random_below(&random, 3);
         const struct pair *known = find_pair(pairs, count, a, b);
-        assert_true(raft_check_map_find(&map, a, b, &value) == (known != NULL));
-        if (known != NULL) {
+        assert_true(raft_check_map_find(&map, a, b, &value) == (known != nullptr));
+        if (known != nullptr) {
             assert_true(value == known->value);
         }
         assert_true(raft_check_map_note(&map, a, b, said) ==
-                    (known == NULL || known->value == said));
-        if (known == NULL) {
+                    (known == nullptr || known->value == said));
+        if (known == nullptr) {
             pairs[count++] = (struct pair){a, b, said};
         }
     }
@@ -219,5 +219,5 @@ int main(void)
         cmocka_unit_test(a_map_keeps_the_first_value),
         cmocka_unit_test(a_queue_keeps_order),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

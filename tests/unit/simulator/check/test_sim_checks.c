@@ -14,13 +14,13 @@ static void a_correct_history_is_accepted(void **state)
     promise(&f, 2, 1, 1, 2);
     see(&f, (struct raft_check_event){.kind = RAFT_ON_MATCH, .id = 1, .peer = 2, .index = 2});
     for (raft_id id = 1; id <= 3; id++) {
-        apply(&f, id, make_entry(1, 1, NULL), 11);
+        apply(&f, id, make_entry(1, 1, nullptr), 11);
         apply(&f, id, make_entry(2, 1, "a"), 12);
         commit(&f, id, 2);
     }
     show(&f, RAFT_ON_CRASH, 1, 0);
     elect(&f, 2, 2);
-    store(&f, 2, make_entry(3, 2, NULL));
+    store(&f, 2, make_entry(3, 2, nullptr));
     show(&f, RAFT_ON_START, 1, 0);
     expect_fine(&f);
     end(&f);
@@ -170,8 +170,8 @@ static void another_state_at_an_index(void **state)
     struct fixture f;
     (void)state;
     begin_led(&f);
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
-    apply(&f, 2, make_entry(1, 1, NULL), 12);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
+    apply(&f, 2, make_entry(1, 1, nullptr), 12);
     expect_broken(&f, "state-machine safety");
     end(&f);
 }
@@ -181,8 +181,8 @@ static void an_entry_applied_twice(void **state)
     struct fixture f;
     (void)state;
     begin_led(&f);
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
     expect_broken(&f, "state-machine safety");
     end(&f);
 }
@@ -193,7 +193,7 @@ static void other_bytes_applied_than_stored(void **state)
     (void)state;
     begin_led(&f);
     store_all(&f, make_entry(2, 1, "a"));
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
     apply(&f, 1, make_entry(2, 1, "b"), 12);
     expect_broken(&f, "state-machine safety");
     end(&f);
@@ -205,7 +205,7 @@ static void applied_before_committed(void **state)
     (void)state;
     begin_led(&f);
     store_all(&f, make_entry(2, 1, "a"));
-    apply(&f, 2, make_entry(1, 1, NULL), 11);
+    apply(&f, 2, make_entry(1, 1, nullptr), 11);
     apply(&f, 2, make_entry(2, 1, "a"), 12);
     commit(&f, 2, 1);
     expect_broken(&f, "state-machine safety");
@@ -217,7 +217,7 @@ static void a_snapshot_of_another_state(void **state)
     struct fixture f;
     (void)state;
     begin_led(&f);
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
     see(&f, (struct raft_check_event){.kind = RAFT_ON_INSTALL, .id = 2, .index = 1, .digest = 12});
     expect_broken(&f, "state-machine safety");
     end(&f);
@@ -242,7 +242,7 @@ static void a_snapshot_replaces_the_first_entries(void **state)
     begin_led(&f);
     store(&f, 1, make_entry(2, 1, "a"));
     store(&f, 2, make_entry(2, 1, "a"));
-    apply(&f, 1, make_entry(1, 1, NULL), 11);
+    apply(&f, 1, make_entry(1, 1, nullptr), 11);
     apply(&f, 1, make_entry(2, 1, "a"), 12);
     commit(&f, 1, 2);
     see(&f, (struct raft_check_event){.kind = RAFT_ON_INSTALL, .id = 3, .index = 2, .digest = 12});
@@ -454,5 +454,5 @@ int main(void)
         cmocka_unit_test(two_commits_of_one_index),
         cmocka_unit_test(a_committed_entry_removed),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -79,7 +79,7 @@ static void run(struct fixture *f, const struct command *command, raft_index ind
 static void begin_served(struct fixture *f)
 {
     begin_led(f);
-    apply(f, 1, make_entry(1, 1, NULL), 1);
+    apply(f, 1, make_entry(1, 1, nullptr), 1);
 }
 
 static const char done[] = "\0";
@@ -307,7 +307,7 @@ static void heal(struct fixture *f, bool progress, raft_id lame)
 {
     begin_led(f);
     for (raft_id id = 1; id <= 3; id++) {
-        apply(f, id, make_entry(1, 1, NULL), 1);
+        apply(f, id, make_entry(1, 1, nullptr), 1);
     }
     see(f, (struct raft_check_event){.kind = RAFT_ON_HEALED, .set = 7});
     for (raft_id id = 1; progress && id <= 3; id++) {
@@ -446,5 +446,5 @@ int main(void)
         cmocka_unit_test(a_command_must_run_after_each_operation_that_was_answered_before),
         cmocka_unit_test(the_search_gets_the_values_and_results_of_the_operations),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

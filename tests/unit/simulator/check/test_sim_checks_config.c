@@ -122,7 +122,7 @@ static void correct_changes_are_accepted(void **state)
     store_all(&f, entry);
     show(&f, RAFT_ON_START, 4, 0);
     see(&f, (struct raft_check_event){.kind = RAFT_ON_TERM, .id = 4, .term = 1});
-    store(&f, 4, make_entry(1, 1, NULL));
+    store(&f, 4, make_entry(1, 1, nullptr));
     store(&f, 4, entry);
     commit(&f, 1, 2);
     entry = config(&p, 3, 1, after_joint);
@@ -165,7 +165,7 @@ static void a_change_before_the_noop_is_committed(void **state)
     (void)state;
     begin_led(&f);
     elect(&f, 2, 2);
-    store(&f, 2, make_entry(2, 2, NULL));
+    store(&f, 2, make_entry(2, 2, nullptr));
     append(&f, 2, config(&p, 3, 2, four));
     expect_broken(&f, "configuration safety");
     end(&f);
@@ -232,9 +232,9 @@ static void a_commit_that_counts_a_learner(void **state)
     (void)state;
     begin_led(&f);
     show(&f, RAFT_ON_START, 4, 0);
-    store(&f, 4, make_entry(1, 1, NULL));
+    store(&f, 4, make_entry(1, 1, nullptr));
     store(&f, 1, config(&p, 2, 1, flags));
-    store(&f, 4, p.bytes[0] == 4 ? config(&p, 2, 1, flags) : make_entry(2, 1, NULL));
+    store(&f, 4, p.bytes[0] == 4 ? config(&p, 2, 1, flags) : make_entry(2, 1, nullptr));
     commit(&f, 1, 2);
     expect_broken(&f, "commitment");
     end(&f);
@@ -249,7 +249,7 @@ static void a_removed_configuration_does_not_count(void **state)
     begin_led(&f);
     store(&f, 1, config(&p, 2, 1, four));
     elect(&f, 2, 2);
-    struct raft_entry noop = make_entry(2, 2, NULL);
+    struct raft_entry noop = make_entry(2, 2, nullptr);
     struct raft_log_write write = {
         .term = 2, .vote = 0, .truncate = 2, .entries = &noop, .count = 1};
     store(&f, 2, noop);
@@ -383,10 +383,10 @@ static void only_the_same_members_may_be_the_first_entry_of_a_term(void **state)
         begin(&f);
         elect(&f, 1, 1);
         if (i == 4) {
-            append(&f, 1, make_entry(1, 1, NULL));
+            append(&f, 1, make_entry(1, 1, nullptr));
         }
         append(&f, 1, config(&payload, 1 + i / 4, 1, flags[i % 4]));
-        assert_int_equal(strstr(f.audit->failure, "before an entry of its term") != NULL, i > 0);
+        assert_int_equal(strstr(f.audit->failure, "before an entry of its term") != nullptr, i > 0);
         end(&f);
     }
 }
@@ -416,8 +416,8 @@ static void a_commit_must_meet_each_configuration_that_may_be_in_force(void **st
     (void)state;
     begin_led(&f);
     show(&f, RAFT_ON_START, 4, 0);
-    store(&f, 4, make_entry(1, 1, NULL));
-    assert_true(raft_check_parse("configuration-safety", &f.audit->without, NULL, 0));
+    store(&f, 4, make_entry(1, 1, nullptr));
+    assert_true(raft_check_parse("configuration-safety", &f.audit->without, nullptr, 0));
     for (raft_id id = 1; id <= 4; id += 3) {
         store(&f, id, config(&payloads[0], 2, 1, four));
         store(&f, id, config(&payloads[1], 3, 1, three));
@@ -434,7 +434,7 @@ static void the_match_index_of_a_member_outlasts_a_change(void **state)
     struct fixture f;
     (void)state;
     begin_led(&f);
-    assert_true(raft_check_parse("configuration-safety", &f.audit->without, NULL, 0));
+    assert_true(raft_check_parse("configuration-safety", &f.audit->without, nullptr, 0));
     for (raft_id peer = 2; peer <= 3; peer++) {
         see(&f,
             (struct raft_check_event){.kind = RAFT_ON_MATCH, .id = 1, .peer = peer, .index = 1});
@@ -473,5 +473,5 @@ int main(void)
         cmocka_unit_test(a_commit_must_meet_each_configuration_that_may_be_in_force),
         cmocka_unit_test(the_match_index_of_a_member_outlasts_a_change),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -194,5 +194,5 @@ int main(void)
         cmocka_unit_test(the_rest_of_an_append_may_be_sent_again),
         cmocka_unit_test(a_new_disk_may_be_asked_for_the_last_entry),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -33,7 +33,7 @@ static void work(struct fixture *f)
 {
     store_all(f, make_entry(2, 1, "a"));
     for (raft_id id = 1; id <= 2; id++) {
-        apply(f, id, make_entry(1, 1, NULL), 1);
+        apply(f, id, make_entry(1, 1, nullptr), 1);
         apply(f, id, make_entry(2, 1, "a"), 2);
         commit(f, id, 2);
     }
@@ -67,7 +67,7 @@ static void run_with_another_result(struct fixture *f, bool wrong)
     struct raft_entry entry = make_entry(2, 1, "a");
     store_all(f, entry);
     for (raft_id id = 1; id <= 2; id++) {
-        apply(f, id, make_entry(1, 1, NULL), 1);
+        apply(f, id, make_entry(1, 1, nullptr), 1);
         see(f, (struct raft_check_event){.kind = RAFT_ON_APPLY,
                                          .id = id,
                                          .entry = &entry,
@@ -79,7 +79,7 @@ static void run_with_another_result(struct fixture *f, bool wrong)
 static void apply_beyond_the_log(struct fixture *f, bool wrong)
 {
     store(f, wrong ? 2 : 1, make_entry(2, 1, "a"));
-    apply(f, 1, make_entry(1, 1, NULL), 1);
+    apply(f, 1, make_entry(1, 1, nullptr), 1);
     apply(f, 1, make_entry(2, 1, "a"), 2);
 }
 
@@ -170,7 +170,7 @@ static void lead_without_a_later_entry(struct fixture *f, bool wrong)
     store(f, 2, make_entry(2, 3, "a"));
     commit(f, 1, 2);
     show(f, RAFT_ON_START, 4, 0);
-    store(f, 4, make_entry(1, 1, NULL));
+    store(f, 4, make_entry(1, 1, nullptr));
     raft_audit_node(f->audit, 4)->given = wrong ? 4 : 2;
     become(f, 4, RAFT_ROLE_LEADER, wrong ? 4 : 2);
 }
@@ -404,7 +404,7 @@ static void each_rule_accepts_one_history_and_refuses_the_other(void **state)
         f.audit->heartbeat = 100;
         rules[i / 2].play(&f, wrong);
         const char *failure = f.audit->failure;
-        if (wrong ? strstr(failure, rules[i / 2].finding) == NULL : failure[0] != '\0') {
+        if (wrong ? strstr(failure, rules[i / 2].finding) == nullptr : failure[0] != '\0') {
             print_error("%s (wrong: %d) gave \"%s\"\n", rules[i / 2].finding, wrong, failure);
             failed++;
         }
@@ -418,5 +418,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_rule_accepts_one_history_and_refuses_the_other),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -27,9 +27,9 @@ static void a_restarted_node_has_its_term_and_its_vote(void **state)
     static const struct {
         raft_term term;
         raft_id vote;
-        const char *text; /* NULL = correct */
-    } disks[] = {{2, 1, NULL},
-                 {3, 0, NULL},
+        const char *text; /* nullptr = correct */
+    } disks[] = {{2, 1, nullptr},
+                 {3, 0, nullptr},
                  {1, 1, "forgotten term 2"},
                  {2, 0, "forgotten its vote for n"},
                  {2, 3, "forgotten its vote for n"}};
@@ -37,7 +37,7 @@ static void a_restarted_node_has_its_term_and_its_vote(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
         restart_with(&f, disks[i].term, disks[i].vote);
-        if (disks[i].text == NULL) {
+        if (disks[i].text == nullptr) {
             expect_fine(&f);
         } else {
             expect_text(&f, "durable promises", disks[i].text);
@@ -173,7 +173,7 @@ static void the_names_of_checkers_are_read_as_they_are_written(void **state)
     char text[400];
     uint32_t mask = 1;
     (void)state;
-    for (uint32_t i = 0; raft_check_list[i] != NULL; i++) {
+    for (uint32_t i = 0; raft_check_list[i] != nullptr; i++) {
         raft_check_text(UINT32_C(1) << i | 2, text, sizeof text);
         assert_true(raft_check_parse(text, &mask, text, sizeof text));
         assert_int_equal(mask, UINT32_C(1) << i | 2);
@@ -196,5 +196,5 @@ int main(void)
         cmocka_unit_test(a_snapshot_keeps_later_entries_only_if_it_says_so),
         cmocka_unit_test(the_names_of_checkers_are_read_as_they_are_written),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -352,7 +352,7 @@ static void a_node_cannot_send_on_the_end_of_another(void **state)
     (void)state;
     connect_nodes();
 
-    raft_carrier_send(world.carrier, ACCEPTOR, &frame, NULL);
+    raft_carrier_send(world.carrier, ACCEPTOR, &frame, nullptr);
     assert_int_equal(world.posted, 0);
     assert_int_equal(world.open_taps, 1);
 }
@@ -406,5 +406,5 @@ int main(void)
         TEST(a_segment_leaves_a_thin_link_after_its_bytes_and_only_once),
         TEST(a_node_cannot_send_on_the_end_of_another),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -32,7 +32,7 @@ static void check_rows(list_causes *list, const struct row *rows, size_t count)
         char without[2048] = "";
         list(rows[i].with, with, sizeof with);
         list(rows[i].without, without, sizeof without);
-        if (strstr(with, rows[i].word) == NULL || strstr(without, rows[i].word) != NULL) {
+        if (strstr(with, rows[i].word) == nullptr || strstr(without, rows[i].word) != nullptr) {
             fail_msg("%s\nwith: %s\nwithout: %s", rows[i].word, with, without);
         }
     }
@@ -96,5 +96,5 @@ int main(void)
         cmocka_unit_test(a_wrong_answer_names_only_causes_with_evidence),
         cmocka_unit_test(a_broken_rule_names_a_snapshot_only_after_one),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

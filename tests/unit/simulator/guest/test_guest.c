@@ -37,13 +37,13 @@ static void open_guest(const char *at_start, const char *at_request)
         RAFT_ADAPTER_INIT_ID, at_start, at_request);
     write_file("node.sh", script);
     program = raft_virtual_prepare(
-        &(struct raft_virtual_options){.argv = (char *[]){"sh", "node.sh", NULL},
+        &(struct raft_virtual_options){.argv = (char *[]){"sh", "node.sh", nullptr},
                                        .calls_max = 20000},
         &end);
-    if (program == NULL && end.cause == RAFT_VIRTUAL_MACHINE) {
+    if (program == nullptr && end.cause == RAFT_VIRTUAL_MACHINE) {
         SKIP(end.text);
     }
-    if (program == NULL || (guest = raft_guest_open(program, &names, &end)) == NULL) {
+    if (program == nullptr || (guest = raft_guest_open(program, &names, &end)) == nullptr) {
         fail_msg("%s", end.text);
     }
 }
@@ -64,7 +64,7 @@ static const char *play(const char *steps)
 
 static void expect_failure(const char *steps, enum raft_guest_stop stop, const char *text)
 {
-    if (strstr(play(steps), text) == NULL) {
+    if (strstr(play(steps), text) == nullptr) {
         fail_msg("%s%s", output, story.why);
     }
     assert_int_equal(raft_guest_report(guest)->stop, stop);

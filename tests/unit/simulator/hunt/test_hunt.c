@@ -96,7 +96,7 @@ static void test_a_story_without_requests_keeps_all_other_steps(void **state)
         char *story = raft_hunt_write(&plan);
 
         char *rest = story;
-        for (char *lines = full; lines != NULL;) {
+        for (char *lines = full; lines != nullptr;) {
             const char *line = strsep(&lines, "\n");
             if (strncmp(line, "ask ", 4) != 0 && strncmp(line, "readers ", 8) != 0) {
                 assert_non_null(rest);
@@ -133,7 +133,7 @@ static void test_a_fault_that_is_not_allowed_is_in_no_story(void **state)
             plan.has_syncs = words[i].fault == RAFT_SIM_FAULT_SLOW; /* A disk has delay= too. */
             plan.faults &= ~((seed % 2) << words[i].fault);
             char *story = raft_hunt_write(&plan);
-            found[seed % 2] += strstr(story, words[i].word) != NULL;
+            found[seed % 2] += strstr(story, words[i].word) != nullptr;
             free(story);
         }
         assert_true(found[0] > 0);
@@ -173,7 +173,7 @@ static bool is_in_a_short_search(const char *steps)
     for (uint64_t seed = 1; seed <= 60 && !is_found; seed++) {
         struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
         char *story = raft_hunt_write(&plan);
-        is_found = strstr(story, steps) != NULL;
+        is_found = strstr(story, steps) != nullptr;
         free(story);
     }
     return is_found;
@@ -184,12 +184,12 @@ static void test_a_short_search_has_the_steps_of_each_situation(void **state)
 {
     glob_t files;
     (void)state;
-    assert_int_equal(glob(SITUATIONS_FOLDER "/*.story", 0, NULL, &files), 0);
+    assert_int_equal(glob(SITUATIONS_FOLDER "/*.story", 0, nullptr, &files), 0);
     for (size_t i = 0; i < files.gl_pathc; i++) {
         char text[2000];
         assert_true(raft_file_read(files.gl_pathv[i], text, sizeof text) > 0);
         const char *steps = strstr(text, "\nverify all\n");
-        if (steps == NULL || !is_in_a_short_search(steps)) {
+        if (steps == nullptr || !is_in_a_short_search(steps)) {
             fail_msg("no seed has the steps of %s", files.gl_pathv[i]);
         }
     }
@@ -218,7 +218,7 @@ static void test_each_place_has_a_turn_in_the_first_30_seeds(void **state)
         for (uint64_t seed = 1; seed <= 30; seed++) {
             struct raft_hunt_plan plan = raft_hunt_draw(&search, seed);
             char *story = raft_hunt_write(&plan);
-            is_found |= strstr(story, places[i]) != NULL;
+            is_found |= strstr(story, places[i]) != nullptr;
             free(story);
         }
         if (!is_found) {
@@ -353,7 +353,7 @@ static void test_only_nodes_that_write_files_get_steps_that_wait_for_one(void **
             plan.kind = kinds[i % 2];
             plan.shows_writes = seed / 40 != 0;
             char *story = raft_hunt_write(&plan);
-            found[plan.shows_writes] += strstr(story, steps[i / 2]) != NULL;
+            found[plan.shows_writes] += strstr(story, steps[i / 2]) != nullptr;
             free(story);
         }
         assert_int_equal(found[false], 0);
@@ -379,8 +379,8 @@ static void test_a_server_gets_only_the_steps_of_its_recipe(void **state)
             char *story = raft_hunt_write_scenes(&plan, &scenes);
             raft_hunt_judge_scenes(&scenes, UINT32_MAX, true, &outcome);
             assert_non_null(strstr(story, " elect=prevote\n"));
-            has_snapshot |= strstr(story, "\nsnapshot ") != NULL;
-            has_transfer |= strstr(story, "\ntransfer ") != NULL;
+            has_snapshot |= strstr(story, "\nsnapshot ") != nullptr;
+            has_transfer |= strstr(story, "\ntransfer ") != nullptr;
             free(story);
         }
 
@@ -396,8 +396,8 @@ static bool has_the_steps(void *context, const char *story)
 {
     const char *first = strstr(story, "\nelect n2");
     (void)context;
-    return first != NULL && strstr(first, " count=130") != NULL &&
-           strstr(first, "run for 7ms\n") != NULL;
+    return first != nullptr && strstr(first, " count=130") != nullptr &&
+           strstr(first, "run for 7ms\n") != nullptr;
 }
 
 static void test_shrinking_keeps_only_the_steps_and_options_that_matter(void **state)
@@ -416,7 +416,7 @@ static void test_shrinking_keeps_only_the_steps_and_options_that_matter(void **s
     small = raft_hunt_shrink(&shrink, story);
     assert_int_equal(shrink.runs, 2);
     assert_true(shrink.is_exhausted);
-    assert_true(has_the_steps(NULL, small));
+    assert_true(has_the_steps(nullptr, small));
     free(small);
 }
 
@@ -480,11 +480,11 @@ static void test_a_search_draws_the_same_stories_as_ever(void **state)
 static bool waits_long_enough(void *context, const char *story)
 {
     unsigned long ms = 0;
-    for (const char *at = story; (at = strstr(at, "run for ")) != NULL; at++) {
-        ms += strtoul(at + 8, NULL, 10);
+    for (const char *at = story; (at = strstr(at, "run for ")) != nullptr; at++) {
+        ms += strtoul(at + 8, nullptr, 10);
     }
     (void)context;
-    return ms >= 12 && strstr(story, "\nbreak ") != NULL && strstr(story, " dup=") != NULL;
+    return ms >= 12 && strstr(story, "\nbreak ") != nullptr && strstr(story, " dup=") != nullptr;
 }
 
 static void test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint(void **state)
@@ -502,7 +502,7 @@ static void test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint(voi
 /* Needs all 12 steps with the seed 45, and none with another seed. */
 static bool depends_on_the_seed(void *context, const char *story)
 {
-    return strstr(story, "seed=45\n") == NULL || strcmp(story, context) == 0;
+    return strstr(story, "seed=45\n") == nullptr || strcmp(story, context) == 0;
 }
 
 static void test_a_file_is_stripped_to_its_commands_with_the_failing_seed(void **state)
@@ -557,5 +557,5 @@ int main(void)
         cmocka_unit_test(test_shrinking_joins_waits_and_keeps_the_filters_of_a_breakpoint),
         cmocka_unit_test(test_a_story_that_stays_long_is_tried_with_other_seeds),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -32,7 +32,8 @@ static bool fails(void *context, const char *text)
     raft_story_init(&story);
     story.options.topics = 0;
     assert_true(raft_check_parse(hunt->without, &story.options.without, wrong, sizeof wrong));
-    bool is_found = !raft_story_play_lines(&story, text) && raft_sim_failure(story.sim) != NULL &&
+    bool is_found = !raft_story_play_lines(&story, text) &&
+                    raft_sim_failure(story.sim) != nullptr &&
                     strcmp(raft_sim_failure_check(story.sim), hunt->checker) == 0;
     hunt->line = story.line;
     raft_story_finish(&story);
@@ -47,7 +48,7 @@ static void find_and_shrink(struct hunt *hunt, enum raft_hunt_kind kind)
                                   .election_timeout = 100 * 1000,
                                   .heartbeat = 20 * 1000,
                                   .is_builtin_raft = true};
-    char *story = NULL;
+    char *story = nullptr;
     do {
         free(story);
         assert_true(++plan.seed <= SEEDS_MAX);
@@ -82,5 +83,5 @@ int main(void)
         cmocka_unit_test(test_the_wrong_commit_is_found),
         cmocka_unit_test(test_it_leads_to_the_loss_of_a_committed_entry),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

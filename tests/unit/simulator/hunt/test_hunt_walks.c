@@ -68,7 +68,7 @@ static void test_each_step_is_in_some_walks_and_not_in_all(void **state)
         unsigned count = 0;
         for (uint64_t seed = 1; seed <= SEEDS; seed++) {
             char *story = write_for_server(seed, false);
-            count += strstr(story, steps[i]) != NULL ? 1 : 0;
+            count += strstr(story, steps[i]) != nullptr ? 1 : 0;
             free(story);
         }
 
@@ -83,7 +83,7 @@ static void test_a_walk_waits_for_no_message_that_is_not_decoded(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         char *story = write_for_server(seed, true);
-        for (const char *at = story; (at = strstr(at, "\nuntil ")) != NULL; at++) {
+        for (const char *at = story; (at = strstr(at, "\nuntil ")) != nullptr; at++) {
             assert_true(strncmp(at, "\nuntil lead", 11) == 0 ||
                         strncmp(at, "\nuntil answer", 13) == 0);
         }
@@ -98,12 +98,12 @@ static void test_all_crashes_of_a_walk_cut_the_power_or_none_does(void **state)
     (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         char *story = write_for_server(seed, false);
-        bool has_power = strstr(story, " --power") != NULL;
+        bool has_power = strstr(story, " --power") != nullptr;
 
-        for (char *rest = story; rest != NULL;) {
+        for (char *rest = story; rest != nullptr;) {
             const char *line = strsep(&rest, "\n");
             if (strncmp(line, "kill ", 5) == 0 || strncmp(line, "restart ", 8) == 0) {
-                assert_int_equal(strstr(line, " --power") != NULL, has_power);
+                assert_int_equal(strstr(line, " --power") != nullptr, has_power);
             }
         }
         free(story);
@@ -117,7 +117,7 @@ static void test_each_verify_after_a_hold_releases_the_messages(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         char *story = write_for_server(seed, false);
         const char *hold = strstr(story, "\nhold ");
-        assert_true(hold == NULL || strstr(hold, "\nverify\n") == NULL);
+        assert_true(hold == nullptr || strstr(hold, "\nverify\n") == nullptr);
         free(story);
     }
 }
@@ -132,7 +132,7 @@ static void test_only_a_plan_with_disk_errors_has_them(void **state)
         plan.fails_disks = seed % 2 == 1;
 
         char *story = raft_hunt_write(&plan);
-        counts[seed % 2] += strstr(story, " fail --next ") != NULL ? 1 : 0;
+        counts[seed % 2] += strstr(story, " fail --next ") != nullptr ? 1 : 0;
         free(story);
     }
 
@@ -150,5 +150,5 @@ int main(void)
         cmocka_unit_test(test_each_verify_after_a_hold_releases_the_messages),
         cmocka_unit_test(test_only_a_plan_with_disk_errors_has_them),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -69,7 +69,7 @@ static void take_event(void *context, const struct raft_shm_event *told)
     if (event.type == RAFT_SHM_EVENT_ROLE && event.role.to == RAFT_ROLE_LEADER) {
         killed_winner = (struct raft_leadership){event.node, event.role.term};
     }
-    if (getenv("SEED") != NULL && event.type != RAFT_SHM_EVENT_SUBSTATE) {
+    if (getenv("SEED") != nullptr && event.type != RAFT_SHM_EVENT_SUBSTATE) {
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(&event, text, sizeof text);
         print_message("%" PRIu64 " n%u %s (heard %u us ago)\n", raft_player_world(context)->elapsed,
@@ -79,7 +79,7 @@ static void take_event(void *context, const struct raft_shm_event *told)
 
 static bool runs(const struct raft_sim_process *process)
 {
-    return process->node != NULL && !process->paused && !process->is_frozen;
+    return process->node != nullptr && !process->paused && !process->is_frozen;
 }
 
 static bool delivers(const struct raft_sim *sim, raft_id from, raft_id to)
@@ -210,12 +210,12 @@ static void follow_leader(struct raft_sim *sim)
 static struct raft_leadership find_newest_leader(struct raft_sim *sim)
 {
     struct raft_leadership newest = truth.leader;
-    if (killed_winner.term > newest.term && sim->processes[killed_winner.id - 1].node == NULL) {
+    if (killed_winner.term > newest.term && sim->processes[killed_winner.id - 1].node == nullptr) {
         newest = killed_winner;
     }
     for (uint32_t i = 0; i < sim->options.nodes; i++) {
         struct raft_node_status status;
-        if (sim->processes[i].node == NULL) {
+        if (sim->processes[i].node == nullptr) {
             continue;
         }
         raft_node_status(sim->processes[i].node, &status);
@@ -331,5 +331,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_change_of_the_leader_has_its_true_time),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

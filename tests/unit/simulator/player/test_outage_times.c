@@ -106,7 +106,7 @@ static void take_event(void *context, const struct raft_shm_event *told)
     raft_timeline_event(&run.timeline, &event, event.seq);
 
     bool is_commit = event.type == RAFT_SHM_EVENT_TRACE && event.trace.code == RAFT_TRACE_COMMITTED;
-    if (getenv("SEED") != NULL && event.type != RAFT_SHM_EVENT_SUBSTATE && !is_commit) {
+    if (getenv("SEED") != nullptr && event.type != RAFT_SHM_EVENT_SUBSTATE && !is_commit) {
         char text[RAFT_SHM_SENTENCE];
         raft_shm_event_text(&event, text, sizeof text);
         print_message("%" PRIu64 " n%u %s\n", sim->elapsed / 1000, event.node, text);
@@ -138,8 +138,8 @@ static void send_writes(struct raft_sim *sim)
     for (raft_id id = 1; id <= sim->options.nodes; id++) {
         raft_time *sent = &run.sent[id - 1];
         bool is_due = *sent == 0 || sim->now >= *sent + sim->options.election_timeout;
-        struct raft_node *node = is_due ? raft_sim_node_for_request(sim, id) : NULL;
-        if (node != NULL) {
+        struct raft_node *node = is_due ? raft_sim_node_for_request(sim, id) : nullptr;
+        if (node != nullptr) {
             *sent = sim->now;
             assert_true(run.writes_count < WRITES_MAX);
             struct write *write = &run.writes[run.writes_count++];
@@ -213,7 +213,7 @@ static void judge_silence(raft_time from, raft_time to)
 
     enum excuse excuse = find_excuse(from, to);
     counts.silences[excuse]++;
-    if (excuse == EXCUSE_NONE || getenv("SEED") != NULL) {
+    if (excuse == EXCUSE_NONE || getenv("SEED") != nullptr) {
         print_error("seed %" PRIu64 ": silence from %" PRIu64 " to %" PRIu64 " ms, excuse %d\n",
                     run.seed, ms_of(from), ms_of(to), excuse);
     }
@@ -235,7 +235,7 @@ static void judge_outage(const struct raft_outage *outage)
     counts.outages++;
     counts.with_one_ack += acks == 1;
     counts.false_outages += acks > 1;
-    if (acks > 0 || getenv("SEED") != NULL) {
+    if (acks > 0 || getenv("SEED") != nullptr) {
         char text[RAFT_OUTAGE_TEXT];
         raft_outage_describe(outage, text);
         print_error("seed %" PRIu64 ": %zu acks in the outage from %" PRIu64 " to %" PRIu64
@@ -284,7 +284,7 @@ static void check_seed(uint64_t seed)
     raft_player_observe(player, &observer);
     run = (struct run){.seed = seed, .timeline.reading.is_complete = true};
     play(player);
-    if (raft_player_failure(player) != NULL) {
+    if (raft_player_failure(player) != nullptr) {
         fail_msg("seed %" PRIu64 ": %s", seed, raft_player_failure(player));
     }
 
@@ -323,5 +323,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_outages_are_those_of_a_steady_client),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

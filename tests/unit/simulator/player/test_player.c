@@ -30,7 +30,7 @@ static struct raft_player *open_story(const char *story)
 {
     char message[400];
     struct raft_player *player = raft_player_open(story, message, sizeof message);
-    if (player == NULL || message[0] != '\0') {
+    if (player == nullptr || message[0] != '\0') {
         fail_msg("%s", message);
     }
     return player;
@@ -39,14 +39,14 @@ static struct raft_player *open_story(const char *story)
 static uint64_t hash_of(struct raft_player *player)
 {
     struct raft_sim *sim = raft_player_world(player);
-    return sim != NULL ? raft_sim_hash(sim) : 0;
+    return sim != nullptr ? raft_sim_hash(sim) : 0;
 }
 
 /* The saved story ends with an expectation of the hash. */
 static void check_saved(const struct raft_player *player, const char *name)
 {
-    char *text = NULL;
-    char *copy = NULL;
+    char *text = nullptr;
+    char *copy = nullptr;
     size_t bytes = 0;
     char message[400] = "";
     FILE *out = open_memstream(&text, &bytes);
@@ -57,7 +57,7 @@ static void check_saved(const struct raft_player *player, const char *name)
     assert_non_null(out);
     const char *failure = raft_player_failure(player); /* the story ends with it too */
     if (!raft_story_play(text, out, message, sizeof message) &&
-        (failure == NULL || strstr(message, failure) == NULL)) {
+        (failure == nullptr || strstr(message, failure) == nullptr)) {
         fail_msg("%s: %s\n%s", name, message, text);
     }
     assert_int_equal(fclose(out), 0);
@@ -269,7 +269,7 @@ static void choose_command(struct raft_player *player, struct raft_random *rando
         break;
     case 7:
         raft_player_wake(player);
-        (void)snprintf(text, bytes, raft_player_hit(player) != NULL ? "thaw" : "freeze n%u", id);
+        (void)snprintf(text, bytes, raft_player_hit(player) != nullptr ? "thaw" : "freeze n%u", id);
         break;
     default:
         (void)snprintf(text, bytes, "%s m%llu", fates[id % 3], (unsigned long long)number);
@@ -303,7 +303,7 @@ static void act(struct raft_player *player, struct raft_random *random)
         (void)raft_player_go(player, position + raft_random_below(random, 300));
         break;
     default:
-        if (raft_player_world(player) != NULL) {
+        if (raft_player_world(player) != nullptr) {
             choose_command(player, random, text, sizeof text);
             (void)raft_player_do(player, text, message, sizeof message); /* It may be refused. */
         }
@@ -368,8 +368,8 @@ static void every_story_of_the_project_can_be_played(void **state)
     int played = 0;
     DIR *stories = opendir(folder);
     assert_non_null(stories);
-    for (struct dirent *entry = readdir(stories); entry != NULL; entry = readdir(stories)) {
-        if (strstr(entry->d_name, ".story") != NULL) {
+    for (struct dirent *entry = readdir(stories); entry != nullptr; entry = readdir(stories)) {
+        if (strstr(entry->d_name, ".story") != nullptr) {
             play_file(folder, entry->d_name);
             played++;
         }
@@ -410,7 +410,7 @@ static void a_failed_search_leaves_no_marks(void **state)
     char message[200];
     struct raft_player *player = open_story("nodes 3 T=5s beat=1s\nstart all\n");
     raft_player_begin(player);
-    assert_false(raft_player_find(player, is_never, NULL));
+    assert_false(raft_player_find(player, is_never, nullptr));
     assert_true(raft_player_do(player, "link loss=5% dup=5%", message, sizeof message));
     assert_non_null(strstr(message, "no link was specified"));
     assert_true(raft_player_do(player, "isolate all", message, sizeof message));
@@ -423,7 +423,7 @@ static void a_failed_search_leaves_no_marks(void **state)
 
 static void a_typed_word_keeps_its_characters(void **state)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     (void)state;
     struct sim_line line = {.player = open_story(three), .out = open_memstream(&text, &bytes)};
@@ -452,5 +452,5 @@ int main(void)
         cmocka_unit_test(a_failed_search_leaves_no_marks),
         cmocka_unit_test(a_typed_word_keeps_its_characters),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

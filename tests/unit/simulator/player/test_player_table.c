@@ -231,5 +231,5 @@ int main(void)
         cmocka_unit_test(each_change_has_one_event),
         cmocka_unit_test(each_line_of_the_dashboard_has_its_answer),
     };
-    return cmocka_run_group_tests(tests, NULL, close_player);
+    return cmocka_run_group_tests(tests, nullptr, close_player);
 }

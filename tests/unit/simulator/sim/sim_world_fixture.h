@@ -42,7 +42,7 @@ static inline void create(void)
 static inline void run_for(raft_time time)
 {
     raft_sim_run(sim, raft_sim_now(sim) + time);
-    if (raft_sim_failure(sim) != NULL) {
+    if (raft_sim_failure(sim) != nullptr) {
         fail_msg("%s", raft_sim_failure(sim));
     }
 }

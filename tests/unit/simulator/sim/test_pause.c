@@ -302,5 +302,5 @@ int main(void)
         cmocka_unit_test(a_server_is_made_anew_with_or_without_its_store),
         cmocka_unit_test(one_input_at_a_time_until_a_command_is_committed),
     };
-    return cmocka_run_group_tests_name("sim: freeze and thaw", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim: freeze and thaw", tests, nullptr, nullptr);
 }

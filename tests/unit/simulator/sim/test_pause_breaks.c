@@ -10,7 +10,7 @@
 static uint64_t stop_at(struct raft_sim *sim, const char *at, const char *type)
 {
     uint64_t number =
-        raft_sim_break(sim, &(struct raft_sim_break){.at = at, .type = type}, NULL, 0);
+        raft_sim_break(sim, &(struct raft_sim_break){.at = at, .type = type}, nullptr, 0);
     assert_int_not_equal(number, 0);
     return number;
 }
@@ -30,7 +30,7 @@ static void the_cluster_stops_when_a_leader_is_elected(void **state)
 {
     (void)state;
     struct raft_sim *sim = raft_sim_begin(3);
-    uint64_t number = stop_at(sim, "role=leader", NULL);
+    uint64_t number = stop_at(sim, "role=leader", nullptr);
     assert_int_equal(raft_sim_elect(sim), 0); /* It returns at the breakpoint. */
     const struct raft_hit *hit = raft_sim_hit(sim);
     assert_non_null(hit);
@@ -56,8 +56,8 @@ static void a_breakpoint_stops_until_it_is_removed(void **state)
 {
     (void)state;
     struct raft_sim *sim = raft_sim_begin(3);
-    uint64_t number = stop_at(sim, "role=candidate", NULL);
-    (void)stop_at(sim, "substate=voting", NULL);
+    uint64_t number = stop_at(sim, "role=candidate", nullptr);
+    (void)stop_at(sim, "substate=voting", nullptr);
     (void)stop_at(sim, "before-send", "vote");
     raft_id first = await_hit(sim)->moment.node;
     raft_sim_thaw(sim, RAFT_SIM_ALL);
@@ -87,7 +87,7 @@ static void every_substate_of_an_election_stops_the_cluster(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct raft_sim *sim = raft_sim_begin(3);
-        (void)stop_at(sim, cases[i].at, NULL);
+        (void)stop_at(sim, cases[i].at, nullptr);
         const struct raft_hit *hit = await_hit(sim);
         assert_int_equal(hit->moment.point, RAFT_POINT_SUBSTATE);
         assert_int_equal(hit->moment.value, cases[i].substate);
@@ -111,7 +111,7 @@ static bool look(void *context, const struct raft_hit *hit, struct raft_message 
     struct log *log = context;
     log->calls++;
     log->points[hit->moment.point]++;
-    if (message != NULL && log->term != 0) {
+    if (message != nullptr && log->term != 0) {
         message->term = log->term;
     }
     return !log->loses;
@@ -121,7 +121,7 @@ static void look_at(struct raft_sim *sim, const char *at, const char *type, stru
 {
     struct raft_sim_break one = {
         .at = at, .type = type, .then = "mark", .look = look, .context = log};
-    assert_int_not_equal(raft_sim_break(sim, &one, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &one, nullptr, 0), 0);
 }
 
 static void a_function_is_called_at_each_of_the_four_points_of_a_message(void **state)
@@ -188,7 +188,7 @@ static void a_function_changes_a_message(void **state)
                                  .count = 1,
                                  .look = look,
                                  .context = &log};
-    assert_int_not_equal(raft_sim_break(sim, &one, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &one, nullptr, 0), 0);
     raft_sim_run(sim, raft_sim_now(sim) + SECOND);
     assert_int_equal(log.calls, 1);
     assert_true(status_of(sim, leader).core.term >= 50);
@@ -203,7 +203,7 @@ static void the_function_of_a_stop_is_called_once(void **state)
     struct log log = {.calls = 0};
     struct raft_sim *sim = raft_sim_begin(3);
     struct raft_sim_break one = {.at = "role=leader", .look = look, .context = &log};
-    assert_int_not_equal(raft_sim_break(sim, &one, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &one, nullptr, 0), 0);
     (void)await_hit(sim);
     assert_int_equal(log.calls, 1);
     raft_sim_thaw(sim, RAFT_SIM_ALL);
@@ -222,10 +222,10 @@ static void heartbeats_are_sent_and_not_processed(void **state)
     struct raft_sim *sim = raft_sim_begin(5);
     raft_id leader = raft_sim_elect(sim);
     struct raft_sim_break sent = {.at = "after-send", .type = "heartbeat", .skip = 3, .count = 1};
-    assert_int_not_equal(raft_sim_break(sim, &sent, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &sent, nullptr, 0), 0);
     assert_int_equal(await_hit(sim)->moment.node, leader);
     struct raft_sim_break arrived = {.at = "before-process", .type = "heartbeat", .count = 4};
-    assert_int_not_equal(raft_sim_break(sim, &arrived, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &arrived, nullptr, 0), 0);
     uint64_t followers = 0;
     for (int i = 0; i < 4; i++) {
         raft_sim_thaw(sim, RAFT_SIM_ALL);
@@ -323,7 +323,7 @@ static void a_wrong_breakpoint_is_refused_with_the_word_that_is_wrong(void **sta
         struct raft_sim_break one;
         const char *word;
     } wrongs[] = {
-        {{.at = NULL}, "missing"},
+        {{.at = nullptr}, "missing"},
         {{.at = "before-lunch"}, "before-lunch"},
         {{.at = "role=boss"}, "boss"},
         {{.at = "before-send", .type = "letter"}, "letter"},
@@ -336,10 +336,10 @@ static void a_wrong_breakpoint_is_refused_with_the_word_that_is_wrong(void **sta
     for (size_t i = 0; i < sizeof wrongs / sizeof wrongs[0]; i++) {
         char message[300] = "";
         assert_int_equal(raft_sim_break(sim, &wrongs[i].one, message, sizeof message), 0);
-        if (strstr(message, wrongs[i].word) == NULL) {
+        if (strstr(message, wrongs[i].word) == nullptr) {
             fail_msg("%s is not in: %s", wrongs[i].word, message);
         }
-        assert_int_equal(raft_sim_break(sim, &wrongs[i].one, NULL, 0), 0);
+        assert_int_equal(raft_sim_break(sim, &wrongs[i].one, nullptr, 0), 0);
     }
     assert_int_equal(raft_sim_unbreak(sim, 0), 0);
     finish(&sim);
@@ -361,5 +361,5 @@ int main(void)
         cmocka_unit_test(the_term_of_a_follower_is_raised_while_an_append_is_on_its_way),
         cmocka_unit_test(a_wrong_breakpoint_is_refused_with_the_word_that_is_wrong),
     };
-    return cmocka_run_group_tests_name("sim: breakpoints", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim: breakpoints", tests, nullptr, nullptr);
 }

@@ -41,7 +41,7 @@ static void add_break(struct raft_sim *sim, struct raft_random *random)
         one.then =
             message_actions[draw(random, sizeof message_actions / sizeof message_actions[0])];
     }
-    if (raft_sim_break(sim, &one, NULL, 0) == 0) { /* There are too many. */
+    if (raft_sim_break(sim, &one, nullptr, 0) == 0) { /* There are too many. */
         assert_in_range(raft_sim_unbreak(sim, 0), 1, RAFT_BREAKS_MAX);
     }
 }
@@ -62,7 +62,7 @@ static void act(struct raft_sim *sim, struct raft_random *random)
         break;
     case 4:
         for (uint64_t i = draw(random, 20); i > 0; i--) {
-            (void)raft_sim_input(sim, draw(random, 2) == 0 ? RAFT_SIM_ALL : id, NULL, 0);
+            (void)raft_sim_input(sim, draw(random, 2) == 0 ? RAFT_SIM_ALL : id, nullptr, 0);
         }
         break;
     case 5:
@@ -80,9 +80,9 @@ static void act(struct raft_sim *sim, struct raft_random *random)
         break;
     case 8:
         if (draw(random, 2) == 0) {
-            (void)raft_sim_timer_pause(sim, id, NULL);
+            (void)raft_sim_timer_pause(sim, id, nullptr);
         } else {
-            (void)raft_sim_timer_resume(sim, id, NULL);
+            (void)raft_sim_timer_resume(sim, id, nullptr);
         }
         break;
     default:
@@ -111,12 +111,12 @@ static void all_nodes_agree_after_stops_at_any_moment(void **state)
         for (raft_id id = 1; id <= NODES; id++) {
             raft_sim_resume(sim, id);
             raft_sim_start(sim, id);
-            assert_true(raft_sim_timer_resume(sim, id, NULL));
+            assert_true(raft_sim_timer_resume(sim, id, nullptr));
         }
         raft_sim_run(sim, raft_sim_now(sim) + 5 * SECOND);
-        if (raft_sim_failure(sim) != NULL || !raft_sim_is_converged(sim)) {
+        if (raft_sim_failure(sim) != nullptr || !raft_sim_is_converged(sim)) {
             fail_msg("seed %u: %s", (unsigned)seed,
-                     raft_sim_failure(sim) != NULL ? raft_sim_failure(sim) : "not converged");
+                     raft_sim_failure(sim) != nullptr ? raft_sim_failure(sim) : "not converged");
         }
         raft_sim_destroy(&sim);
     }
@@ -127,5 +127,5 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_nodes_agree_after_stops_at_any_moment),
     };
-    return cmocka_run_group_tests_name("sim: stops at random", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim: stops at random", tests, nullptr, nullptr);
 }

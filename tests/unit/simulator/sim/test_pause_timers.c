@@ -6,7 +6,7 @@
 
 #include "unit/simulator/sim/pause_fixture.h"
 
-/* Returns a running timer; its name is NULL if it does not run. */
+/* Returns a running timer; its name is nullptr if it does not run. */
 static struct raft_sim_timer find(struct raft_sim *sim, raft_id id, const char *name)
 {
     struct raft_sim_timer list[RAFT_TIMER_COUNT];
@@ -16,7 +16,7 @@ static struct raft_sim_timer find(struct raft_sim *sim, raft_id id, const char *
             return list[i];
         }
     }
-    return (struct raft_sim_timer){.name = NULL};
+    return (struct raft_sim_timer){.name = nullptr};
 }
 
 static bool refuse(void *context, const struct raft_hit *hit, struct raft_message *message)
@@ -37,7 +37,7 @@ static void each_role_has_its_timers(void **state)
     assert_string_equal(list[0].name, "election");
     assert_false(list[0].is_paused);
     struct raft_sim_break one = {.at = "substate=voting"};
-    assert_int_not_equal(raft_sim_break(sim, &one, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &one, nullptr, 0), 0);
     assert_int_equal(raft_sim_elect(sim), 0);
     raft_id candidate = raft_sim_hit(sim)->moment.node;
     assert_int_equal(raft_sim_timers(sim, candidate, list), 2);
@@ -117,12 +117,12 @@ static void no_node_does_anything_while_all_timers_are_paused(void **state)
     (void)state;
     struct raft_sim *sim = raft_sim_begin(3);
     for (raft_id id = 1; id <= 3; id++) {
-        assert_true(raft_sim_timer_pause(sim, id, NULL));
+        assert_true(raft_sim_timer_pause(sim, id, nullptr));
     }
     raft_sim_run(sim, 10 * SECOND);
     for (raft_id id = 1; id <= 3; id++) {
         assert_true(status_of(sim, id).core.term == 0);
-        assert_true(raft_sim_timer_resume(sim, id, NULL));
+        assert_true(raft_sim_timer_resume(sim, id, nullptr));
     }
     assert_int_not_equal(raft_sim_elect(sim), 0);
     finish(&sim);
@@ -159,7 +159,7 @@ static void a_timer_goes_on_whatever_a_function_returns(void **state)
     raft_id leader = raft_sim_elect(sim);
     raft_term term = status_of(sim, leader).core.term;
     struct raft_sim_break one = {.at = "timer", .then = "mark", .look = refuse, .context = &calls};
-    assert_int_not_equal(raft_sim_break(sim, &one, NULL, 0), 0);
+    assert_int_not_equal(raft_sim_break(sim, &one, nullptr, 0), 0);
     assert_true(raft_sim_timer_pause(sim, leader, "heartbeat"));
     assert_true(raft_sim_timer_pause(sim, leader, "heartbeat"));
     assert_true(raft_sim_timer_resume(sim, leader, "heartbeat"));
@@ -192,5 +192,5 @@ int main(void)
         cmocka_unit_test(a_timer_goes_on_whatever_a_function_returns),
         cmocka_unit_test(an_unknown_timer_is_refused),
     };
-    return cmocka_run_group_tests_name("sim: timers", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim: timers", tests, nullptr, nullptr);
 }

@@ -168,5 +168,5 @@ int main(void)
         cmocka_unit_test(only_the_leader_changes_a_bank),
         cmocka_unit_test(an_app_is_told_the_leader_and_the_term),
     };
-    return cmocka_run_group_tests_name("sim_bank", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim_bank", tests, nullptr, nullptr);
 }

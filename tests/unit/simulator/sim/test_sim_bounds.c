@@ -132,7 +132,7 @@ static void a_node_that_cannot_start_is_named(void **state)
     (void)state;
     raft_sim_options_init(&options, 3, 1);
     struct raft_sim *sim = raft_sim_create(&options);
-    raft_sim_past(sim, 1, &disk, NULL, 0);
+    raft_sim_past(sim, 1, &disk, nullptr, 0);
     raft_sim_force(sim, 1, RAFT_ROLE_LEADER, &peer, 1);
     raft_sim_start(sim, 1);
     raft_sim_start(sim, 2);
@@ -156,5 +156,5 @@ int main(void)
         cmocka_unit_test(one_packet_more_is_a_storm),
         cmocka_unit_test(packets_are_counted_again_in_each_interval),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -108,7 +108,7 @@ static void a_recording_is_read_from_its_file(void **state)
     (void)state;
     struct raft_sim_recording recording = {0};
     struct raft_sim_recording back = {0};
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     char message[200] = "";
     record_some(&recording);
@@ -182,5 +182,5 @@ int main(void)
         cmocka_unit_test(another_version_keeps_its_seed_and_note),
         cmocka_unit_test(a_wrong_file_is_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -114,7 +114,7 @@ static bool run_world(uint64_t seed, bool tell, bool *leads)
     for (raft_id id = 1; id <= NODES; id++) {
         raft_sim_start(sim, id);
     }
-    while (raft_sim_failure(sim) == NULL && raft_sim_now(sim) < 60 * (raft_time)SECOND) {
+    while (raft_sim_failure(sim) == nullptr && raft_sim_now(sim) < 60 * (raft_time)SECOND) {
         if (raft_sim_leader(sim) != 0) {
             *leads = raft_sim_leader(sim) == plan.node;
             raft_sim_propose(sim, raft_sim_leader(sim), "v");
@@ -123,9 +123,9 @@ static bool run_world(uint64_t seed, bool tell, bool *leads)
     }
     const char *failure = raft_sim_failure(sim);
     (void)snprintf(expected, sizeof expected, "n%u's state differs", plan.node);
-    bool good = failure != NULL && strstr(failure, expected) != NULL;
-    const char *reason = failure != NULL ? failure : "no node has found it";
-    (void)judge_seed(good ? NULL : reason);
+    bool good = failure != nullptr && strstr(failure, expected) != nullptr;
+    const char *reason = failure != nullptr ? failure : "no node has found it";
+    (void)judge_seed(good ? nullptr : reason);
     raft_sim_destroy(&sim);
     return good;
 }
@@ -250,5 +250,5 @@ int main(void)
         cmocka_unit_test(after_an_edit_a_node_that_differs_works_as_before),
     };
     (void)raft_assert_set_hook(fail_assert);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

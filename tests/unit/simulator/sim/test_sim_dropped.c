@@ -167,5 +167,5 @@ int main(void)
         cmocka_unit_test(after_a_demotion_two_voters_survive_a_lost_disk),
         cmocka_unit_test_setup(an_open_demotion_and_a_lost_disk_lose_no_write, begin),
     };
-    return cmocka_run_group_tests(tests, NULL, destroy);
+    return cmocka_run_group_tests(tests, nullptr, destroy);
 }

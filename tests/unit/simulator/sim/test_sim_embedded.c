@@ -31,7 +31,7 @@ static void apply(void *context, uint64_t index, const void *command, size_t byt
 
 static void snapshot(void *context, struct raftctl_output *image)
 {
-    query(context, NULL, 0, image);
+    query(context, nullptr, 0, image);
 }
 
 static int restore(void *context, const void *image, size_t bytes)
@@ -89,5 +89,5 @@ int main(void)
         cmocka_unit_test(a_programs_app_keeps_its_state_through_a_crash),
         cmocka_unit_test(an_incomplete_configuration_makes_no_app),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -169,5 +169,5 @@ int main(void)
         cmocka_unit_test(an_emptied_node_elects_no_node_from_before_the_founding),
         cmocka_unit_test(a_node_that_is_removed_while_it_heals_is_no_loss),
     };
-    return cmocka_run_group_tests(tests, NULL, destroy);
+    return cmocka_run_group_tests(tests, nullptr, destroy);
 }

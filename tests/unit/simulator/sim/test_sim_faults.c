@@ -92,7 +92,7 @@ struct wanted {
 static void look_for(void *context, const char *line)
 {
     struct wanted *wanted = context;
-    wanted->is_seen |= strstr(line, wanted->text) != NULL;
+    wanted->is_seen |= strstr(line, wanted->text) != nullptr;
 }
 
 static struct raft_sim *start(uint64_t seed, enum raft_sim_founding founding, struct wanted *wanted)
@@ -142,7 +142,7 @@ static void each_fault_happens_and_the_cluster_recovers(void **state)
             raft_sim_clients_rest(sim, true);
             raft_sim_run(sim, 6 * SECOND);
             raft_sim_demand(sim, with_disk);
-            if (raft_sim_failure(sim) != NULL) {
+            if (raft_sim_failure(sim) != nullptr) {
                 fail_msg("row %zu, seed %u: %s", i, (unsigned)seed, raft_sim_failure(sim));
             }
             raft_sim_destroy(&sim);
@@ -155,7 +155,7 @@ static void each_fault_happens_and_the_cluster_recovers(void **state)
 static void an_older_copy_has_the_older_log_and_no_vote(void **state)
 {
     struct wanted wanted = {"exact copy", true};
-    struct raft_sim *sim = NULL;
+    struct raft_sim *sim = nullptr;
     raft_id id = 0;
     (void)state;
     for (uint64_t seed = 1; seed <= 40 && wanted.is_seen; seed++) {
@@ -168,7 +168,7 @@ static void an_older_copy_has_the_older_log_and_no_vote(void **state)
         raft_sim_inject_copy(sim, id);
         raft_sim_propose(sim, leader, "a");
         raft_sim_run(sim, SECOND);
-        assert_true(wanted.is_seen || raft_sim_entry(sim, id, 2) != NULL);
+        assert_true(wanted.is_seen || raft_sim_entry(sim, id, 2) != nullptr);
         raft_sim_inject_copy(sim, id);
     }
     const struct raft_audit_disk *facts = &raft_sim_process(sim, id)->facts->disk;
@@ -310,5 +310,5 @@ int main(void)
         cmocka_unit_test(the_next_event_is_described),
         cmocka_unit_test(a_seed_gives_the_same_world_as_ever),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

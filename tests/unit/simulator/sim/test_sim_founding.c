@@ -280,5 +280,5 @@ int main(void)
         cmocka_unit_test(an_older_cluster_is_not_founded_while_a_member_is_behind),
         cmocka_unit_test(a_learner_notices_that_its_leader_is_silent),
     };
-    return cmocka_run_group_tests(tests, NULL, destroy);
+    return cmocka_run_group_tests(tests, nullptr, destroy);
 }

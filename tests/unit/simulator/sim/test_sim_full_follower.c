@@ -38,7 +38,7 @@ static uint64_t draw(struct world *world, uint64_t bound)
 static void update_space(struct world *world)
 {
     struct raft_node *node = raft_sim_node_for_request(world->sim, world->small);
-    if (node == NULL || !world->has_reserve) {
+    if (node == nullptr || !world->has_reserve) {
         return;
     }
 
@@ -62,7 +62,7 @@ static void run_for(struct world *world, raft_time time)
     raft_time end = raft_sim_now(world->sim) + time;
     do {
         update_space(world);
-    } while (raft_sim_step(world->sim, end) && raft_sim_failure(world->sim) == NULL);
+    } while (raft_sim_step(world->sim, end) && raft_sim_failure(world->sim) == nullptr);
     assert_null(raft_sim_failure(world->sim));
 }
 
@@ -104,9 +104,9 @@ static void disturb(struct world *world)
     raft_index index;
 
     uint64_t kind = draw(world, 12);
-    if (kind == 0 && raft_sim_node(sim, world->small) == NULL) {
+    if (kind == 0 && raft_sim_node(sim, world->small) == nullptr) {
         start_small(world);
-    } else if (kind <= 1 && raft_sim_node(sim, world->small) != NULL) {
+    } else if (kind <= 1 && raft_sim_node(sim, world->small) != nullptr) {
         raft_sim_crash(sim, world->small, 0);
     } else if (kind == 2 || kind == 3) {
         raft_id id = kind == 2 && leader != 0 ? leader : other;
@@ -135,7 +135,7 @@ static uint64_t begin_world(struct world *world, uint64_t seed, bool has_reserve
     raft_sim_options_init(&options, world->small, seed);
     options.snapshot_every = draw(world, 2) == 0 ? 10000 : 5 + (uint32_t)draw(world, 50);
     options.snapshot_trailing = draw(world, 2) == 0 ? 1000 : (uint32_t)draw(world, 20);
-    begin_seed(seed, getenv("SEED") != NULL, &options);
+    begin_seed(seed, getenv("SEED") != nullptr, &options);
     world->sim = raft_sim_create(&options);
     struct raft_sim_disk *disk = &raft_sim_process(world->sim, world->small)->disk;
     disk->image_bytes_max = world->capacity + IMAGE_HEAD_BYTES;
@@ -180,7 +180,7 @@ static void fill_and_delete(bool has_reserve)
             disturb(&world);
         }
 
-        if (raft_sim_node(world.sim, world.small) == NULL) {
+        if (raft_sim_node(world.sim, world.small) == nullptr) {
             start_small(&world);
         }
         run_for(&world, 30 * T);
@@ -257,5 +257,5 @@ int main(void)
         cmocka_unit_test(a_follower_catches_up_if_the_deletion_is_among_its_waiting_writes),
         cmocka_unit_test(a_follower_that_stays_full_causes_few_snapshots),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -67,7 +67,7 @@ static const char *list_faults(raft_id id)
     static char text[20];
     const struct raft_sim_process *process = raft_sim_process(sim, id);
     const struct raft_sim_disk *disk = &process->disk;
-    const bool has[] = {process->node == NULL,
+    const bool has[] = {process->node == nullptr,
                         process->gone,
                         process->paused,
                         process->clock.stopped,
@@ -143,7 +143,7 @@ static void lost_disks_always_leave_a_quorum(void **state)
         for (raft_id id = 1; id <= options.nodes; id++) {
             raft_sim_crash(sim, id, 0);
             raft_sim_start(sim, id);
-            assert_int_equal(raft_sim_node(sim, id) == NULL, gone >> (id - 1) & 1);
+            assert_int_equal(raft_sim_node(sim, id) == nullptr, gone >> (id - 1) & 1);
         }
     }
 }
@@ -310,5 +310,5 @@ int main(void)
         TEST(members_change_in_each_way_but_keep_a_quorum_of_disks),
         TEST(a_schism_cuts_the_leader_off_and_changes_one_voter),
     };
-    return cmocka_run_group_tests(tests, reset, NULL);
+    return cmocka_run_group_tests(tests, reset, nullptr);
 }

@@ -45,7 +45,7 @@ static void choose_options(struct raft_random *random, uint64_t seed,
 /* One node after the other crashes, at an effect that no one chose, and comes back soon or late. */
 static void crash_often(struct raft_sim *sim, struct raft_random *random)
 {
-    for (int i = 0; i < CRASHES && raft_sim_failure(sim) == NULL; i++) {
+    for (int i = 0; i < CRASHES && raft_sim_failure(sim) == nullptr; i++) {
         raft_id id = 1 + (raft_id)raft_random_below(random, NODES);
         raft_sim_crash_in(sim, id, 1 + (uint32_t)raft_random_below(random, 50));
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 10);
@@ -132,7 +132,7 @@ static void lose_entries(struct raft_sim *sim, struct raft_random *random, struc
     }
     do {
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 2);
-    } while (raft_sim_failure(sim) == NULL && raft_sim_repairing(sim) != 0);
+    } while (raft_sim_failure(sim) == nullptr && raft_sim_repairing(sim) != 0);
 }
 
 /* The app asserts that no command runs twice, and that it has each result that the node wants. The
@@ -161,7 +161,7 @@ static void a_state_that_is_ahead_of_a_damaged_log_is_kept(void **state)
         }
         raft_sim_start_workload(sim, &workload);
         raft_sim_run(sim, SECOND);
-        for (int i = 0; i < CRASHES / 2 && raft_sim_failure(sim) == NULL; i++) {
+        for (int i = 0; i < CRASHES / 2 && raft_sim_failure(sim) == nullptr; i++) {
             lose_entries(sim, &random, &world, &ahead);
         }
         assert_true(judge_seed(raft_sim_failure(sim)));
@@ -224,5 +224,5 @@ int main(void)
         cmocka_unit_test(an_app_without_a_digest_is_not_compared),
     };
     (void)raft_assert_set_hook(fail_assert);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

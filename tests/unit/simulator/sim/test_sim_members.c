@@ -176,11 +176,11 @@ static const char *calm_down(struct raft_sim *sim)
     bool whole = false;
 
     raft_sim_calm(sim);
-    while (raft_sim_failure(sim) == NULL && !whole && raft_sim_now(sim) < end) {
+    while (raft_sim_failure(sim) == nullptr && !whole && raft_sim_now(sim) < end) {
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 10);
         whole = is_whole(sim);
     }
-    if (raft_sim_failure(sim) == NULL && !whole) {
+    if (raft_sim_failure(sim) == nullptr && !whole) {
         return "liveness: after all faults ended, not all nodes are voters with equal logs";
     }
     return raft_sim_failure(sim);
@@ -195,7 +195,7 @@ static const char *compare_places(struct raft_sim *sim, uint64_t *known)
         raft_sim_crash(sim, id, UINT32_MAX);
         raft_sim_start(sim, id);
     }
-    return are_equal && have_equal_places(sim, known) ? NULL : "the nodes know different places";
+    return are_equal && have_equal_places(sim, known) ? nullptr : "the nodes know different places";
 }
 
 static bool run_world(uint64_t seed, bool tell, struct totals *totals)
@@ -216,12 +216,12 @@ static bool run_world(uint64_t seed, bool tell, struct totals *totals)
         raft_sim_start(sim, id);
     }
     raft_sim_start_workload(sim, &workload);
-    while (raft_sim_failure(sim) == NULL && raft_sim_now(sim) < (raft_time)TROUBLE_S * SECOND) {
+    while (raft_sim_failure(sim) == nullptr && raft_sim_now(sim) < (raft_time)TROUBLE_S * SECOND) {
         totals->changes += ask_for_change(sim, &random);
         raft_sim_run(sim, raft_sim_now(sim) + raft_random_below(&random, 300 * MS));
     }
-    wrong = raft_sim_failure(sim) == NULL ? calm_down(sim) : raft_sim_failure(sim);
-    if (wrong == NULL) {
+    wrong = raft_sim_failure(sim) == nullptr ? calm_down(sim) : raft_sim_failure(sim);
+    if (wrong == nullptr) {
         wrong = compare_places(sim, &totals->places);
     }
     bool good = judge_seed(wrong);
@@ -252,5 +252,5 @@ int main(void)
     };
 
     (void)raft_assert_set_hook(fail_assert);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static uint32_t tell(struct raft_sim_trial trial, const struct raft_sim_recordin
 {
     uint32_t lines = 0;
     trial.replay = recording;
-    trial.record = NULL;
+    trial.record = nullptr;
     trial.topics = RAFT_SIM_MINIMISE_TOPICS;
     trial.line = count_line;
     trial.line_context = &lines;
@@ -114,5 +114,5 @@ static void a_minimised_story_is_short(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_minimised_story_is_short)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -95,7 +95,7 @@ static void choose_figure8(uint64_t seed, struct raft_sim_options *options,
     }
 }
 
-/* Ends all faults and checks that the cluster recovers; returns the error, or NULL. */
+/* Ends all faults and checks that the cluster recovers; returns the error, or nullptr. */
 static const char *calm_down(struct raft_sim *sim)
 {
     raft_time end = raft_sim_now(sim) + (raft_time)CALM_S * SECOND;
@@ -104,9 +104,9 @@ static const char *calm_down(struct raft_sim *sim)
     raft_sim_calm(sim);
     do {
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 2);
-    } while (raft_sim_failure(sim) == NULL && !raft_sim_is_converged(sim) &&
+    } while (raft_sim_failure(sim) == nullptr && !raft_sim_is_converged(sim) &&
              raft_sim_now(sim) < end);
-    if (raft_sim_failure(sim) != NULL) {
+    if (raft_sim_failure(sim) != nullptr) {
         return raft_sim_failure(sim);
     }
     if (!raft_sim_is_converged(sim)) {
@@ -116,7 +116,7 @@ static const char *calm_down(struct raft_sim *sim)
     raft_sim_propose(sim, raft_sim_leader(sim), "last");
     raft_sim_run(sim, raft_sim_now(sim) + SECOND);
     raft_sim_counts(sim, &after);
-    if (raft_sim_failure(sim) == NULL && after.committed <= before.committed) {
+    if (raft_sim_failure(sim) == nullptr && after.committed <= before.committed) {
         return "liveness: the cluster does not commit after all faults ended";
     }
     return raft_sim_failure(sim);
@@ -137,7 +137,7 @@ static bool run_world(uint64_t seed, bool tell, uint64_t *hash, struct raft_sim_
     raft_sim_start_workload(sim, &workload);
     raft_sim_run(sim, (raft_time)TROUBLE_S * SECOND);
     const char *wrong = raft_sim_failure(sim);
-    if (wrong == NULL) {
+    if (wrong == nullptr) {
         wrong = calm_down(sim);
     }
     bool good = judge_seed(wrong);
@@ -193,5 +193,5 @@ int main(void)
         cmocka_unit_test(the_same_seed_gives_the_same_run),
     };
     (void)raft_assert_set_hook(fail_assert);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

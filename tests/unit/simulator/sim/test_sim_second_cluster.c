@@ -53,7 +53,7 @@ static bool has(const struct cluster *cluster, raft_id id)
 static void run_for(raft_time time)
 {
     raft_sim_run(sim, raft_sim_now(sim) + time);
-    if (raft_sim_failure(sim) != NULL) {
+    if (raft_sim_failure(sim) != nullptr) {
         fail_msg("RAFT_SEED=%llu: %s", seed, raft_sim_failure(sim));
     }
 }
@@ -92,8 +92,8 @@ static void write_some(struct cluster *cluster)
 
 static bool holds(const struct raft_entry *entry, const struct cluster *cluster)
 {
-    return entry != NULL && entry->bytes > 0 &&
-           memmem(entry->data, entry->bytes, cluster->value, strlen(cluster->value)) != NULL;
+    return entry != nullptr && entry->bytes > 0 &&
+           memmem(entry->data, entry->bytes, cluster->value, strlen(cluster->value)) != nullptr;
 }
 
 static void check_logs(const struct cluster *own, const struct cluster *other)
@@ -183,13 +183,13 @@ static void a_second_cluster_does_not_harm_the_first(void **state)
     const char *one = getenv("RAFT_SEED");
     const char *many = getenv("RAFT_SEEDS");
     unsigned long long last = 20;
-    if (one != NULL) {
-        last = strtoull(one, NULL, 10);
-    } else if (many != NULL) {
-        last = strtoull(many, NULL, 10);
+    if (one != nullptr) {
+        last = strtoull(one, nullptr, 10);
+    } else if (many != nullptr) {
+        last = strtoull(many, nullptr, 10);
     }
     (void)state;
-    for (seed = one != NULL ? last : 1; seed <= last; seed++) {
+    for (seed = one != nullptr ? last : 1; seed <= last; seed++) {
         run_seed();
     }
     raft_sim_destroy(&sim);
@@ -198,5 +198,5 @@ static void a_second_cluster_does_not_harm_the_first(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_second_cluster_does_not_harm_the_first)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -59,11 +59,11 @@ static bool stop_and_restart(struct raft_sim *sim, raft_id id)
     raft_sim_counts(sim, &counts);
     raft_sim_start(sim, id);
     raft_time end = raft_sim_now(sim) + (raft_time)BACK_S * SECOND;
-    while (raft_sim_failure(sim) == NULL && !has_caught_up(sim, id, counts.committed) &&
+    while (raft_sim_failure(sim) == nullptr && !has_caught_up(sim, id, counts.committed) &&
            raft_sim_now(sim) < end) {
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 10);
     }
-    return raft_sim_failure(sim) == NULL && has_caught_up(sim, id, counts.committed);
+    return raft_sim_failure(sim) == nullptr && has_caught_up(sim, id, counts.committed);
 }
 
 static bool run_world(uint64_t seed, bool tell, struct raft_sim_counts *counts)
@@ -83,7 +83,7 @@ static bool run_world(uint64_t seed, bool tell, struct raft_sim_counts *counts)
         good = stop_and_restart(sim, id);
     }
     const char *wrong = raft_sim_failure(sim);
-    if (wrong == NULL && !good) {
+    if (wrong == nullptr && !good) {
         wrong = "a node does not catch up after its restart";
     }
     good = judge_seed(wrong);
@@ -121,5 +121,5 @@ int main(void)
         cmocka_unit_test(a_node_that_was_down_catches_up_by_snapshot),
     };
     (void)raft_assert_set_hook(fail_assert);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

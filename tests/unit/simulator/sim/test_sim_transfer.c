@@ -110,7 +110,7 @@ static void run_transfer(const struct quality *quality)
     raft_sim_start(sim, away);
     raft_time begin = raft_sim_now(sim);
     raft_time end = begin + (raft_time)quality->seconds * SECOND;
-    while (status_of(sim, away).applied < target && raft_sim_failure(sim) == NULL &&
+    while (status_of(sim, away).applied < target && raft_sim_failure(sim) == nullptr &&
            raft_sim_now(sim) < end) {
         raft_sim_run(sim, raft_sim_now(sim) + 10 * MS);
     }
@@ -156,7 +156,7 @@ static void entries_are_sent_once_over_a_long_link(void **state)
     set_quality(sim, &quality);
     raft_sim_counts(sim, &before);
     raft_sim_start(sim, away);
-    while (status_of(sim, away).applied < before.committed && raft_sim_failure(sim) == NULL) {
+    while (status_of(sim, away).applied < before.committed && raft_sim_failure(sim) == nullptr) {
         raft_sim_run(sim, raft_sim_now(sim) + 10 * MS);
     }
     raft_sim_counts(sim, &after);
@@ -173,5 +173,5 @@ int main(void)
         cmocka_unit_test(a_state_arrives_over_any_link),
         cmocka_unit_test(entries_are_sent_once_over_a_long_link),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

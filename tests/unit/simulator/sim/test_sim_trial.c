@@ -246,8 +246,8 @@ static void the_minimiser_stops_after_its_number_of_runs(void **state)
 
 static void note_healing(void *context, const char *line)
 {
-    if (strstr(line, "] healed: ") != NULL) {
-        raft_text_append(context, 200, "%.0f:%d ", strtod(line + 1, NULL) / 1000,
+    if (strstr(line, "] healed: ") != nullptr) {
+        raft_text_append(context, 200, "%.0f:%d ", strtod(line + 1, nullptr) / 1000,
                          (int)strlen(strrchr(line, ':')) / 3);
     }
 }
@@ -299,7 +299,7 @@ static struct raft_sim_play *create_short_play(raft_time election_timeout)
     }
 
     fail_msg("no world has such an election timeout");
-    return NULL;
+    return nullptr;
 }
 
 /* The trial itself leaves the quorum a sixth of its time, which is about four of these timeouts. */
@@ -353,10 +353,10 @@ static void only_the_checkers_of_a_healed_cluster_give_not_live(void **state)
 {
     unsigned not_live = 0;
     (void)state;
-    for (const struct raft_check *const *check = raft_check_list; *check != NULL; check++) {
+    for (const struct raft_check *const *check = raft_check_list; *check != nullptr; check++) {
         struct raft_sim *sim = raft_sim_begin(1);
         struct raft_sim_result result = {.verdict = RAFT_SIM_OK};
-        bool runs_at_end = (*check)->on[RAFT_ON_DUE] != NULL;
+        bool runs_at_end = (*check)->on[RAFT_ON_DUE] != nullptr;
         raft_sim_trial_judge(sim, &result);
         assert_int_equal(result.verdict, RAFT_SIM_OK);
         raft_sim_fail(sim, *check, "why");
@@ -403,5 +403,5 @@ int main(void)
         cmocka_unit_test(only_the_checkers_of_a_healed_cluster_give_not_live),
         cmocka_unit_test(a_learner_of_the_old_version_is_upgraded_after_the_healing),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -46,7 +46,7 @@ static void the_binary_value_of_a_client_is_shown_by_its_size(void **state)
         run_for(MS);
         for (uint32_t i = list_flights(); i > 0; i--) {
             assert_null(strstr(flights[i - 1].text, "\\x00"));
-            has_size |= strstr(flights[i - 1].text, " bytes)") != NULL;
+            has_size |= strstr(flights[i - 1].text, " bytes)") != nullptr;
         }
     }
     assert_true(has_size);
@@ -173,8 +173,8 @@ static struct raft_packet take_request(void)
     while (raft_sim_queue_at(&sim->queue, place)->kind != RAFT_SIM_EVENT_DATAGRAM) {
         place++;
     }
-    assert_true(
-        raft_sim_datagram_unpack(raft_sim_queue_at(&sim->queue, place)->datagram, &packet, NULL));
+    assert_true(raft_sim_datagram_unpack(raft_sim_queue_at(&sim->queue, place)->datagram, &packet,
+                                         nullptr));
     assert_true(raft_sim_flight_fate(sim, flights[0].number, RAFT_SIM_LOSE));
     return packet;
 }
@@ -247,7 +247,7 @@ static void healed_nodes_must_agree(void **state)
         assert_int_equal(raft_sim_is_settled(sim, set), set == 3);
         sim->audit->without = RAFT_SIM_UNCHECKED; /* The world compares the nodes itself. */
         raft_sim_demand(sim, set);
-        assert_int_equal(raft_sim_failure(sim) == NULL, set == 3);
+        assert_int_equal(raft_sim_failure(sim) == nullptr, set == 3);
     }
     assert_string_equal(raft_sim_failure_check(sim), "liveness");
     elect();
@@ -414,5 +414,5 @@ int main(void)
         TEST(a_minority_begins_with_a_log),
         TEST(each_report_of_a_node_reaches_its_checker),
     };
-    return cmocka_run_group_tests(tests, reset, NULL);
+    return cmocka_run_group_tests(tests, reset, nullptr);
 }

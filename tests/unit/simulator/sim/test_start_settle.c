@@ -120,7 +120,7 @@ static void give_past(struct raft_sim *sim, const struct raft_start_state *start
     raft_sim_past(sim, start->id, &past, terms, (uint32_t)start->entries_count);
     if (start->role == RAFT_START_LEADER || start->role == RAFT_START_CANDIDATE) {
         bool leads = start->role == RAFT_START_LEADER;
-        raft_sim_force(sim, start->id, leads ? RAFT_ROLE_LEADER : RAFT_ROLE_CANDIDATE, NULL, 0);
+        raft_sim_force(sim, start->id, leads ? RAFT_ROLE_LEADER : RAFT_ROLE_CANDIDATE, nullptr, 0);
     }
 }
 
@@ -153,8 +153,9 @@ static void play(uint64_t seed, const char *text)
         raft_sim_run(sim, raft_sim_now(sim) + SECOND / 20);
     }
     raft_sim_run(sim, raft_sim_now(sim) + 2 * SECOND);
-    if (raft_sim_failure(sim) != NULL || !raft_sim_is_converged(sim)) {
-        fail_msg("%s\n%s", text, raft_sim_failure(sim) != NULL ? raft_sim_failure(sim) : "differ");
+    if (raft_sim_failure(sim) != nullptr || !raft_sim_is_converged(sim)) {
+        fail_msg("%s\n%s", text,
+                 raft_sim_failure(sim) != nullptr ? raft_sim_failure(sim) : "differ");
     }
     raft_sim_destroy(&sim);
 }
@@ -189,5 +190,5 @@ int main(void)
         cmocka_unit_test(states_that_raft_cannot_produce_are_refused),
         cmocka_unit_test(accepted_files_end_with_equal_replicas),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -274,7 +274,7 @@ static void stories_have_the_conditions_of_wait(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         char message[512] = "";
-        if (!raft_story_play(texts[i], NULL, message, sizeof message)) {
+        if (!raft_story_play(texts[i], nullptr, message, sizeof message)) {
             fail_msg("story %zu: %s", i, message);
         }
     }
@@ -291,7 +291,7 @@ static void a_line_with_two_readings_gets_a_warning(void **state)
         raft_story_init(&story);
         assert_true(raft_story_play_lines(&story, "nodes 3\nstart all\nelect n1\nrun for 50ms\n"));
         assert_true(raft_story_play_lines(&story, lines[i]));
-        assert_int_equal(strstr(story.warning, "apply to the cluster") != NULL, i == 0);
+        assert_int_equal(strstr(story.warning, "apply to the cluster") != nullptr, i == 0);
         raft_story_finish(&story);
     }
 }
@@ -323,7 +323,7 @@ static void hash_of(const char *line, char hash[17])
     (void)snprintf(story, sizeof story, "%s%s\nrun for 1s\nexpect hash=0", begin, line);
     assert_false(raft_story_play(story, nowhere, message, sizeof message));
     const char *found = strstr(message, ": hash ");
-    if (found == NULL) {
+    if (found == nullptr) {
         fail_msg("%s: %s", line, message);
     } else {
         (void)snprintf(hash, 17, "%.16s", found + 7);
@@ -393,7 +393,7 @@ static void data_is_written_and_read(void **state)
         "put 'a key' 'its value'\nrun for 20ms\nget 'a key'\ncas 'a key' x y\nrun for 20ms\n"
         "del 'a key' --at n1\nrun for 20ms\nget 'a key'\nrun for 20ms\n"
         "member add\nrun until n1 voters=n1,n2,n3,n4\nsnapshot n1 --keep 1\n";
-    char *told = NULL;
+    char *told = nullptr;
     size_t bytes = 0;
     char message[300] = "";
     FILE *out = open_memstream(&told, &bytes);
@@ -443,7 +443,7 @@ static void each_word_of_inject_reaches_the_message(void **state)
                        (int)strcspn(rows[i][0], " "), rows[i][0], rows[i][1]);
         bool good = raft_story_play(story, out, message, sizeof message);
         assert_int_equal(fclose(out), 0);
-        if (!good || strstr(told, line) == NULL) {
+        if (!good || strstr(told, line) == nullptr) {
             fail_msg("%s: %s%s", rows[i][0], message, told);
         }
     }
@@ -493,5 +493,5 @@ int main(void)
         cmocka_unit_test(each_word_of_inject_reaches_the_message),
         cmocka_unit_test(a_story_that_is_too_long_ends),
     };
-    return cmocka_run_group_tests_name("sim_story", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("sim_story", tests, nullptr, nullptr);
 }

@@ -25,7 +25,8 @@ static unsigned play(const char *text, const char *verb, const char *rest, char 
     char story[2000];
     (void)snprintf(story, sizeof story, "%s\n%s %s\n", text, verb, rest);
     message[0] = '\0';
-    return raft_story_play(story, NULL, message, 900) ? 0 : (unsigned)strtoul(message, NULL, 10);
+    return raft_story_play(story, nullptr, message, 900) ? 0
+                                                         : (unsigned)strtoul(message, nullptr, 10);
 }
 
 /* Each row has a story, a condition that is true after it, and a similar one that is false. */
@@ -296,7 +297,7 @@ static void a_failure_says_what_was_seen(void **state)
     char message[900];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (play(rows[i][0], "", "", message) == 0 || strstr(message, rows[i][1]) == NULL) {
+        if (play(rows[i][0], "", "", message) == 0 || strstr(message, rows[i][1]) == nullptr) {
             fail_msg("%s\n-> %s", rows[i][0], message);
         }
     }
@@ -387,7 +388,7 @@ static void a_last_command_without_steps_left_fails_the_story(void **state)
     char message[900];
     (void)state;
     for (size_t i = 0; i < sizeof stories / sizeof stories[0]; i++) {
-        assert_false(raft_story_play_within(stories[i], 0, NULL, message, sizeof message));
+        assert_false(raft_story_play_within(stories[i], 0, nullptr, message, sizeof message));
         assert_string_equal(message, "3: too many events: the story is too long");
     }
 }
@@ -407,5 +408,5 @@ int main(void)
         cmocka_unit_test(waits_and_peers_have_their_exact_effect),
         cmocka_unit_test(a_last_command_without_steps_left_fails_the_story),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -128,7 +128,7 @@ static void the_caller_keeps_the_clock(void **state)
     assert_in_range(raft_virtual_due(cluster, 0), 61 * SECOND, 61 * SECOND + 100000);
     now = 100 * SECOND; /* a jump */
     assert_string_equal(order(""), "awake\n");
-    assert_in_range(strtoull(trace, NULL, 10), 100 * SECOND, 100 * SECOND + 100000);
+    assert_in_range(strtoull(trace, nullptr, 10), 100 * SECOND, 100 * SECOND + 100000);
     raft_virtual_kill(cluster, 0);
     start(0, 1, 0);
     assert_int_equal(raft_virtual_due(cluster, 0), 101 * SECOND);
@@ -306,7 +306,7 @@ int main(int argc, char **argv)
     };
 
     if (argc > 1) {
-        return cmocka_run_group_tests_name(argv[1], runtimes, find_probe, NULL);
+        return cmocka_run_group_tests_name(argv[1], runtimes, find_probe, nullptr);
     }
-    return cmocka_run_group_tests(tests, find_probe, NULL);
+    return cmocka_run_group_tests(tests, find_probe, nullptr);
 }

@@ -52,7 +52,7 @@ static void each_end_has_its_cause_and_the_next_run_works(void **state)
     begin(WORDS(probe));
     for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
         order(ends[i].line);
-        if (end.cause != ends[i].cause || strstr(end.text, ends[i].text) == NULL) {
+        if (end.cause != ends[i].cause || strstr(end.text, ends[i].text) == nullptr) {
             fail_msg("%s: cause %d, \"%s\"", ends[i].line, end.cause, end.text);
         }
         assert_true(i > 0 || (strcmp(lines, "!last words\n") == 0 && end.number == 7));
@@ -89,7 +89,7 @@ static void each_change_outside_the_folder_is_refused(void **state)
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
         snprintf(line, sizeof line, "syscall %d %s", calls[i].number, calls[i].arguments);
         order(line);
-        if (end.cause != RAFT_VIRTUAL_FILES || strstr(end.text, "x,") == NULL) {
+        if (end.cause != RAFT_VIRTUAL_FILES || strstr(end.text, "x,") == nullptr) {
             fail_msg("%s: cause %d, \"%s\"", line, end.cause, end.text);
         }
         restart(1, 0);
@@ -196,7 +196,7 @@ static void a_kill_from_outside_is_no_crash(void **state)
 static void expect_refusal(char *const *argv, enum raft_virtual_cause cause, const char *text)
 {
     assert_false(prepare(argv));
-    if (end.cause != cause || strstr(end.text, text) == NULL) {
+    if (end.cause != cause || strstr(end.text, text) == nullptr) {
         fail_msg("%s: cause %d, \"%s\"", argv[0], end.cause, end.text);
     }
 }
@@ -239,7 +239,7 @@ static void a_wrapper_is_run_once(void **state)
     options.folder = bin;
     begin(WORDS("sh", "-c", "exec ./virtual_probe"));
     assert_string_equal(order("say fine"), "fine\n");
-    options.folder = NULL;
+    options.folder = nullptr;
     /* This one works only in the current folder. */
     assert_int_equal(chdir(bin), 0);
     begin(WORDS("sh", "-c", "exec ./virtual_probe"));
@@ -271,8 +271,8 @@ static int prepare_on_an_old_kernel(void)
     struct sock_fprog filter = {sizeof rules / sizeof *rules, rules};
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0 ||
            prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) != 0 ||
-           raft_virtual_prepare(&options, &end) != NULL || end.cause != RAFT_VIRTUAL_MACHINE ||
-           strstr(end.text, "seccomp") == NULL;
+           raft_virtual_prepare(&options, &end) != nullptr || end.cause != RAFT_VIRTUAL_MACHINE ||
+           strstr(end.text, "seccomp") == nullptr;
 }
 
 static void an_old_kernel_is_refused(void **state)
@@ -308,7 +308,7 @@ static int die_with_nodes(void)
     begin(WORDS(probe));
     order("save state");
     snprintf(path, sizeof path, "/proc/%d/cwd", find_template());
-    return realpath(path, folder) == NULL || write(report[1], folder, sizeof folder) < 0 ||
+    return realpath(path, folder) == nullptr || write(report[1], folder, sizeof folder) < 0 ||
            raise(SIGKILL);
 }
 
@@ -321,7 +321,7 @@ static void nothing_is_left_after_kill_9(void **state)
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     assert_int_equal(run_child(die_with_nodes), SIGKILL);
     assert_int_equal(read(report[0], folder, sizeof folder), sizeof folder);
-    while (wait(NULL) > 0) {
+    while (wait(nullptr) > 0) {
         orphans++;
     }
     assert_int_equal(orphans, 3); /* the remover, the template and its life */
@@ -346,5 +346,5 @@ int main(void)
         TEST(an_old_kernel_is_refused),
         TEST(nothing_is_left_after_kill_9),
     };
-    return cmocka_run_group_tests(tests, find_probe, NULL);
+    return cmocka_run_group_tests(tests, find_probe, nullptr);
 }

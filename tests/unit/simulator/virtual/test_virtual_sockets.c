@@ -21,7 +21,7 @@ static char answers[256]; /* the frames for the client: a letter for each kind, 
 static bool prepare_server(const struct raft_virtual_command *command)
 {
     options.server = command;
-    return prepare(NULL) && (cluster = raft_virtual_open(program, &end)) != NULL;
+    return prepare(nullptr) && (cluster = raft_virtual_open(program, &end)) != nullptr;
 }
 
 static uint32_t add_command(char *const *argv)
@@ -64,7 +64,7 @@ static void carry(uint32_t sender, const struct raft_frame *frame, struct raft_s
     } else if (raft_virtual_route(cluster, sender, frame, &receiver)) {
         raft_virtual_give(cluster, receiver, frame, data.data);
     } else if (raft_frame_refuse(frame, &refusal)) {
-        raft_virtual_give(cluster, sender, &refusal, NULL);
+        raft_virtual_give(cluster, sender, &refusal, nullptr);
     }
 }
 
@@ -72,7 +72,7 @@ static void read_output(uint32_t node)
 {
     struct raft_virtual_output output;
     while (raft_virtual_read(cluster, node, &output)) {
-        if (output.frame != NULL) {
+        if (output.frame != nullptr) {
             carry(node, output.frame, output.line);
         } else {
             raft_text_append(logs[node], TEXT_BYTES, "%s\n", (const char *)output.line.data);
@@ -117,7 +117,7 @@ static int run_really(const char *name, char text[TEXT_BYTES])
     pid_t child = fork();
     if (child == 0) {
         dup2(ends[1], STDOUT_FILENO);
-        execl(socket_probe, socket_probe, name, NULL);
+        execl(socket_probe, socket_probe, name, nullptr);
         _exit(127);
     }
 
@@ -136,12 +136,12 @@ static void sockets_behave_as_on_the_real_kernel(void **state)
     int differences = 0;
     (void)state;
     begin_servers();
-    assert_int_equal(run_really(NULL, names), 0);
+    assert_int_equal(run_really(nullptr, names), 0);
     assert_non_null(strstr(names, "backpressure\n"));
 
-    char *rest = NULL;
-    for (char *name = strtok_r(names, "\n", &rest); name != NULL;
-         name = strtok_r(NULL, "\n", &rest)) {
+    char *rest = nullptr;
+    for (char *name = strtok_r(names, "\n", &rest); name != nullptr;
+         name = strtok_r(nullptr, "\n", &rest)) {
         int status = run_really(name, expected);
         if (WIFEXITED(status) && WEXITSTATUS(status) == PROBE_HAS_NO_IPV6) {
             print_message("%s is not compared: this machine has no IPv6\n", name);
@@ -152,7 +152,7 @@ static void sockets_behave_as_on_the_real_kernel(void **state)
         for (uint32_t odds = 0; odds <= 2; odds += 2) {
             run_alone(WORDS(socket_probe, name), (struct raft_virtual_life){.switch_odds = odds});
             if (strcmp(logs[0], expected) != 0 || end.number != status ||
-                strstr(end.text, status == 0 ? "exited" : "signal") == NULL) {
+                strstr(end.text, status == 0 ? "exited" : "signal") == nullptr) {
                 fprintf(stderr, "%s, really:\n%s%s, in virtual time:\n%s%s\n", name, expected, name,
                         logs[0], end.text);
                 differences++;
@@ -262,7 +262,7 @@ static void what_is_not_emulated_is_named(void **state)
     for (size_t i = 0; i < sizeof refusals / sizeof *refusals; i++) {
         run_alone(WORDS(server_probe, "7001", refusals[i].deed, refusals[i].argument),
                   (struct raft_virtual_life){.seed = 0});
-        if (end.cause != refusals[i].cause || strstr(end.text, refusals[i].text) == NULL) {
+        if (end.cause != refusals[i].cause || strstr(end.text, refusals[i].text) == nullptr) {
             fail_msg("%s: cause %d, \"%s\"", refusals[i].deed, end.cause, end.text);
         }
     }
@@ -292,7 +292,7 @@ static void each_run_has_the_files_and_a_power_cut_keeps_them(void **state)
     struct raft_disk_loss loss;
     (void)state;
     assert_true(prepare_server(&(struct raft_virtual_command){
-        WORDS(server_probe, "7001", "show", "data/myid"), NULL, &file, 1}));
+        WORDS(server_probe, "7001", "show", "data/myid"), nullptr, &file, 1}));
 
     for (int run = 0; run < 2; run++) {
         raft_virtual_reset(cluster);
@@ -301,7 +301,7 @@ static void each_run_has_the_files_and_a_power_cut_keeps_them(void **state)
         assert_string_equal(logs[0], "1\n");
 
         raft_virtual_kill(cluster, 0);
-        raft_virtual_cut(cluster, 0, NULL, &loss);
+        raft_virtual_cut(cluster, 0, nullptr, &loss);
         assert_int_equal(loss.files, 0);
     }
 }
@@ -328,11 +328,11 @@ static void a_wrapper_is_run_for_each_command_but_reaches_no_network(void **stat
     snprintf(port, sizeof port, "%u", ntohs(address.sin_port));
     const struct raft_virtual_file file = {"name", "one"};
     if (!prepare_server(&(struct raft_virtual_command){
-            WORDS("sh", "-c", script, server_probe, "1", "show", path), NULL, &file, 1})) {
+            WORDS("sh", "-c", script, server_probe, "1", "show", path), nullptr, &file, 1})) {
         fail_msg("%s", end.text);
     }
     add_command(WORDS("sh", "-c", script, server_probe, "2", "greet", port));
-    assert_int_equal(accept(listener, NULL, NULL), -1);
+    assert_int_equal(accept(listener, nullptr, nullptr), -1);
     close(listener);
 
     start_server(0, (struct raft_virtual_life){.command = 0});
@@ -404,5 +404,5 @@ int main(void)
         TEST(a_wrapper_is_run_for_each_command_but_reaches_no_network),
         TEST(a_port_is_found_by_protocol_host_and_sender),
     };
-    return cmocka_run_group_tests(tests, find_probes, NULL);
+    return cmocka_run_group_tests(tests, find_probes, nullptr);
 }

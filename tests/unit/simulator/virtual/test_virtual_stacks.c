@@ -29,7 +29,7 @@ static const char *shorten(char *lines)
 {
     static char text[4096];
     struct raft_virtual_stacks stacks = {.count = 0};
-    while (lines != NULL) {
+    while (lines != nullptr) {
         raft_virtual_stacks_read(&stacks, strsep(&lines, "\n"));
     }
     text[0] = '\0';
@@ -69,5 +69,5 @@ int main(void)
         cmocka_unit_test(only_the_frames_of_the_user_stay),
         cmocka_unit_test(damaged_output_gives_whole_lines),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

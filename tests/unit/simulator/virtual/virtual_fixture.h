@@ -25,7 +25,7 @@
 #include "virtual/parts.h"
 
 #define SECOND               UINT64_C(1000000000)
-#define WORDS(...)           ((char *[]){__VA_ARGS__, NULL})
+#define WORDS(...)           ((char *[]){__VA_ARGS__, nullptr})
 #define CALL(name)           "syscall " QUOTED(SYS_##name) /* an order for the probe */
 #define QUOTED(number)       QUOTED_AS_IS(number)
 #define QUOTED_AS_IS(number) #number
@@ -46,7 +46,7 @@ static inline int finish(void **state)
     (void)state;
     raft_virtual_close(&cluster);
     raft_virtual_release(&program);
-    options = (struct raft_virtual_options){.shim = NULL};
+    options = (struct raft_virtual_options){.shim = nullptr};
     now = 0;
     return 0;
 }
@@ -57,10 +57,10 @@ static inline bool prepare(char *const *argv)
     raft_virtual_release(&program);
     options.argv = argv;
     program = raft_virtual_prepare(&options, &end);
-    if (program == NULL && end.cause == RAFT_VIRTUAL_MACHINE) {
+    if (program == nullptr && end.cause == RAFT_VIRTUAL_MACHINE) {
         SKIP(end.text);
     }
-    return program != NULL;
+    return program != nullptr;
 }
 
 static inline void start(uint32_t node, uint64_t seed, uint32_t odds)
@@ -78,7 +78,7 @@ static inline void restart(uint64_t seed, uint32_t odds)
 
 static inline void begin(char *const *argv)
 {
-    if (!prepare(argv) || (cluster = raft_virtual_open(program, &end)) == NULL) {
+    if (!prepare(argv) || (cluster = raft_virtual_open(program, &end)) == nullptr) {
         fail_msg("%s", end.text);
     }
     restart(1, 0);

@@ -37,10 +37,11 @@ const struct raft_view_rule chaos_wrong_answers = {
     .words = "each request takes effect once, at one moment between its call and its response "
              "(linearizability, section 8)"};
 
-/* Picks a random key that has a value, or with is_due a due key. Returns NULL if there is none. */
+/* Picks a random key that has a value, or with is_due a due key. Returns nullptr if there is none.
+ */
 static struct chaos_key *pick_old_key(struct chaos_answers *answers, bool is_due)
 {
-    struct chaos_key *found = NULL;
+    struct chaos_key *found = nullptr;
     uint64_t count = 0;
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         bool fits = is_due ? key->reread_after != 0 : key->value != 0;
@@ -77,14 +78,14 @@ static bool would_evict_due_key(const struct chaos_answers *answers)
     return is_due;
 }
 
-/* Of ten requests, one reads any key with a value, and five read a due key. Returns NULL for the
+/* Of ten requests, one reads any key with a value, and five read a due key. Returns nullptr for the
  * other ones, and if there is no such key. */
 static struct chaos_key *pick_key_to_read(struct chaos_answers *answers, uint64_t dice)
 {
     if (dice == 0) {
         return pick_old_key(answers, false);
     }
-    return dice <= 5 ? pick_old_key(answers, true) : NULL;
+    return dice <= 5 ? pick_old_key(answers, true) : nullptr;
 }
 
 static bool may_send_cas(const struct chaos_answers *answers, const struct chaos_key *key)
@@ -124,7 +125,7 @@ static struct raft_history_operation choose_operation(struct chaos_answers *answ
     if (answers->writes_first && answers->write_after != 0) {
         key = pick_current_key(answers);
         operation.action = RAFT_HISTORY_PUT;
-    } else if (key == NULL) {
+    } else if (key == nullptr) {
         key = pick_current_key(answers);
         operation.action = choose_action(answers, key, action_dice);
     }
@@ -336,7 +337,7 @@ static void add_request(const struct client_request *request, struct raft_json *
 {
     const struct raft_history_operation *operation = &request->facts;
     const char *verb = raft_history_action_name(operation->action);
-    struct raft_json *json = raft_json_add_object(list, NULL);
+    struct raft_json *json = raft_json_add_object(list, nullptr);
     raft_json_add_count(json, "begin_ms", request->begin_ms);
     raft_json_add_count(json, "end_ms", request->end_ms);
     raft_json_add_id(json, "node", 'n', request->node);
@@ -459,7 +460,7 @@ static struct raft_history *make_history(const struct chaos_answers *answers,
 /* Checks each changed key, up to the first wrong one. */
 struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text, size_t bytes)
 {
-    struct raft_json *wrong = NULL;
+    struct raft_json *wrong = nullptr;
     if (answers->bank.wrong[0] != 0) {
         (void)snprintf(text, bytes, "%s", answers->bank.wrong);
         wrong = raft_json_object();
@@ -468,7 +469,7 @@ struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text,
 
     for (struct chaos_key *key = answers->keys; key < answers->keys + CHAOS_KEYS; key++) {
         /* The answers of a bank are checked by counting (bank.h), and not key by key. */
-        if (wrong != NULL || !key->is_changed || answers->app == APP_BANK) {
+        if (wrong != nullptr || !key->is_changed || answers->app == APP_BANK) {
             continue;
         }
 

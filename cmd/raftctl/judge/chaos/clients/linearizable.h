@@ -67,7 +67,7 @@ struct chaos_answers {
     uint64_t recorded;     /* requests that may have run; it chooses the keys to write */
     uint64_t write_after;  /* moment after which a put must succeed; 0 = none must */
     uint64_t cas_after;    /* the same for a cas */
-    const char *undecided; /* why the last search that gave up did so; NULL = none has */
+    const char *undecided; /* why the last search that gave up did so; nullptr = none has */
     uint64_t succeeded[RAFT_HISTORY_CAS + 1];
     uint64_t cas_failed;
     uint64_t wrong_ms;              /* when the last of the reported wrong answers came */
@@ -95,8 +95,8 @@ void chaos_answers_demand_write(struct chaos_answers *answers);
 /* Returns how many of the demanded answers are missing. */
 uint32_t chaos_answers_missing(const struct chaos_answers *answers);
 
-/* Returns NULL unless the answers for a key are not linearizable. Then it returns this key and the
- * requests in conflict, and text says the same in several lines. */
+/* Returns nullptr unless the answers for a key are not linearizable. Then it returns this key and
+ * the requests in conflict, and text says the same in several lines. */
 struct raft_json *chaos_answers_judge(struct chaos_answers *answers, char *text, size_t bytes);
 
 void chaos_answers_finish(struct chaos_answers *answers);

@@ -61,9 +61,9 @@ static void add_value(struct listed_values *list, uint64_t value)
 static struct listed_values parse_values(const char *at, const char *end)
 {
     struct listed_values list = {.count = 0};
-    list.values = raft_array_reserve(NULL, &list.capacity, 1, sizeof *list.values);
+    list.values = raft_array_reserve(nullptr, &list.capacity, 1, sizeof *list.values);
 
-    for (const char *nul; (nul = memchr(at, 0, (size_t)(end - at))) != NULL; at = nul + 1) {
+    for (const char *nul; (nul = memchr(at, 0, (size_t)(end - at))) != nullptr; at = nul + 1) {
         uint64_t value = 0;
         if (raft_text_number(at, &value)) {
             add_value(&list, value);
@@ -98,7 +98,7 @@ static bool may_go_on(const struct list_reader *reader)
 static void turn_to_next_node(struct list_reader *reader)
 {
     reader->position++;
-    (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
+    (void)poll(nullptr, 0, PAUSE_MS); /* A short pause does no harm. */
 }
 
 static void note_failure(struct list_reader *reader, const char *what,
@@ -162,12 +162,12 @@ static bool judge_list(struct list_reader *reader, const struct listed_values *l
     for (size_t i = 0; i < acked->count; i++) {
         struct raft_acked_write *write = &acked->writes[i];
         const uint64_t *found = find_value(list, write->value);
-        if (found != NULL && has_twin(list, found)) {
+        if (found != nullptr && has_twin(list, found)) {
             reader->result.duplicated++;
         }
 
-        if (write->state == RAFT_ACKED_UNREAD && (found != NULL || is_proof)) {
-            raft_acked_note(acked, write, 0, found != NULL ? *found : 0);
+        if (write->state == RAFT_ACKED_UNREAD && (found != nullptr || is_proof)) {
+            raft_acked_note(acked, write, 0, found != nullptr ? *found : 0);
         }
     }
 
@@ -198,7 +198,7 @@ static bool write_marker(struct client_thread *self)
 static bool has_marker(const struct list_reader *reader, const struct listed_values *list)
 {
     for (size_t i = 0; i < reader->markers.count; i++) {
-        if (find_value(list, reader->markers.values[i]) != NULL) {
+        if (find_value(list, reader->markers.values[i]) != nullptr) {
             return true;
         }
     }

@@ -84,7 +84,7 @@ static void pause_after(struct chaos_clients *clients, const struct client_reque
 {
     int ms = chaos_clients_pause_ms(clients, request->end_ms - request->begin_ms);
     pthread_mutex_unlock(&clients->lock);
-    (void)poll(NULL, 0, MAX(ms, PAUSE_MS));
+    (void)poll(nullptr, 0, MAX(ms, PAUSE_MS));
     pthread_mutex_lock(&clients->lock);
 }
 
@@ -211,7 +211,7 @@ void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
 
 void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms)
 {
-    if (writes != NULL) {
+    if (writes != nullptr) {
         pthread_mutex_lock(&writes->clients->lock);
         writes->span =
             (struct write_span){.begin_ms = raft_clock_ms(), .ms = for_ms + LAST_TESTS_MS};
@@ -221,7 +221,7 @@ void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms)
 
 void chaos_writes_note_fault(struct chaos_writes *writes)
 {
-    if (writes != NULL) {
+    if (writes != nullptr) {
         pthread_mutex_lock(&writes->clients->lock);
         writes->fault_ms = raft_clock_ms();
         pthread_mutex_unlock(&writes->clients->lock);
@@ -236,7 +236,7 @@ struct read_back chaos_writes_plan_reads(const struct chaos *chaos, struct raft_
         .acked = acked,
         .nodes = chaos->before.nodes,
         .leader = chaos->call->view->leader,
-        .is_stale = chaos->recipe != NULL && !chaos->recipe->is_linearizable,
+        .is_stale = chaos->recipe != nullptr && !chaos->recipe->is_linearizable,
         .settle_ms = MIN(SETTLE_MS + SETTLE_TIMEOUTS * chaos_timeout_ms(chaos), READING_MS_MAX / 2),
         .stall_ms = MIN(MAX(usual_ms, given_ms), chaos_patience_ms(chaos)),
         .limit_ms = READING_MS_MAX};
@@ -331,7 +331,7 @@ int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked)
 
 int chaos_writes_check(struct chaos *chaos)
 {
-    if (chaos->writes == NULL) {
+    if (chaos->writes == nullptr) {
         return EXIT_DONE;
     }
 
@@ -351,10 +351,10 @@ int chaos_writes_check(struct chaos *chaos)
 
 void chaos_writes_stop(struct chaos_writes **writes)
 {
-    if (*writes != NULL) {
+    if (*writes != nullptr) {
         client_pool_close(&(*writes)->pool);
         raft_acked_finish(&(*writes)->acked);
     }
     free(*writes);
-    *writes = NULL;
+    *writes = nullptr;
 }

@@ -34,10 +34,10 @@ bool chaos_writes_find_doubt(const struct chaos *chaos, const struct read_back_c
 /* Sets chaos->writes, for faults that last for_ms. chaos->clients must outlive it. */
 void chaos_writes_start(struct chaos *chaos, uint64_t for_ms);
 
-/* Allows as many keys again, for faults that last for_ms from now. NULL is allowed. */
+/* Allows as many keys again, for faults that last for_ms from now. nullptr is allowed. */
 void chaos_writes_renew(struct chaos_writes *writes, uint64_t for_ms);
 
-/* Allows more writes for a moment. Call it after each fault. NULL is allowed. */
+/* Allows more writes for a moment. Call it after each fault. nullptr is allowed. */
 void chaos_writes_note_fault(struct chaos_writes *writes);
 
 /* Ends the writes, reads the keys from the healed cluster, and fills chaos->acked. Returns an exit
@@ -47,6 +47,6 @@ int chaos_writes_check(struct chaos *chaos);
 /* Fails the run for the lost writes, of which there must be one. Returns an exit code. */
 int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked);
 
-void chaos_writes_stop(struct chaos_writes **writes); /* NULL is allowed */
+void chaos_writes_stop(struct chaos_writes **writes); /* nullptr is allowed */
 
 #endif

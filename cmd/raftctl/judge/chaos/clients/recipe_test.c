@@ -233,7 +233,7 @@ int chaos_trial(struct chaos *chaos)
 {
     const struct raft_target *nodes = &chaos->before.nodes;
     struct trial trial = {.chaos = chaos, .end_ms = raft_clock_ms() + chaos_patience_ms(chaos)};
-    trial.code = ask_open_client(chaos->call, NULL, &trial.client);
+    trial.code = ask_open_client(chaos->call, nullptr, &trial.client);
     struct chaos_waiting waiting = chaos_waiting_begin(chaos, "a response to the first requests");
 
     /* A request without an answer may take effect later. So another attempt follows, with new keys

@@ -173,7 +173,7 @@ static int run_request(struct client_thread *thread)
 static void run_client(struct client_thread *thread)
 {
     while (!thread->pool->is_over) {
-        (void)poll(NULL, 0, run_request(thread)); /* A short pause does no harm. */
+        (void)poll(nullptr, 0, run_request(thread)); /* A short pause does no harm. */
     }
 }
 
@@ -188,7 +188,7 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
     created->answers.app = app;
     created->answers.lacks_cas = app != APP_KV;
 
-    if (recipe != NULL) {
+    if (recipe != nullptr) {
         created->answers.lacks_status = recipe->get.source != RAFT_RECIPE_HTTP;
         created->runs_programs =
             recipe->put.source == RAFT_RECIPE_COMMAND || recipe->get.source == RAFT_RECIPE_COMMAND;
@@ -201,7 +201,7 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
     created->answers.first_key = client_keys_take(call, KEYS_PER_S * seconds);
     raft_random_seed(&created->answers.random, raft_random_system());
 
-    int failed = pthread_mutex_init(&created->lock, NULL);
+    int failed = pthread_mutex_init(&created->lock, nullptr);
     ASSERT(failed == 0);
     created->witness = witness_start_for_keys(call);
     client_pool_open(call, &created->pool, count, created);
@@ -213,7 +213,7 @@ void chaos_clients_pause(struct chaos_clients *clients)
 {
     pthread_mutex_lock(&clients->lock);
     struct witness *witness = clients->witness;
-    clients->witness = NULL;
+    clients->witness = nullptr;
     clients->is_paused = true;
     pthread_mutex_unlock(&clients->lock);
 
@@ -223,7 +223,7 @@ void chaos_clients_pause(struct chaos_clients *clients)
 void chaos_clients_stop(struct chaos_clients **clients)
 {
     struct chaos_clients *ended = *clients;
-    if (ended == NULL) {
+    if (ended == nullptr) {
         return;
     }
     client_pool_close(&ended->pool);
@@ -231,5 +231,5 @@ void chaos_clients_stop(struct chaos_clients **clients)
     chaos_answers_finish(&ended->answers);
     pthread_mutex_destroy(&ended->lock);
     free(ended);
-    *clients = NULL;
+    *clients = nullptr;
 }

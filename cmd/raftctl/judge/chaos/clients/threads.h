@@ -34,10 +34,10 @@ struct chaos_clients {
     char unclear[RAFT_HISTORY_CAS + 1][CLIENT_SAID_BYTES];
     uint64_t read_times[CHAOS_READ_POWERS]; /* answered gets; [i] took at most 2^i ms */
     struct chaos_answers answers;
-    struct witness *witness; /* NULL = none */
+    struct witness *witness; /* nullptr = none */
 };
 
-/* Starts the threads for these nodes. An error is fatal. recipe may be NULL. */
+/* Starts the threads for these nodes. An error is fatal. recipe may be nullptr. */
 struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_target *nodes,
                                           const struct raft_recipe *recipe, enum app_kind app,
                                           uint32_t count);
@@ -45,7 +45,7 @@ struct chaos_clients *chaos_clients_start(struct call *call, const struct raft_t
 /* Sends no further request, so that the nodes come to rest. */
 void chaos_clients_pause(struct chaos_clients *clients);
 
-void chaos_clients_stop(struct chaos_clients **clients); /* NULL is allowed */
+void chaos_clients_stop(struct chaos_clients **clients); /* nullptr is allowed */
 
 /* Returns the pause after a request. It is longer after a slow program, so that the servers get the
  * processors too. */

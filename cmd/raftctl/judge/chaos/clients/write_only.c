@@ -36,7 +36,7 @@ static void pause_after_write(const struct chaos_puts *puts)
 {
     uint64_t steps = puts->is_listed ? puts->acked / LIST_STEP : 0;
     for (int left = 1 << MIN(steps, DOUBLINGS_MAX); left > 0 && !puts->pool.is_over; left--) {
-        (void)poll(NULL, 0, PAUSE_MS); /* A short pause does no harm. */
+        (void)poll(nullptr, 0, PAUSE_MS); /* A short pause does no harm. */
     }
 }
 
@@ -83,7 +83,7 @@ void chaos_puts_start(struct call *call, const struct raft_target *nodes, struct
     puts->is_used = true;
     puts->nodes = *nodes;
     puts->begin_ms = raft_clock_ms();
-    pthread_mutex_init(&puts->lock, NULL);
+    pthread_mutex_init(&puts->lock, nullptr);
 
     /* During a stall, the puts of a witness could let a list outgrow one response. */
     if (!puts->is_listed) {
@@ -115,7 +115,7 @@ static void write_own_command(struct client_thread *thread)
             puts->acked++;
         }
 
-        (void)poll(NULL, 0, OWN_PAUSE_MS); /* A short pause does no harm. */
+        (void)poll(nullptr, 0, OWN_PAUSE_MS); /* A short pause does no harm. */
     }
 }
 

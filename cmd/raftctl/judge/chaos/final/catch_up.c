@@ -50,7 +50,7 @@ static void find_goal(const struct chaos *chaos, struct chaos_catch_up *check)
 {
     const struct raft_view_node *leader =
         raft_view_find(chaos->call->view, chaos->call->view->leader);
-    if (leader == NULL || check->leader != 0) {
+    if (leader == nullptr || check->leader != 0) {
         return;
     }
 
@@ -67,7 +67,7 @@ static void find_goal(const struct chaos *chaos, struct chaos_catch_up *check)
 static raft_index find_next_index(const struct raft_view *view, raft_id id)
 {
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    for (uint32_t i = 0; leader != NULL && i < leader->node.peers_count; i++) {
+    for (uint32_t i = 0; leader != nullptr && i < leader->node.peers_count; i++) {
         if (leader->node.peers[i].id == id) {
             return leader->node.peers[i].next;
         }
@@ -172,14 +172,14 @@ static bool must_wait(const struct chaos *chaos, struct chaos_catch_up *check,
     return false;
 }
 
-/* Returns the node at this position of the run if it has yet to catch up, else NULL. */
+/* Returns the node at this position of the run if it has yet to catch up, else nullptr. */
 static const struct raft_view_node *find_open_node(const struct chaos *chaos,
                                                    const struct chaos_catch_up *check, uint32_t i)
 {
     const struct raft_view_node *node =
         raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-    if (node == NULL || node->member == 0 || check->nodes[node->slot].has_arrived) {
-        return NULL;
+    if (node == nullptr || node->member == 0 || check->nodes[node->slot].has_arrived) {
+        return nullptr;
     }
     return node;
 }
@@ -198,7 +198,7 @@ bool chaos_catch_up_update(const struct chaos *chaos, struct chaos_catch_up *che
     bool is_over = true;
     for (uint32_t i = 0; i < chaos->before.nodes.count && check->stuck == 0; i++) {
         const struct raft_view_node *node = find_open_node(chaos, check, i);
-        if (node == NULL) {
+        if (node == nullptr) {
             continue;
         }
 
@@ -245,7 +245,7 @@ static bool find_doubt(const struct chaos *chaos, const struct chaos_catch_up *c
     }
 
     /* A node may refuse only heartbeats. And an index from the traffic is only inferred. */
-    bool is_probed = check->measure == CHAOS_BY_APPLIED && chaos->recipe != NULL &&
+    bool is_probed = check->measure == CHAOS_BY_APPLIED && chaos->recipe != nullptr &&
                      chaos->recipe->probes_count > 0;
     bool is_inferred = raft_view_reads_traffic(chaos->call->view) && !is_probed;
     if (!progress->is_known || (is_inferred && !progress->refuses)) {
@@ -349,7 +349,7 @@ int chaos_await_progress(struct chaos *chaos)
 
     chaos->unproven = 0;
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        if (find_open_node(chaos, &check, i) != NULL) {
+        if (find_open_node(chaos, &check, i) != nullptr) {
             chaos->unproven |= UINT64_C(1) << i;
         }
     }

@@ -41,7 +41,7 @@ static void explain_flood(const struct chaos *chaos)
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-        uint64_t sent = node != NULL ? node->node.sent : 0;
+        uint64_t sent = node != nullptr ? node->node.sent : 0;
         uint64_t ms = chaos_now_ms(chaos) - chaos->counted_ms + 1; /* never 0 */
         uint64_t rate = sent > chaos->nodes[i].sent ? (sent - chaos->nodes[i].sent) * 1000 / ms : 0;
         if (rate >= FLOOD_PER_S) {
@@ -79,13 +79,13 @@ static int explain_no_progress(struct chaos *chaos)
     pthread_mutex_unlock(&chaos->clients->lock);
 
     /* If the whole log is committed, Raft works, and the mistake lies after the commit. */
-    if (leader != NULL && !has_unclear_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
+    if (leader != nullptr && !has_unclear_answer && raft_view_knows(leader, RAFT_KNOWN_COMMIT) &&
         leader->node.commit > 1 && leader->node.commit == leader->node.last) {
         fprintf(stderr,
                 "  n%u is the leader and has committed its whole log: check that it applies these "
                 "entries (applyCh in MIT's lab) and responds to the clients\n",
                 leader->id);
-    } else if (leader != NULL) {
+    } else if (leader != nullptr) {
         fprintf(stderr, "  n%u leads\n", leader->id);
     }
 
@@ -262,12 +262,12 @@ int chaos_demand_work(struct chaos *chaos)
         return EXIT_DONE;
     }
 
-    if (chaos->clients == NULL && !shows_roles) {
+    if (chaos->clients == nullptr && !shows_roles) {
         return complain(chaos->call, EXIT_INCONCLUSIVE,
                         "no node has died, but nothing else could be checked: add a probe, or put "
                         "and get steps, to the recipe (raftctl help servers)");
     }
-    if (chaos->clients == NULL) {
+    if (chaos->clients == nullptr) {
         return await_stable(chaos);
     }
 
@@ -276,7 +276,7 @@ int chaos_demand_work(struct chaos *chaos)
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-        chaos->nodes[i].sent = node != NULL ? node->node.sent : 0;
+        chaos->nodes[i].sent = node != nullptr ? node->node.sent : 0;
     }
 
     int code = read_keys(chaos, chaos_patience_ms(chaos));
@@ -461,7 +461,7 @@ static uint32_t find_next_to_try(const struct chaos *chaos, const uint8_t *tries
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-        if (node != NULL && (chaos->readers >> i & 1) == 0 && tries[i] < NODE_ATTEMPTS_MAX &&
+        if (node != nullptr && (chaos->readers >> i & 1) == 0 && tries[i] < NODE_ATTEMPTS_MAX &&
             node->service.start_ticks < oldest) {
             oldest = node->service.start_ticks;
             found = i;
@@ -494,7 +494,7 @@ static int try_leader(struct chaos *chaos, uint32_t node_index, uint8_t *tries, 
 static bool can_try_leaders(struct chaos *chaos)
 {
     const struct raft_view *view = chaos->call->view;
-    if (chaos->clients == NULL || chaos->kind == RAFT_KIND_SERVER || view->leader == 0) {
+    if (chaos->clients == nullptr || chaos->kind == RAFT_KIND_SERVER || view->leader == 0) {
         return false;
     }
 

@@ -24,12 +24,12 @@ static bool goes_on(const struct chaos *chaos, int code)
     return code == EXIT_DONE && chaos->child.signal == 0;
 }
 
-/* Returns the node if it is up, or NULL. The id 0 stands for the leader. */
+/* Returns the node if it is up, or nullptr. The id 0 stands for the leader. */
 static const struct raft_view_node *find_running(const struct chaos *chaos, raft_id id)
 {
     const struct raft_view *view = chaos->call->view;
     const struct raft_view_node *node = raft_view_find(view, id != 0 ? id : view->leader);
-    return node != NULL && raft_view_is_up(node) && raft_view_is_current(node) ? node : NULL;
+    return node != nullptr && raft_view_is_up(node) && raft_view_is_current(node) ? node : nullptr;
 }
 
 /* Waits until the node has applied this entry. The other tests judge a cluster that is too slow. */
@@ -40,7 +40,7 @@ static int await_entry(struct chaos *chaos, raft_id id, raft_index index)
 
     while (goes_on(chaos, code) && chaos_now_ms(chaos) < end_ms) {
         const struct raft_view_node *node = find_running(chaos, id);
-        if (node != NULL && node->node.applied >= index) {
+        if (node != nullptr && node->node.applied >= index) {
             break;
         }
         code = chaos_watch(chaos);
@@ -65,7 +65,7 @@ static int leave_behind(struct chaos *chaos, raft_id id)
 {
     int code = chaos_watch(chaos);
     const struct raft_view_node *node = raft_view_find(chaos->call->view, id);
-    if (!goes_on(chaos, code) || node == NULL || !chaos->call->view->has_quorum) {
+    if (!goes_on(chaos, code) || node == nullptr || !chaos->call->view->has_quorum) {
         return code;
     }
 
@@ -79,10 +79,10 @@ static int leave_behind(struct chaos *chaos, raft_id id)
 static int bring_back(struct chaos *chaos, raft_id id, raft_index index)
 {
     const struct raft_view_node *leader = find_running(chaos, 0);
-    if (leader != NULL) {
+    if (leader != nullptr) {
         index = leader->node.commit;
     }
-    if (chaos->clients != NULL || chaos->puts.is_used) {
+    if (chaos->clients != nullptr || chaos->puts.is_used) {
         index += LATER_ENTRIES;
     }
 
@@ -97,7 +97,7 @@ static int restore_on_leader(struct chaos *chaos, bool is_from_successor)
 {
     int code = await_entry(chaos, 0, 1);
     const struct raft_view_node *leader = find_running(chaos, 0);
-    if (!goes_on(chaos, code) || leader == NULL) {
+    if (!goes_on(chaos, code) || leader == nullptr) {
         return code;
     }
 
@@ -131,7 +131,7 @@ const char *chaos_explain_uncompared(const struct chaos *chaos)
     const struct raft_view *view = chaos->call->view;
     for (uint32_t i = 0; chaos->kind == RAFT_KIND_EMBEDDED && i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (find_running(chaos, node->id) == NULL) {
+        if (find_running(chaos, node->id) == nullptr) {
             continue;
         }
 
@@ -144,5 +144,5 @@ const char *chaos_explain_uncompared(const struct chaos *chaos)
             return "the digest callback returns 0, so neither states nor results were compared";
         }
     }
-    return NULL;
+    return nullptr;
 }

@@ -15,7 +15,7 @@ bool chaos_can_test_snapshots(const struct chaos *chaos);
  * an exit code. After an error or a signal, a node may be left down. */
 int chaos_test_snapshots(struct chaos *chaos);
 
-/* Returns why the states of embedded nodes were not compared, or NULL. */
+/* Returns why the states of embedded nodes were not compared, or nullptr. */
 const char *chaos_explain_uncompared(const struct chaos *chaos);
 
 #endif

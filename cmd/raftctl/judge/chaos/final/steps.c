@@ -110,7 +110,7 @@ int chaos_compare_replicas(struct chaos *chaos)
     }
 
     chaos_puts_pause(&chaos->puts);
-    if (chaos->clients != NULL) {
+    if (chaos->clients != nullptr) {
         chaos_clients_pause(chaos->clients);
     }
 
@@ -134,7 +134,7 @@ int chaos_compare_replicas(struct chaos *chaos)
 const char *chaos_explain_no_snapshot(const struct chaos *chaos)
 {
     if (chaos->kind != RAFT_KIND_SERVER || !chaos_has_data(chaos->recipe) || chaos->has_restored) {
-        return NULL;
+        return nullptr;
     }
 
     if (!has_step(chaos, &chaos->recipe->snapshot)) {
@@ -148,7 +148,7 @@ const char *chaos_explain_no_snapshot(const struct chaos *chaos)
 const char *chaos_explain_no_transfer(const struct chaos *chaos)
 {
     if (chaos->kind != RAFT_KIND_SERVER || !has_step(chaos, &chaos->recipe->transfer)) {
-        return NULL;
+        return nullptr;
     }
-    return chaos->transfers == 0 ? "no transfer has succeeded" : NULL;
+    return chaos->transfers == 0 ? "no transfer has succeeded" : nullptr;
 }

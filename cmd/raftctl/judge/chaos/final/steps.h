@@ -17,7 +17,7 @@ int chaos_test_steps(struct chaos *chaos);
  * code. */
 int chaos_compare_replicas(struct chaos *chaos);
 
-/* Return why the run has not tested a server's snapshots or transfers, or NULL. */
+/* Return why the run has not tested a server's snapshots or transfers, or nullptr. */
 const char *chaos_explain_no_snapshot(const struct chaos *chaos);
 const char *chaos_explain_no_transfer(const struct chaos *chaos);
 

@@ -214,7 +214,7 @@ bool chaos_stage_resume_with_requests(struct chaos_stage *stage)
     if (pidfd >= 0) {
         stage->is_resuming = true;
         (void)raft_process_signal(pidfd, SIGCONT); /* The checks notice its end. */
-        wait = chaos_stage_await(stage, 1, NULL, NULL);
+        wait = chaos_stage_await(stage, 1, nullptr, nullptr);
         raft_process_signal_below(pid, SIGCONT);
         stage->is_resuming = false;
     }

@@ -137,7 +137,7 @@ static bool has_catch_up_result(struct chaos_stage *stage, void *context)
     }
 
     /* A correct leader may repair a log only when it has a new entry to send. */
-    if (wait->clients.stage == NULL) {
+    if (wait->clients.stage == nullptr) {
         chaos_requests_open(stage, &wait->clients);
     }
     if (chaos_requests_write_once(&wait->clients)) {
@@ -177,7 +177,7 @@ static void await_catch_up(struct chaos_stage *stage)
     stage->awaited = "all nodes to receive the leader's entries";
     enum chaos_wait result =
         chaos_stage_await(stage, 2 * chaos_patience_ms(stage->chaos), has_catch_up_result, &wait);
-    if (wait.clients.stage != NULL) {
+    if (wait.clients.stage != nullptr) {
         chaos_requests_close(&wait.clients);
     }
 

@@ -40,7 +40,7 @@ struct client_request chaos_requests_make_get(const struct situation_clients *cl
     const struct raft_recipe *recipe = clients->stage->chaos->recipe;
     return (struct client_request){.facts = {.action = RAFT_HISTORY_GET, .object = key},
                                    .doubts_text =
-                                       recipe != NULL && recipe->get.source != RAFT_RECIPE_HTTP};
+                                       recipe != nullptr && recipe->get.source != RAFT_RECIPE_HTTP};
 }
 
 struct client_request chaos_requests_make_put(struct situation_clients *clients, uint64_t key)
@@ -156,7 +156,7 @@ static bool judge_missing_write(struct situation_clients *clients)
     stage->lacks_writes = true;
 
     /* Without a get, nothing has tested the put of the recipe. */
-    if (chaos->recipe != NULL && !stage->has_acked && chaos->puts.acked == 0) {
+    if (chaos->recipe != nullptr && !stage->has_acked && chaos->puts.acked == 0) {
         return chaos_stage_doubt(stage,
                                  "no put has succeeded: run raftctl put 1 1 to see whether the "
                                  "recipe or the server is at fault",

@@ -88,21 +88,21 @@ static bool is_command_useful(const struct chaos *chaos, const struct chaos_row 
 static struct raft_json *list_commands(const struct chaos *chaos, const struct chaos_row *row)
 {
     struct raft_json *list = raft_json_array();
-    if (!has_finding(row) || row->commands == NULL) {
+    if (!has_finding(row) || row->commands == nullptr) {
         return list;
     }
 
-    const char *cluster = options_text(&chaos->call->options, "cluster", NULL);
-    if (cluster != NULL) {
+    const char *cluster = options_text(&chaos->call->options, "cluster", nullptr);
+    if (cluster != nullptr) {
         char line[128] = "";
         append(line, sizeof line, "export RAFTCTL_CLUSTER=%s", cluster);
-        raft_json_add_string(list, NULL, line);
+        raft_json_add_string(list, nullptr, line);
     }
 
     /* Each command ends with a newline, so strchr() always finds one. */
     for (const char *at = row->commands; *at != 0; at = strchr(at, '\n') + 1) {
         if (is_command_useful(chaos, row, at)) {
-            raft_json_add_bytes(list, NULL, at, strcspn(at, "\n"));
+            raft_json_add_bytes(list, nullptr, at, strcspn(at, "\n"));
         }
     }
     return list;
@@ -113,13 +113,13 @@ static struct raft_json *list_rows(const struct chaos *chaos)
     struct raft_json *list = raft_json_array();
     for (uint32_t i = 0; i < CHAOS_SITUATIONS; i++) {
         const struct chaos_row *row = &chaos->rows[i];
-        struct raft_json *json = raft_json_add_object(list, NULL);
+        struct raft_json *json = raft_json_add_object(list, nullptr);
         raft_json_add_string(json, "name", row->name);
         raft_json_add_string(json, "title", row->title);
         raft_json_add_string(json, "result", results[row->result].key);
         raft_json_add_known(json, "ms", row->result == CHAOS_OK, (int64_t)row->ms);
-        raft_json_add_string(json, "text", row->text[0] != 0 ? row->text : NULL);
-        raft_json_add_string(json, "advice", row->advice[0] != 0 ? row->advice : NULL);
+        raft_json_add_string(json, "text", row->text[0] != 0 ? row->text : nullptr);
+        raft_json_add_string(json, "advice", row->advice[0] != 0 ? row->advice : nullptr);
         raft_json_add(json, "commands", list_commands(chaos, row));
     }
     return list;

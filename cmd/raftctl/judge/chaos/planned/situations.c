@@ -102,7 +102,7 @@ static bool judge_lone_leader(struct chaos_stage *stage)
     char text[160];
 
     enum chaos_wait wait =
-        chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_leader_changed, NULL);
+        chaos_stage_await(stage, 2 * chaos_stage_timeout_ms(stage), has_leader_changed, nullptr);
     if (wait == CHAOS_MET) {
         return chaos_stage_skip(stage, "the leader changed just as the links were cut (try again)");
     }

@@ -61,7 +61,7 @@ uint64_t chaos_stage_patience_ms(const struct chaos_stage *stage)
 uint64_t chaos_stage_node(const struct chaos_stage *stage, raft_id id)
 {
     const struct raft_view_node *node = raft_view_find(stage->chaos->call->view, id);
-    return node != NULL ? UINT64_C(1) << node->slot : 0;
+    return node != nullptr ? UINT64_C(1) << node->slot : 0;
 }
 
 uint64_t chaos_stage_all(const struct chaos_stage *stage)
@@ -107,7 +107,7 @@ uint64_t chaos_stage_team(const struct chaos_stage *stage, raft_time since)
     const struct raft_view *view = stage->chaos->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     uint64_t team = 0;
-    for (uint32_t i = 0; leader != NULL && i < view->nodes_count; i++) {
+    for (uint32_t i = 0; leader != nullptr && i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
         if (node == leader || follows_since(leader, node, since)) {
             team |= UINT64_C(1) << node->slot;
@@ -204,7 +204,7 @@ bool chaos_stage_goes_on(struct chaos_stage *stage)
     /* Between two situations, a failure belongs to the last repair. Before the first fault, it
      * belongs to no row. */
     struct chaos_row *present = stage->row;
-    if (stage->played != NULL) {
+    if (stage->played != nullptr) {
         stage->row = stage->fault_ms != 0 ? stage->played : stage->rejoin;
         stage->row->commands = stage->played->commands;
         fail_for_code(stage);
@@ -231,7 +231,7 @@ static bool is_fault_changed(const struct chaos_stage *stage)
     for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
         const struct raft_view_node *node =
             raft_view_find(chaos->call->view, chaos->before.nodes.ids[i]);
-        if (node == NULL) {
+        if (node == nullptr) {
             return true;
         }
 
@@ -283,7 +283,7 @@ static bool gives_up(struct chaos_stage *stage, const struct chaos_stopwatch *wa
 
     /* A second stall would not change the verdict. */
     bool has_failed = chaos_rows_count(stage->chaos, CHAOS_FAILED) > 0;
-    if (awaited != NULL && has_failed && watch->real_ms > usual_recovery_ms(stage)) {
+    if (awaited != nullptr && has_failed && watch->real_ms > usual_recovery_ms(stage)) {
         (void)chaos_stage_skip(
             stage, "stopped waiting for %s after %.0f s, because the run has already failed",
             awaited, real_s);
@@ -295,7 +295,7 @@ static bool gives_up(struct chaos_stage *stage, const struct chaos_stopwatch *wa
     }
 
     /* The load prevents an accusation, but a cluster that stalled for so long must not pass. */
-    if (awaited != NULL && ms >= chaos_patience_ms(stage->chaos)) {
+    if (awaited != nullptr && ms >= chaos_patience_ms(stage->chaos)) {
         (void)chaos_stage_doubt(stage, "", "timed out waiting for %s, but " CHAOS_TOO_BUSY, awaited,
                                 counted_s, real_s);
     } else {
@@ -318,12 +318,12 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
 {
     bool may_announce = chaos_rows_count(stage->chaos, CHAOS_FAILED) == 0;
     const char *awaited = stage->awaited;
-    stage->awaited = NULL;
+    stage->awaited = nullptr;
     struct chaos_stopwatch watch;
     chaos_stopwatch_start(stage->chaos, &watch);
 
     while (chaos_stage_look(stage)) {
-        if (holds != NULL && holds(stage, context)) {
+        if (holds != nullptr && holds(stage, context)) {
             return CHAOS_MET;
         }
         if (watch.counted_ms >= ms) {
@@ -338,7 +338,7 @@ enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
         if (gives_up(stage, &watch, ms, awaited)) {
             return CHAOS_ENDED;
         }
-        if (awaited != NULL && may_announce && watch.real_ms > SILENCE_MS) {
+        if (awaited != nullptr && may_announce && watch.real_ms > SILENCE_MS) {
             uint64_t limit_ms = MIN(ms, chaos_patience_ms(stage->chaos));
             announce_wait(stage, awaited, limit_ms - MIN(limit_ms, watch.counted_ms));
             may_announce = false;
@@ -487,7 +487,7 @@ static bool has_settled(struct chaos_stage *stage, void *context)
 {
     struct settling *settling = context;
     settling->has_seen_leader |= stage->chaos->call->view->leader != 0;
-    settling->is_steady = is_steady(stage, NULL);
+    settling->is_steady = is_steady(stage, nullptr);
     return settling->is_steady || chaos_now_ms(stage->chaos) > settling->limit_ms;
 }
 
@@ -563,7 +563,7 @@ bool chaos_stage_settle(struct chaos_stage *stage, uint64_t limit_ms)
 void chaos_stage_linger(struct chaos_stage *stage)
 {
     stage->leader = 0;
-    (void)chaos_stage_await(stage, LINGER_MS, is_steady, NULL); /* A row gets any failure. */
+    (void)chaos_stage_await(stage, LINGER_MS, is_steady, nullptr); /* A row gets any failure. */
 }
 
 static bool has_successor(const struct chaos_stage *stage)
@@ -586,7 +586,7 @@ static bool is_election_decided(struct chaos_stage *stage, void *context)
     /* A node that shows the role leader may be about to win, so only an unknown role ends it. */
     const struct raft_view_node *unseen =
         raft_view_find(stage->chaos->call->view, find_unseen_leader(stage));
-    return unseen != NULL && !raft_view_knows(unseen, RAFT_KNOWN_ROLE);
+    return unseen != nullptr && !raft_view_knows(unseen, RAFT_KNOWN_ROLE);
 }
 
 bool chaos_stage_await_successor(struct chaos_stage *stage)

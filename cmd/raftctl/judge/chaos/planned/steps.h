@@ -16,12 +16,12 @@ struct chaos_stage {
     struct chaos *chaos;
     struct chaos_row *row;    /* that gets the results of the steps */
     struct chaos_row *rejoin; /* of the demand that all nodes follow after each repair */
-    struct chaos_row *played; /* of the last situation that has made a fault; NULL = none */
-    const char *awaited;      /* what the cluster must achieve in the next wait; NULL = nothing */
-    int code;                 /* of the checks and commands */
-    uint64_t slowest_ms;      /* of the failovers so far */
-    uint32_t repairs;         /* after which the nodes were seen to follow */
-    bool has_acked;           /* a write, in this run */
+    struct chaos_row *played; /* of the last situation that has made a fault; nullptr = none */
+    const char *awaited; /* what the cluster must achieve in the next wait; nullptr = nothing */
+    int code;            /* of the checks and commands */
+    uint64_t slowest_ms; /* of the failovers so far */
+    uint32_t repairs;    /* after which the nodes were seen to follow */
+    bool has_acked;      /* a write, in this run */
     /* What later situations would only wait for again. */
     bool lacks_leader;         /* a wait for a stable leader has ended without one */
     uint64_t unseen;           /* the nodes that were not seen to follow after a repair */
@@ -79,7 +79,8 @@ uint64_t chaos_stage_team(const struct chaos_stage *stage, raft_time since);
 bool chaos_stage_look(struct chaos_stage *stage);
 /* Looks for this real time, also on a busy machine. */
 bool chaos_stage_let_time_pass(struct chaos_stage *stage, uint64_t ms);
-/* Looks until the condition holds; NULL = never. Only time in which the nodes could run counts. */
+/* Looks until the condition holds; nullptr = never. Only time in which the nodes could run counts.
+ */
 enum chaos_wait chaos_stage_await(struct chaos_stage *stage, uint64_t ms,
                                   bool (*holds)(struct chaos_stage *stage, void *context),
                                   void *context);

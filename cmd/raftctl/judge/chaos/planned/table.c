@@ -122,7 +122,7 @@ static bool has_fresh_reads(struct chaos_stage *stage)
 {
     static struct raft_spec spec;
     const struct chaos *chaos = stage->chaos;
-    if (chaos->recipe != NULL && (!chaos_can_get(chaos) || !chaos->recipe->is_linearizable)) {
+    if (chaos->recipe != nullptr && (!chaos_can_get(chaos) || !chaos->recipe->is_linearizable)) {
         return chaos_stage_skip(stage, "requires a get step and reads: linearizable in the recipe");
     }
     if (chaos_is_native(chaos) && call_spec(chaos->call, &spec) == EXIT_DONE && spec.lease_reads) {
@@ -145,7 +145,7 @@ static bool has_needs(struct chaos_stage *stage, const struct planned_situation 
 
     if (!chaos_can_put(chaos)) {
         return chaos_stage_skip(stage,
-                                chaos->recipe != NULL
+                                chaos->recipe != nullptr
                                     ? "requires a put step in the recipe (raftctl help servers)"
                                     : "requires the kv app");
     }
@@ -333,7 +333,7 @@ static void choose_order(const struct chaos_stage *stage, uint64_t limit_ms,
 int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
 {
     struct chaos_stage stage = {.chaos = chaos, .rejoin = &chaos->rows[REJOIN]};
-    stage.has_acked = chaos->recipe != NULL && chaos_has_data(chaos->recipe); /* chaos_trial() */
+    stage.has_acked = chaos->recipe != nullptr && chaos_has_data(chaos->recipe); /* chaos_trial() */
     chaos->has_rows = true;
 
     uint32_t order[CHAOS_SITUATIONS];
@@ -354,7 +354,8 @@ int chaos_situations_play(struct chaos *chaos, uint64_t limit_ms)
 
         /* Rows are printed only after one has made a fault, or has another result than "not tried".
          * If none does, one line replaces the table. */
-        bool has_table = stage.played != NULL || chaos_rows_count(chaos, CHAOS_NOT_TRIED) <= turn;
+        bool has_table =
+            stage.played != nullptr || chaos_rows_count(chaos, CHAOS_NOT_TRIED) <= turn;
         while (has_table && printed <= turn) {
             chaos_rows_print(chaos, &chaos->rows[order[printed++]]);
         }

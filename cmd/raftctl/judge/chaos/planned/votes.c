@@ -34,7 +34,7 @@ static bool find_commit(const struct chaos_stage *stage, raft_index *commit)
 {
     const struct raft_view *view = stage->chaos->call->view;
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
-    if (leader == NULL || !raft_view_knows(leader, RAFT_KNOWN_COMMIT)) {
+    if (leader == nullptr || !raft_view_knows(leader, RAFT_KNOWN_COMMIT)) {
         return false;
     }
 

@@ -19,7 +19,7 @@ static void refuse_broken_disks(const struct chaos *chaos)
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         struct raft_disk_fault fault;
-        const char *why = NULL;
+        const char *why = nullptr;
         (void)raft_faults_disk(&view->faults, view->now, view->nodes[i].slot, &fault);
         if (fault.fails) {
             why = "is failing, so the node may die";
@@ -29,7 +29,7 @@ static void refuse_broken_disks(const struct chaos *chaos)
             why = "is full, so the node may not start after a crash";
         }
 
-        if (why != NULL) {
+        if (why != nullptr) {
             fatal(chaos->call, EXIT_REFUSED,
                   "the disk of n%u %s (remove the fault with raftctl heal)", view->nodes[i].id,
                   why);
@@ -80,7 +80,7 @@ void chaos_disks_report(const struct chaos *chaos, struct raft_json *json)
 
     /* A loss is normal in a power cut. It is shown only if the run did not pass, a cut was not
      * checked, or -v is given. */
-    for (size_t i = 0; is_shown && !chaos->call->json && raft_json_key(lost, i) != NULL; i++) {
+    for (size_t i = 0; is_shown && !chaos->call->json && raft_json_key(lost, i) != nullptr; i++) {
         printf("  %s: %s\n", raft_json_key(lost, i),
                raft_json_string(lost, raft_json_key(lost, i), ""));
     }

@@ -140,14 +140,14 @@ static void read_election(struct top_loader *loader, const struct raft_shm *shm,
 
 static bool is_watching(const struct top_watch *watch)
 {
-    return watch->records.shm != NULL;
+    return watch->records.shm != nullptr;
 }
 
 static void close_watch(struct top_watch *watch)
 {
     raft_watch_close(&watch->records);
     free(watch->logs);
-    *watch = (struct top_watch){.logs = NULL};
+    *watch = (struct top_watch){.logs = nullptr};
 }
 
 static void restart_patience(struct top_watch *watch)
@@ -184,7 +184,7 @@ void top_loader_watch(struct top_loader *loader, const struct raft_paths *paths,
         }
     }
 
-    if (kind == RAFT_SCRIPT_REPAIR && watch->logs == NULL) {
+    if (kind == RAFT_SCRIPT_REPAIR && watch->logs == nullptr) {
         watch->logs = raft_calloc(RAFT_NODES_MAX, sizeof *watch->logs);
         for (uint32_t slot = 0; slot < RAFT_NODES_MAX; slot++) {
             watch->logs[slot] = model->details.logs[slot].runs;
@@ -270,7 +270,7 @@ static void read_repair(struct top_loader *loader, struct top_model *model)
     const struct raft_view_node *leader = raft_view_find(view, view->leader);
     struct raft_script script = {.steps_count = 0};
     bool is_settled = false;
-    if (leader != NULL) {
+    if (leader != nullptr) {
         const struct raft_repair_logs logs = {watch->logs, &model->details.logs[leader->slot].runs};
         is_settled = raft_repair_narrate(&script, &watch->records, view, logs);
     }
@@ -341,7 +341,7 @@ void top_loader_read(struct top_loader *loader, const struct raft_shm *shm, stru
 
 bool top_loader_is_due(const struct top_loader *loader, const struct raft_shm *shm)
 {
-    return shm != NULL &&
+    return shm != nullptr &&
            (is_election_due(loader, shm) || is_eager(&loader->write) || is_eager(&loader->repair));
 }
 

@@ -96,7 +96,7 @@ enum top_replay_content top_replay_content(const struct top_model *model)
 
 static int count_rows(struct top_pen pen, const struct raft_script_step *step)
 {
-    struct top_frame nowhere = {.cells = NULL};
+    struct top_frame nowhere = {.cells = nullptr};
     pen.frame = &nowhere;
     pen.y = 0;
 
@@ -215,7 +215,8 @@ static void draw_present(const struct top_model *model, struct top_frame *frame,
 {
     bool is_frozen = top_model_is_frozen(model);
     struct top_ring ring;
-    top_present_picture(is_frozen ? &model->held_ring : NULL, &model->view, &model->details, &ring);
+    top_present_picture(is_frozen ? &model->held_ring : nullptr, &model->view, &model->details,
+                        &ring);
 
     bool has_held = is_frozen && model->details.held_count > 0;
     top_pane_border(frame, box, has_held ? "Now, with the held messages" : "Now", false);

@@ -61,7 +61,7 @@ static const struct {
     const char *meaning;
     uint8_t style;
 } marks[] = {
-    [RAFT_SCRIPT_ENTRY] = {"", NULL, TOP_PLAIN},
+    [RAFT_SCRIPT_ENTRY] = {"", nullptr, TOP_PLAIN},
     [RAFT_SCRIPT_CONFLICT] = {"*", "* conflicts", TOP_RED | TOP_BOLD},
     [RAFT_SCRIPT_NEW] = {"+", "+ new", TOP_GREEN | TOP_BOLD},
     [RAFT_SCRIPT_IN_SNAPSHOT] = {"=", "= snapshot", TOP_MAGENTA | TOP_BOLD},
@@ -137,7 +137,7 @@ static void draw_logs(const struct raft_script *script, const struct raft_script
 
     raft_text_join(legend, legend_bytes, "  ", "t term");
     for (size_t mark = 0; mark < sizeof marks / sizeof marks[0]; mark++) {
-        if ((drawn >> mark & 1) != 0 && marks[mark].meaning != NULL) {
+        if ((drawn >> mark & 1) != 0 && marks[mark].meaning != nullptr) {
             raft_text_join(legend, legend_bytes, "  ", "%s", marks[mark].meaning);
         }
     }

@@ -20,7 +20,7 @@ void top_held_ring_update(struct top_held_ring *held, const struct raft_view *vi
     memcpy(newest, held->newest, sizeof newest);
     for (uint32_t i = 0; i < details->held_count; i++) {
         const struct raft_view_node *node = raft_view_find(view, details->held[i].node);
-        if (node != NULL) {
+        if (node != nullptr) {
             newest[node->slot] = MAX(newest[node->slot], details->held[i].message.id);
         }
     }
@@ -96,7 +96,7 @@ static void add_held(const struct top_held_ring *held, const struct raft_view *v
          one++) {
         const struct raft_view_node *holder = raft_view_find(view, one->node);
         const struct raft_view_node *peer = raft_view_find(view, one->message.peer);
-        if (holder == NULL || peer == NULL) {
+        if (holder == nullptr || peer == nullptr) {
             continue;
         }
 
@@ -122,7 +122,7 @@ void top_present_picture(const struct top_held_ring *held, const struct raft_vie
     }
 
     add_cuts(view, ring);
-    if (held != NULL) {
+    if (held != nullptr) {
         add_held(held, view, details, ring);
     }
 }

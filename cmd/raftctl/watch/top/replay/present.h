@@ -22,7 +22,7 @@ struct top_held_ring {
 void top_held_ring_update(struct top_held_ring *held, const struct raft_view *view,
                           const struct top_details *details);
 
-/* The view has at most TOP_RING_NODES_MAX nodes. `held` is NULL while time goes on. */
+/* The view has at most TOP_RING_NODES_MAX nodes. `held` is nullptr while time goes on. */
 void top_present_picture(const struct top_held_ring *held, const struct raft_view *view,
                          const struct top_details *details, struct top_ring *ring);
 

@@ -65,21 +65,21 @@ int top_ring_rows_min(uint32_t nodes_count)
     return nodes_count <= 9 ? 9 : (int)nodes_count + 1;
 }
 
-/* Returns NULL outside of the canvas. */
+/* Returns nullptr outside of the canvas. */
 static struct top_cell *find_cell(const struct canvas *canvas, struct point at)
 {
     int x = (int)floor(at.x);
     int y = (int)floor(at.y);
     const struct top_pen *pen = &canvas->pen;
     bool is_inside = x >= pen->x && x < pen->end && y >= pen->y && y < pen->y + canvas->rows;
-    return is_inside ? top_frame_at(pen->frame, x, y) : NULL;
+    return is_inside ? top_frame_at(pen->frame, x, y) : nullptr;
 }
 
 /* The blanks within a text have a style, so they are not free. */
 static bool is_free(const struct canvas *canvas, struct point at)
 {
     const struct top_cell *cell = find_cell(canvas, at);
-    return cell != NULL && cell->rune == ' ' && cell->style == TOP_PLAIN;
+    return cell != nullptr && cell->rune == ' ' && cell->style == TOP_PLAIN;
 }
 
 static int find_left(const struct canvas *canvas, struct point middle, int length)
@@ -315,8 +315,8 @@ static void draw_line(const struct canvas *canvas, const struct top_ring_arrow *
     for (int i = 0; i <= (int)(end * count); i++) {
         struct point at = find_point(path, i / count);
         struct top_cell *cell = find_cell(canvas, at);
-        bool has_dots = cell != NULL && (cell->rune & ~0xffU) == BRAILLE;
-        if (cell == NULL || (!has_dots && !is_free(canvas, at))) {
+        bool has_dots = cell != nullptr && (cell->rune & ~0xffU) == BRAILLE;
+        if (cell == nullptr || (!has_dots && !is_free(canvas, at))) {
             continue;
         }
 
@@ -347,7 +347,7 @@ static void draw_label(const struct canvas *canvas, const struct top_ring_arrow 
 
     char entry[RAFT_SCRIPT_LABEL + 2];
     snprintf(entry, sizeof entry, "%c %s", arrow->look.mark, arrow->look.label);
-    if (write_mark(canvas, arrow, path) && strstr(legend, entry) == NULL) {
+    if (write_mark(canvas, arrow, path) && strstr(legend, entry) == nullptr) {
         raft_text_join(legend, legend_bytes, "  ", "%s", entry);
     }
 }

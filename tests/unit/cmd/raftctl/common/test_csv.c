@@ -16,7 +16,7 @@ static void text_stays_text_and_unknown_is_empty(void **state)
 {
     static const char *const columns[] = {"plain",  "list", "formula", "blank",
                                           "number", "null", "missing"};
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     (void)state;
 
@@ -41,5 +41,5 @@ static void text_stays_text_and_unknown_is_empty(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(text_stays_text_and_unknown_is_empty)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -39,8 +39,8 @@ static const struct option_row rows[] = {
     {.kind = OPTION_COUNT, .name = "seed", .metavar = "S", .help = ""},
     {.kind = OPTION_SECONDS, .letter = 't', .name = "timeout", .metavar = "T", .help = ""},
     {.kind = OPTION_TIME, .name = "hold", .metavar = "TIME", .help = ""},
-    LIST_OPTION(0, "type", "T", NULL, ""),
-    ONCE_OPTION('f', "file", "FILE", NULL, ""),
+    LIST_OPTION(0, "type", "T", nullptr, ""),
+    ONCE_OPTION('f', "file", "FILE", nullptr, ""),
     {.kind = OPTION_END},
 };
 
@@ -51,10 +51,10 @@ static bool parse(struct options *options, const char *line, bool stop, char *me
     static char *words[16];
     int count = 0;
     snprintf(copy, sizeof copy, "%s", line);
-    for (char *at = copy; at != NULL;) {
+    for (char *at = copy; at != nullptr;) {
         char *end = strchr(at, ' ');
         words[count++] = at;
-        if (end != NULL) {
+        if (end != nullptr) {
             *end++ = 0;
         }
         at = end;
@@ -163,7 +163,7 @@ static void errors_explain_the_wrong_option(void **state)
         struct options options;
         char message[200] = "";
         if (parse(&options, cases[i].line, false, message, sizeof message) ||
-            strstr(message, cases[i].part) == NULL) {
+            strstr(message, cases[i].part) == nullptr) {
             fail_msg("\"%s\": \"%s\" has no %s", cases[i].line, message, cases[i].part);
         }
         options_free(&options);
@@ -295,5 +295,5 @@ int main(void)
         cmocka_unit_test(an_empty_variable_is_not_given_and_no_variable_is_typed),
         cmocka_unit_test(targets_are_joined_if_they_fit),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

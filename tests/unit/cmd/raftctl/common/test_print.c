@@ -23,7 +23,7 @@
 
 static void set_variable(const char *name, const char *value)
 {
-    assert_int_equal(value != NULL ? setenv(name, value, 1) : unsetenv(name), 0);
+    assert_int_equal(value != nullptr ? setenv(name, value, 1) : unsetenv(name), 0);
 }
 
 static void the_option_and_the_variables_decide_on_colour(void **state)
@@ -33,10 +33,10 @@ static void the_option_and_the_variables_decide_on_colour(void **state)
         const char *force;
         const char *refuse;
         bool has_colour;
-    } cases[] = {{"auto", NULL, NULL, false}, {"auto", "1", NULL, true},
-                 {"auto", "0", NULL, false},  {"auto", "", NULL, false},
-                 {"auto", "1", "", true},     {"auto", "1", "0", false},
-                 {"always", "0", "1", true},  {"never", "1", NULL, false}};
+    } cases[] = {{"auto", nullptr, nullptr, false}, {"auto", "1", nullptr, true},
+                 {"auto", "0", nullptr, false},     {"auto", "", nullptr, false},
+                 {"auto", "1", "", true},           {"auto", "1", "0", false},
+                 {"always", "0", "1", true},        {"never", "1", nullptr, false}};
     FILE *file = fopen("/dev/null", "we");
     (void)state;
     assert_non_null(file);
@@ -57,12 +57,12 @@ static const char *print_on_terminal(unsigned short width, bool has_colour)
     int terminal = posix_openpt(O_RDWR | O_NOCTTY);
     assert_true(terminal >= 0 && unlockpt(terminal) == 0);
     FILE *file = fdopen(open(ptsname(terminal), O_RDWR | O_NOCTTY), "w");
-    assert_true(file != NULL && tcgetattr(fileno(file), &modes) == 0);
+    assert_true(file != nullptr && tcgetattr(fileno(file), &modes) == 0);
     cfmakeraw(&modes);
     assert_int_equal(tcsetattr(fileno(file), TCSANOW, &modes), 0);
     assert_int_equal(ioctl(terminal, TIOCSWINSZ, &(struct winsize){.ws_col = width}), 0);
-    set_variable("CLICOLOR_FORCE", NULL);
-    set_variable("NO_COLOR", NULL);
+    set_variable("CLICOLOR_FORCE", nullptr);
+    set_variable("NO_COLOR", nullptr);
     set_variable("TERM", has_colour ? "xterm" : "dumb");
     table_init(&table, 4);
     table.right = 1 << 1;
@@ -73,7 +73,7 @@ static const char *print_on_terminal(unsigned short width, bool has_colour)
     table_print(&table, file, print_wants_colour("auto", file));
     assert_true(fputc('$', file) == '$' && fflush(file) == 0);
     memset(text, 0, sizeof text);
-    while (strchr(text, '$') == NULL) {
+    while (strchr(text, '$') == nullptr) {
         assert_true(read(terminal, text + strlen(text), sizeof text - 1 - strlen(text)) > 0);
     }
     assert_true(fclose(file) == 0 && close(terminal) == 0);
@@ -106,10 +106,10 @@ static void a_new_file_may_be_in_the_home_folder(void **state)
     char long_name[PATH_MAX] = "~/";
     (void)state;
     set_variable("HOME", "/dev");
-    assert_true(new_file("~/null") == NULL && errno == EEXIST);
-    assert_true(new_file("~null/null") == NULL && errno == ENOENT);
+    assert_true(new_file("~/null") == nullptr && errno == EEXIST);
+    assert_true(new_file("~null/null") == nullptr && errno == ENOENT);
     memset(long_name + 2, '/', sizeof long_name - 3);
-    assert_true(new_file(long_name) == NULL && errno == ENAMETOOLONG);
+    assert_true(new_file(long_name) == nullptr && errno == ENAMETOOLONG);
 }
 
 int main(void)
@@ -120,5 +120,5 @@ int main(void)
         cmocka_unit_test(a_line_has_80_columns_with_its_indent),
         cmocka_unit_test(a_new_file_may_be_in_the_home_folder),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

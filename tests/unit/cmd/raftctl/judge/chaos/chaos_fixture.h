@@ -53,8 +53,8 @@ static inline void run_on_nodes(const char *verb, const char *names)
                  {"resume", RAFT_SHM_PROCESS_PAUSED, RAFT_SHM_PROCESS_UP}};
     for (size_t i = 0; i < sizeof moves / sizeof moves[0]; i++) {
         const char *at = strcmp(verb, moves[i].verb) == 0 ? names : "";
-        while ((at = strchr(at, 'n')) != NULL) {
-            struct raft_view_node *node = node_of((raft_id)strtoul(++at, NULL, 10));
+        while ((at = strchr(at, 'n')) != nullptr) {
+            struct raft_view_node *node = node_of((raft_id)strtoul(++at, nullptr, 10));
             world.has_misfit |= node->process != moves[i].from;
             node->process = moves[i].to;
             node->service.exit_asked = 1;
@@ -68,8 +68,8 @@ static inline void run_on_faults(char *const *words)
         uint64_t id = view.faults.next_id++;
         view.faults.list[id % RAFT_FAULTS_MAX].id = id;
     }
-    for (int i = 1; strcmp(words[0], "heal") == 0 && words[i] != NULL; i++) {
-        view.faults.list[strtoul(words[i] + 1, NULL, 10) % RAFT_FAULTS_MAX].id = 0;
+    for (int i = 1; strcmp(words[0], "heal") == 0 && words[i] != nullptr; i++) {
+        view.faults.list[strtoul(words[i] + 1, nullptr, 10) % RAFT_FAULTS_MAX].id = 0;
     }
 }
 
@@ -78,13 +78,13 @@ int script_child_run(struct script_child *child, char *const *argv, char *messag
     static char failure[] = "first line\nsecond line\n";
     const char *command = world.commands + strlen(world.commands);
     char *const *words = argv + 3; /* after raftctl -c NAME */
-    for (int i = 0; words[i] != NULL; i++) {
+    for (int i = 0; words[i] != nullptr; i++) {
         append(world.commands, sizeof world.commands, "%s%c", words[i], words[i + 1] ? ' ' : ';');
     }
     (void)snprintf(message, bytes, "unused");
     child->output = failure;
     world.ms += world.command_ms;
-    if (world.failing != NULL && strncmp(command, world.failing, strlen(world.failing)) == 0) {
+    if (world.failing != nullptr && strncmp(command, world.failing, strlen(world.failing)) == 0) {
         return EXIT_FALSE;
     }
     run_on_nodes(words[0], words[1]);
@@ -101,7 +101,7 @@ void script_child_open(const struct call *of, struct script_child *child)
 
 void script_child_close(struct script_child *child)
 {
-    child->output = NULL;
+    child->output = nullptr;
 }
 
 void undo_guard_start(struct call *of, const struct undo_baseline *before,
@@ -126,7 +126,7 @@ void call_refresh(struct call *of)
 {
     (void)of;
     world.ms += LOOK_MS;
-    if (world.change != NULL) {
+    if (world.change != nullptr) {
         world.change();
     }
 }
@@ -185,10 +185,10 @@ static inline void give_options(const char *text)
     char message[128];
     int count = 0;
     (void)snprintf(words, sizeof words, "%s", text);
-    for (char *rest = words; rest != NULL;) {
+    for (char *rest = words; rest != nullptr;) {
         argv[count++] = strsep(&rest, " ");
     }
-    argv[count] = NULL;
+    argv[count] = nullptr;
     options_free(&call.options);
     call.options = (struct options){.count = 0};
     options_add(&call.options, global_options);

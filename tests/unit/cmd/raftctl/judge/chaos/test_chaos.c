@@ -88,7 +88,7 @@ static void serve(uint32_t count)
 static bool is_wrong(void)
 {
     struct raft_json *wrong = chaos_answers_judge(&store.answers, store.text, sizeof store.text);
-    bool is_found = wrong != NULL;
+    bool is_found = wrong != nullptr;
     raft_json_free(&wrong);
     return is_found;
 }
@@ -260,11 +260,11 @@ static uint64_t draw(uint32_t nodes, uint64_t faults)
         seen |= fault.kind == RAFT_FAULT_CRASH ? RAFT_FAULT_BIT(CRASH) : 0;
         seen |= fault.kind == RAFT_FAULT_PAUSE ? RAFT_FAULT_BIT(PAUSE) : 0;
         seen |= fault.kind == RAFT_FAULT_PARTITION ? RAFT_FAULT_BIT(PARTITION) : 0;
-        seen |= strstr(fault.words, "loss=") != NULL ? RAFT_FAULT_BIT(LOSS) : 0;
-        seen |= strstr(fault.words, "dup=") != NULL ? RAFT_FAULT_BIT(DUPLICATE) : 0;
-        seen |= strstr(fault.words, "delay=") != NULL ? RAFT_FAULT_BIT(REORDER) : 0;
-        seen |= strstr(fault.words, "reorder=") != NULL ? RAFT_FAULT_BIT(REORDER) : 0;
-        seen |= strstr(fault.words, "corrupt=") != NULL ? RAFT_FAULT_BIT(CORRUPT) : 0;
+        seen |= strstr(fault.words, "loss=") != nullptr ? RAFT_FAULT_BIT(LOSS) : 0;
+        seen |= strstr(fault.words, "dup=") != nullptr ? RAFT_FAULT_BIT(DUPLICATE) : 0;
+        seen |= strstr(fault.words, "delay=") != nullptr ? RAFT_FAULT_BIT(REORDER) : 0;
+        seen |= strstr(fault.words, "reorder=") != nullptr ? RAFT_FAULT_BIT(REORDER) : 0;
+        seen |= strstr(fault.words, "corrupt=") != nullptr ? RAFT_FAULT_BIT(CORRUPT) : 0;
     }
     return seen;
 }
@@ -399,10 +399,11 @@ static void a_seed_gives_the_same_faults_within_their_limits(void **state)
         assert_in_range(fault.at_ms - last_ms, 100, 800);
         assert_in_range(fault.for_ms, 100, 1400);
         assert_in_range(fault.nodes, fault.kind <= RAFT_FAULT_PAUSE, 7);
-        for (const char *at = fault.words; (at = strchr(at, 'n')) != NULL; at++) {
-            assert_null(at[1] != '\0' ? strchr("0123579", at[1]) : NULL);
+        for (const char *at = fault.words; (at = strchr(at, 'n')) != nullptr; at++) {
+            assert_null(at[1] != '\0' ? strchr("0123579", at[1]) : nullptr);
         }
-        assert_true(strstr(fault.words, "n4:n4") == NULL && strstr(fault.words, "ring") == NULL);
+        assert_true(strstr(fault.words, "n4:n4") == nullptr &&
+                    strstr(fault.words, "ring") == nullptr);
         sets |= 1U << fault.nodes;
         last_ms = fault.at_ms;
     }
@@ -410,7 +411,8 @@ static void a_seed_gives_the_same_faults_within_their_limits(void **state)
     plans[0].is_stream = true;
     for (int i = 0; i < 50; i++) {
         chaos_plan_next(&plans[0], CHAOS_LINKS, &fault);
-        assert_true(strstr(fault.words, "delay=") != NULL && strchr(fault.words, '%') == NULL);
+        assert_true(strstr(fault.words, "delay=") != nullptr &&
+                    strchr(fault.words, '%') == nullptr);
     }
     assert_false(chaos_plan_begin_program(&plans[0], CHAOS_ALL, 20000, &fault));
 }
@@ -509,5 +511,5 @@ int main(void)
         cmocka_unit_test(each_fifth_fault_of_a_program_isolates_its_leader),
         STORE_TEST(wrong_answers_are_listed_with_their_times),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

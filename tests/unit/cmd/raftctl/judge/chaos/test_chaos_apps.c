@@ -62,7 +62,7 @@ static bool is_accused(enum app_kind app, uint32_t times)
         (void)chaos_answers_end(&answers, 0, &answer, i);
     }
     struct raft_json *wrong = chaos_answers_judge(&answers, text, sizeof text);
-    bool is_found = wrong != NULL;
+    bool is_found = wrong != nullptr;
     raft_json_free(&wrong);
     chaos_answers_finish(&answers);
     return is_found;
@@ -93,5 +93,5 @@ int main(void)
         cmocka_unit_test(a_message_comes_exactly_once),
         cmocka_unit_test(a_lost_credit_is_wrong_and_a_surplus_may_be_of_another_client),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -73,7 +73,7 @@ static void read_at(raft_id id)
 
 static void expect(const char *present, const char *absent)
 {
-    if (strstr(causes, present) == NULL || strstr(causes, absent) != NULL) {
+    if (strstr(causes, present) == nullptr || strstr(causes, absent) != nullptr) {
         fail_msg("expected \"%s\" and no \"%s\" in: %s", present, absent, causes);
     }
 }
@@ -159,5 +159,5 @@ int main(void)
         TEST(an_old_leader_is_named),
         TEST(a_wrong_clock_may_have_stretched_a_lease),
         TEST(unknown_roles_rule_out_no_reader_and_advise_no_setting)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -30,7 +30,7 @@ static void a_list_names_disk_faults_or_has_them_by_default(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct raft_fault_list list;
-        assert_true(raft_fault_list_read(rows[i].text, &list, NULL, 0));
+        assert_true(raft_fault_list_read(rows[i].text, &list, nullptr, 0));
         assert_int_equal(list.named.kinds & CHAOS_DISKS, rows[i].named);
         assert_int_equal(list.chosen.kinds & CHAOS_DISKS, rows[i].chosen);
     }
@@ -70,5 +70,5 @@ int main(void)
         cmocka_unit_test(a_list_names_disk_faults_or_has_them_by_default),
         cmocka_unit_test(exactly_the_chosen_disk_faults_are_drawn),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -20,7 +20,7 @@ static void give_option(const char *option)
 {
     static char word[32];
     char message[128];
-    char *argv[] = {word, NULL};
+    char *argv[] = {word, nullptr};
     snprintf(word, sizeof word, "%s", option);
     options_free(&call.options);
     call.options = (struct options){.count = 0};
@@ -53,7 +53,7 @@ static int set_up(void **state)
     chaos.answered[RAFT_HISTORY_PUT] = 70;
     chaos.answered[RAFT_HISTORY_CAS] = 8;
     raft_view_checks_init(&chaos.checks);
-    return pthread_mutex_init(&clients.lock, NULL);
+    return pthread_mutex_init(&clients.lock, nullptr);
 }
 
 static int tear_down(void **state)
@@ -95,7 +95,7 @@ static void the_healed_cluster_gets_the_time_that_it_may_need(void **state)
         fixture.view.cluster.election_timeout = cases[i].election_ms * 1000;
         fixture.view.rate = cases[i].rate;
         chaos.kind = cases[i].is_server ? RAFT_KIND_SERVER : RAFT_KIND_STDIO;
-        chaos.recipe = cases[i].is_server ? &recipe : NULL;
+        chaos.recipe = cases[i].is_server ? &recipe : nullptr;
         assert_int_equal(chaos_patience_ms(&chaos), cases[i].ms);
     }
 }
@@ -215,11 +215,12 @@ static void a_stuck_cluster_shows_the_last_answers_and_the_oldest_lost_key(void 
 static void expect_unchecked(const char *key, bool has_kept_data)
 {
     report(0, true);
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char message[128];
     assert_int_equal(raft_json_parse(output, strlen(output), &json, message, sizeof message), 0);
     const struct raft_json *list = raft_json_get(json, "not_checked");
-    assert_true(key != NULL ? raft_json_get(list, key) != NULL : raft_json_key(list, 0) == NULL);
+    assert_true(key != nullptr ? raft_json_get(list, key) != nullptr
+                               : raft_json_key(list, 0) == nullptr);
     raft_json_free(&json);
     report(0, false);
     expect_output("\nPASSED: ");
@@ -253,13 +254,13 @@ static void a_pass_claims_only_what_was_checked(void **state)
 {
     (void)state;
     chaos.readers = 7;
-    expect_unchecked(NULL, true);
+    expect_unchecked(nullptr, true);
     chaos.acked.unread = 1;
     expect_unchecked("writes", false);
     expect_output("; 1 of the acknowledged writes could not be read");
     chaos.acked.unread = 0;
     chaos.faults = RAFT_FAULT_BIT(PAUSE);
-    expect_unchecked(NULL, false);
+    expect_unchecked(nullptr, false);
     chaos.faults = CHAOS_ALL;
     chaos.answered[RAFT_HISTORY_CAS] = 0;
     expect_unchecked("cas", true);
@@ -274,7 +275,7 @@ static void a_pass_claims_only_what_was_checked(void **state)
     clients.answers.has_stale_reads = true;
     expect_unchecked("reads", true);
     expect_part("no wrong answer", false);
-    chaos.clients = NULL;
+    chaos.clients = nullptr;
     expect_unchecked("answers", false);
     expect_part("accepts writes", false);
 }
@@ -343,7 +344,7 @@ static void a_server_without_requests_is_told_what_is_missing(void **state)
     (void)state;
     chaos.kind = RAFT_KIND_SERVER;
     chaos.recipe = &recipe;
-    chaos.clients = NULL;
+    chaos.clients = nullptr;
     chaos.acked.kept = 0;
     report(0, false);
     expect_output("PASSED: only availability was checked.");
@@ -378,7 +379,7 @@ static void the_evidence_names_the_events_that_it_lacks(void **state)
 {
     static char text[1 << 24];
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM, .node = 1};
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     char path[32];
     char why[128];
     FILE *file = tmpfile();
@@ -422,5 +423,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_evidence_names_the_events_that_it_lacks, set_up,
                                         tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -81,7 +81,7 @@ void chaos_writes_start(struct chaos *of, uint64_t for_ms)
 
 void chaos_clients_stop(struct chaos_clients **stopped)
 {
-    *stopped = NULL;
+    *stopped = nullptr;
 }
 
 static void serve(void)
@@ -102,7 +102,7 @@ static void serve(void)
         const struct raft_client_answer answer = {.result = {result, strlen(result + 1) + 1}};
         (void)chaos_answers_end(&clients.answers, 0, &answer, 0);
     }
-    if (store.after != NULL && strstr(world.commands, store.after) != NULL) {
+    if (store.after != nullptr && strstr(world.commands, store.after) != nullptr) {
         set_leader(store.successor);
     }
 }
@@ -122,7 +122,7 @@ static int open_with_clients(void **state)
     world.change = serve;
     store.per_look = 20;
     serve();
-    return pthread_mutex_init(&clients.lock, NULL);
+    return pthread_mutex_init(&clients.lock, nullptr);
 }
 
 static int close_with_clients(void **state)
@@ -272,7 +272,7 @@ static void a_cluster_that_cannot_work_is_refused(void **state)
 
 static void lose_data_in_a_crash_of_all(void)
 {
-    if (strstr(world.commands, "kill n2,n4,n5,n7,n9;start") != NULL) {
+    if (strstr(world.commands, "kill n2,n4,n5,n7,n9;start") != nullptr) {
         store.values[1] = 0;
     }
     serve();
@@ -365,7 +365,7 @@ static void the_clients_learn_the_state_of_the_run(void **state)
         assert_int_equal(clients.answer_ms, (i == 1 ? 5000 : 1000) + 2 * TIMEOUT_MS);
     }
     for (int i = 0; i < 2; i++) {
-        world.failing = i == 0 ? "kill" : NULL;
+        world.failing = i == 0 ? "kill" : nullptr;
         assert_int_equal(run_part(kill_one), i == 0);
         assert_int_equal(chaos.made[RAFT_FAULT_CRASH], i);
     }
@@ -589,8 +589,8 @@ static void without_clients_the_roles_decide(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         recipe.probes[1].source = rows[i].has_log ? RAFT_RECIPE_FILE : RAFT_RECIPE_HTTP;
         chaos.kind = rows[i].is_server ? RAFT_KIND_SERVER : RAFT_KIND_STDIO;
-        chaos.recipe = rows[i].is_server ? &recipe : NULL;
-        world.failing = rows[i].is_stable ? NULL : "wait";
+        chaos.recipe = rows[i].is_server ? &recipe : nullptr;
+        world.failing = rows[i].is_stable ? nullptr : "wait";
         view.health = rows[i].health;
         set_leader(4);
         node_of(7)->node.role = rows[i].second_leader == 7 ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER;
@@ -609,8 +609,8 @@ static void without_clients_the_roles_decide(void **state)
     expect_output("does not show one stable leader");
 
     chaos.kind = RAFT_KIND_STDIO;
-    chaos.recipe = NULL;
-    world.failing = NULL;
+    chaos.recipe = nullptr;
+    world.failing = nullptr;
     view.cluster.lacks = RAFT_CAN_SHOW_ROLE;
     assert_int_equal(run_part(chaos_demand_work), EXIT_INCONCLUSIVE);
 }
@@ -627,7 +627,7 @@ static void the_oldest_node_is_made_the_only_one_that_can_win(void **state)
         {RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH), "resume",
          "pause n2,n5;pause n4,n9;resume n2,n5;resume n4,n9;"},
         {RAFT_FAULT_BIT(CRASH), "start", "kill n2,n5;kill n4,n9;start n2,n5;start n4,n9;"},
-        {CHAOS_LINKS, NULL, ""},
+        {CHAOS_LINKS, nullptr, ""},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -638,7 +638,7 @@ static void the_oldest_node_is_made_the_only_one_that_can_win(void **state)
         store.after = rows[i].after;
         assert_int_equal(run_part(chaos_try_leaders), 0);
         assert_string_equal(world.commands, rows[i].commands);
-        assert_int_equal(chaos.readers, rows[i].after != NULL ? 0x1f : 0x17);
+        assert_int_equal(chaos.readers, rows[i].after != nullptr ? 0x1f : 0x17);
         assert_false(chaos.asks_leader);
     }
 }
@@ -694,5 +694,5 @@ int main(void)
         CLIENT_TEST(the_oldest_node_is_made_the_only_one_that_can_win),
         CLIENT_TEST(a_node_that_does_not_become_leader_is_no_failure),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

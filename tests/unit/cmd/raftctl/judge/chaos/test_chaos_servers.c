@@ -83,7 +83,7 @@ void raft_paths_node_data(const struct raft_paths *paths, raft_id id, char *path
 int ask_open_client(struct call *of, const struct client_id *id, struct raft_client **client)
 {
     (void)of, (void)id;
-    *client = NULL;
+    *client = nullptr;
     return EXIT_DONE;
 }
 
@@ -92,7 +92,7 @@ static uint64_t read_number(struct raft_span span)
     char text[32] = "";
     append(text, sizeof text, "%.*s", (int)span.bytes,
            span.bytes > 0 ? (const char *)span.data : "");
-    return strtoull(text, NULL, 10);
+    return strtoull(text, nullptr, 10);
 }
 
 static enum raft_kv_status apply(const struct raft_kv_command *kv, char *text, size_t bytes)
@@ -191,9 +191,9 @@ static void a_server_gets_only_the_faults_that_it_must_survive(void **state)
         assert_int_equal(chaos.faults, rows[i].chosen);
         assert_int_equal(chaos.plan.is_stream, rows[i].lacks == TCP);
         assert_int_equal(chaos.lacks_links, i == count - 1);
-        assert_int_equal(chaos.recipe != NULL, i > 0);
+        assert_int_equal(chaos.recipe != nullptr, i > 0);
         free(chaos.recipe);
-        chaos.recipe = NULL;
+        chaos.recipe = nullptr;
     }
     for (int i = 0; i < 4; i++) {
         recipe.put.source = (i & 1) != 0 ? RAFT_RECIPE_HTTP : RAFT_RECIPE_NONE;
@@ -218,7 +218,7 @@ static void only_a_file_of_the_node_itself_allows_crashes(void **state)
     for (size_t i = 0; i < 5; i++) {
         (void)snprintf(path, sizeof path, "%s/%s", home, files[i][0]);
         FILE *file = fopen(path, "w");
-        assert_true(file != NULL && fputs(files[i][1], file) >= 0 && fclose(file) == 0);
+        assert_true(file != nullptr && fputs(files[i][1], file) >= 0 && fclose(file) == 0);
         assert_int_equal(chaos_choose_faults(&chaos),
                          chaos.faults & ~(i < 4 ? RAFT_FAULT_BIT(CRASH) : 0));
     }
@@ -334,7 +334,7 @@ static void the_clients_ask_all_nodes_and_then_those_that_work(void **state)
 {
     const uint32_t all = 1 << 2 | 1 << 4 | 1 << 5 | 1 << 7 | 1 << 9;
     (void)state;
-    struct chaos_clients *clients = start_clients(FOLLOWERS_REFUSE, NULL);
+    struct chaos_clients *clients = start_clients(FOLLOWERS_REFUSE, nullptr);
     clients->leader = 4;
     clients->answer_ms = 1234;
     assert_int_equal(send_requests(600), all);
@@ -401,5 +401,5 @@ int main(void)
         TEST(the_clients_ask_all_nodes_and_then_those_that_work),
         TEST(the_clients_keep_what_the_healed_cluster_said),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -60,7 +60,7 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
 int ask_open_client(struct call *of, const struct client_id *id, struct raft_client **client)
 {
     (void)of, (void)id;
-    *client = NULL;
+    *client = nullptr;
     return EXIT_DONE;
 }
 
@@ -125,18 +125,19 @@ void client_request_send(enum app_kind app, struct raft_client *client,
 
 static bool is_delayed(void)
 {
-    return chaos.own_fault != 0 && chaos.rows[3].name != NULL && chaos.rows[4].name == NULL;
+    return chaos.own_fault != 0 && chaos.rows[3].name != nullptr && chaos.rows[4].name == nullptr;
 }
 
 static raft_id find_cut_off(void)
 {
-    const char *last = NULL;
-    for (const char *at = world.commands; (at = strstr(at, "isolate n")) != NULL; at++) {
+    const char *last = nullptr;
+    for (const char *at = world.commands; (at = strstr(at, "isolate n")) != nullptr; at++) {
         last = at;
     }
     bool is_cut =
         view.faults.list[(view.faults.next_id - 1) % RAFT_FAULTS_MAX].id != 0 && !is_delayed();
-    return is_cut && last != NULL ? (raft_id)strtoul(last + strlen("isolate n"), NULL, 10) : 0;
+    return is_cut && last != nullptr ? (raft_id)strtoul(last + strlen("isolate n"), nullptr, 10)
+                                     : 0;
 }
 
 static bool is_present(raft_id id)
@@ -202,7 +203,7 @@ static void run_servers(void)
     set_leader(servers.leader);
     for (uint32_t i = 0; i < NODES; i++) {
         struct raft_shm_node *node = &view.nodes[i].node;
-        bool is_mute = ids[i] == servers.mute && strstr(world.commands, "start") != NULL;
+        bool is_mute = ids[i] == servers.mute && strstr(world.commands, "start") != nullptr;
         node->unknown = RAFT_SHM_POLLED | RAFT_KNOWN_APPLIED;
         node->term = servers.term;
         node->leader = is_present(ids[i]) && !is_mute ? servers.leader : 0;
@@ -543,7 +544,7 @@ static void a_program_that_never_commits_fails(void **state)
 {
     (void)state;
     chaos.kind = RAFT_KIND_STDIO;
-    chaos.recipe = NULL;
+    chaos.recipe = nullptr;
     servers.takes_write = never;
     play(UINT64_MAX, EXIT_NOT_LIVE, "oooooF----o");
 }
@@ -552,7 +553,8 @@ static void a_program_that_never_commits_fails(void **state)
 static bool read_without_empty_entry(raft_id id, uint64_t key, uint64_t *value)
 {
     (void)id;
-    *value = strstr(world.commands + servers.last_write, "start") == NULL ? servers.values[key] : 0;
+    *value =
+        strstr(world.commands + servers.last_write, "start") == nullptr ? servers.values[key] : 0;
     return true;
 }
 
@@ -719,7 +721,7 @@ static void two_candidates_get_a_longer_delay_if_the_voters_come_too_late(void *
     assert_non_null(first);
     const char *second = strstr(first + 1, "delay=");
     assert_non_null(second);
-    assert_int_equal(strtoul(second + strlen("delay="), NULL, 10), 2 * (400 + LOOK_MS));
+    assert_int_equal(strtoul(second + strlen("delay="), nullptr, 10), 2 * (400 + LOOK_MS));
 }
 
 static void two_candidates_are_claimed_only_if_they_were_seen(void **state)
@@ -854,5 +856,5 @@ int main(void)
         TEST(those_that_write_come_first_if_time_is_short),
         TEST(none_begins_without_time_or_with_a_node_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

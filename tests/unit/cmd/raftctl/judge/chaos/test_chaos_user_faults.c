@@ -16,13 +16,14 @@ int poll(struct pollfd *watched, nfds_t count, int ms)
     return 0;
 }
 
-/* text NULL: the cluster is blamed. */
+/* text nullptr: the cluster is blamed. */
 static void expect_excuse(const char *text)
 {
     world.failing = "wait";
-    assert_int_equal(run_part(chaos_demand_work), text != NULL ? EXIT_INCONCLUSIVE : EXIT_NOT_LIVE);
-    expect_part("does not work", text == NULL);
-    expect_output(text != NULL ? text : "cluster does not work");
+    assert_int_equal(run_part(chaos_demand_work),
+                     text != nullptr ? EXIT_INCONCLUSIVE : EXIT_NOT_LIVE);
+    expect_part("does not work", text == nullptr);
+    expect_output(text != nullptr ? text : "cluster does not work");
 }
 
 static void heal_during_the_test(void)
@@ -41,7 +42,7 @@ static void a_bad_link_counts_also_if_it_is_healed_before_the_verdict(void **sta
     expect_excuse("INCONCLUSIVE: the link n9>n4 has delay=400ms, which this run did not cause");
     world.change = heal_during_the_test;
     expect_excuse("When the test started: the link n9>n4 has delay=400ms");
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     expect_output("the healed cluster does not work");
 }
 
@@ -52,7 +53,7 @@ static void a_node_outside_of_the_run_counts_only_without_a_quorum(void **state)
     expect_excuse("n9 is paused, which this run did not cause (undo that with raftctl resume n9");
     chaos.before.nodes.count--;
     node_of(9)->member = RAFT_MEMBER_VOTER;
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     expect_part("healed", false);
     view.has_quorum = false;
     expect_excuse("n9 is paused, which this run did not cause, and there is no quorum");
@@ -64,10 +65,10 @@ static void a_breakpoint_counts_while_it_holds_messages(void **state)
     view.breaks.list[1] =
         (struct raft_break){.id = 6, .action = RAFT_BREAK_HOLD, .skip = 1, .count = 2};
     for (view.hits[1] = 0; view.hits[1] < 4; view.hits[1]++) {
-        expect_excuse(view.hits[1] == 2 ? "the breakpoint b6 acts" : NULL);
+        expect_excuse(view.hits[1] == 2 ? "the breakpoint b6 acts" : nullptr);
     }
     view.breaks.list[1] = (struct raft_break){.id = 6, .action = RAFT_BREAK_DROP};
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
 }
 
 static void write_event_during_the_test(void)
@@ -97,7 +98,7 @@ static void a_fault_counts_that_begins_and_ends_during_the_test(void **state)
     world.change = write_event_during_the_test;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         event = rows[i].event;
-        expect_excuse(rows[i].counts ? "During the test: " : NULL);
+        expect_excuse(rows[i].counts ? "During the test: " : nullptr);
     }
 }
 
@@ -113,7 +114,7 @@ static void a_delay_of_a_breakpoint_counts_if_it_is_long_or_unknown(void **state
     view.breaks.list[1] =
         (struct raft_break){.id = 6, .action = RAFT_BREAK_DELAY, .delay_us = 125000};
     view.hits[1] = 1;
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     view.breaks.list[2] = (struct raft_break){.id = 7, .action = RAFT_BREAK_DELAY, .delay_us = 1};
     expect_excuse("the breakpoint b6 acts");
 }
@@ -127,7 +128,7 @@ static void the_delays_of_a_link_and_a_breakpoint_add_up(void **state)
     view.breaks.list[1] =
         (struct raft_break){.id = 6, .action = RAFT_BREAK_DELAY, .delay_us = 25000};
     view.hits[1] = 1;
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     view.breaks.list[1].delay_us++;
     expect_excuse("the breakpoint b6 acts");
 }
@@ -151,7 +152,7 @@ static void only_a_severe_link_counts(void **state)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct raft_fault fault = {.row = {[0] = 1 << 3}, .link = rows[i].link};
         assert_int_equal(raft_faults_add(&view.faults, &fault, false, &event.fault.id), RAFT_OK);
-        expect_excuse(rows[i].counts ? "INCONCLUSIVE: " : NULL);
+        expect_excuse(rows[i].counts ? "INCONCLUSIVE: " : nullptr);
         expect_output("the link n9>n4 has ");
         assert_int_equal(raft_faults_heal(&view.faults, event.fault.id, 0), 1);
     }
@@ -170,10 +171,10 @@ static void a_standstill_names_the_request_that_is_missing(void **state)
                                            .answers.succeeded[RAFT_HISTORY_CAS] = 1};
     (void)state;
     chaos.clients = &clients;
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     expect_output("60 s for a put or a get");
     world.change = answer_all_but_a_cas;
-    expect_excuse(NULL);
+    expect_excuse(nullptr);
     expect_output("60 s for a cas that succeeds");
 }
 
@@ -222,5 +223,5 @@ int main(void)
         TEST(a_removed_node_leaves_the_run),
         TEST(an_added_node_joins_the_run_when_it_votes),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -112,5 +112,5 @@ int main(void)
         cmocka_unit_test(the_worst_result_decides),
         cmocka_unit_test(only_a_cluster_that_responds_at_the_limit_is_merely_slow),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -160,5 +160,5 @@ int main(void)
         cmocka_unit_test(rounds_that_are_over_count_as_the_longest_also_after_json),
         cmocka_unit_test(an_outage_is_the_longest_time_without_a_success),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

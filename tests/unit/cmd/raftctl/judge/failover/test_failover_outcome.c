@@ -55,5 +55,5 @@ int main(void)
         cmocka_unit_test(a_leader_is_kept_only_if_it_works_to_the_end),
         cmocka_unit_test(writes_of_another_node_prove_a_leader_unless_a_disk_was_hit),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

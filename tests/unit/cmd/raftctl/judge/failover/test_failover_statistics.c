@@ -212,5 +212,5 @@ int main(void)
         cmocka_unit_test(the_words_claim_only_what_the_rounds_show),
         cmocka_unit_test(a_finding_says_if_several_settings_differ),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

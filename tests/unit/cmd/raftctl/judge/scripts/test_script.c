@@ -277,7 +277,7 @@ pid_t raft_spawn_self_into(const struct raft_spawn_self *self, int output, int e
     if (pid == 0) { /* It has the blocked signals of its parent. */
         sigemptyset(&interrupt);
         sigaddset(&interrupt, obeys_interrupt ? SIGINT : SIGUSR1);
-        while (sigwaitinfo(&interrupt, NULL) < 0) {
+        while (sigwaitinfo(&interrupt, nullptr) < 0) {
         }
         _exit(7);
     }
@@ -295,7 +295,7 @@ bool raft_process_signal(int pidfd, int number)
 {
     assert_true(passed_count < 4);
     passed_signals[passed_count++] = number;
-    return syscall(SYS_pidfd_send_signal, pidfd, number, NULL, 0) == 0;
+    return syscall(SYS_pidfd_send_signal, pidfd, number, nullptr, 0) == 0;
 }
 
 static void the_first_signal_interrupts_a_command_and_the_second_kills_it(void **state)
@@ -317,13 +317,13 @@ static void the_first_signal_interrupts_a_command_and_the_second_kills_it(void *
     char why[64];
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct script_child child = {.guard = rows[i].has_guard ? &guard : NULL};
+        struct script_child child = {.guard = rows[i].has_guard ? &guard : nullptr};
         sent_signals = rows[i].sent;
         obeys_interrupt = rows[i].code == 7;
         passed_count = 0;
         memset(passed_signals, 0, sizeof passed_signals);
         script_child_open(&call, &child);
-        assert_int_equal(script_child_run(&child, NULL, why, sizeof why), rows[i].code);
+        assert_int_equal(script_child_run(&child, nullptr, why, sizeof why), rows[i].code);
         assert_memory_equal(passed_signals, rows[i].passed, sizeof passed_signals);
         assert_int_equal(child.signal, rows[i].sent[rows[i].sent[1] != 0 ? 1 : 0]);
         assert_int_equal(spawned.kept, rows[i].has_guard ? guard.ready : child.result);
@@ -344,5 +344,5 @@ int main(void)
         cmocka_unit_test(collects_the_output_of_a_child_that_has_ended),
         cmocka_unit_test(the_first_signal_interrupts_a_command_and_the_second_kills_it),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

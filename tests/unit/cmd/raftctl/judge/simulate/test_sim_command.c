@@ -112,7 +112,7 @@ static void each_verdict_has_its_exit_code(void **state)
         for (uint64_t seed = 1; seed <= 3; seed++) {
             count(seed, rows[i / 2].verdicts[seed - 1]);
         }
-        assert_int_equal(conclude(NULL), rows[i / 2].code);
+        assert_int_equal(conclude(nullptr), rows[i / 2].code);
         expect_output(i % 2 == 0 ? rows[i / 2].text : rows[i / 2].json);
     }
     expect_output("'seed':2,'steps':null,'story':null,'page':null,'replay':null,'shrink':null,'"
@@ -128,7 +128,7 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
     (void)state;
     begin_search("");
     append(search.tally.unchecked[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", "never");
-    (void)conclude(NULL);
+    (void)conclude(nullptr);
     expect_output("Not checked: all rules and answers (no run of the search has ended).");
     for (size_t i = 0; i < 4; i++) {
         struct raft_search_run run = {.seed = i};
@@ -136,11 +136,11 @@ static void checks_that_only_some_runs_could_not_make_are_counted(void **state)
         append(run.unread[RAFT_LIVE_ELECTION], RAFT_LIVE_WHY_BYTES, "%s", reasons[i]);
         raft_search_count(&search.tally, &run);
     }
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("Not checked: 1 rule of Raft; 1 rule of Raft in some runs; lost writes; "
                   "catching up. -v says more");
     call.verbose = true;
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("Not checked: election_safety (never).\nNot checked: one_vote (in 3 of 4 runs, "
                   "a; seeds: 0, 2, 3).\n");
 }
@@ -156,7 +156,7 @@ static void a_finding_is_shrunk_and_saved_under_a_new_name(void **state)
         if (round == 0) { /* This story is replayed below, on our own Raft. */
             search.words[0] = '\0';
         }
-        raft_search_play(&search.subject, story, NULL, &run);
+        raft_search_play(&search.subject, story, nullptr, &run);
         assert_true(run.verdict == RAFT_SEARCH_UNSAFE && run.line == 8 && run.counts.requests == 1);
         run.rule = round == 2; /* No replay breaks this rule. */
         raft_search_count(&search.tally, &run);
@@ -187,7 +187,7 @@ static void workers_play_each_seed_once(void **state)
     search.plan.duration = 3000000;
     assert_int_equal(sched_getaffinity(0, sizeof search.cores, &search.cores), 0);
     for (uint64_t seed = 5; seed < 8; seed++) {
-        free(raft_search_play_seed(&search.subject, &search.plan, seed, NULL, &run));
+        free(raft_search_play_seed(&search.subject, &search.plan, seed, nullptr, &run));
         assert_true(run.seed == seed && run.counts.time >= search.plan.duration);
         hash += run.counts.hash;
     }
@@ -428,7 +428,7 @@ static void a_search_ends_at_its_time_limit_or_when_it_has_a_result(void **state
                         results[i] == RAFT_SEARCH_HELD ? UINT32_MAX - 1 : 1);
         assert_int_equal(search.tally.worst.verdict, results[i]);
         assert_int_equal(search.tally.cut_off.count, results[i] == RAFT_SEARCH_HELD ? 1 : 0);
-        assert_true(waitpid(-1, NULL, WNOHANG) < 0); /* No worker is left. */
+        assert_true(waitpid(-1, nullptr, WNOHANG) < 0); /* No worker is left. */
     }
     assert_int_equal(search.tally.cut_off.list[0], 5 + search.tally.counts.runs);
 }
@@ -446,7 +446,7 @@ static void a_seed_that_does_not_end_is_named_with_its_command(void **state)
         count(1, RAFT_SEARCH_HELD);
         count(2, RAFT_SEARCH_CUT);
         search.tally.cut_off = (struct raft_search_unfinished){2, {3, 4}};
-        assert_int_equal(conclude(NULL), 0);
+        assert_int_equal(conclude(nullptr), 0);
         expect_output(rows[i][1]);
     }
 }
@@ -469,7 +469,7 @@ static void a_first_seed_that_does_not_end_gives_no_verdict(void **state)
     play_seeds(
         (struct raft_search_job){.first = 5, .count = 2, .seconds = 1e-6, .grace_seconds = 0.001});
     (void)raft_assert_set_hook(former);
-    assert_int_equal(conclude(NULL), 11);
+    assert_int_equal(conclude(nullptr), 11);
     expect_output("no verdict: the first seed did not finish within --for plus 0.001 s");
     expect_output("Again: raftctl sim --for 1h --seeds 5..5");
 }
@@ -494,7 +494,7 @@ static void a_worker_that_dies_is_a_crash_of_its_seed(void **state)
     assert_int_equal(unflushed, 0);
     (void)raft_assert_set_hook(former);
     expect_output("seed 5: CRASHED ");
-    assert_int_equal(conclude(NULL), 13);
+    assert_int_equal(conclude(nullptr), 13);
     expect_output("a raftctl process exited while running seed 5\n1 of 1 runs failed");
 }
 
@@ -502,8 +502,8 @@ static void a_worker_that_dies_is_a_crash_of_its_seed(void **state)
 static int replay(char **argv)
 {
     raft_file_read(argv[3], output, sizeof output);
-    (void)fputs(argv[4] != NULL ? argv[4] : "", stdout);
-    return strstr(output, "swarm.2 1\n1\n") != NULL ? EXIT_CRASHED : EXIT_VIOLATED;
+    (void)fputs(argv[4] != nullptr ? argv[4] : "", stdout);
+    return strstr(output, "swarm.2 1\n1\n") != nullptr ? EXIT_CRASHED : EXIT_VIOLATED;
 }
 
 static void a_pass_sums_up_what_it_has_tried(void **state)
@@ -513,10 +513,10 @@ static void a_pass_sums_up_what_it_has_tried(void **state)
     begin_search("");
     raft_search_count(&search.tally, &run);
     raft_search_count(&search.tally, &run);
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("\nTried: snapshots taken 6\nNot tried: snapshots installed (a follower must");
     call.json = true;
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("'coverage':{'snapshots_taken':6,'snapshots_installed':0,'votes_probed':null,"
                   "'cuts_with_loss':null},'not_tried':{'snapshots_installed':'a follower");
 }
@@ -537,7 +537,7 @@ static void a_pass_of_a_program_says_why_it_proves_little(void **state)
     search.plan.nodes = 1;
     search.is_search = true;
     search.subject.guest =
-        (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+        (struct raft_guest *)&search; /* The summary only compares it with nullptr. */
     raft_search_count(&search.tally, &run);
 
     print_summary();
@@ -568,7 +568,7 @@ static void a_pass_ends_with_three_sentences_and_json_has_all(void **state)
     search.plan.has_files = search.is_search = search.survey.has_file =
         search.survey.may_cut_power = true;
     search.subject.guest =
-        (struct raft_guest *)&search; /* The summary only compares it with NULL. */
+        (struct raft_guest *)&search; /* The summary only compares it with nullptr. */
     count(1, RAFT_SEARCH_HELD);
 
     print_summary();
@@ -596,12 +596,12 @@ static void a_pass_names_the_situations_that_were_rarely_reached(void **state)
         raft_search_count(&search.tally, &run);
     }
 
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("Planned situations reached: 10 of 11. Never or rarely reached: two leaders in "
                   "turn, as in Figure 8 (in 1 of 10 runs); a second term after replaced entries "
                   "(in 0 of 10 runs).\n");
     call.json = true;
-    assert_int_equal(conclude(NULL), 0);
+    assert_int_equal(conclude(nullptr), 0);
     expect_output("Figure 8','planned':10,'reached':1,'rare':true},{'name':'read_at_handover'");
     expect_output("'planned':10,'reached':10,'rare':false}");
 }
@@ -623,7 +623,7 @@ static void a_finding_is_saved_whole_if_no_time_is_left_to_shrink_it(void **stat
     (void)state;
     begin_search("");
     search.shrink_seconds = 1e-12;
-    raft_search_play(&search.subject, story, NULL, &run);
+    raft_search_play(&search.subject, story, nullptr, &run);
     raft_search_count(&search.tally, &run);
     assert_int_equal(conclude(story), 10);
     expect_output("shrinking ended early");

@@ -51,7 +51,7 @@ struct raft_json *log_fetch(struct call *call, raft_id id, const struct log_rang
     assert_int_not_equal(nodes[id - 1].process, RAFT_SHM_PROCESS_PAUSED);
     for (int64_t index = range->first; index <= (int64_t)strlen(logs[id - 1]); index++) {
         if (logs[id - 1][index - 1] != '-') {
-            struct raft_json *entry = raft_json_add_object(entries, NULL);
+            struct raft_json *entry = raft_json_add_object(entries, nullptr);
             raft_json_add_integer(entry, "index", index);
             raft_json_add_integer(entry, "term", logs[id - 1][index - 1] - '0');
         }
@@ -257,5 +257,5 @@ int main(void)
         TEST(a_paused_node_gets_the_log_of_one_with_its_last_entry),
         TEST(other_members_and_long_logs_are_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -20,12 +20,12 @@ static const struct {
 
     {{.has_file = false}, "\nrestart n1\n", {"if the program stores nothing"}},
     {{.has_file = false}, "\nkill n1\nstart all\n", {"if the program stores nothing"}},
-    {{.has_file = false}, "\nstart all\nkill n1\n", {NULL}},
+    {{.has_file = false}, "\nstart all\nkill n1\n", {nullptr}},
     {{.has_wrong_answer = true}, "\nkill n1\n", {"if the program stores nothing"}},
     {{.has_lost_state = true}, "\nkill n1\n", {"if the program stores nothing"}},
-    {{.has_lost_state = true}, "\nheal\n", {NULL}},
+    {{.has_lost_state = true}, "\nheal\n", {nullptr}},
 
-    {{.has_file = true, .has_crashed_in_save = true, .has_lost_data = true}, TORN, {NULL}},
+    {{.has_file = true, .has_crashed_in_save = true, .has_lost_data = true}, TORN, {nullptr}},
     {{.has_file = true, .has_lost_state = true, .has_crashed_in_save = true, .has_lost_data = true},
      TORN,
      {"a torn write"}},
@@ -41,10 +41,10 @@ static const struct {
     {{.has_file = true, .has_lost_state = true, .has_disk_error = true, .has_lost_data = true},
      "",
      {"after a failed write"}},
-    {{.has_file = true, .has_lost_state = true}, BEFORE, {NULL}},
+    {{.has_file = true, .has_lost_state = true}, BEFORE, {nullptr}},
     {{.has_file = true, .has_lost_state = true, .has_crashed_in_save = true},
      "\nkill n1\n",
-     {NULL}},
+     {nullptr}},
     {{.has_file = true, .has_wrong_answer = true, .has_lost_data = true},
      TORN,
      {"flush and fsync"}},
@@ -55,8 +55,8 @@ static const struct {
     {{.has_wrong_answer = true},
      "\nclock n1 +1s\nbreak then=duplicate",
      {"if reads", "if the program does not deduplicate"}},
-    {{.has_wrong_answer = true, .has_logged_read = true}, "\nelect n1\n", {NULL}},
-    {{.has_wrong_answer = false}, "\nelect n1\nlink all dup=20%\n", {NULL}},
+    {{.has_wrong_answer = true, .has_logged_read = true}, "\nelect n1\n", {nullptr}},
+    {{.has_wrong_answer = false}, "\nelect n1\nlink all dup=20%\n", {nullptr}},
 };
 
 static void a_finding_gets_only_the_hints_that_fit(void **state)
@@ -68,7 +68,7 @@ static void a_finding_gets_only_the_hints_that_fit(void **state)
         output_end();
 
         const char *line = output;
-        for (size_t k = 0; k < 2 && rows[i].hints[k] != NULL; k++) {
+        for (size_t k = 0; k < 2 && rows[i].hints[k] != nullptr; k++) {
             char expected[100];
             int bytes = snprintf(expected, sizeof expected, "  hint:    %s", rows[i].hints[k]);
             if (strncmp(line, expected, (size_t)bytes) != 0) {
@@ -84,5 +84,5 @@ static void a_finding_gets_only_the_hints_that_fit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(a_finding_gets_only_the_hints_that_fit)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -181,5 +181,5 @@ int main(void)
         cmocka_unit_test(time_passes_at_its_rate_until_a_breakpoint_or_the_end),
         cmocka_unit_test(the_model_shows_the_present_position),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

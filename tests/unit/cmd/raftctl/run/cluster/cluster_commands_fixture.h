@@ -47,12 +47,12 @@ static inline void publish(void)
 
 static inline struct raft_json *parse(const char *text)
 {
-    struct raft_json *json = NULL;
+    struct raft_json *json = nullptr;
     snprintf(message, sizeof message, "%s", text);
-    for (char *at = strchr(message, '\''); at != NULL; at = strchr(at, '\'')) {
+    for (char *at = strchr(message, '\''); at != nullptr; at = strchr(at, '\'')) {
         *at = '"';
     }
-    assert_int_equal(raft_json_parse(message, strlen(message), &json, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_json_parse(message, strlen(message), &json, nullptr, 0), RAFT_OK);
     return json;
 }
 
@@ -84,7 +84,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
     (void)raft_json_take(shown, "text");
     printf("%s %s %u\n", strrchr(path, '/') + 1, raft_json_text(shown), timeout_ms);
     snprintf(why, why_bytes, "no answer");
-    const char *text = strstr(path, "/ctl") != NULL ? "{'ok':true,'seq':9,'id':5}" : *answers++;
+    const char *text = strstr(path, "/ctl") != nullptr ? "{'ok':true,'seq':9,'id':5}" : *answers++;
     bool is_late = text[0] == '!';
     standing += is_late ? 3600 : 0;
     raft_shm_event_write(fixture.shm, 0, &(struct raft_shm_event){0}); /* Ends each pause. */
@@ -92,7 +92,7 @@ enum raft_error raft_control_request(const char *path, const struct raft_json *r
         return text[is_late] == 'l' ? RAFT_CLOSED : RAFT_NOT_FOUND;
     }
     *answer = parse(text + is_late);
-    if (raft_json_get(*answer, "stored") != NULL) { /* [node, index] of a snapshot */
+    if (raft_json_get(*answer, "stored") != nullptr) { /* [node, index] of a snapshot */
         const struct raft_json *stored = raft_json_get(*answer, "stored");
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_TRACE,
                                              .node = (raft_id)raft_json_integer_at(stored, 0, 0),
@@ -193,11 +193,11 @@ static inline void run_command(const char *line)
     call.json = options_given(&call.options, "json");
     call.argc = call.options.argc;
     call.argv = call.options.argv;
-    if (call.command->check != NULL) {
+    if (call.command->check != nullptr) {
         call.command->check(&call);
     }
     must(call_choose(&call, "demo"));
-    call.shm = is_stopped ? NULL : fixture.shm;
+    call.shm = is_stopped ? nullptr : fixture.shm;
     end_program(call.command->run(&call));
 }
 
@@ -214,7 +214,7 @@ static inline void run(int code, const char *line)
         dup2(printed, STDOUT_FILENO);
         dup2(printed, STDERR_FILENO);
         setenv("CMOCKA_TEST_ABORT", "1", 1);
-        on_exit(exit_at_once, NULL);
+        on_exit(exit_at_once, nullptr);
         run_command(line);
     }
     assert_int_equal(waitpid(pid, &status, 0), pid);
@@ -232,7 +232,7 @@ static inline void expect(int code, const char *line, const char *part)
     expect_output(part);
 }
 
-#define ANSWERS(...) answers = ((const char *const[]){__VA_ARGS__, NULL})
+#define ANSWERS(...) answers = ((const char *const[]){__VA_ARGS__, nullptr})
 #define CASE(test)   cmocka_unit_test_setup_teardown(test, set_up, tear_down)
 
 #endif

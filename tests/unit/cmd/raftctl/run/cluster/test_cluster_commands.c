@@ -141,7 +141,7 @@ static void a_command_for_processes_sends_its_nodes_and_its_time(void **state)
     if (paused == 0) {
         _exit(raise(SIGSTOP));
     }
-    assert_int_equal(waitpid(paused, NULL, WUNTRACED), paused);
+    assert_int_equal(waitpid(paused, nullptr, WUNTRACED), paused);
     fixture_service(&fixture, 3, RAFT_SHM_PROCESS_PAUSED, (uint32_t)paused);
     fixture_service(&fixture, 4, RAFT_SHM_PROCESS_DOWN, 0);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -151,7 +151,7 @@ static void a_command_for_processes_sends_its_nodes_and_its_time(void **state)
     assert_true(raft_shm_freeze(fixture.shm));
     expect(1, "resume n1", "the cluster is frozen, not paused");
     expect(0, "resume n3", "resumed n3");
-    assert_true(kill(paused, SIGKILL) == 0 && waitpid(paused, NULL, 0) == paused);
+    assert_true(kill(paused, SIGKILL) == 0 && waitpid(paused, nullptr, 0) == paused);
     for (int signal = 1; signal < 32; signal++) {
         assert_string_equal(signal_name(signal), sigabbrev_np(signal));
     }
@@ -441,7 +441,7 @@ static void connect_watches_each_node_at_its_http_address(void **state)
     }
     assert_true(spec.nodes[1].name[0] == 'x' && spec.http_token[0] == 'x' && spec.restart_crash);
     assert_int_equal(spec.members_index, 0);
-    assert_int_equal(strtoull(spec.recipe + strlen("{'identity':'"), NULL, 16), cluster);
+    assert_int_equal(strtoull(spec.recipe + strlen("{'identity':'"), nullptr, 16), cluster);
     expect(2, "connect data/far/cluster.json", "n1 is not a raftnode with an HTTP port");
 }
 
@@ -450,10 +450,11 @@ static void a_script_gives_its_first_line_and_its_exit_code(void **state)
     char line[PATH_MAX];
     (void)state;
     assert_int_equal(
-        run_for_line((char *[]){"/bin/sh", "-c", "echo a; echo b; exit 2", NULL}, line, 64), 2);
+        run_for_line((char *[]){"/bin/sh", "-c", "echo a; echo b; exit 2", nullptr}, line, 64), 2);
     assert_string_equal(line, "a");
-    assert_int_equal(run_for_line((char *[]){"/bin/sh", "-c", "kill -9 $$", NULL}, line, 64), -1);
-    assert_int_equal(run_for_line((char *[]){"/none", NULL}, line, 64), -1);
+    assert_int_equal(run_for_line((char *[]){"/bin/sh", "-c", "kill -9 $$", nullptr}, line, 64),
+                     -1);
+    assert_int_equal(run_for_line((char *[]){"/none", nullptr}, line, 64), -1);
     assert_true(lab_folder("../lab/raft '/a b'", line));
     assert_string_equal(line, "/a b");
     assert_false(lab_folder("../lab/raft a b", line) || lab_folder("python3 a", line));
@@ -495,5 +496,5 @@ int main(void)
         CASE(a_script_gives_its_first_line_and_its_exit_code),
         CASE(up_starts_what_is_down_and_says_what_it_waits_for),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

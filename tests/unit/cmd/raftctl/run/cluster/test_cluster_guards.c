@@ -194,5 +194,5 @@ int main(void)
         CASE(down_passes_its_grace_period_on),
         CASE(containers_get_the_paths_and_rights_that_a_node_needs),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

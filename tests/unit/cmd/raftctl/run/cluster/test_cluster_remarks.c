@@ -43,5 +43,5 @@ int main(void)
         CASE(up_warns_of_what_has_no_effect),
         CASE(accept_loss_names_a_learner_that_has_some_entries),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -138,7 +138,7 @@ static void write_operation(const char *text)
     char *value = strchr(values, '>');
     dprintf(file, "{\"call\":\"c\",\"verb\":\"%s\",\"key\":\"%c\",\"cluster\":\"%s\"", verb, key[0],
             key + 1);
-    if (value != NULL) {
+    if (value != nullptr) {
         *value++ = '\0';
         dprintf(file, ",\"expected\":\"%s\",\"value\":\"%s\"", values, value);
     } else if (values[0] != '-') {
@@ -153,7 +153,7 @@ static int judge(const char *operations)
 {
     assert_int_equal(ftruncate(file, 0), 0);
     assert_int_equal(lseek(file, 0, SEEK_SET), 0);
-    for (const char *at = operations; at != NULL; at = strchr(at, ';')) {
+    for (const char *at = operations; at != nullptr; at = strchr(at, ';')) {
         at += *at == ';';
         write_operation(at);
     }
@@ -375,5 +375,5 @@ int main(void)
         cmocka_unit_test(a_correct_app_with_earlier_data_is_never_accused),
         cmocka_unit_test(base64_and_text_are_compared),
     };
-    return cmocka_run_group_tests(tests, set_up, NULL);
+    return cmocka_run_group_tests(tests, set_up, nullptr);
 }

@@ -193,7 +193,7 @@ static struct client_id take_elsewhere(const struct call *call)
         _exit(write(fd, &id, sizeof id) < 0);
     }
     assert_int_equal(read(fd, &id, sizeof id), sizeof id);
-    assert_true(close(fd) == 0 && waitpid(pid, NULL, 0) == pid);
+    assert_true(close(fd) == 0 && waitpid(pid, nullptr, 0) == pid);
     return id;
 }
 
@@ -254,5 +254,5 @@ int main(void)
         cmocka_unit_test(two_runs_never_share_keys),
         cmocka_unit_test(a_client_is_used_again_with_much_higher_numbers),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static void play(const char *text)
 static bool find_slots(void *context, const char *text, uint64_t *slots)
 {
     struct raft_target target;
-    assert_int_equal(raft_target_parse(text, context, NULL, &target, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_target_parse(text, context, nullptr, &target, nullptr, 0), RAFT_OK);
     *slots = target.later ? RAFT_FAULT_LATER_BIT : 0;
     for (uint32_t i = 0; i < target.count; i++) {
         *slots |= UINT64_C(1) << (target.ids[i] - 1);
@@ -65,13 +65,13 @@ static struct raft_fault read_command(const char *text)
     struct call call = {.command = &command_partition};
     struct raft_fault_line line;
     struct raft_words words;
-    assert_true(raft_words_split(text, &(struct raft_words_rules){0}, &words, NULL, 0));
+    assert_true(raft_words_split(text, &(struct raft_words_rules){0}, &words, nullptr, 0));
     if (strcmp(words.words[0], "partition") != 0) {
         call.command = strcmp(words.words[0], "link") == 0 ? &command_link : &command_disk;
     }
     options_add(&call.options, call.command->options);
     assert_true(
-        options_parse(&call.options, (int)words.count - 1, words.words + 1, false, NULL, 0));
+        options_parse(&call.options, (int)words.count - 1, words.words + 1, false, nullptr, 0));
     call.argc = call.options.argc;
     call.argv = call.options.argv;
     fault_read(&call, &line);
@@ -111,7 +111,7 @@ static void expect_fault(const char *lines, struct raft_fault (*read)(const char
     uint64_t rows[NODES] = {0};
     bool is_same = true;
     snprintf(copy, sizeof copy, "%s", lines);
-    for (char *rest = copy; rest != NULL && *rest != '\0';) {
+    for (char *rest = copy; rest != nullptr && *rest != '\0';) {
         const struct raft_fault part = read(strsep(&rest, "\n"));
         is_same &= raft_fault_kind_of(&part) == raft_fault_kind_of(wanted) &&
                    part.until == wanted->until &&
@@ -132,7 +132,7 @@ static void expect_in_both(const char *lines, const struct raft_fault *fault)
 {
     const char *refusal = raft_fault_refusal(raft_fault_kind_of(fault), RAFT_FAULT_IN_SIM_NODES);
     expect_fault(lines, read_command, fault);
-    if (refusal == NULL) {
+    if (refusal == nullptr) {
         expect_fault(lines, read_story, fault);
         return;
     }
@@ -162,7 +162,7 @@ static void draw_line(struct raft_fault_line *line)
     do {
         line->kind = (enum raft_fault_kind)draw(RAFT_FAULT_KINDS);
     } while (line->kind == RAFT_FAULT_CLOCK || /* Stories have no such fault. */
-             (line->kind != RAFT_FAULT_PARTITION && raft_fault_row(line->kind)->stored == NULL));
+             (line->kind != RAFT_FAULT_PARTITION && raft_fault_row(line->kind)->stored == nullptr));
     if (line->kind == RAFT_FAULT_PARTITION) {
         const char *const arguments[RAFT_PARTITION_COUNT] = {
             [RAFT_PARTITION_ISOLATE] = some.text, [RAFT_PARTITION_GROUPS] = some.text,
@@ -170,7 +170,7 @@ static void draw_line(struct raft_fault_line *line)
             [RAFT_PARTITION_BRIDGE] = one,        [RAFT_PARTITION_STAR] = one};
         line->words[0] = raft_partition_name(shape);
         line->words[1] = arguments[shape];
-        line->count = arguments[shape] != NULL ? 2 : 1;
+        line->count = arguments[shape] != nullptr ? 2 : 1;
     } else if (line->kind == RAFT_FAULT_LINK) {
         const char *const links[] = {link, one, "all"};
         line->words[line->count++] = links[draw(3)];
@@ -188,8 +188,8 @@ static void draw_line(struct raft_fault_line *line)
 
 static void a_printed_fault_is_read_back(void **state)
 {
-    uint64_t first = getenv("SEED") != NULL ? strtoull(getenv("SEED"), NULL, 10) : 1;
-    uint64_t count = getenv("SEEDS") != NULL ? strtoull(getenv("SEEDS"), NULL, 10) : 1000;
+    uint64_t first = getenv("SEED") != nullptr ? strtoull(getenv("SEED"), nullptr, 10) : 1;
+    uint64_t count = getenv("SEEDS") != nullptr ? strtoull(getenv("SEEDS"), nullptr, 10) : 1000;
     (void)state;
     for (seed = first; seed < first + count; seed++) {
         struct raft_fault_line line;
@@ -215,7 +215,7 @@ static void each_fault_of_processes_plays_in_a_story(void **state)
     for (enum raft_fault_kind kind = 0; kind < RAFT_FAULT_KINDS; kind++) {
         char text[TEXT_BYTES];
         if (raft_fault_row(kind)->scope == RAFT_FAULT_OF_PROCESSES &&
-            raft_fault_refusal(kind, RAFT_FAULT_IN_SIM_NODES) == NULL) {
+            raft_fault_refusal(kind, RAFT_FAULT_IN_SIM_NODES) == nullptr) {
             raft_fault_line_write(&(struct raft_fault_line){kind, .count = 1, .words = {"n2"}},
                                   text, sizeof text);
             play("resume n2\nstart n2\nexpect up n2");
@@ -323,5 +323,5 @@ int main(void)
         cmocka_unit_test(a_wrong_line_is_refused_with_its_reason),
         cmocka_unit_test(a_printed_time_is_read_back),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

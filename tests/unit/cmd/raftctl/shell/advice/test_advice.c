@@ -23,10 +23,10 @@ static const char *suggest(const char *line)
     static char text[DRAFT_TEXT];
     static char *argv[2 * DRAFT_WORDS];
     int argc = 0;
-    char *state = NULL;
+    char *state = nullptr;
     snprintf(text, sizeof text, "%s", line);
-    for (char *word = strtok_r(text, " ", &state); word != NULL;
-         word = strtok_r(NULL, " ", &state)) {
+    for (char *word = strtok_r(text, " ", &state); word != nullptr;
+         word = strtok_r(nullptr, " ", &state)) {
         argv[argc++] = word;
     }
 
@@ -37,7 +37,7 @@ static const char *suggest(const char *line)
 
 static void expect(const char *const rows[][2])
 {
-    for (size_t i = 0; rows[i][0] != NULL; i++) {
+    for (size_t i = 0; rows[i][0] != nullptr; i++) {
         const char *line = suggest(rows[i][0]);
         if (strcmp(line, rows[i][1]) != 0) {
             fail_msg("\"%s\" leads to \"%s\", not to \"%s\"", rows[i][0], line, rows[i][1]);
@@ -62,7 +62,7 @@ static void a_familiar_word_is_put_in_its_place(void **state)
                                           {"link delay=50ms", "link all delay=50ms"},
                                           {"put a=1", "put a 1"},
                                           {"put a hello world", "put a 'hello world'"},
-                                          {NULL}};
+                                          {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -81,7 +81,7 @@ static void the_commands_and_options_of_other_tools_are_translated(void **state)
                                           {"status --format json", "status --json"},
                                           {"keys user*", "get --prefix user --keys-only"},
                                           {"log --oneline", "log"},
-                                          {NULL}};
+                                          {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -95,7 +95,7 @@ static void several_mistakes_in_one_line_are_corrected(void **state)
         {"journalctl -u node-2 -f", "logs n2 -f"},
         {"--json describe pod/n1", "inspect n1 --json"},
         {"link n1 to n2 delay 50 ms", "link n1:n2 delay=50ms"},
-        {NULL}};
+        {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -114,7 +114,7 @@ static void a_guess_that_would_be_rejected_or_would_do_more_is_not_made(void **s
                                           {"stash", ""},
                                           {"stauts -cmissing", ""},
                                           {"SET a=1", "put a 1"},
-                                          {NULL}};
+                                          {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -145,7 +145,7 @@ static void a_suggestion_keeps_the_meaning(void **state)
         {"wait leader 10", "wait leader --timeout 10"},
         {"partition n1 n2 / n3", "partition cut n1,n2 n3"},
         {"link n1 n2 --delay 5ms", "link n1-n2 delay=5ms"},
-        {NULL}};
+        {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -171,7 +171,7 @@ static void a_suggestion_has_no_victim_that_was_not_asked_for(void **state)
                                           {"delete n9", ""},
                                           {"down --wpie", "down --wipe"},
                                           {"dle colour", "del colour"},
-                                          {NULL}};
+                                          {nullptr}};
     (void)state;
     expect(rows);
 }
@@ -211,25 +211,26 @@ static void each_translation_names_a_command_and_options_that_exist(void **state
     (void)state;
     for (const struct phrase *phrase = phrases; phrase < phrases + phrases_count; phrase++) {
         char text[DRAFT_WORD_BYTES];
-        const char *list = phrase->commands == NULL ? phrase->translation : "";
+        const char *list = phrase->commands == nullptr ? phrase->translation : "";
         while (draft_next_listed(&list, text)) {
             struct draft draft = {.count = 0};
             draft_replace(&draft, 0, 0, text);
 
             /* The first word may also be left to the user's line, or to another row. */
-            if (draft.words[0][0] == '$' || (draft.count == 1 && phrases_synonym(text) != NULL)) {
+            if (draft.words[0][0] == '$' ||
+                (draft.count == 1 && phrases_synonym(text) != nullptr)) {
                 continue;
             }
 
             const struct command *command = draft_command(&draft);
-            if (command == NULL) {
+            if (command == nullptr) {
                 fail_msg("no command in \"%s\"", text);
                 return;
             }
 
             char *argv[DRAFT_WORDS];
             for (int i = 0; i < draft.count; i++) {
-                argv[i] = strchr(draft.words[i], '$') != NULL ? "1" : draft.words[i];
+                argv[i] = strchr(draft.words[i], '$') != nullptr ? "1" : draft.words[i];
             }
 
             char why[256];
@@ -263,5 +264,5 @@ int main(void)
         cmocka_unit_test(a_line_that_does_not_fit_a_draft_gets_no_advice),
         cmocka_unit_test(each_translation_names_a_command_and_options_that_exist),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -277,8 +277,8 @@ static void end_child(int code, void *context)
 
     /* A simulation that is still computing has accepted its line too. */
     signal(SIGSEGV, SIG_DFL);
-    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = RUN_US}, NULL);
-    on_exit(end_child, NULL);
+    setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_usec = RUN_US}, nullptr);
+    on_exit(end_child, nullptr);
     end_program(command_line_run(&call, (int)words->count, words->words));
 }
 
@@ -288,7 +288,7 @@ static void split(const char *line, struct raft_words *words)
     assert_true(raft_words_split(line, &(struct raft_words_rules){0}, words, why, sizeof why));
 }
 
-/* Returns why the command rejects the line; NULL = it accepts it. */
+/* Returns why the command rejects the line; nullptr = it accepts it. */
 static const char *find_objection(const char *line)
 {
     static char text[4 * LINE_BYTES];
@@ -309,14 +309,15 @@ static const char *find_objection(const char *line)
     close(errors);
 
     /* The advice promises nothing about the state, the kind or the settings of the cluster. */
-    if (strstr(text, ": cluster default ") != NULL || strstr(text, "export: default: ") != NULL ||
-        strstr(text, "--disk-faults") != NULL || strstr(text, "while time is frozen") != NULL) {
-        return NULL;
+    if (strstr(text, ": cluster default ") != nullptr ||
+        strstr(text, "export: default: ") != nullptr || strstr(text, "--disk-faults") != nullptr ||
+        strstr(text, "while time is frozen") != nullptr) {
+        return nullptr;
     }
 
     int code = WIFEXITED(status) ? WEXITSTATUS(status) : EXIT_DONE;
-    bool lacks_node = code == EXIT_NO_SUCH && strstr(text, ": no node n") != NULL;
-    return code == EXIT_USAGE || lacks_node ? text : NULL;
+    bool lacks_node = code == EXIT_NO_SUCH && strstr(text, ": no node n") != nullptr;
+    return code == EXIT_USAGE || lacks_node ? text : nullptr;
 }
 
 static bool deletes_data(const char *line)
@@ -327,8 +328,8 @@ static bool deletes_data(const char *line)
             return true;
         }
     }
-    return strstr(line, " --wip") != NULL || strstr(line, " --fres") != NULL ||
-           strstr(line, " --accept") != NULL || strstr(line, " --volumes") != NULL;
+    return strstr(line, " --wip") != nullptr || strstr(line, " --fres") != nullptr ||
+           strstr(line, " --accept") != nullptr || strstr(line, " --volumes") != nullptr;
 }
 
 static bool stops_nodes(const char *line)
@@ -338,7 +339,7 @@ static bool stops_nodes(const char *line)
         "chaos", "bench failover", "member remove", "member replace", "rollout restart"};
     for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
         if (raft_text_starts_with(line, starts[i])) {
-            return strstr(line, " --help") == NULL;
+            return strstr(line, " --help") == nullptr;
         }
     }
     return false;
@@ -426,7 +427,7 @@ static void check_advice(const char *line, struct draft *typed, uint64_t seed)
         }
 
         counts.suggested++;
-        if (objection != NULL) {
+        if (objection != nullptr) {
             print_error("seed %" PRIu64 ": \"%s\" leads to \"%s\": %s", seed, text,
                         advice->lines[i], objection);
             counts.wrong++;
@@ -439,7 +440,7 @@ static void suggested_lines_are_accepted_and_do_harm_only_on_request(void **stat
     (void)state;
     uint64_t seeds = SEEDS_DEFAULT;
     const char *wanted = getenv("SEEDS");
-    assert_true(wanted == NULL || raft_text_number(wanted, &seeds));
+    assert_true(wanted == nullptr || raft_text_number(wanted, &seeds));
 
     for (uint64_t seed = 1; seed <= seeds; seed++) {
         struct raft_random random;
@@ -471,7 +472,7 @@ static void every_command_has_a_check_and_a_line(void **state)
         }
 
         if ((commands[i]->flags & COMMAND_HIDDEN) == 0 &&
-            (!has_line || commands[i]->check == NULL)) {
+            (!has_line || commands[i]->check == nullptr)) {
             fail_msg("%s lacks a check or a line", commands[i]->name);
         }
     }
@@ -501,7 +502,7 @@ int main(void)
 {
     /* The variable keeps a suggested `use` from changing the cluster of later lines. */
     static char home[] = "/tmp/raftctl-test-XXXXXX";
-    if (mkdtemp(home) == NULL || chdir(home) != 0 || setenv("RAFTCTL_HOME", home, 1) != 0 ||
+    if (mkdtemp(home) == nullptr || chdir(home) != 0 || setenv("RAFTCTL_HOME", home, 1) != 0 ||
         setenv("RAFTCTL_CLUSTER", "default", 1) != 0 || !provide_etcd(home)) {
         return 1;
     }
@@ -512,6 +513,6 @@ int main(void)
         cmocka_unit_test(the_witness_rejects_wrong_lines),
         cmocka_unit_test(suggested_lines_are_accepted_and_do_harm_only_on_request),
     };
-    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    int failed = cmocka_run_group_tests(tests, nullptr, nullptr);
     return remove_tree(home) != 0 ? 1 : failed;
 }

@@ -37,8 +37,8 @@ static bool is_plain_word(const char *word)
 
 static bool is_open(const char *word)
 {
-    bool is_placeholder = word[0] != '-' && strpbrk(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL;
-    return is_placeholder || strpbrk(word, "%[./<$'") != NULL;
+    bool is_placeholder = word[0] != '-' && strpbrk(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != nullptr;
+    return is_placeholder || strpbrk(word, "%[./<$'") != nullptr;
 }
 
 /* Reads the words up to the first punctuation. Returns whether a part is filled in later. */
@@ -51,7 +51,7 @@ static bool read_words(const char *text, struct draft *draft)
     append(line, sizeof line, " ");
     for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
         char *end = strstr(line, ends[i]);
-        if (end != NULL) {
+        if (end != nullptr) {
             end[0] = ' ';
             end[1] = '\0';
         }
@@ -71,7 +71,7 @@ static bool read_words(const char *text, struct draft *draft)
 static bool has_known_options(struct draft *draft)
 {
     const struct command *command = draft_command(draft);
-    if (draft->count > 1 && command_find_verb(command, draft->words[1]) != NULL) {
+    if (draft->count > 1 && command_find_verb(command, draft->words[1]) != nullptr) {
         command = command_find_verb(command, draft->words[1]);
     }
 
@@ -93,7 +93,7 @@ static bool has_known_options(struct draft *draft)
 
 static bool has_subcommands(const struct command *command)
 {
-    return command->completes != NULL && strchr(command->completes, '|') != NULL;
+    return command->completes != nullptr && strchr(command->completes, '|') != nullptr;
 }
 
 /* Is the line valid if the sentence goes on after so many words? */
@@ -128,8 +128,8 @@ static bool is_valid(const char *text, bool is_order)
 {
     struct draft draft;
     bool has_open_part = read_words(text, &draft);
-    if (draft_command(&draft) == NULL) {
-        bool is_hidden = command_find(draft.words[0]) != NULL;
+    if (draft_command(&draft) == nullptr) {
+        bool is_hidden = command_find(draft.words[0]) != nullptr;
         return !is_order || is_hidden || draft.count == 0 || !is_plain_word(draft.words[0]);
     }
 
@@ -150,7 +150,7 @@ static bool follows(const char *start, const char *at, const char *words)
 
 static void check_message(const char *path, const char *message)
 {
-    for (const char *at = message; (at = strstr(at, "raftctl ")) != NULL; at++) {
+    for (const char *at = message; (at = strstr(at, "raftctl ")) != nullptr; at++) {
         bool is_order = follows(message, at, "with: ") || follows(message, at, "run: ");
         if (!is_valid(at + strlen("raftctl "), is_order)) {
             print_error("%s: not accepted: %.*s\n", path, (int)strcspn(at, "\n"), at);
@@ -186,18 +186,18 @@ static int check_file(const char *path, const struct stat *about, int type)
 {
     (void)about;
     const char *suffix = strrchr(path, '.');
-    if (type != FTW_F || suffix == NULL || !draft_is_listed(".c|.h", suffix)) {
+    if (type != FTW_F || suffix == nullptr || !draft_is_listed(".c|.h", suffix)) {
         return 0;
     }
 
     static char message[SOURCE_BYTES + 2];
     char why[256];
-    char *source = NULL;
+    char *source = nullptr;
     size_t bytes = 0;
     assert_int_equal(raft_input_read(path, SOURCE_BYTES, &source, &bytes, why, sizeof why),
                      RAFT_OK);
 
-    for (const char *at = source; at != NULL && *at != '\0';) {
+    for (const char *at = source; at != nullptr && *at != '\0';) {
         if (raft_text_starts_with(at, "/*")) {
             at = strstr(at, "*/");
         } else if (*at == '\'') {
@@ -248,5 +248,5 @@ int main(void)
         cmocka_unit_test(the_sources_suggest_only_accepted_lines),
         cmocka_unit_test(wrong_lines_are_noticed),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

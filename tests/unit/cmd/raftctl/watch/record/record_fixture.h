@@ -125,7 +125,7 @@ static inline void expect(const char *line, const char *wanted)
     int count = 0;
     snprintf(copy, sizeof copy, "%s", line);
     call.command = command_find(strsep(&rest, " "));
-    while (rest != NULL) {
+    while (rest != nullptr) {
         words[count++] = strsep(&rest, " ");
     }
     options_free(&call.options);
@@ -138,7 +138,7 @@ static inline void expect(const char *line, const char *wanted)
     int code = call.command->run(&call);
     output_end();
     assert_int_equal(code, EXIT_DONE);
-    for (char *at = strchr(output, '"'); at != NULL; at = strchr(at, '"')) {
+    for (char *at = strchr(output, '"'); at != nullptr; at = strchr(at, '"')) {
         *at = '\'';
     }
     assert_string_equal(output, wanted);

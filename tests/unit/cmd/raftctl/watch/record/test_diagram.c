@@ -33,7 +33,7 @@ static int tear_down(void **state)
     (void)state;
     diagram_free(&diagram);
     free(svg);
-    svg = NULL;
+    svg = nullptr;
     return 0;
 }
 
@@ -48,7 +48,7 @@ static void draw(void)
 static int count(const char *part)
 {
     int found = 0;
-    for (const char *at = strstr(svg, part); at != NULL; at = strstr(at + 1, part)) {
+    for (const char *at = strstr(svg, part); at != nullptr; at = strstr(at + 1, part)) {
         found++;
     }
     return found;
@@ -136,7 +136,7 @@ static void a_small_diagram_has_each_part_at_its_place(void **state)
     add(5, 6, 7, 1, RAFT_MESSAGE_APPEND_REPLY);
     add(7, 0, 2, 1, RAFT_MESSAGE_TIMEOUT_NOW);
     draw();
-    for (char *at = strchr(svg, '"'); at != NULL; at = strchr(at, '"')) {
+    for (char *at = strchr(svg, '"'); at != nullptr; at = strchr(at, '"')) {
         *at = '\'';
     }
     assert_int_equal(count("width='820' height='318'"), 1);
@@ -253,5 +253,5 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_sends_is_not_drawn_as_down, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -226,7 +226,7 @@ static void a_refusal_of_an_older_request_is_no_answer(void **state)
     trace(1, RAFT_TRACE_ELECTION_STARTED, 0, 6, 40);
     trace(3, RAFT_TRACE_VOTE_REFUSED, 1, raft_refusal_without_reason(5), 50); /* of a program */
     const struct raft_answered *late = raft_elections_answer(report.elections.list, 3, false);
-    assert_true(late != NULL && late->answer == RAFT_ANSWER_REFUSED && !late->has_reason);
+    assert_true(late != nullptr && late->answer == RAFT_ANSWER_REFUSED && !late->has_reason);
     assert_null(raft_elections_answer(report.elections.list + 1, 3, false));
 }
 
@@ -333,5 +333,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_election_does_not_get_the_reason_of_a_failed_pre_vote,
                                         begin, finish),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

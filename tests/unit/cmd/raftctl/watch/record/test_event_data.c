@@ -69,7 +69,7 @@ static void partition(enum raft_partition kind, uint64_t group, bool replace)
     for (uint32_t slot = 0; slot < RAFT_NODES_MAX && view.faults.ids[slot] != 0; slot++) {
         spec.slots[spec.slots_count++] = slot;
     }
-    assert_int_equal(raft_partition_make(&spec, &fault, NULL, 0), RAFT_OK);
+    assert_int_equal(raft_partition_make(&spec, &fault, nullptr, 0), RAFT_OK);
     raft_text_append(fault.kind, sizeof fault.kind, "%s", raft_partition_name(kind));
     raft_fault_sides(&fault, view.faults.ids, fault.target, sizeof fault.target);
     assert_int_equal(raft_faults_add(&view.faults, &fault, replace, &fault.id), RAFT_OK);
@@ -105,7 +105,7 @@ static void expect_names(const char *text, uint32_t count)
         char name[16] = "";
         raft_text_append(name, sizeof name, " n%u", view.faults.ids[slot]);
         const char *at = strstr(text, name);
-        while (at != NULL && strchr(" ,.", at[strlen(name)]) == NULL) {
+        while (at != nullptr && strchr(" ,.", at[strlen(name)]) == nullptr) {
             at = strstr(at + 1, name);
         }
         assert_non_null(at);
@@ -215,5 +215,5 @@ int main(void)
         cmocka_unit_test(test_all_frozen_nodes_are_known),
         cmocka_unit_test(test_texts_around_the_limits),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -201,7 +201,7 @@ static void each_new_table_begins_a_new_stream(void **state)
         assert_int_equal(web_stream_find(&web.stream, 1), end + 1 - data);
         assert_int_equal(web_stream_find(&web.stream, web.stream.offsets_count), web.stream.bytes);
         assert_non_null(memmem(data, (size_t)(end - data), "[\"n2\",\"n4\",\"n6\"]", 16));
-        assert_int_equal(memmem(data, web.stream.bytes, "\"node\",1,\"f", 11) != NULL, id == 2);
+        assert_int_equal(memmem(data, web.stream.bytes, "\"node\",1,\"f", 11) != nullptr, id == 2);
         raft_shm_close(&shm);
         assert_int_equal(unlink(running.table), 0);
         make_table();
@@ -277,5 +277,5 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_button_runs_its_command_in_this_cluster, set_up,
                                         tear_down),
     };
-    return argc > 1 ? 0 : cmocka_run_group_tests(tests, NULL, NULL);
+    return argc > 1 ? 0 : cmocka_run_group_tests(tests, nullptr, nullptr);
 }

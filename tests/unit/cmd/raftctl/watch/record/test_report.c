@@ -91,17 +91,17 @@ static void expect(const char *paths, const char *wanted)
     char *rest = copy;
     struct raft_json *values = raft_json_array();
     snprintf(copy, sizeof copy, "%s", paths);
-    for (char *path; (path = strsep(&rest, " ")) != NULL;) {
+    for (char *path; (path = strsep(&rest, " ")) != nullptr;) {
         struct raft_json *value = data;
         char *key = strsep(&path, "/");
-        for (; path != NULL; key = strsep(&path, "/")) {
-            value = *key <= '9' ? raft_json_at(value, strtoul(key, NULL, 10))
+        for (; path != nullptr; key = strsep(&path, "/")) {
+            value = *key <= '9' ? raft_json_at(value, strtoul(key, nullptr, 10))
                                 : raft_json_get(value, key);
         }
-        raft_json_add(values, NULL, raft_json_take(value, key));
+        raft_json_add(values, nullptr, raft_json_take(value, key));
     }
     char *text = raft_json_text(values);
-    for (char *at = strchr(text, '"'); at != NULL; at = strchr(at, '"')) {
+    for (char *at = strchr(text, '"'); at != nullptr; at = strchr(at, '"')) {
         *at = '\'';
     }
     text[strlen(text) - 1] = '\0';
@@ -490,5 +490,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             the_last_recording_of_a_long_story_has_the_number_of_its_cluster, set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -117,5 +117,5 @@ int main(void)
         cmocka_unit_test_setup(frozen_time_has_its_own_line, set_up),
         cmocka_unit_test_setup(a_part_of_it_has_all_details_and_its_own_figures, set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -123,7 +123,7 @@ static int wants;
 void raft_shm_messages_want(struct raft_shm *table)
 {
     (void)table;
-    if (++wants == 2 && traffic != NULL) {
+    if (++wants == 2 && traffic != nullptr) {
         traffic();
     }
 }
@@ -139,7 +139,7 @@ static void a_trace_shows_only_new_messages_and_ends_with_the_cluster(void **sta
 {
     (void)state;
     follow("trace", pass_vote, VOTE_LINE);
-    follow("trace", NULL, "no matching message arrived\n");
+    follow("trace", nullptr, "no matching message arrived\n");
 }
 
 static void pass_vote_and_later_one(void)
@@ -174,7 +174,7 @@ static void a_trace_of_a_watched_cluster_does_not_claim_silence(void **state)
 {
     (void)state;
     supervise(RAFT_CAN_CONTROL);
-    follow("trace --for 1ms", NULL,
+    follow("trace --for 1ms", nullptr,
            "raftctl: trace: warning: cannot show messages: raftctl cannot see the messages of "
            "a remote cluster\n");
 }
@@ -215,5 +215,5 @@ int main(void)
         TEST(a_silent_trace_names_only_the_hidden_messages_that_it_selects),
         TEST(overwritten_messages_are_counted),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

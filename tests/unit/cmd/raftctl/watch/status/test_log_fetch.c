@@ -26,7 +26,7 @@ int send_to_node(struct call *call, raft_id id, struct raft_json *request, uint3
     raft_json_add_integer(*answer, "last", 9);
     struct raft_json *entries = raft_json_add_array(*answer, "entries");
     for (int64_t i = 0; i < part->count; i++) {
-        raft_json_add_integer(raft_json_add_object(entries, NULL), "index", part->from + i);
+        raft_json_add_integer(raft_json_add_object(entries, nullptr), "index", part->from + i);
     }
     return EXIT_DONE;
 }
@@ -57,5 +57,5 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_snapshot_leaves_no_hole_and_no_early_end)};
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -62,5 +62,5 @@ int main(void)
         cmocka_unit_test(each_form_is_read),
         cmocka_unit_test(other_words_are_refused),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

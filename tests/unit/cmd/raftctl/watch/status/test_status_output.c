@@ -44,19 +44,19 @@ static void each_number_of_the_cluster_has_its_place(void **state)
     view->voters = 2;
     view->edited = true;
     view->rate = 250000;
-    output_json(status_json(view, NULL));
+    output_json(status_json(view, nullptr));
     expect_output("'seq':77,'cluster':'demo','health':'healthy','cause':null,'advice':null,");
     expect_output("'supervised':true,'frozen':false,'edited':true,'leader':'n1','term':8,"
                   "'commit':10,'voters':2,'up':4,'quorum':3,");
     expect_output("'election_timeout_ms':500,");
     expect_output("'links':[],'faults':[],'rate':0.25,'breakpoints':[]");
-    print_table(NULL, false); /* The headline has the term of the leader. */
+    print_table(nullptr, false); /* The headline has the term of the leader. */
     expect_output("demo: healthy, rate 0.25, edited, leader n1, term 3, commit 10, 4/5 up, "
                   "quorum 3\n");
     view->supervised = false;
     view->joint = true;
     view->nodes[3].frozen = true;
-    print_table(NULL, true);
+    print_table(nullptr, true);
     expect_output("demo: UNSAFE, n4 FROZEN, rate");
     expect_output("quorum 3 of both halves (joint), no supervisor\n");
 }
@@ -65,13 +65,13 @@ static void what_is_unknown_is_not_zero(void **state)
 {
     (void)state;
     view->unknown = RAFT_KNOWN_TERM;
-    output_json(status_json(view, NULL));
+    output_json(status_json(view, nullptr));
     expect_output("'term':null,'commit':10,'voters'");
     view->unknown = RAFT_KNOWN_COMMIT | RAFT_KNOWN_LEADER;
     view->leader = 0;
-    output_json(status_json(view, NULL));
+    output_json(status_json(view, nullptr));
     expect_output("'leader':null,'term':3,'commit':null,'voters'");
-    print_table(NULL, false);
+    print_table(nullptr, false);
     expect_output(", leader -, term 3, commit -, ");
 }
 
@@ -93,7 +93,7 @@ static void only_the_named_nodes_are_listed(void **state)
 static void the_exit_code_tells_whether_there_is_a_leader(void **state)
 {
     (void)state;
-    assert_int_equal(status_exit(NULL), 3);
+    assert_int_equal(status_exit(nullptr), 3);
     view->supervised = false;
     assert_int_equal(status_exit(view), 0);
     view->leader = 0;
@@ -175,7 +175,7 @@ static void a_breakpoint_has_its_own_hits(void **state)
     output_json(status_json_breaks(view));
     expect_output("[{'id':'b7','point':'after-send','then':'drop','text':'typed','since':30,"
                   "'hits':4,'skip':2,'count':5,'once':true}]");
-    print_table(NULL, false);
+    print_table(nullptr, false);
     expect_output("healthy, 1 breakpoint, leader");
 }
 
@@ -207,7 +207,7 @@ static void each_dead_node_gets_one_note_without_indent(void **state)
     (void)fixture_look(&fixture);
     snprintf(view->nodes[2].service.failure, RAFT_SHM_FAILURE, "no port");
     snprintf(view->nodes[4].service.failure, RAFT_SHM_FAILURE, "no disk");
-    print_table(NULL, false);
+    print_table(nullptr, false);
     expect_output("\n2 of 5 nodes are up, a quorum is 3");
     expect_output("\nn3: no port\n");
     expect_output("\nn5: no disk\n");
@@ -225,7 +225,7 @@ static void a_probe_shows_its_answer_if_a_value_is_missing(void **state)
         "\"answer\":\"y\",\"http_status\":300},"
         "{\"node\":\"n4\",\"line\":9,\"read\":{\"a\":\"old\"},\"failure\":\"no answer\"}]";
     char why[128];
-    struct raft_json *list = NULL;
+    struct raft_json *list = nullptr;
     (void)state;
     assert_int_equal(raft_json_parse(text, sizeof text - 1, &list, why, sizeof why), RAFT_OK);
     output_begin();
@@ -250,5 +250,5 @@ int main(void)
         TEST(each_dead_node_gets_one_note_without_indent),
         TEST(a_probe_shows_its_answer_if_a_value_is_missing),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static int run_on_terminal(void (*part)(void), const char *type, const char *typ
     int terminal = open(ptsname(master), O_RDWR | O_NOCTTY);
     assert_int_equal(ioctl(terminal, TIOCSWINSZ, &(struct winsize){.ws_row = 5, .ws_col = 30}), 0);
     assert_int_equal(write(master, typed, strlen(typed)), strlen(typed));
-    assert_int_equal(fflush(NULL), 0);
+    assert_int_equal(fflush(nullptr), 0);
     pid_t pid = fork();
     if (pid == 0) {
         for (int fd = 0; fd <= STDERR_FILENO; fd++) {
@@ -48,7 +48,7 @@ static int run_on_terminal(void (*part)(void), const char *type, const char *typ
         }
         setsid(); /* A suspension must not reach other processes. */
         setenv("TERM", type, 1);
-        on_exit(end_child, NULL);
+        on_exit(end_child, nullptr);
         part();
         fflush(stdout);
         _exit(0);
@@ -64,12 +64,12 @@ static int run_on_terminal(void (*part)(void), const char *type, const char *typ
     return WEXITSTATUS(status);
 }
 
-/* The parts end with NULL. */
+/* The parts end with nullptr. */
 static void expect_in_order(const char *const *parts)
 {
-    for (const char *at = output; *parts != NULL; parts++) {
+    for (const char *at = output; *parts != nullptr; parts++) {
         const char *found = strstr(at, *parts);
-        if (found == NULL) {
+        if (found == nullptr) {
             fail_msg("missing: %s", *parts + (**parts == '\033'));
             return;
         }
@@ -81,7 +81,7 @@ static struct top_screen *open_screen(void)
 {
     char why[200];
     struct top_screen *screen = top_screen_open(false, why, sizeof why);
-    if (screen == NULL) {
+    if (screen == nullptr) {
         _exit(1);
     }
     top_screen_mouse(screen, true);
@@ -112,10 +112,10 @@ static void each_mode_is_off_whenever_the_shell_has_the_terminal(void **state)
     assert_int_equal(run_on_terminal(copy_and_close, "xterm", ""), 0);
     expect_in_order((const char *[]){PASTE "h", MOUSE "h", "\033]52;c;bjE=\a", PASTE "l", MOUSE "l",
                                      PASTE "h", MOUSE "h", "suspended 0", PASTE "l", MOUSE "l",
-                                     NULL});
+                                     nullptr});
     assert_int_equal(run_on_terminal(abandon, "xterm", ""), 0);
     expect_in_order(
-        (const char *[]){MOUSE "h", PASTE "l", MOUSE "l", "\033[?25h", "\033[?1049l", NULL});
+        (const char *[]){MOUSE "h", PASTE "l", MOUSE "l", "\033[?25h", "\033[?1049l", nullptr});
 }
 
 /* Draws the same frame three times. Only the last one is to be written anew. */
@@ -148,9 +148,9 @@ static void a_frame_has_its_styles_and_is_written_again_only_after_a_resize(void
     assert_int_equal(run_on_terminal(draw_frames, "screen", ""), 0);
     expect_in_order((const char *[]){"\033[?25l", "\033[31m", "30x5", "2m", "dim", "7m", "reverse",
                                      "1m", "bold", "MQ==\a\033]52;c;Mg==", "\033[?25h", "30x5",
-                                     "\033[4;21H", NULL});
+                                     "\033[4;21H", nullptr});
     assert_int_equal(run_on_terminal(draw_frames, "xterm-256color", ""), 0);
-    expect_in_order((const char *[]){"5;196m", "30x5", "5;243m", "dim", NULL});
+    expect_in_order((const char *[]){"5;196m", "30x5", "5;243m", "dim", nullptr});
 }
 
 static void draw_colours(void)
@@ -178,7 +178,7 @@ static void xterm_and_its_unknown_successors_get_256_colours(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
         assert_int_equal(run_on_terminal(draw_colours, types[i], ""), 0);
-        expect_in_order((const char *[]){"5;130m", "warning", "5;130mstatus", NULL});
+        expect_in_order((const char *[]){"5;130m", "warning", "5;130mstatus", nullptr});
     }
 }
 
@@ -187,7 +187,7 @@ static void basic_colours_are_never_yellow_blue_cyan_or_bright(void **state)
     static const char *const unreadable[] = {"[33m", "[34m", "[36m", "[1m", ";1m"};
     (void)state;
     assert_int_equal(run_on_terminal(draw_colours, "screen", ""), 0);
-    expect_in_order((const char *[]){"[35m", "warning", "[32m", "leader", "[35mstatus", NULL});
+    expect_in_order((const char *[]){"[35m", "warning", "[32m", "leader", "[35mstatus", nullptr});
     for (size_t i = 0; i < sizeof unreadable / sizeof unreadable[0]; i++) {
         assert_null(strstr(output, unreadable[i]));
     }
@@ -209,7 +209,7 @@ static void only_y_confirms(void **state)
     assert_int_equal(run_on_terminal(confirm, "xterm", "Yes\n"), 0);
     for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++) {
         assert_int_equal(run_on_terminal(confirm, "xterm", refusals[i]), EXIT_REFUSED);
-        expect_in_order((const char *[]){"Delete n3? [y/N] ", "nothing was changed", NULL});
+        expect_in_order((const char *[]){"Delete n3? [y/N] ", "nothing was changed", nullptr});
     }
 }
 
@@ -236,5 +236,5 @@ int main(void)
         cmocka_unit_test(only_y_confirms),
         cmocka_unit_test(a_value_keeps_its_lines_but_no_other_control_character),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -237,13 +237,13 @@ static void test_each_kind_is_notable_or_routine_and_has_its_colour(void **state
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct top_event *shown = NULL;
+        const struct top_event *shown = nullptr;
         top_eventlog_finish(&tf_model.log);
         top_eventlog_add(&tf_model.log,
                          &(struct raft_shm_event){
                              .type = rows[i].type, .node = 2, .numbers = {rows[i].a, rows[i].b}});
         (void)top_eventlog_list(&tf_model.log, &shown, 1);
-        assert_int_equal(shown != NULL ? shown->style : ROUTINE, rows[i].style);
+        assert_int_equal(shown != nullptr ? shown->style : ROUTINE, rows[i].style);
     }
 }
 
@@ -419,5 +419,5 @@ int main(void)
         cmocka_unit_test(test_result_opens_a_page_only_over_the_normal_screen),
         cmocka_unit_test(test_long_event_is_wrapped_and_its_step_is_not_listed_twice),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

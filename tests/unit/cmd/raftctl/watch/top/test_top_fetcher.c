@@ -28,7 +28,7 @@ static struct raft_json *answer_held(void *context, uint32_t client,
     assert_string_equal(raft_json_string(request, "verb", ""), "held");
     raft_json_add_integer(answer, "writes", 2);
     for (uint32_t i = 0; i <= rows_each; i++) {
-        struct raft_json *row = raft_json_add_object(list, NULL);
+        struct raft_json *row = raft_json_add_object(list, nullptr);
         raft_json_add_integer(row, "id", i + 1);
         raft_json_add_integer(row, "arrived", NODES * i + *id);
         raft_json_add_string(row, "peer", "n12");
@@ -140,10 +140,10 @@ static struct raft_json *answer_with_text(void *context, uint32_t client,
 {
     char text[1024];
     char why[128];
-    struct raft_json *answer = NULL;
+    struct raft_json *answer = nullptr;
     (void)context, (void)client, (void)request;
     snprintf(text, sizeof text, "%s", answer_text);
-    for (char *at = text; (at = strchr(at, '\'')) != NULL;) {
+    for (char *at = text; (at = strchr(at, '\'')) != nullptr;) {
         *at = '"';
     }
     assert_int_equal(raft_json_parse(text, strlen(text), &answer, why, sizeof why), RAFT_OK);
@@ -284,5 +284,5 @@ int main(void)
         cmocka_unit_test(a_log_is_requested_only_if_its_terms_do_not_follow),
         cmocka_unit_test(a_killed_node_keeps_its_log),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -35,7 +35,7 @@ static void test_commands_exist(void **state)
     size_t steps = 0;
     const struct top_key *keys = top_keys(&count);
     for (size_t i = 0; i < count; i++) {
-        const char *step = keys[i].simulated ? NULL : keys[i].command;
+        const char *step = keys[i].simulated ? nullptr : keys[i].command;
         while (step) {
             char verb[32];
             snprintf(verb, sizeof verb, "%.*s", (int)strcspn(step, " ;"), step);
@@ -43,7 +43,7 @@ static void test_commands_exist(void **state)
             assert_true(is_own || command_find(verb));
             steps++;
             step = strchr(step, ';');
-            step = step ? step + 2 : NULL;
+            step = step ? step + 2 : nullptr;
         }
     }
     assert_true(steps > 15);
@@ -486,24 +486,24 @@ static void check_words(const char *line, size_t count, const char *const *wante
 static void test_words(void **state)
 {
     (void)state;
-    check_words("kill n1", 4, (const char *const[]){"kill", "n1", NULL, NULL});
+    check_words("kill n1", 4, (const char *const[]){"kill", "n1", nullptr, nullptr});
     check_words("kill n1; start n1", 7,
-                (const char *const[]){"kill", "n1", NULL, "start", "n1", NULL, NULL});
+                (const char *const[]){"kill", "n1", nullptr, "start", "n1", nullptr, nullptr});
     check_words(" put k 'two  words' ", 5,
-                (const char *const[]){"put", "k", "two  words", NULL, NULL});
-    check_words("put k \"a; b\"", 5, (const char *const[]){"put", "k", "a; b", NULL, NULL});
+                (const char *const[]){"put", "k", "two  words", nullptr, nullptr});
+    check_words("put k \"a; b\"", 5, (const char *const[]){"put", "k", "a; b", nullptr, nullptr});
     check_words("put k 'a;'; get k", 8,
-                (const char *const[]){"put", "k", "a;", NULL, "get", "k", NULL, NULL});
-    check_words("put k a;b ''", 6, (const char *const[]){"put", "k", "a;b", "", NULL, NULL});
-    check_words("; ; status ;", 3, (const char *const[]){"status", NULL, NULL});
-    check_words("put k 'open", 0, NULL);
-    check_words("   ", 0, NULL);
-    check_words(";", 0, NULL);
+                (const char *const[]){"put", "k", "a;", nullptr, "get", "k", nullptr, nullptr});
+    check_words("put k a;b ''", 6, (const char *const[]){"put", "k", "a;b", "", nullptr, nullptr});
+    check_words("; ; status ;", 3, (const char *const[]){"status", nullptr, nullptr});
+    check_words("put k 'open", 0, nullptr);
+    check_words("   ", 0, nullptr);
+    check_words(";", 0, nullptr);
     char many[TOP_COMMAND_BYTES] = "";
     for (size_t i = 0; i + 2 < sizeof many; i += 2) {
         memcpy(many + i, "a ", 3);
     }
-    check_words(many, 0, NULL);
+    check_words(many, 0, nullptr);
 }
 
 static int finish(void **state)
@@ -538,5 +538,5 @@ int main(void)
         cmocka_unit_test(test_escape_stops_a_running_command),
         cmocka_unit_test(test_words),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -374,5 +374,5 @@ int main(void)
         cmocka_unit_test(test_limit_of_typing_ahead),
         cmocka_unit_test(test_paste_tells_exactly_when_it_is_cut),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -156,5 +156,5 @@ int main(void)
         cmocka_unit_test(the_other_panes_fill_the_room_of_hidden_ones),
         cmocka_unit_test(the_key_of_each_pane_is_in_the_table_of_keys),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

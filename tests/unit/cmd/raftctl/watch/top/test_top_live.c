@@ -177,7 +177,7 @@ enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_
     }
     process->pid = raft_spawn_worker(&process->ready);
     if (process->pid == 0) {
-        for (char *const *word = self->argv + 1; *word != NULL; word++) {
+        for (char *const *word = self->argv + 1; *word != nullptr; word++) {
             dprintf(process->ready, "[%s]", *word);
         }
         while (strcmp(verb, "hang") == 0 || strcmp(verb, "get") == 0) {
@@ -208,14 +208,14 @@ static void a_line_ends_with_its_first_failed_step(void **state)
 {
     static const struct {
         const char *line;
-        const char *output; /* NULL: it is cancelled */
+        const char *output; /* nullptr: it is cancelled */
         int exit_code;
         size_t skipped;
     } rows[] = {
         {"kill n1; fail 2; start n1; thaw", "[-c][test][fail][2]", 4, 2},
         {"raftctl put 'a b'; raftctl", "[-c][test][put][a b][-c][test][raftctl]", 0, 0},
         {"thaw; refuse; thaw", "no process\n", 126, 1},
-        {"hang; thaw", NULL, 128 + SIGTERM, 1},
+        {"hang; thaw", nullptr, 128 + SIGTERM, 1},
     };
     (void)state;
     open_source();
@@ -224,12 +224,12 @@ static void a_line_ends_with_its_first_failed_step(void **state)
     }
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         (void)await_outcome(rows[i].line, false);
-        if (rows[i].output == NULL) {
+        if (rows[i].output == nullptr) {
             assert_true(source.run(source.context, "heal", message, sizeof message));
             source.cancel(source.context);
         }
         struct top_outcome end = await_outcome(rows[i].line, true);
-        assert_int_equal(end.was_killed, rows[i].output == NULL);
+        assert_int_equal(end.was_killed, rows[i].output == nullptr);
         assert_true(end.was_killed || strcmp(end.output, rows[i].output) == 0);
         assert_int_equal(end.exit_code, rows[i].exit_code);
         assert_int_equal(end.steps_skipped, rows[i].skipped);
@@ -431,7 +431,7 @@ static void expect_ring(struct exit_watcher *watcher, uint32_t *pid, uint64_t *t
         exit_watcher_update(watcher, &model.view);
     }
     assert_int_equal(raft_shm_bell(shm), bell);
-    assert_true(kill(child, SIGKILL) == 0 && waitpid(child, NULL, 0) == child && close(fd) == 0);
+    assert_true(kill(child, SIGKILL) == 0 && waitpid(child, nullptr, 0) == child && close(fd) == 0);
     exit_watcher_update(watcher, &model.view);
     while (raft_shm_bell(shm) == bell) {
         (void)exit_watcher_wait(watcher, shm, bell, UINT64_MAX);
@@ -456,11 +456,11 @@ static void the_end_of_a_process_or_of_the_reader_wakes_a_command(void **state)
                 true);
     uint32_t bell = raft_shm_bell(shm);
     bool goes_on =
-        exit_watcher_wait(watcher, shm, bell, 0) && exit_watcher_wait(NULL, shm, bell, 0);
+        exit_watcher_wait(watcher, shm, bell, 0) && exit_watcher_wait(nullptr, shm, bell, 0);
     close(ends[0]);
     while (exit_watcher_wait(watcher, shm, bell, UINT64_MAX)) {
     }
-    bool goes_on_without_thread = exit_watcher_wait(NULL, shm, bell, 0);
+    bool goes_on_without_thread = exit_watcher_wait(nullptr, shm, bell, 0);
     exit_watcher_stop(&watcher);
     assert_true(dup2(out, STDOUT_FILENO) >= 0 && close(out) == 0 && close(ends[1]) == 0);
     assert_true(goes_on && !goes_on_without_thread);
@@ -491,5 +491,5 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_end_of_a_process_or_of_the_reader_wakes_a_command,
                                         set_up, tear_down),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -206,7 +206,7 @@ static void a_conflict_never_shrinks_to_nothing(void **state)
         for (raft_id id = 1; id <= 5; id++) {
             const char *row = draw_row(widths[round % 4], id);
             const char *bar = row + strlen("| n1 ");
-            bool has_star = memchr(bar, '*', strcspn(bar, " ")) != NULL;
+            bool has_star = memchr(bar, '*', strcspn(bar, " ")) != nullptr;
             if (has_star != (id != 3)) {
                 fail_msg("round %d: %s", round, row);
             }
@@ -255,5 +255,5 @@ int main(void)
         cmocka_unit_test(a_conflict_never_shrinks_to_nothing),
         cmocka_unit_test(the_header_says_who_lags_and_why),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -54,7 +54,7 @@ int poll(struct pollfd *fds, nfds_t count, int timeout_ms)
     present = *next++;
     standing_ms = present.ms;
     assert_true(present.signal == 0 || raise(present.signal) == 0);
-    fds[0].revents = present.keys != NULL ? POLLIN : 0;
+    fds[0].revents = present.keys != nullptr ? POLLIN : 0;
     fds[1].revents = present.signal != 0 ? POLLIN : 0;
     return 1;
 }
@@ -69,7 +69,7 @@ struct top_screen *top_screen_open(bool no_colour, char *message, size_t message
 
 void top_screen_close(struct top_screen **screen)
 {
-    *screen = NULL;
+    *screen = nullptr;
     note("close", "");
 }
 
@@ -180,14 +180,14 @@ static void expect_run_of(struct raft_top_options options, const struct happenin
     standing = 1000;
     standing_ms = 0;
     notes[0] = '\0';
-    notes_frames = strstr(expected, "draw") != NULL;
+    notes_frames = strstr(expected, "draw") != nullptr;
     next = happenings;
     present = (struct happening){.ms = 0};
     options.source = &source;
     int code = raft_top_run(&options);
     assert_string_equal(notes, expected);
     assert_int_equal(code, exit_code);
-    assert_int_equal(sigprocmask(SIG_BLOCK, NULL, &blocked), 0);
+    assert_int_equal(sigprocmask(SIG_BLOCK, nullptr, &blocked), 0);
     assert_false(sigismember(&blocked, SIGTSTP));
 }
 
@@ -295,5 +295,5 @@ int main(void)
         cmocka_unit_test(digits_are_one_number_unless_there_is_a_pause),
         cmocka_unit_test(one_key_scrolls_back_after_many_beyond_the_end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -418,5 +418,5 @@ int main(void)
         cmocka_unit_test(test_sides),
         cmocka_unit_test(test_layouts),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -99,7 +99,7 @@ static void what_is_unknown_is_a_dash(void **state)
     expect_nothing(TOP_KEY_ENTER);
     check_shown(180, "match index", false);
 
-    (void)set_up(NULL);
+    (void)set_up(nullptr);
     view->leader = 0;
     view->health = RAFT_HEALTH_UNKNOWN;
     expect_shown("3/3 up  leader -  term 7    ");
@@ -592,5 +592,5 @@ int main(void)
         cmocka_unit_test_setup(a_wide_screen_shows_the_load_between_two_samples_of_a_process,
                                set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -36,12 +36,12 @@ static void step_down(raft_id id, enum raft_step_down_reason reason)
         .node = id, .trace = {.code = RAFT_TRACE_STEPPED_DOWN, .step_down = reason}});
 }
 
-/* NULL = no hint. */
+/* nullptr = no hint. */
 static void expect_hint(const char *words)
 {
     top_model_tick(&tf_model, TF_NOW + seconds * TF_SECOND);
-    tf_expect(80, 24, "--paper", words != NULL);
-    tf_expect(80, 24, words != NULL ? words : "", true);
+    tf_expect(80, 24, "--paper", words != nullptr);
+    tf_expect(80, 24, words != nullptr ? words : "", true);
 }
 
 static int set_up(void **state)
@@ -60,21 +60,21 @@ static void a_pre_vote_that_cannot_win_is_pointed_out_once(void **state)
     ask_for_pre_votes(1);
     refuse_pre_vote(2, 1);
     refuse_pre_vote(3, 1);
-    expect_hint(NULL);
+    expect_hint(nullptr);
     refuse_pre_vote(4, 1);
     expect_hint("Pre-vote held n1");
 
     seconds += TOP_PAPER_SECONDS;
     ask_for_pre_votes(2);
     ask_for_pre_votes(2);
-    expect_hint(NULL);
+    expect_hint(nullptr);
 }
 
 static void a_resignation_is_pointed_out_once(void **state)
 {
     (void)state;
     step_down(3, RAFT_STEP_DOWN_TERM);
-    expect_hint(NULL);
+    expect_hint(nullptr);
 
     step_down(3, RAFT_STEP_DOWN_QUORUM);
     seconds++;
@@ -84,7 +84,7 @@ static void a_resignation_is_pointed_out_once(void **state)
 
     seconds += TOP_PAPER_SECONDS;
     step_down(2, RAFT_STEP_DOWN_QUORUM);
-    expect_hint(NULL);
+    expect_hint(nullptr);
 }
 
 static void an_event_before_the_dashboard_opened_does_not_use_up_the_hint(void **state)
@@ -92,7 +92,7 @@ static void an_event_before_the_dashboard_opened_does_not_use_up_the_hint(void *
     (void)state;
     step_down(3, RAFT_STEP_DOWN_QUORUM);
     seconds += 100;
-    expect_hint(NULL);
+    expect_hint(nullptr);
     step_down(2, RAFT_STEP_DOWN_QUORUM);
     expect_hint("Check-quorum made n2");
 }
@@ -102,7 +102,7 @@ static void a_simulation_gets_no_hint(void **state)
     (void)state;
     tf_model.simulated = true;
     step_down(3, RAFT_STEP_DOWN_QUORUM);
-    expect_hint(NULL);
+    expect_hint(nullptr);
 }
 
 static void a_hint_ends_with_its_scene(void **state)
@@ -111,7 +111,7 @@ static void a_hint_ends_with_its_scene(void **state)
     step_down(3, RAFT_STEP_DOWN_QUORUM);
     expect_hint("Check-quorum made n3");
     tf_kill(2);
-    expect_hint(NULL);
+    expect_hint(nullptr);
 }
 
 static void the_steps_of_a_scene_stay_while_it_is_played(void **state)
@@ -189,5 +189,5 @@ int main(void)
         cmocka_unit_test_setup(the_header_keeps_its_columns_when_a_fault_appears, set_up),
         cmocka_unit_test_setup(a_stopped_cluster_offers_no_key_that_needs_it, set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -177,7 +177,7 @@ static void elect_plainly(void)
 /* Compares the Votes pane in each step with a golden file. */
 static void compare_steps(const char *name, int width, int height)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *file = open_memstream(&text, &bytes);
     struct top_layout layout;
@@ -552,5 +552,5 @@ int main(void)
         cmocka_unit_test(a_voter_that_wakes_after_the_win_changes_nothing),
         cmocka_unit_test(every_size_is_drawn_within_its_pane),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -81,5 +81,5 @@ int main(void)
         cmocka_unit_test(test_frozen),
         cmocka_unit_test(test_partition),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -441,5 +441,5 @@ int main(void)
         cmocka_unit_test_setup(test_freezes_are_left_out_of_the_timeline, set_up),
         cmocka_unit_test_setup(test_script_waits_only_for_a_leader_that_was_there, set_up),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

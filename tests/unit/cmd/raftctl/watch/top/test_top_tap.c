@@ -78,5 +78,5 @@ int main(void)
         cmocka_unit_test(sent_messages_are_listed_also_if_they_are_lost),
         cmocka_unit_test(messages_of_all_nodes_are_in_the_order_of_time),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

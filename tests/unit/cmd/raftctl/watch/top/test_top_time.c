@@ -319,5 +319,5 @@ int main(void)
         cmocka_unit_test(test_copy),
         cmocka_unit_test(test_session),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -69,7 +69,7 @@ static void test_narrow_legend(void **state)
     tf_logs(80, 24);
     for (int width = 80; width <= 240; width += 160) {
         char *frame = tf_draw(width, 24);
-        assert_int_equal(strstr(frame, " : paused ") != NULL, width > 80);
+        assert_int_equal(strstr(frame, " : paused ") != nullptr, width > 80);
         assert_non_null(strstr(frame, " = leader  - stale leader  _ down "));
         free(frame);
     }
@@ -166,7 +166,7 @@ static void test_huge_numbers(void **state)
 static void expect_shown(int width, int height, const char *words)
 {
     char *text = tf_draw(width, height);
-    if (strstr(text, words) == NULL) {
+    if (strstr(text, words) == nullptr) {
         fail_msg("\"%s\" is not in\n%s", words, text);
     }
     free(text);
@@ -339,7 +339,7 @@ static void test_every_size(void **state)
 static void check_shows(const char *text, bool shown)
 {
     char *frame = tf_draw(100, 24);
-    if ((strstr(frame, text) != NULL) != shown) {
+    if ((strstr(frame, text) != nullptr) != shown) {
         fail_msg("%s is %s in:\n%s", text, shown ? "missing" : "there", frame);
     }
     free(frame);
@@ -468,5 +468,5 @@ int main(void)
         cmocka_unit_test(test_names_the_app),
         cmocka_unit_test(test_split_vote),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

@@ -288,5 +288,5 @@ int main(void)
         cmocka_unit_test(an_election_leaves_out_an_earlier_pre_vote_for_its_term),
         cmocka_unit_test(a_won_election_leaves_out_a_candidate_that_had_given_up),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

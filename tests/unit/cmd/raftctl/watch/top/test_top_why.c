@@ -182,7 +182,7 @@ static void test_failed_check(void **state)
     expect_why("FAILED one_vote:", "");
     tf_model.view.health = RAFT_HEALTH_HEALTHY;
     char *screen = tf_draw(80, 24);
-    assert_true(strstr(screen, "NOT SAFE") != NULL && strstr(screen, "healthy") == NULL);
+    assert_true(strstr(screen, "NOT SAFE") != nullptr && strstr(screen, "healthy") == nullptr);
     free(screen);
 }
 
@@ -373,5 +373,5 @@ int main(void)
         cmocka_unit_test(test_candidacies_that_have_ended),
         cmocka_unit_test(test_entries_that_go),
     };
-    return cmocka_run_group_tests(tests, NULL, finish);
+    return cmocka_run_group_tests(tests, nullptr, finish);
 }

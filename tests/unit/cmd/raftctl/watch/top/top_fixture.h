@@ -390,7 +390,7 @@ static inline void expect_nothing(uint32_t key)
 /* Returns the frame as text; the caller frees it. */
 static inline char *tf_draw(int width, int height)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t bytes = 0;
     FILE *file = open_memstream(&text, &bytes);
     assert_non_null(file);
@@ -405,7 +405,7 @@ static inline char *tf_draw(int width, int height)
 static inline void tf_expect(int width, int height, const char *words, bool is_shown)
 {
     char *text = tf_draw(width, height);
-    if ((strstr(text, words) != NULL) != is_shown) {
+    if ((strstr(text, words) != nullptr) != is_shown) {
         fail_msg("\"%s\" is %s in\n%s", words, is_shown ? "missing" : "there", text);
     }
     free(text);

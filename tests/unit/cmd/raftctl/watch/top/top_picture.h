@@ -61,7 +61,7 @@ static inline void top_picture_write(const struct top_frame *frame, const char *
         char path[1024];
         snprintf(path, sizeof path, "%s/%s-%s.svg", folder, name, top_palettes[i].name);
         FILE *file = fopen(path, "we");
-        if (file == NULL) {
+        if (file == nullptr) {
             return;
         }
         fprintf(file,
