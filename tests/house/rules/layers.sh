@@ -68,8 +68,8 @@ list_sources '\.[ch]' lib cmd | xargs -r awk -v folders="$folders" '
     may["cmd/raftserver"] = "base raft serializer comms app node gate shm json spec live process dialect rules adapter relay probe etcd traffic grpc view notes"
     may["cmd/raftshim"] = "base disk virtual"
     may["cmd/raftctl"] = "base disk process relay dialect rules adapter live http raft log serializer comms app faults shm json tree control spec view archive timeline narrator recording supervisor client gate history traffic grpc notes probe"
-    # Only these may include the simulator. chaos shares the syntax of --faults with it.
-    simulates = "^cmd/raftctl/(shell/|judge/(simulate/|lab/|chaos/random/disks[.]h))"
+    # Only these may include the simulator. chaos shares the syntax of --faults with it, and suggests a search.
+    simulates = "^cmd/raftctl/(shell/|judge/(simulate/|lab/|chaos/(random/disks[.]h|setup[.]c)))"
     only["jansson.h"] = "^lib/library/json/json\\.c$"
     only["curl/"] = "^lib/programs/probe/ask\\.c$"
     only["pcre2.h"] = "^lib/programs/probe/field\\.c$"
