@@ -1,41 +1,18 @@
 /* SPDX-License-Identifier: MIT
  *
- * Parses and checks recipes. A "step" is one request to the server: a probe, which asks for its
- * state, or put, get, cas or a part of a sequence. It has a "source" (such as http or command),
- * and "rules" that find values in the answer. A "word" is a placeholder in a text, such as {port}.
- * Two tables (tree/fields.h) describe the keys of a recipe and of a step. raft_spec_take_recipe()
- * copies them from a cluster file into spec->recipe as JSON; raft_recipe_read() parses that.
+ * Parses and checks the keys of a recipe; recipe_step_fields.c does that for each of its steps.
+ * raft_spec_take_recipe() copies the keys from a cluster file into spec->recipe as JSON, and
+ * raft_recipe_read() parses that.
  */
 #include "spec/recipe.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/text.h"
+#include "spec/recipe_fields.h"
 #include "spec/recipe_placeholders.h"
-#include "spec/spec_reading.h"
 
-/* Parts of table rows. `wanted` is the description in an error message. */
-#define QUOTES       " (in quotes if it begins with a brace)"
-#define TEXT(member) .kind = RAFT_FIELD_TEXT, .is_fine = is_not_empty, RAFT_FIELD_MEMBER member
-#define STEP(member)                                                                               \
-    TEXT((raft_recipe_step, member)), .wanted = "a string of 1 to 1023 bytes" QUOTES
-#define RULE(member)                                                                               \
-    TEXT((raft_recipe_step, member)),                                                              \
-        .wanted = "a JSON path or a regular expression of 1 to 255 bytes" QUOTES
 #define RECIPE(member) RAFT_FIELD_MEMBER(raft_recipe, member)
-#define ROWS(rows)     {rows, sizeof rows / sizeof rows[0]}
-
-/* The kinds of step in which a key is allowed, as bits of a row's `forms`. */
-enum { IN_PROBE = 1, IN_CLIENT = 2, IN_SEQUENCE = 4, IN_SNAPSHOT = 8, IN_TRANSFER = 16 };
-enum { IN_LIST = 32, IN_MEMBER = 64 };
-enum { IN_REQUEST = IN_CLIENT | IN_SEQUENCE | IN_SNAPSHOT | IN_TRANSFER | IN_LIST | IN_MEMBER };
-
-static bool is_not_empty(const char *text)
-{
-    return text[0] != 0;
-}
 
 static bool is_any_text(const char *text)
 {
@@ -43,362 +20,24 @@ static bool is_any_text(const char *text)
     return true;
 }
 
-static const char *const number_forms[] = {"text", "little-endian", "big-endian", nullptr};
-
-static const struct raft_fields_shape pairs_shape = {.types = RAFT_TYPE_MAP,
-                                                     .items = RAFT_TYPE_SCALAR};
-
-#define ABOUT_RULE "A JSON path or a regular expression that "
-
-static const struct raft_fields_row step_rows[] = {
-#define X(name, text, purpose)                                                                     \
-    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_PROBE, .about = ABOUT_RULE purpose},
-    RAFT_RECIPE_PROBE_RULES(X)
-#undef X
-#define X(name, text, purpose)                                                                     \
-    {text, RULE(rules[RAFT_RECIPE_##name]), .forms = IN_REQUEST, .about = ABOUT_RULE purpose},
-        RAFT_RECIPE_CLIENT_RULES(X)
-#undef X
-            {"http", STEP(target), .given = 1 << RAFT_RECIPE_HTTP,
-             .about = "An HTTP request, such as GET {port}/status."},
-    {"grpc", STEP(target), .given = 1 << RAFT_RECIPE_GRPC,
-     .about = "A gRPC call, such as {port}/kv.Store/Put."},
-    {"netrpc", STEP(target), .given = 1 << RAFT_RECIPE_NETRPC,
-     .about = "A call of Go's net/rpc, such as {port}/Store.Put."},
-    {"tcp", STEP(target), .given = 1 << RAFT_RECIPE_TCP,
-     .about = "The port to connect to, such as {port}."},
-    {"command", STEP(target), .given = 1 << RAFT_RECIPE_COMMAND,
-     .about = "A command whose output is the response."},
-    {"session", STEP(target), .given = 1 << RAFT_RECIPE_SESSION,
-     .about = "A client program that stays alive, and answers each line of send with one line."},
-    {"file", STEP(target), .given = 1 << RAFT_RECIPE_FILE, .forms = IN_PROBE,
-     .about = "Use log to read each line that the server prints."},
-    {"body", STEP(body), .about = "The body of the request."},
-    {"send", STEP(send),
-     .about = "The data to send over the TCP connection, or the line to send to the session."},
-    {"until", RULE(until),
-     .about = "A regular expression that matches the end of the TCP response."},
-    {"base64", RAFT_FIELD_BOOL, IN_CLIENT | IN_SEQUENCE,
-     RAFT_FIELD_MEMBER(raft_recipe_step, is_base64),
-     .about = "Set to true if the value in the response is encoded in base64."},
-    {"numbers", RAFT_FIELD_WORD, IN_PROBE, RAFT_FIELD_MEMBER(raft_recipe_step, numbers),
-     .words = number_forms, .wanted = "text, little-endian or big-endian",
-     .about = "How the numbers in the response are written (default: text)."},
-    {"keep", .forms = IN_SEQUENCE, .shape = &pairs_shape,
-     .about = "The names and rules of values to save for {setup.NAME}."}, /* see take_kept() */
-};
-
-/* The first rows are the rules, in the order of their enum. */
-const char *raft_recipe_rule_name(enum raft_recipe_rule rule)
-{
-    return step_rows[rule].name;
-}
-
-bool raft_recipe_is_path(const char *rule)
-{
-    return rule[0] == '.' && rule[1] != 0 && strpbrk(rule, "\\^$|()[]{}*+?") == nullptr;
-}
-
-void raft_recipe_check_value(struct raft_fields *fields, const struct raft_tree *value,
-                             enum raft_recipe_place place)
-{
-    char why[128];
-    if (value != nullptr && !raft_recipe_check_words(value->text, place, why, sizeof why)) {
-        raft_fields_complain(fields, value, "%s", why);
-    }
-}
-
 static bool is_inside_folder(const char *name)
 {
     return name[0] != 0 && name[0] != '/' && strstr(name, "..") == nullptr;
-}
-
-/* Checks the form "GET {port}/status" or "GET http://HOST/status": a method of 1 to 15 capitals, a
- * blank, and a URL or a port with a path. */
-static bool is_http_target(const char *text)
-{
-    size_t method_bytes = strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-    if (method_bytes < 1 || method_bytes > 15 || text[method_bytes] != ' ') {
-        return false;
-    }
-
-    const char *url = text + method_bytes + 1;
-    bool has_scheme_or_port =
-        strncmp(url, "http", 4) == 0 || strchr("{123456789", url[0]) != nullptr;
-    return has_scheme_or_port && strpbrk(url, " \t\r\n") == nullptr && strchr(url, '/') != nullptr;
-}
-
-/* Checks the form "{port}/package.Service/Method". The method is looked up in the .proto file
- * later. */
-static void check_grpc_target(struct raft_fields *fields, const struct raft_tree *value)
-{
-    const char *text = value->text;
-    if (raft_text_starts_with(text, "https://") || raft_text_starts_with(text, "grpcs://")) {
-        raft_fields_complain(fields, value, RAFT_RECIPE_NO_GRPC_TLS);
-        return;
-    }
-
-    bool has_port = raft_text_starts_with(text, "{port") || strspn(text, "0123456789") > 0;
-    if (!has_port || text[strcspn(text, ":./")] != '/') {
-        raft_fields_expect(fields, value, "a port and a method, such as '{port}/kv.Store/Put'");
-    }
-}
-
-/* Checks the form "{port}/Type.Method", or "{port}/PATH/Type.Method" for the HTTP handshake. */
-static void check_netrpc_target(struct raft_fields *fields, const struct raft_tree *value)
-{
-    const char *text = value->text;
-    const char *path = text + strcspn(text, ":./");
-    bool has_port = raft_text_starts_with(text, "{port") || strspn(text, "0123456789") > 0;
-    bool has_method = path[0] == '/' && strchr(strrchr(path, '/'), '.') != nullptr;
-
-    if (!has_port || !has_method || strpbrk(path, "{ \t\r\n") != nullptr) {
-        raft_fields_expect(fields, value,
-                           "a port and a method, such as '{port}/Store.Put', or "
-                           "'{port}/_goRPC_/Store.Put' over HTTP");
-    }
-}
-
-static void check_command(struct raft_fields *fields, const struct raft_tree *value)
-{
-    static const struct raft_words_rules rules = {.is_folded = true};
-    struct raft_words words = {.count = 0};
-    char why[128] = "must not be empty";
-
-    if (!raft_words_split(value->text, &rules, &words, why, sizeof why) || words.count == 0) {
-        raft_fields_complain(fields, value, "%s", why);
-    }
-    raft_words_finish(&words);
-}
-
-static void check_target(struct raft_fields *fields, const struct raft_tree *map,
-                         const struct raft_recipe_step *step)
-{
-    const char *text = step->target;
-    if (step->source == RAFT_RECIPE_HTTP && !is_http_target(text)) {
-        raft_fields_expect(fields, raft_tree_find(map, "http"),
-                           "a method, a port and a path, such as \"GET {port}/status\"");
-    } else if (step->source == RAFT_RECIPE_GRPC) {
-        check_grpc_target(fields, raft_tree_find(map, "grpc"));
-    } else if (step->source == RAFT_RECIPE_NETRPC) {
-        check_netrpc_target(fields, raft_tree_find(map, "netrpc"));
-    } else if (step->source == RAFT_RECIPE_TCP && strncmp(text, "{port", 5) != 0 &&
-               strspn(text, "0123456789") == 0) {
-        raft_fields_expect(fields, raft_tree_find(map, "tcp"), "a port, such as '{port}'");
-    } else if (raft_recipe_runs_program(step)) {
-        const char *key = step->source == RAFT_RECIPE_COMMAND ? "command" : "session";
-        check_command(fields, raft_tree_find(map, key));
-    }
-}
-
-/* Checks that a key of a step fits its source. */
-static void check_source(struct raft_fields *fields, const struct raft_tree *item,
-                         enum raft_recipe_source source)
-{
-    if (source == RAFT_RECIPE_TCP) {
-        return;
-    }
-
-    if (strcmp(item->key, "send") == 0 && source != RAFT_RECIPE_SESSION) {
-        raft_fields_complain(fields, item, "this field requires tcp or session");
-    } else if (strcmp(item->key, "until") == 0) {
-        raft_fields_complain(fields, item, "this field requires tcp");
-    } else if (strcmp(item->key, "body") == 0 && source != RAFT_RECIPE_HTTP &&
-               source != RAFT_RECIPE_GRPC && source != RAFT_RECIPE_NETRPC) {
-        raft_fields_complain(fields, item, "this field requires http, grpc, netrpc or tcp");
-    }
-}
-
-/* Checks the placeholders in the texts that make up the request. */
-static void check_request_words(struct raft_fields *fields, const struct raft_tree *item,
-                                const struct raft_recipe_step *step, unsigned form)
-{
-    /* Only put, get and cas have a {key} and a {value}. */
-    enum raft_recipe_place place = RAFT_RECIPE_IN_NODE;
-    if (form == IN_CLIENT) {
-        place |= RAFT_RECIPE_IN_CLIENT;
-    } else if (form == IN_TRANSFER) {
-        place |= RAFT_RECIPE_IN_TRANSFER;
-    } else if (form == IN_MEMBER) {
-        place |= RAFT_RECIPE_IN_MEMBER;
-    }
-
-    bool is_target = strcmp(item->text, step->target) == 0;
-    if (strcmp(item->key, "send") == 0) {
-        raft_recipe_check_value(fields, item, place | RAFT_RECIPE_IN_SEND);
-    } else if (strcmp(item->key, "body") == 0 || is_target) {
-        raft_recipe_check_value(fields, item, place);
-    }
-}
-
-static bool has_any_rule(const struct raft_recipe_step *step)
-{
-    for (int i = 0; i < RAFT_RECIPE_RULES; i++) {
-        if (step->rules[i][0] != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void complain_of_missing_rule(struct raft_fields *fields, const struct raft_tree *map,
-                                     const char *rule)
-{
-    raft_fields_complain(
-        fields, map,
-        "%s is missing: expected a JSON path or a regular expression that finds it in the response",
-        rule);
-}
-
-static void check_digest(struct raft_fields *fields, const struct raft_tree *map,
-                         const struct raft_recipe_step *step)
-{
-    const struct raft_tree *digest = raft_tree_find(map, "digest");
-    if (digest == nullptr) {
-        return;
-    }
-
-    if (step->source == RAFT_RECIPE_FILE) {
-        raft_fields_complain(fields, digest,
-                             "a digest must be read twice, so it cannot come from a file; use a "
-                             "request instead");
-    } else if (step->rules[RAFT_RECIPE_APPLIED][0] == 0) {
-        raft_fields_complain(fields, digest,
-                             "this rule requires an applied rule in the same probe, because both "
-                             "values must come from one response");
-    }
-}
-
-/* Only within one file is it known which roles come before the new group, and which after it. */
-static void check_new_group(struct raft_fields *fields, const struct raft_tree *map,
-                            const struct raft_recipe_step *step)
-{
-    const struct raft_tree *rule = raft_tree_find(map, "new_group");
-    bool reads_lines = step->source == RAFT_RECIPE_FILE && step->rules[RAFT_RECIPE_ROLE][0] != 0;
-    if (rule != nullptr && !reads_lines) {
-        raft_fields_complain(fields, rule,
-                             "this rule requires file and a role rule in the same probe");
-    }
-}
-
-static void check_learners(struct raft_fields *fields, const struct raft_tree *map)
-{
-    const struct raft_tree *rule = raft_tree_find(map, "learners");
-    if (rule != nullptr && raft_tree_find(map, "voters") == nullptr) {
-        raft_fields_complain(fields, rule, "this rule requires a voters rule in the same probe");
-    }
-}
-
-/* No later line of a file would say that the server has recovered. */
-static void check_unhealthy(struct raft_fields *fields, const struct raft_tree *map,
-                            const struct raft_recipe_step *step)
-{
-    const struct raft_tree *rule = raft_tree_find(map, "unhealthy");
-    if (rule != nullptr && step->source == RAFT_RECIPE_FILE) {
-        raft_fields_complain(fields, rule, "this rule requires a request, not file");
-    }
-}
-
-/* A path yields digits, whose character codes would be shown as a wrong number. */
-static void check_numbers(struct raft_fields *fields, const struct raft_tree *map,
-                          const struct raft_recipe_step *step)
-{
-    static const enum raft_recipe_rule numeric[] = {RAFT_RECIPE_TERM, RAFT_RECIPE_COMMIT,
-                                                    RAFT_RECIPE_APPLIED};
-    if (step->numbers == RAFT_RECIPE_DIGITS) {
-        return;
-    }
-
-    for (size_t i = 0; i < sizeof numeric / sizeof numeric[0]; i++) {
-        if (raft_recipe_is_path(step->rules[numeric[i]])) {
-            raft_fields_complain(fields, raft_tree_find(map, raft_recipe_rule_name(numeric[i])),
-                                 "a JSON path cannot find a binary number; use a regular "
-                                 "expression, or remove numbers");
-        }
-    }
-}
-
-static void check_session(struct raft_fields *fields, const struct raft_tree *map,
-                          const struct raft_recipe_step *step)
-{
-    char why[128];
-    const char *line_end = strchr(step->send, '\n');
-    if (step->source != RAFT_RECIPE_SESSION) {
-        return;
-    }
-
-    if (!raft_recipe_check_words(step->target, RAFT_RECIPE_IN_NODE, why, sizeof why) ||
-        raft_recipe_has_request_word(step->target)) {
-        raft_fields_complain(fields, raft_tree_find(map, "session"),
-                             "the program serves many requests, so move the placeholders of a "
-                             "request to send");
-    } else if (step->send[0] == 0) {
-        raft_fields_complain(fields, map, "send is missing: expected the line of the request");
-    } else if (line_end != nullptr && line_end[1] != 0) {
-        raft_fields_complain(fields, raft_tree_find(map, "send"),
-                             "the request of a session must be one line");
-    }
-}
-
-/* Checks the keys of a step, and that it has needed_rule, or any rule if that is nullptr. */
-static void check_step(struct raft_fields *fields, const struct raft_tree *map,
-                       const struct raft_recipe_step *step, unsigned form, const char *needed_rule)
-{
-    for (const struct raft_tree *item = map->first; item != nullptr; item = item->next) {
-        check_source(fields, item, step->source);
-        check_request_words(fields, item, step, form);
-    }
-
-    check_session(fields, map, step);
-    check_digest(fields, map, step);
-    check_new_group(fields, map, step);
-    check_learners(fields, map);
-    check_unhealthy(fields, map, step);
-    check_numbers(fields, map, step);
-    if (needed_rule == nullptr && !has_any_rule(step)) {
-        complain_of_missing_rule(fields, map, "role, term, leader or commit");
-    }
-    if (needed_rule != nullptr && raft_tree_find(map, needed_rule) == nullptr) {
-        complain_of_missing_rule(fields, map, needed_rule);
-    }
-}
-
-/* needed_rule: the rule that the step must have; nullptr = it is a probe, and any rule will do. */
-static void read_step(struct raft_fields *fields, const struct raft_tree *map,
-                      struct raft_recipe_step *step, unsigned form, const char *needed_rule)
-{
-    struct raft_fields inner = *fields;
-    inner.into = step;
-    inner.given = 0;
-    inner.form = form;
-    fields->failed = !raft_fields_read(&inner, map, (struct raft_fields_rows)ROWS(step_rows));
-
-    if (fields->failed || __builtin_popcount(inner.given) != 1) {
-        raft_fields_complain(fields, map,
-                             "expected exactly one of http, grpc, netrpc, tcp, command%s",
-                             needed_rule != nullptr ? " and session" : ", session and file");
-        return;
-    }
-
-    /* The row of a source sets the bit 1 << source in `given`. */
-    step->source = (enum raft_recipe_source)__builtin_ctz(inner.given);
-    step->line = map->line;
-
-    check_target(fields, map, step);
-    check_step(fields, map, step, form, needed_rule);
 }
 
 static void take_probes(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
     if (value->kind != RAFT_TREE_LIST) {
-        read_step(fields, value, &recipe->probes[recipe->probes_count++], IN_PROBE, nullptr);
+        raft_recipe_read_step(fields, value, &recipe->probes[recipe->probes_count++], IN_PROBE,
+                              nullptr);
     } else if (value->count > RAFT_RECIPE_STEPS_MAX) {
         raft_fields_complain(fields, value, "too many probes (the maximum is %d)",
                              RAFT_RECIPE_STEPS_MAX);
     } else {
         for (const struct raft_tree *at = value->first; at != nullptr; at = at->next) {
-            read_step(fields, at, &recipe->probes[recipe->probes_count++], IN_PROBE, nullptr);
+            raft_recipe_read_step(fields, at, &recipe->probes[recipe->probes_count++], IN_PROBE,
+                                  nullptr);
         }
     }
 }
@@ -408,10 +47,11 @@ static void take_request(struct raft_fields *fields, const struct raft_tree *val
 {
     struct raft_recipe *recipe = fields->into;
     if (strcmp(value->key, "get") == 0) {
-        read_step(fields, value, &recipe->get, IN_CLIENT, "value");
+        raft_recipe_read_step(fields, value, &recipe->get, IN_CLIENT, "value");
     } else {
-        read_step(fields, value, strcmp(value->key, "put") == 0 ? &recipe->put : &recipe->cas,
-                  IN_CLIENT, "ok");
+        raft_recipe_read_step(fields, value,
+                              strcmp(value->key, "put") == 0 ? &recipe->put : &recipe->cas,
+                              IN_CLIENT, "ok");
     }
 }
 
@@ -419,7 +59,7 @@ static void take_request(struct raft_fields *fields, const struct raft_tree *val
 static void take_list(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
-    read_step(fields, value, &recipe->list, IN_LIST, "value");
+    raft_recipe_read_step(fields, value, &recipe->list, IN_LIST, "value");
 
     if (!fields->failed && recipe->list.rules[RAFT_RECIPE_OK][0] == 0) {
         raft_fields_complain(fields, value,
@@ -430,21 +70,13 @@ static void take_list(struct raft_fields *fields, const struct raft_tree *value)
 static void take_snapshot(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
-    read_step(fields, value, &recipe->snapshot, IN_SNAPSHOT, "ok");
+    raft_recipe_read_step(fields, value, &recipe->snapshot, IN_SNAPSHOT, "ok");
 }
 
 static void take_transfer(struct raft_fields *fields, const struct raft_tree *value)
 {
     struct raft_recipe *recipe = fields->into;
-    read_step(fields, value, &recipe->transfer, IN_TRANSFER, "ok");
-}
-
-const char *raft_recipe_member_step_name(enum raft_recipe_member_step step)
-{
-#define X(name, text, purpose) text,
-    static const char *const names[] = { RAFT_RECIPE_MEMBER_STEPS(X) };
-#undef X
-    return names[step];
+    raft_recipe_read_step(fields, value, &recipe->transfer, IN_TRANSFER, "ok");
 }
 
 static void take_member_step(struct raft_fields *fields, const struct raft_tree *value)
@@ -455,8 +87,8 @@ static void take_member_step(struct raft_fields *fields, const struct raft_tree 
         step++;
     }
 
-    read_step(fields, value, &recipe->members[step], IN_MEMBER,
-              step == RAFT_RECIPE_LOOKUP ? "value" : "ok");
+    raft_recipe_read_step(fields, value, &recipe->members[step], IN_MEMBER,
+                          step == RAFT_RECIPE_LOOKUP ? "value" : "ok");
 }
 
 enum { IN_BACKUP = 1, IN_RESTORE = 2 };
@@ -487,7 +119,7 @@ static void take_tool(struct raft_fields *fields, const struct raft_tree *map)
     const struct raft_tree *command = raft_tree_find(map, "command");
     tool->step.source = RAFT_RECIPE_COMMAND;
     tool->step.line = map->line;
-    check_command(fields, command);
+    raft_recipe_check_command(fields, command);
     raft_recipe_check_value(fields, command, RAFT_RECIPE_IN_NODE);
     if (!raft_recipe_placeholder_is_in(command->text, RAFT_WORD_FILE)) {
         raft_fields_complain(fields, command, "the command does not name the backup; add {file}");
@@ -539,7 +171,7 @@ static void take_sequence(struct raft_fields *fields, const struct raft_tree *va
 
     for (const struct raft_tree *at = is_list ? value->first : value;
          !fields->failed && at != nullptr; at = is_list ? at->next : nullptr) {
-        read_step(fields, at, &sequence->steps[sequence->count++], IN_SEQUENCE, "ok");
+        raft_recipe_read_step(fields, at, &sequence->steps[sequence->count++], IN_SEQUENCE, "ok");
 
         const struct raft_tree *keep = fields->failed ? nullptr : raft_tree_find(at, "keep");
         if (keep != nullptr && is_setup) {
@@ -668,17 +300,6 @@ static const char *const wires[] = {"auto", "bytes", "etcd", nullptr};
 static const char *const reads[] = {"stale", "linearizable", nullptr};
 static const char *const radixes[] = {"10", "16", nullptr};
 
-#define ONE_STEP(name, in) {RAFT_TYPE_MAP, 0, name, ROWS(step_rows), .form = (in)}
-#define STEPS(name, in)                                                                            \
-    {RAFT_TYPE_MAP | RAFT_TYPE_LIST, RAFT_TYPE_MAP, name, ROWS(step_rows), .form = (in)}
-
-static const struct raft_fields_shape probes_shape = STEPS("probe", IN_PROBE);
-static const struct raft_fields_shape sequence_shape = STEPS("sequence", IN_SEQUENCE);
-static const struct raft_fields_shape request_shape = ONE_STEP("request", IN_CLIENT);
-static const struct raft_fields_shape list_shape = ONE_STEP("list", IN_LIST);
-static const struct raft_fields_shape snapshot_shape = ONE_STEP("snapshot", IN_SNAPSHOT);
-static const struct raft_fields_shape transfer_shape = ONE_STEP("transfer", IN_TRANSFER);
-static const struct raft_fields_shape member_shape = ONE_STEP("member", IN_MEMBER);
 static const struct raft_fields_shape backup_shape = {RAFT_TYPE_MAP, 0, "backup", ROWS(tool_rows),
                                                       .form = IN_BACKUP};
 static const struct raft_fields_shape restore_shape = {RAFT_TYPE_MAP, 0, "restore", ROWS(tool_rows),
@@ -718,24 +339,26 @@ static const struct raft_fields_row rows[] = {
     {"identity", TEXT((raft_recipe, identity)), .wanted = "16 hexadecimal digits"},
     {"base_port", .take = take_base_ports, .shape = &ports_shape,
      .about = "The {port} of n1, or a list of its ports (default: free ports)."},
-    {"files", .take = take_pairs, .shape = &pairs_shape,
+    {"files", .take = take_pairs, .shape = &raft_recipe_pairs_shape,
      .about = "The names and contents of files to create in each node's directory."},
-    {"roles", .take = take_pairs, .shape = &pairs_shape,
+    {"roles", .take = take_pairs, .shape = &raft_recipe_pairs_shape,
      .about = "A map from the server's role names to leader, follower and candidate."},
-    {"probe", .take = take_probes, .shape = &probes_shape,
+    {"probe", .take = take_probes, .shape = &raft_recipe_probes_shape,
      .about = "The steps that read a node's state."},
-    {"put", .take = take_request, .shape = &request_shape, .about = "The step that writes a key."},
-    {"get", .take = take_request, .shape = &request_shape, .about = "The step that reads a key."},
-    {"cas", .take = take_request, .shape = &request_shape,
+    {"put", .take = take_request, .shape = &raft_recipe_request_shape,
+     .about = "The step that writes a key."},
+    {"get", .take = take_request, .shape = &raft_recipe_request_shape,
+     .about = "The step that reads a key."},
+    {"cas", .take = take_request, .shape = &raft_recipe_request_shape,
      .about = "The step that writes a key only if it has the expected value."},
-    {"list", .take = take_list, .shape = &list_shape,
+    {"list", .take = take_list, .shape = &raft_recipe_list_shape,
      .about = "The step that reads all values, so that chaos can check a queue for lost messages."},
-    {"snapshot", .take = take_snapshot, .shape = &snapshot_shape,
+    {"snapshot", .take = take_snapshot, .shape = &raft_recipe_snapshot_shape,
      .about = "The step that makes a server take a snapshot."},
-    {"transfer", .take = take_transfer, .shape = &transfer_shape,
+    {"transfer", .take = take_transfer, .shape = &raft_recipe_transfer_shape,
      .about = "The step that makes the leader transfer its leadership."},
 #define X(name, text, purpose)                                                                     \
-    {text, .take = take_member_step, .shape = &member_shape, .about = purpose},
+    {text, .take = take_member_step, .shape = &raft_recipe_member_shape, .about = purpose},
     RAFT_RECIPE_MEMBER_STEPS(X)
 #undef X
         {"auto_join", RAFT_FIELD_BOOL, RECIPE(auto_join),
@@ -744,9 +367,9 @@ static const struct raft_fields_row rows[] = {
      .about = "Further arguments for the nodes that member add creates."},
     {"removed", TEXT((raft_recipe, removed)), .wanted = "a regular expression of 1 to 255 bytes",
      .about = "Matches the last output of a server that was removed and can never return."},
-    {"setup", .take = take_sequence, .shape = &sequence_shape,
+    {"setup", .take = take_sequence, .shape = &raft_recipe_sequence_shape,
      .about = "The steps that run once per cluster, when all nodes are up."},
-    {"after_start", .take = take_sequence, .shape = &sequence_shape,
+    {"after_start", .take = take_sequence, .shape = &raft_recipe_sequence_shape,
      .about = "The steps that run on every node whenever it starts."},
     {"all_vote", RAFT_FIELD_BOOL, RECIPE(all_vote),
      .about = "Set to true if every node should become a voter."},
@@ -757,7 +380,7 @@ static const struct raft_fields_row rows[] = {
      .about = "Treat everything that the servers write before up returns as synced."},
     {"owner_only", RAFT_FIELD_BOOL, RECIPE(owner_only),
      .about = "Refuse all users but the cluster's owner and root on the servers' TCP ports."},
-    {"env", .take = take_env, .shape = &pairs_shape,
+    {"env", .take = take_env, .shape = &raft_recipe_pairs_shape,
      .about = "Environment variables for the server."},
     {"fixed", TEXT((raft_recipe, fixed)), .wanted = "flags, such as '--name --data-dir'",
      .about = "The server's flags that no command may change, separated by spaces."},
@@ -767,7 +390,7 @@ static const struct raft_fields_row rows[] = {
      .about = "The step that replaces the data with that in {file}."},
     {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_",
      .about = "Environment variables with these prefixes are not passed to the server."},
-    {"headers", .take = take_headers, .shape = &pairs_shape,
+    {"headers", .take = take_headers, .shape = &raft_recipe_pairs_shape,
      .about = "The headers of every http and grpc step."},
     {"tls", .take = take_tls, .shape = &tls_shape,
      .about = "The PEM files for a server that requires TLS."},
@@ -806,12 +429,12 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     }
 
     if (!fields.failed && recipe->helper[0] != 0) {
-        check_command(&fields, raft_tree_find(root, "helper"));
+        raft_recipe_check_command(&fields, raft_tree_find(root, "helper"));
         raft_recipe_check_value(&fields, raft_tree_find(root, "helper"), RAFT_RECIPE_IN_NODE);
     }
 
     if (!fields.failed && recipe->add_args[0] != 0) {
-        check_command(&fields, raft_tree_find(root, "add_args"));
+        raft_recipe_check_command(&fields, raft_tree_find(root, "add_args"));
         raft_recipe_check_value(&fields, raft_tree_find(root, "add_args"), RAFT_RECIPE_IN_NODE);
     }
 
@@ -826,84 +449,4 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
 
     raft_tree_free(&root);
     return fields.failed ? RAFT_INVALID : error;
-}
-
-const struct raft_recipe_step *raft_recipe_find_action(const struct raft_recipe *recipe,
-                                                       const char *name)
-{
-    if (strcmp(name, "snapshot") == 0) {
-        return &recipe->snapshot;
-    }
-    return strcmp(name, "transfer") == 0 ? &recipe->transfer : nullptr;
-}
-
-bool raft_recipe_has_rule(const struct raft_recipe *recipe, enum raft_recipe_rule rule)
-{
-    for (uint32_t i = 0; i < recipe->probes_count; i++) {
-        if (recipe->probes[i].rules[rule][0] != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool raft_recipe_has_new_group(const struct raft_recipe *recipe)
-{
-    return raft_recipe_has_rule(recipe, RAFT_RECIPE_NEW_GROUP);
-}
-
-bool raft_recipe_has_digest(const struct raft_recipe *recipe)
-{
-    return raft_recipe_has_rule(recipe, RAFT_RECIPE_DIGEST);
-}
-
-bool raft_recipe_changes_members(const struct raft_recipe *recipe)
-{
-    return recipe->auto_join || recipe->members[RAFT_RECIPE_ADD].source != RAFT_RECIPE_NONE ||
-           recipe->members[RAFT_RECIPE_REMOVE].source != RAFT_RECIPE_NONE;
-}
-
-bool raft_recipe_is_etcd(const struct raft_spec *spec)
-{
-    char why[256];
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    bool is_etcd =
-        raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK && recipe->is_etcd;
-    free(recipe);
-    return is_etcd;
-}
-
-uint32_t raft_recipe_lacks(const struct raft_spec *spec)
-{
-    char why[256];
-    uint32_t abilities = RAFT_CAN_ALL & ~raft_kinds[raft_spec_kind(spec)].lacks;
-    if (!raft_spec_has_recipe(spec)) {
-        return RAFT_CAN_ALL & ~abilities;
-    }
-
-    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
-    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
-        if (spec->is_embedded && recipe->put.source != RAFT_RECIPE_NONE) {
-            abilities &= ~(uint32_t)(RAFT_CAN_TAKE_COMMANDS | RAFT_CAN_DEDUPLICATE |
-                                     RAFT_CAN_SHOW_VALUE | RAFT_CAN_REDIRECT);
-        }
-        if (recipe->has_udp || recipe->is_etcd) {
-            abilities |= RAFT_CAN_LOSE;
-        }
-        if ((recipe->probes_count > 0 && !recipe->reads_traffic) || recipe->is_etcd) {
-            abilities |= RAFT_CAN_SHOW_ROLE;
-        }
-        if (recipe->reads_traffic) { /* The view adds SHOW_ROLE when a leader was seen. */
-            abilities |= RAFT_CAN_SHOW_AT_ONCE;
-        }
-        if (recipe->has_rest) {
-            abilities |= RAFT_CAN_ASK_LEADER;
-        }
-        if (recipe->has_rest || raft_recipe_has_rule(recipe, RAFT_RECIPE_VOTERS)) {
-            abilities |= RAFT_CAN_SHOW_VOTERS;
-        }
-    }
-
-    free(recipe);
-    return RAFT_CAN_ALL & ~abilities;
 }
