@@ -17,24 +17,6 @@ wait() {
   builtin wait "$@"
 }
 
-# In a home from setup_file or setup_suite, each test or file has a scope, which limits what it allows.
-# The trap has one line and calls no function, or bats would blame it for a failed teardown.
-_raftctl_enter_scope() {
-  [[ ${RAFTCTL_TEST_WARNINGS:-} == "${RAFTCTL_HOME:-}/.test-warnings" ]] || return 0
-  case $0 in
-  */bats-exec-test) _RAFTCTL_LAST=teardown ;;
-  */bats-exec-file) _RAFTCTL_LAST=teardown_file ;;
-  *) return 0 ;;
-  esac
-
-  [[ ${RAFTCTL_TEST_SCOPE:-} != "$$" ]] || return 0 # A test may load this file twice.
-  export RAFTCTL_TEST_SCOPE=$$
-  _RAFTCTL_LIST=$RAFTCTL_HOME/.test-jobs.$$
-  _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "$(type -P raftctl)" review)
-  "${_RAFTCTL_REVIEW[@]}" enter
-  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { LC_ALL=C jobs -l > "$_RAFTCTL_LIST" && "${_RAFTCTL_REVIEW[@]}" leave ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
-}
-
 _raftctl_put_in_path() {
   local program folder
   if ! program=$(type -P "$RAFTCTL_BIN"); then

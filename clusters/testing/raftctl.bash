@@ -40,6 +40,9 @@ fi
 # Tests that load this file directly may export this function. load.bash removes it.
 raftctl() { command "${RAFTCTL_BIN:-raftctl}" "$@"; }
 
+# shellcheck source=clusters/testing/scope.bash
+source "$(dirname "${BASH_SOURCE[0]}")/scope.bash"
+
 _RAFTCTL_START_FOLDER=${BATS_CWD:-$PWD} # A test may change its folder.
 
 cluster_home() {
@@ -48,6 +51,8 @@ cluster_home() {
   export RAFTCTL_HOME
   CLUSTER_HOME=$RAFTCTL_HOME
   export RAFTCTL_TEST_WARNINGS=$RAFTCTL_HOME/.test-warnings
+  export RAFTCTL_TEST_SCOPE=home # An allowance covers the whole home, unless a test begins a scope in it.
+  _raftctl_pass_on_scopes
   # No test gets a port of a cluster that another test has stopped.
   export RAFTCTL_PORT_COUNTER=${RAFTCTL_PORT_COUNTER:-${BATS_RUN_TMPDIR:-$RAFTCTL_HOME}/raftctl-ports}
   unset RAFTCTL_CLUSTER RAFTCTL_TIMEOUT RAFTCTL_SEED RAFTCTL_TIMING RAFTCTL_APP
@@ -93,14 +98,11 @@ _raftctl_has_failed() {
     [[ ${bats_exec_suite_status:-0} != 0 ]]
 }
 
-# bash lists a job until the test waits for it. This script turns the lines of `jobs -l` into PID=EXIT_CODE.
-_RAFTCTL_JOBS='s/^[^ ]* +([0-9]+) (Running|Stopped|Exit ([0-9]+)).*/\1=\3/p'
-
 # Checks and stops the clusters of the test's home, and prints the verdict.
 _raftctl_finish() {
   local title=${BATS_TEST_FILENAME:-suite} words verdict status=0
   title=${title##*/}
-  LC_ALL=C jobs -l > "$CLUSTER_HOME/.test-jobs"
+  LC_ALL=C jobs -l > "$CLUSTER_HOME/.test-jobs" || _RAFTCTL_DISCARDED=$'--lost-jobs\n'
   mapfile -t words < <(printf %s "${_RAFTCTL_DISCARDED:-}" && sed -nE "$_RAFTCTL_JOBS" "$CLUSTER_HOME/.test-jobs")
   if _raftctl_has_failed; then
     words+=(--failed)
@@ -137,7 +139,7 @@ cluster_down() {
 
   _raftctl_finish || status=1
   rm -rf "$CLUSTER_HOME"
-  unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS RAFTCTL_OWNER
+  unset CLUSTER_HOME RAFTCTL_TEST_WARNINGS RAFTCTL_TEST_SCOPE RAFTCTL_OWNER
 
   ((status == 0)) || _raftctl_fail_teardown
   return $status

@@ -45,7 +45,7 @@ class Cluster:
         self.env.setdefault("RAFTCTL_TEST_OUTER_HOME", self.env.get("RAFTCTL_HOME", ""))
         # With an owner, the clusters stop even if pytest is killed.
         self.env.update(RAFTCTL_HOME=str(home), RAFTCTL_OWNER=str(os.getpid()),
-                        RAFTCTL_TEST_WARNINGS=str(home / ".test-warnings"))
+                        RAFTCTL_TEST_WARNINGS=str(home / ".test-warnings"), RAFTCTL_TEST_SCOPE="0")
         # No test gets a port of a cluster that another test has stopped.
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):
@@ -137,7 +137,11 @@ class _Scopes:
         self._open = [0]  # The session needs no scope.
 
     def _enter(self, node: Any, fixtures: list[str]) -> None:
-        scope = 0 if node is node.session or self._name not in fixtures else id(node)
+        if node is not node.session and self._name not in fixtures:
+            self._made.env["RAFTCTL_TEST_SCOPE"] = ""  # Then an allowance covers one problem.
+            return
+
+        scope = 0 if node is node.session else id(node)
         self._made.env["RAFTCTL_TEST_SCOPE"] = str(scope)
         if scope not in self._open:
             self._open.append(scope)

@@ -10,7 +10,8 @@ install(TARGETS raftctl raftnode raftadapter raftserver RUNTIME)
 if(TARGET raftshim)
     install(TARGETS raftshim RUNTIME)
 endif()
-install(FILES clusters/testing/load.bash clusters/testing/raftctl.bash clusters/testing/raftctl_pytest.py
+install(FILES clusters/testing/load.bash clusters/testing/raftctl.bash clusters/testing/scope.bash
+    clusters/testing/raftctl_pytest.py
     DESTINATION ${CMAKE_INSTALL_DATADIR}/raftctl)
 # `bats_load_library raftctl` looks in /usr/lib/bats.
 file(RELATIVE_PATH to_data ${CMAKE_INSTALL_PREFIX}/lib/bats/raftctl ${CMAKE_INSTALL_FULL_DATADIR})

@@ -84,6 +84,9 @@ _raftctl_finish() {
   return $status
 }
 
+# Without a verdict, they need no scopes either.
+_raftctl_pass_on_scopes() { :; }
+
 # untrace FUNCTION..: bats runs a trap before each command, to know the line of a failure. That takes ten times as long
 # as the command. These functions run without it; a failure in them shows the line of their call.
 untrace() {

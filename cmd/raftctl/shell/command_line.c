@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "command/arguments.h"
 #include "command/ignored_options.h"
+#include "command/judging.h"
 #include "help/cmd_help.h"
 #include "output/print.h"
 #include "project/cluster_file.h"
@@ -60,6 +61,8 @@ int command_line_run(struct call *call, int argc, char **argv)
     if (call->command->group == GROUP_DATA || call->command == &command_chaos) {
         test_home_note_use(TEST_USE_DATA);
     }
+
+    judging_begin(call, argc, argv);
     return call->command->run(call);
 }
 

@@ -108,9 +108,9 @@ check_cluster() {
   esac
 }
 
-# The environment, -q, -v and --color never get a note. The file of notes receives one even with -q.
+# The environment, -q, -v and --color never get a note. The ledger receives one even with -q.
 check_the_rest() {
-  : > "$RAFTCTL_TEST_WARNINGS.notes"
+  : > "$RAFTCTL_TEST_WARNINGS.ledger"
   if [[ $with_json == refused ]]; then
     run -2 raftctl --json "$@"
     assert_output --partial 'no JSON output'
@@ -121,7 +121,7 @@ check_the_rest() {
     [[ -s result ]] || fail "no output"
     cat result >> results
   fi
-  [[ $(< "$RAFTCTL_TEST_WARNINGS.notes") != *'has no effect'* ]]
+  [[ $(< "$RAFTCTL_TEST_WARNINGS.ledger") != *'has no effect'* ]]
 }
 
 check_row() {

@@ -81,6 +81,20 @@ END
   assert_line --regexp '^# allowed: raftctl load --rte'
 }
 
+@test "an allowance covers only its test if setup_file alone loads the library" {
+  sed s/^ATtest/@test/ > my.bats << END
+setup_file() { load "$CHECKOUT/clusters/testing/load.bash"; cluster_up 1; }
+teardown_file() { cluster_down; }
+ATtest "before" { run raftctl load --first; }
+ATtest "allows" { run raftctl load --second; raftctl allow warning; run raftctl load --third; [ -z "\$BASH_ENV" ]; }
+ATtest "after" { run raftctl load --fourth; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "ok 1 before,ok 2 allows,ok 3 after,not ok 4 teardown_file failed"
+  assert_equal "$(grep -oP '^# \K(allowed: )?raftctl load --\w+' <<< "$output" | sed 's/raftctl load --//' | paste -sd,)" \
+    'first,allowed: second,allowed: third,fourth'
+}
+
 @test "a crash in the last statement of a test counts, although the supervisor has not seen it yet" {
   write_tests my.bats << 'END'
 teardown() { cluster_down; }

@@ -103,12 +103,12 @@ assert_recorded() {
   export RAFTCTL_HISTORY=$RAFTCTL_HOME/history
   raftctl put colour blue
   raftctl check --history "$RAFTCTL_HISTORY"
-  grep 'no completed read' "$RAFTCTL_TEST_WARNINGS.notes"
+  grep '^note .*no completed read' "$RAFTCTL_TEST_WARNINGS.ledger"
 
-  rm "$RAFTCTL_TEST_WARNINGS.notes"
+  rm "$RAFTCTL_TEST_WARNINGS.ledger"
   raftctl get colour
   raftctl check --history "$RAFTCTL_HISTORY"
-  assert [ ! -e "$RAFTCTL_TEST_WARNINGS.notes" ]
+  run -1 grep '^note ' "$RAFTCTL_TEST_WARNINGS.ledger"
 }
 
 @test "chaos that is stopped before its first fault records a warning" {

@@ -82,7 +82,7 @@ END
 
   run -0 send_and_heal new 'PRI * HTTP/2.0'
   assert_output --regexp 'app had not finished connecting when f1 .*handshake.*first request'
-  assert grep -q handshake "$RAFTCTL_TEST_WARNINGS.notes"
+  assert grep -q '^note .*handshake' "$RAFTCTL_TEST_WARNINGS.ledger"
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
 
   run -0 send_and_heal unused 'PRI * HTTP/2.0'

@@ -91,7 +91,7 @@ print(client.recv(8).decode())' "${addresses[0]}"
   start_proxy app followers
   until [[ $(curl -s -o /dev/null -w '%{http_code}' -X PUT -d v "http://${addresses[0]}/kv/k") == 307 ]]; do poll_pause; done
   assert grep -q 'note: app: n. has redirected the client' said
-  assert grep -q redirected "$RAFTCTL_TEST_WARNINGS.notes"
+  assert grep -q '^note .*redirected' "$RAFTCTL_TEST_WARNINGS.ledger"
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
 }
 
@@ -219,7 +219,7 @@ END
   curl -s "$(raftctl port)/health"
   run -0 raftctl heal
   assert_output --regexp 'app did not use its proxy during f1.*discovery.*raftctl test'
-  assert grep -q 'did not use its proxy' "$RAFTCTL_TEST_WARNINGS.notes"
+  assert grep -q '^note .*did not use its proxy' "$RAFTCTL_TEST_WARNINGS.ledger"
   assert [ ! -e "$RAFTCTL_TEST_WARNINGS" ]
 
   start_proxy app

@@ -6,10 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/quote.h"
 #include "command/command.h"
+#include "command/judging.h"
 #include "command/mistakes.h"
-#include "command/test_warnings.h"
 
 /* The running command and its arguments, from ending_prepare(). */
 static struct {
@@ -105,22 +104,11 @@ void ending_note_complaint(int code, const char *text)
 /* A test does not see the exit code of a command in the background, and may expect a failure. */
 static void report_to_test(int code)
 {
-    char line[256] = "raftctl";
-    for (int i = 0; i < program.argc; i++) {
-        append(line, sizeof line, " %s", raft_quote_word(program.argv[i]).text);
-    }
-    raft_text_mark_cut(line, sizeof line);
-
     /* `exec` returns the exit code of its command without a complaint. */
     bool has_complaint = code != EXIT_DONE && code == complaint.code;
-    mistakes_report(line, code, has_complaint ? complaint.text : nullptr);
-
-    const struct command *command = program.call != nullptr ? program.call->command : nullptr;
-    bool is_check =
-        command == &command_wait || command == &command_assert || command == &command_chaos;
-    if (is_check && code != EXIT_DONE && code < EXIT_SIGNAL) {
-        test_record_check(line, code);
-    }
+    mistakes_report(judging_describe(program.argc, program.argv).text, code,
+                    has_complaint ? complaint.text : nullptr);
+    judging_end(code);
 }
 
 /* Is the reader of stdout gone, as after `| head`? */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* A line of TEST_UNKNOWN_NAMES is "CLUSTER:NAME message". Its first word is also the step of the
- * test that forgives it. */
+/* The key of the entry for an unknown name is "name:CLUSTER:NAME". */
 #include "command/mistakes.h"
 
 #include <stdlib.h>
@@ -10,7 +9,7 @@
 #include "supervisor/spawn.h"
 
 struct name_key {
-    char text[RAFT_CLUSTER_NAME_MAX + RAFT_TARGET_ITEM_BYTES + 2];
+    char text[RAFT_CLUSTER_NAME_MAX + RAFT_TARGET_ITEM_BYTES + sizeof "name::"];
 };
 
 static struct name_key unknown; /* the first unknown name of this command; "" = none */
@@ -19,14 +18,7 @@ static bool is_over_limit;
 static struct name_key make_key(const struct call *call, const char *name)
 {
     struct name_key key;
-    raft_text_format(key.text, sizeof key.text, "%s:%s", call->paths.name, name);
-    return key;
-}
-
-static struct name_key read_key(const char *line)
-{
-    struct name_key key;
-    raft_text_format(key.text, sizeof key.text, "%.*s", (int)strcspn(line, " "), line);
+    raft_text_format(key.text, sizeof key.text, "name:%s:%s", call->paths.name, name);
     return key;
 }
 
@@ -84,8 +76,8 @@ void mistakes_report(const char *line, int code, const char *complaint)
     }
 
     if (names_unknown) {
-        test_record(TEST_UNKNOWN_NAMES, "%s %s: %s does not exist", unknown.text, line,
-                    strchr(unknown.text, ':') + 1);
+        const char *name = strchr(unknown.text + strlen("name:"), ':') + 1;
+        test_open(unknown.text, "%s: %s does not exist", line, name);
     } else if (is_rejected) {
         test_record(TEST_WARNINGS, "%s: rejected with exit code %d: %s", line, code, complaint);
     } else if (complaint != nullptr && code == EXIT_NO_SUCH) {
@@ -94,29 +86,27 @@ void mistakes_report(const char *line, int code, const char *complaint)
     }
 }
 
+static void forgive(const char *key)
+{
+    test_close(key, RAFT_LEDGER_PASSED, "it exists now");
+}
+
 void mistakes_forgive_client(const struct call *call, const char *name)
 {
-    if (test_measure(TEST_UNKNOWN_NAMES) > 0) {
-        (void)test_repeats(make_key(call, name).text); /* It only takes a note. */
-    }
+    forgive(make_key(call, name).text);
 }
 
 void mistakes_forgive_nodes(const struct call *call)
 {
     const struct name_key prefix = make_key(call, "");
-    struct test_lines lines = test_open(TEST_UNKNOWN_NAMES);
-    while (test_read(&lines)) {
-        const struct name_key key = read_key(lines.text);
-        if (raft_text_starts_with(key.text, prefix.text) &&
-            has_had_node(call, key.text + strlen(prefix.text))) {
-            (void)test_repeats(key.text); /* It only takes a note. */
+    struct raft_ledger ledger = test_read_ledger();
+    for (size_t i = 0; i < ledger.count; i++) {
+        const struct raft_ledger_line *line = &ledger.lines[i];
+        bool is_name = line->key != nullptr && raft_text_starts_with(line->key, prefix.text);
+        if (is_name && line->mark == RAFT_LEDGER_OPEN &&
+            has_had_node(call, line->key + strlen(prefix.text))) {
+            forgive(line->key);
         }
     }
-}
-
-const char *mistakes_read_name(const char *line)
-{
-    const struct name_key key = read_key(line);
-    const char *message = line + strlen(key.text);
-    return test_has_taken(key.text) ? nullptr : message + strspn(message, " ");
+    raft_ledger_finish(&ledger);
 }

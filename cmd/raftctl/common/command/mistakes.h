@@ -5,8 +5,8 @@
  * looks like the failure that a test or a script may expect, so it is also reported to the test
  * (test_warnings.h) and to the parent process (supervisor/spawn.h).
  *
- * A test may try a name until the node or client exists. Such lines are therefore kept in
- * TEST_UNKNOWN_NAMES, and count only if the name is still unknown when the test ends.
+ * A test may try a name until the node or client exists. Such a line therefore opens an entry in
+ * the test's ledger, which is closed when the name becomes valid.
  */
 #ifndef RAFTCTL_MISTAKES_H
 #define RAFTCTL_MISTAKES_H
@@ -28,8 +28,5 @@ void mistakes_forgive_client(const struct call *call, const char *name);
 
 /* Forgives the earlier uses of the nodes that the call's cluster has got since. */
 void mistakes_forgive_nodes(const struct call *call);
-
-/* Returns the message in a line of TEST_UNKNOWN_NAMES; nullptr = it is forgiven. */
-const char *mistakes_read_name(const char *line);
 
 #endif

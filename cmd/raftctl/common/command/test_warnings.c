@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Prints and records the warnings that the author of a test must see. */
+/* Finds the test's ledger, writes to it, and prints the remarks that its author must see. */
 #include "command/test_warnings.h"
 
 #include <errno.h>
@@ -10,10 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/process.h"
 #include "command/remark.h"
 
 enum { WARNING_BYTES = 1024 };
+
+static bool has_failed_to_write;
 
 /* Writes the path of the warnings with this suffix. Returns false outside a test. */
 static bool find_path(const char *suffix, char path[PATH_MAX])
@@ -23,7 +24,7 @@ static bool find_path(const char *suffix, char path[PATH_MAX])
         return false;
     }
 
-    raft_text_format(path, PATH_MAX, "%s%s%s", warnings, suffix[0] != '\0' ? "." : "", suffix);
+    raft_text_format(path, PATH_MAX, "%s%s", warnings, suffix);
     return true;
 }
 
@@ -33,88 +34,105 @@ bool test_is_running(void)
     return find_path("", path);
 }
 
-static const char *const suffixes[] = {
-    [TEST_VIOLATIONS] = "violations", [TEST_CRASHES] = "crashes",     [TEST_WARNINGS] = "",
-    [TEST_UNUSED] = "unused",         [TEST_UNKNOWN_NAMES] = "names", [TEST_NOTES] = "notes",
-    [TEST_FAILED_CHECKS] = "checks",  [TEST_SCOPES] = "scopes"};
-
-struct test_lines test_open(enum test_file file)
+struct raft_ledger test_read_ledger(void)
 {
     char path[PATH_MAX];
-    return (struct test_lines){.stream =
-                                   find_path(suffixes[file], path) ? fopen(path, "re") : nullptr};
-}
-
-bool test_read(struct test_lines *lines)
-{
-    if (lines->stream == nullptr) {
-        return false;
+    if (!find_path(RAFT_LEDGER_SUFFIX, path)) {
+        return (struct raft_ledger){.count = 0};
     }
 
-    lines->offset = (uint64_t)ftello(lines->stream);
-    if (getline(&lines->text, &lines->room, lines->stream) > 0) {
-        lines->text[strcspn(lines->text, "\n")] = '\0';
-        return true;
-    }
-
-    free(lines->text);
-    (void)fclose(lines->stream); /* It was only read. */
-    *lines = (struct test_lines){.stream = nullptr};
-    return false;
+    struct raft_ledger ledger = raft_ledger_read(path);
+    ledger.is_incomplete |= has_failed_to_write;
+    return ledger;
 }
 
-uint64_t test_measure(enum test_file file)
+/* No verdict depends on this copy, so an error does not matter. */
+static void copy_warning(const char *text)
 {
     char path[PATH_MAX];
-    struct stat status;
-    return find_path(suffixes[file], path) && stat(path, &status) == 0 ? (uint64_t)status.st_size
-                                                                       : 0;
-}
-
-bool test_record(enum test_file file, const char *format, ...)
-{
-    char path[PATH_MAX];
-    if (!find_path(suffixes[file], path)) {
-        return true;
-    }
-
-    char text[TEST_LINE_BYTES];
-    va_list arguments;
-    va_start(arguments, format);
-    raft_text_vformat(text, sizeof text, format, arguments);
-    va_end(arguments);
-
-    /* The stream buffers the line, so concurrent commands do not interleave their lines. */
-    FILE *stream = fopen(path, "ae");
+    FILE *stream = find_path("", path) ? fopen(path, "ae") : nullptr;
     if (stream != nullptr) {
         raft_text_print(stream, text);
         fputc('\n', stream);
+        (void)fclose(stream);
     }
-
-    /* A note changes no result, so its loss is not worth changing the output of a command. */
-    bool is_written = stream != nullptr && fclose(stream) == 0;
-    if (!is_written && file != TEST_NOTES && file != TEST_FAILED_CHECKS) {
-        fprintf(stderr, "raftctl: cannot record a warning in %s: %s\n", path, strerror(errno));
-    }
-    return is_written;
 }
 
-void test_record_check(const char *line, int code)
+bool test_write(const struct raft_ledger_line *line)
 {
-    if (!test_is_running()) {
-        return;
+    char path[PATH_MAX];
+    if (!find_path(RAFT_LEDGER_SUFFIX, path)) {
+        return true;
     }
 
-    char lineage[256] = "/";
-    for (pid_t pid = getpid(); pid > 1; pid = raft_process_parent(pid)) {
-        append(lineage, sizeof lineage, "%d/", pid);
+    if (line->mark == RAFT_LEDGER_UNKNOWN) {
+        copy_warning(line->text);
     }
-    test_record(TEST_FAILED_CHECKS, "%s %s failed unnoticed, with exit code %d", lineage, line,
-                code);
+    if (raft_ledger_write(path, line)) {
+        return true;
+    }
+
+    /* A command that outlives its test has nobody to tell. */
+    if (!has_failed_to_write && errno != ENOENT) {
+        fprintf(stderr, "raftctl: cannot write the test's record %s: %s\n", path, strerror(errno));
+    }
+    has_failed_to_write = true;
+    return false;
 }
 
-/* The link leads to the stderr of the process that prints the files. */
-#define SUMMARY_LINK "stderr"
+void test_mark_incomplete(void)
+{
+    char path[PATH_MAX];
+    has_failed_to_write = true;
+    if (find_path(RAFT_LEDGER_SUFFIX, path)) {
+        raft_ledger_mark_incomplete(path);
+    }
+}
+
+void test_prepare(const struct raft_ledger_line *line, struct raft_ledger_prepared *prepared)
+{
+    char path[PATH_MAX] = "";
+    (void)find_path(RAFT_LEDGER_SUFFIX, path); /* The caller knows that a test is running. */
+    raft_ledger_prepare(path, line, prepared);
+}
+
+[[gnu::format(printf, 3, 0)]]
+static void write_formatted(enum raft_ledger_mark mark, const char *key, const char *format,
+                            va_list arguments)
+{
+    char text[RAFT_LEDGER_TEXT_BYTES];
+    raft_text_vformat(text, sizeof text, format, arguments);
+
+    /* A failure has marked the ledger as incomplete. */
+    (void)test_write(&(struct raft_ledger_line){.mark = mark, .key = key, .text = text});
+}
+
+void test_open(const char *key, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    write_formatted(RAFT_LEDGER_OPEN, key, format, arguments);
+    va_end(arguments);
+}
+
+void test_close(const char *key, enum raft_ledger_mark result, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    write_formatted(result, key, format, arguments);
+    va_end(arguments);
+}
+
+void test_record(enum test_result result, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    write_formatted((enum raft_ledger_mark)result, nullptr, format, arguments);
+    va_end(arguments);
+}
+
+/* The link leads to the stderr of the process that prints the verdict. */
+#define SUMMARY_LINK ".stderr"
 
 void test_announce_summary(void)
 {
@@ -184,20 +202,37 @@ void test_note(const struct call *call, const char *format, ...)
     print_recorded(call, "note", text);
 }
 
-bool test_repeats(const char *step)
+/* A step is an entry that has passed. Its number is 1 until the step is forgotten. */
+static void write_step(const char *step, bool is_taken)
 {
-    char marker[PATH_MAX];
-    return find_path(step, marker) && mknod(marker, S_IFREG | 0600, 0) != 0 && errno == EEXIST;
+    /* A failure has marked the ledger as incomplete. */
+    (void)test_write(
+        &(struct raft_ledger_line){.mark = RAFT_LEDGER_PASSED, .key = step, .number = is_taken});
 }
 
 bool test_has_taken(const char *step)
 {
-    char marker[PATH_MAX];
-    return find_path(step, marker) && access(marker, F_OK) == 0;
+    struct raft_ledger ledger = test_read_ledger();
+    const struct raft_ledger_line *line = raft_ledger_find(&ledger, step);
+    bool is_taken = line != nullptr && line->number != 0;
+    raft_ledger_finish(&ledger);
+    return is_taken;
+}
+
+bool test_repeats(const char *step)
+{
+    bool is_taken = test_has_taken(step);
+    if (!is_taken) {
+        write_step(step, true);
+    }
+    return is_taken;
 }
 
 bool test_forget(const char *step)
 {
-    char marker[PATH_MAX];
-    return find_path(step, marker) && unlink(marker) == 0;
+    bool is_taken = test_has_taken(step);
+    if (is_taken) {
+        write_step(step, false);
+    }
+    return is_taken;
 }

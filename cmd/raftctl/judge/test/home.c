@@ -152,7 +152,8 @@ static void export_home(struct call *call, const struct test_home *home)
     }
 
     test_home_export(call, "RAFTCTL_HOME", home->path);
-    test_home_export(call, "RAFTCTL_TEST_WARNINGS", test_home_file(home, ".test-warnings").text);
+    test_home_export(call, "RAFTCTL_TEST_WARNINGS",
+                     test_home_file(home, RAFT_LEDGER_WARNINGS).text);
 
     raft_text_format(text, sizeof text, "%d", getpid());
     test_home_export(call, "RAFTCTL_OWNER", text);
@@ -161,6 +162,7 @@ static void export_home(struct call *call, const struct test_home *home)
     test_home_export(call, "RAFTCTL_CLUSTER", text);
     test_home_export(call, TEST_CLUSTER_VARIABLE, text);
 
+    unsetenv("RAFTCTL_TEST_SCOPE");
     unsetenv("RAFTCTL_SEED");
     unsetenv("RAFTCTL_APP");
     replace_default(call, "RAFTCTL_TIMING", "RAFTCTL_TEST_TIMING");

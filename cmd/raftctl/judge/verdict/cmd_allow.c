@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 /* allow: names the problems that must not fail the present test (verdict/verdict.h). */
+#include "verdict/finish.h"
 #include "verdict/verdict.h"
 
 static void check_allow(struct call *call);
 static int run_allow(struct call *call);
+
+static const struct option_row allow_options[] = {
+    FLAG_OPTION(0, "always", "cover the whole command under raftctl test"),
+    {.kind = OPTION_END},
+};
 
 const struct command command_allow = {
     .name = "allow",
@@ -12,8 +18,9 @@ const struct command command_allow = {
     .usage = "PROBLEM...",
     .details = "Keeps these problems from failing the present test, in bats, in pytest or under\n"
                "`raftctl test`. Other tests on the same cluster are not covered, unless you run\n"
-               "it in `setup_file` or in a fixture that they share. Under `raftctl test`, it\n"
-               "covers the whole command.\n"
+               "it in `setup_file` or in a fixture that they share. Under `raftctl test`, one\n"
+               "call excuses one later problem: one crash, one warning, or the checks that one\n"
+               "incident fails.\n"
                "  `violation`  An invariant of Raft is violated.\n"
                "  `crash`      A node crashes.\n"
                "  `warning`    The test may not have tested anything.\n"
@@ -21,6 +28,7 @@ const struct command command_allow = {
                "\n"
                "Examples:\n"
                "  raftctl allow crash",
+    .options = allow_options,
     .completes = "violation|crash|warning|unused",
     .completes_rest = "violation|crash|warning|unused",
     .flags = COMMAND_NO_CLUSTER | COMMAND_NO_JSON,
@@ -49,8 +57,15 @@ static int run_allow(struct call *call)
               "in pytest, or under raftctl test");
     }
 
+    /* What has happened so far must precede the allowance in the ledger. The last review reports a
+     * cluster that cannot be read. */
+    bool is_once = !options_given(&call->options, "always") && !verdict_has_scope();
+    if (is_once) {
+        (void)finish_review(call);
+    }
+
     for (int i = 0; i < call->argc; i++) {
-        if (!verdict_allow(call->argv[i])) {
+        if (!verdict_allow(call->argv[i], is_once)) {
             return EXIT_FALSE;
         }
     }

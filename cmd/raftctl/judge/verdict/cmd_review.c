@@ -25,6 +25,7 @@ static int run_review(struct call *call);
 
 static const struct option_row review_options[] = {
     FLAG_OPTION(0, "failed", "the test has failed by its own assertions"),
+    FLAG_OPTION(0, "lost-jobs", "the list of the test's jobs could not be written"),
     TEXT_OPTION(0, "title", "TEXT", nullptr, "the test's name, for the directory of its logs"),
     TEXT_OPTION(0, "start", "DIR", nullptr, "the directory in which the test runner has started"),
     {.kind = OPTION_END},
@@ -99,6 +100,10 @@ static int run_review(struct call *call)
     const char *home = getenv("RAFTCTL_HOME");
     if (!test_is_running() || home == nullptr || home[0] == '\0') {
         fatal(call, EXIT_REFUSED, "this command is internal to raftctl's test libraries");
+    }
+
+    if (options_given(&call->options, "lost-jobs")) {
+        test_mark_incomplete();
     }
 
     const struct test_jobs jobs = {.count = call->argc - 1, .list = call->argv + 1};

@@ -12,7 +12,9 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "command/judging.h"
 #include "command/test_warnings.h"
+#include "ledger/judge.h"
 
 enum { START_MS = 5000, POLL_MS = 5 };
 enum { END_MS = 30000, GUARD_MS = 60000, EXIT_MS = 1000 };
@@ -198,25 +200,28 @@ static struct test_job read_job(const char *word)
 }
 
 /* A subshell that has not failed may have expected the failure of its check. */
-static bool is_failure_of(struct test_job job, const char *lineage)
+static bool is_failure_of(struct test_job job, const char *key)
 {
-    char pid[16];
-    raft_text_format(pid, sizeof pid, "/%d/", job.pid);
-    return job.has_failed ? strstr(lineage, pid) != nullptr : raft_text_starts_with(lineage, pid);
+    return job.has_failed ? judging_descends_from(key, job.pid) : judging_is_of(key, job.pid);
 }
 
 static void record_failed_checks(struct test_jobs jobs)
 {
-    struct test_lines lines = test_open(TEST_FAILED_CHECKS);
-    while (test_read(&lines)) {
-        char *message = lines.text;
-        const char *lineage = strsep(&message, " ");
-        for (int i = 0; i < jobs.count && message != nullptr; i++) {
-            if (is_failure_of(read_job(jobs.list[i]), lineage)) {
-                test_record(TEST_WARNINGS, "%s; " ADVICE, message);
+    struct raft_ledger ledger = test_read_ledger();
+    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger);
+    for (size_t i = 0; i < verdict.count; i++) {
+        const struct raft_ledger_line *line = verdict.findings[i].line;
+        for (int k = 0; k < jobs.count && line->mark == RAFT_LEDGER_TOLD; k++) {
+            if (is_failure_of(read_job(jobs.list[k]), line->key)) {
+                test_record(TEST_WARNINGS,
+                            "%s failed unnoticed, with exit code %" PRIu32 "; " ADVICE, line->text,
+                            line->number);
             }
         }
     }
+
+    free(verdict.findings);
+    raft_ledger_finish(&ledger);
 }
 
 static bool belongs_to_job(const struct leftover *process, struct test_jobs jobs)
@@ -240,12 +245,10 @@ static void record_running_checks(struct test_jobs jobs, bool is_last)
             continue;
         }
 
-        char step[64];
-        raft_text_format(step, sizeof step, "running-%d-%" PRIu64, at->pid, at->start_ticks);
-        if (!test_repeats(step)) {
-            test_record(TEST_WARNINGS, "%s was still running, so it has checked nothing; " ADVICE,
-                        at->line);
-        }
+        char key[64];
+        raft_text_format(key, sizeof key, "running-%d-%" PRIu64, at->pid, at->start_ticks);
+        test_close(key, RAFT_LEDGER_UNKNOWN,
+                   "%s was still running, so it has checked nothing; " ADVICE, at->line);
     }
     free(found.list);
 }
@@ -259,6 +262,8 @@ void leftovers_record_checks(struct test_jobs jobs, bool is_last)
     /* In this order, a check that fails in between is seen twice instead of never. */
     if (is_last || jobs.count > 0) {
         record_running_checks(jobs, is_last);
+    }
+    if (jobs.count > 0) {
         record_failed_checks(jobs);
     }
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT
  *
- * Turns the files of a test (command/test_warnings.h) into its verdict. Every recorded problem
- * fails the test, unless `raftctl allow` covers it.
+ * Prints the verdict on the ledger of a test (ledger/judge.h), and enters its allowances.
  *
- * If several tests share a home, their library gives each a "scope": a number in
- * RAFTCTL_TEST_SCOPE. An allowance covers what is recorded between the beginning and the end of its
- * scope. Outside a scope it covers everything.
+ * The libraries in clusters/testing give each test, file or fixture a scope: a word in
+ * RAFTCTL_TEST_SCOPE. One that has not begun in this home covers all of it, because the home
+ * belongs to that test alone.
  */
 #ifndef RAFTCTL_VERDICT_H
 #define RAFTCTL_VERDICT_H
@@ -15,8 +14,11 @@
 /* Returns whether `raftctl allow` accepts this word. */
 bool verdict_is_kind(const char *word);
 
-/* Allows a kind of problem in the present scope. False: it could not be recorded. */
-bool verdict_allow(const char *word);
+/* Returns whether a library has told this command which test it belongs to. */
+bool verdict_has_scope(void);
+
+/* Allows the next problem of a kind, or all in the present scope. False: it was not recorded. */
+[[nodiscard]] bool verdict_allow(const char *word, bool is_once);
 
 /* Mark the bounds of the present scope. Record the clusters' problems first (review.h). */
 void verdict_begin_scope(void);

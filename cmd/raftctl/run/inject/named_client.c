@@ -22,14 +22,27 @@ static const char *running_name;
 static struct raft_relay_destination planned[RAFT_NODES_MAX * RAFT_SPEC_SERVER_PORTS];
 static uint32_t planned_count;
 
-/* Warns once in each test, because an allowance covers only its own. The file of the scopes grows
- * whenever a test begins or ends. */
+/* Counts how often a test of this home has begun or ended, or has allowed one more problem. */
+static size_t count_allowance_bounds(void)
+{
+    size_t count = 0;
+    struct raft_ledger ledger = test_read_ledger();
+    for (size_t i = 0; i < ledger.count; i++) {
+        if (ledger.lines[i].mark >= RAFT_LEDGER_BEGIN) {
+            count++;
+        }
+    }
+    raft_ledger_finish(&ledger);
+    return count;
+}
+
+/* Warns once in each test, because an allowance covers only its own. */
 static void warn_of_refused_data(const char *text)
 {
-    static uint64_t warned_at = UINT64_MAX;
-    uint64_t scopes_bytes = test_measure(TEST_SCOPES);
-    if (scopes_bytes != warned_at) {
-        warned_at = scopes_bytes;
+    static size_t warned_at = SIZE_MAX;
+    size_t bounds = count_allowance_bounds();
+    if (bounds != warned_at) {
+        warned_at = bounds;
         test_warn(running, "%s: %s", running_name, text);
     }
 }

@@ -52,8 +52,11 @@ static void review_result(const struct call *call, uint64_t run, enum raft_live_
                           const struct raft_live_result *result)
 {
     if (result->state == RAFT_LIVE_BROKEN && is_new(call, run, "violation", check)) {
-        test_record(TEST_VIOLATIONS, "cluster %s is UNSAFE: %s: %.*s", call->paths.name,
-                    raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
+        char text[RAFT_LEDGER_TEXT_BYTES];
+        raft_text_format(text, sizeof text, "cluster %s is UNSAFE: %s: %.*s", call->paths.name,
+                         raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
+        (void)test_write(&(struct raft_ledger_line){
+            .mark = RAFT_LEDGER_VIOLATION, .number = check, .text = text}); /* It has complained. */
     }
 }
 
@@ -67,8 +70,8 @@ static void review_events(const struct call *call, uint64_t run,
             is_new(call, run, "crash", item.event.seq)) {
             char text[RAFT_SHM_SENTENCE];
             raft_shm_event_text(&item.event, text, sizeof text);
-            test_record(TEST_CRASHES, "n%u of cluster %s crashed: %s", item.event.node,
-                        call->paths.name, text);
+            test_close(nullptr, RAFT_LEDGER_CRASH, "n%u of cluster %s crashed: %s", item.event.node,
+                       call->paths.name, text);
         }
 
         if (item.kind == RAFT_ARCHIVE_EVENT &&

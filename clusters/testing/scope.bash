@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: MIT
+# scope.bash: a part of raftctl.bash. In a home from setup_file or setup_suite, each test or file has a scope, which
+# limits what it allows. bats runs each in a new shell that may not load the library, so this file is also its BASH_ENV.
+
+# bash lists a job until the test waits for it. This script turns the lines of `jobs -l` into PID=EXIT_CODE.
+_RAFTCTL_JOBS='s/^[^ ]* +([0-9]+) (Running|Stopped|Exit ([0-9]+)).*/\1=\3/p'
+
+_raftctl_pass_on_scopes() {
+  [[ $0 == */bats-exec-file || $0 == */bats-exec-suite ]] || return 0
+  [[ -z ${_RAFTCTL_BASH_ENV+set} ]] || return 0
+  export _RAFTCTL_BASH_ENV=${BASH_ENV:-}
+  BASH_ENV=$(realpath "${BASH_SOURCE[0]}")
+  export BASH_ENV
+}
+
+# The trap has one line and calls no function, or bats would blame it for a failed teardown.
+_raftctl_enter_scope() {
+  [[ ${RAFTCTL_TEST_WARNINGS:-} == "${RAFTCTL_HOME:-}/.test-warnings" ]] || return 0
+  _raftctl_pass_on_scopes
+  case $0 in
+  */bats-exec-test) _RAFTCTL_LAST=teardown ;;
+  */bats-exec-file) _RAFTCTL_LAST=teardown_file ;;
+  *) return 0 ;;
+  esac
+
+  [[ ${_RAFTCTL_LIST:-} != *".$$" ]] || return 0 # A test may come here twice.
+  export RAFTCTL_TEST_SCOPE=$$
+  _RAFTCTL_LIST=$RAFTCTL_HOME/.test-jobs.$$
+  _RAFTCTL_REVIEW=(env "RAFTCTL_HOME=$RAFTCTL_HOME" "RAFTCTL_TEST_WARNINGS=$RAFTCTL_TEST_WARNINGS" "RAFTCTL_TEST_SCOPE=$$"
+    "$(type -P "${RAFTCTL_BIN:-raftctl}")" review)
+  "${_RAFTCTL_REVIEW[@]}" enter
+  trap '[[ ${FUNCNAME:-} != "$_RAFTCTL_LAST" ]] || { LC_ALL=C jobs -l > "$_RAFTCTL_LIST" || _RAFTCTL_DISCARDED=--lost-jobs; "${_RAFTCTL_REVIEW[@]}" leave ${_RAFTCTL_DISCARDED:-} $(sed -nE "$_RAFTCTL_JOBS" "$_RAFTCTL_LIST"); } 2> /dev/null || true' RETURN
+}
+
+# This runs when a new shell reads its BASH_ENV, and not when the library is loaded.
+if [[ ${BASH_SOURCE[1]:-} != */raftctl.bash ]]; then
+  # shellcheck source=/dev/null
+  [[ -z ${_RAFTCTL_BASH_ENV:-} ]] || source "$_RAFTCTL_BASH_ENV"
+  _raftctl_enter_scope
+
+  # The scripts that a test runs do not need it.
+  if [[ $0 == */bats-exec-test ]]; then
+    BASH_ENV=${_RAFTCTL_BASH_ENV:-}
+    unset _RAFTCTL_BASH_ENV
+  fi
+fi
