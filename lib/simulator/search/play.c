@@ -251,6 +251,8 @@ static void end_story(struct raft_search_subject *subject, struct raft_story *st
 {
     *run = (struct raft_search_run){.seed = story->options.seed,
                                     .line = story->line,
+                                    .elected_line = story->elected_line,
+                                    .verified_line = story->verified_line,
                                     .tries = story->tries,
                                     .misses = story->misses,
                                     .election_timeout = story->options.election_timeout};

@@ -52,6 +52,8 @@ struct raft_search_run {
     enum raft_check_subject subject; /* of the checker that has failed */
     uint32_t rule;                   /* 1 + enum raft_program_rule; 0 = another one */
     uint32_t line;                   /* at which the story has ended */
+    uint32_t elected_line;           /* as in struct raft_story */
+    uint32_t verified_line;          /* the same */
     uint32_t tries;                  /* as in struct raft_story */
     uint32_t misses;                 /* the same */
     raft_time election_timeout;      /* T= of the story */

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "search/formation.h"
 #include "story/play.h"
 
 /* Stops the run as Ctrl-C does. The stored signal lets play_within() tell the two apart. */
@@ -49,10 +50,18 @@ static bool take_if_same(struct raft_search_shrinking *shrinking, struct raft_se
     return true;
 }
 
+/* What the candidates of the shrinker are compared with. */
+struct original {
+    struct raft_search_shrinking *shrinking;
+    const char *story;
+    struct raft_search_run run;
+};
+
 /* Plays a candidate of the shrinker. */
 static bool still_fails(void *context, const char *story)
 {
-    struct raft_search_shrinking *shrinking = context;
+    const struct original *original = context;
+    struct raft_search_shrinking *shrinking = original->shrinking;
     struct raft_search_run run;
     char text[80];
     double begin = raft_search_clock();
@@ -69,6 +78,10 @@ static bool still_fails(void *context, const char *story)
     raft_search_show_progress(&shrinking->listener, text);
 
     play_within(shrinking->subject, story, left, &run);
+    if (!raft_search_keeps_formation((struct raft_search_played){original->story, &original->run},
+                                     (struct raft_search_played){story, &run})) {
+        return false;
+    }
 
     bool is_same = take_if_same(shrinking, &run);
     if (is_same) {
@@ -125,8 +138,9 @@ static void drop_unused_steps(struct raft_search_shrinking *shrinking)
 void raft_search_shrink(struct raft_search_shrinking *shrinking, const char *story)
 {
     struct raft_search_subject *subject = shrinking->subject;
+    struct original original = {shrinking, story, *shrinking->run};
     struct raft_hunt_shrink how = {
-        .fails = still_fails, .context = shrinking, .played = shrinking->run->line};
+        .fails = still_fails, .context = &original, .played = shrinking->run->line};
     shrinking->play_seconds = shrinking->run->seconds;
 
     /* Only a worker has seen whether the start script varies in this story. */

@@ -73,6 +73,11 @@ bool raft_story_play_lines(struct raft_story *story, const char *text)
     while (good && *text != '\0') {
         story->line++;
         good = play_next_line(story, &text);
+
+        bool has_elected = story->sim != nullptr && story->sim->counts.elections > 0;
+        if (has_elected && story->elected_line == 0) {
+            story->elected_line = story->line;
+        }
     }
 
     if (good && story->commands == 0) {

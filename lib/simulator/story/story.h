@@ -55,6 +55,8 @@ struct raft_story {
     bool described;       /* the command `nodes` ran */
     FILE *out;            /* gets the copy of the story; nullptr = nothing */
     unsigned line;
+    unsigned elected_line;   /* in which a node has first led; 0 = none has */
+    unsigned verified_line;  /* of the first `verify` that has passed; 0 = none has */
     unsigned commands;       /* lines with words */
     uint64_t steps_left;     /* until the story is too long */
     struct raft_words split; /* the present line */

@@ -553,5 +553,12 @@ bool raft_story_verify(struct raft_story *story)
     verify(story, is_all);
 
     /* A step that fails is no error if the story has turned its check off: without=liveness. */
-    return story->why[0] == '\0';
+    if (story->why[0] != '\0') {
+        return false;
+    }
+
+    if (story->verified_line == 0) {
+        story->verified_line = story->line;
+    }
+    return true;
 }

@@ -457,6 +457,16 @@ END
   run -0 raftctl sim --story my.story -- "$python" "$root/clusters/own/raft.py"
 }
 
+# A correct server may need all its peers for its first start, and would fail a story that begins with the kill.
+@test "sim PROGRAM: shrinking keeps a fault after the cluster has first worked" {
+  sed 's/len(self.votes) < self.majority/len(self.votes) < 3/' "$root/clusters/own/raft.py" > my.py
+  printf '%s\n' 'nodes 3 T=536ms beat=100ms seed=1 tries=1' 'start all' 'run for 2s' 'verify' 'heal' 'kill n1' \
+    'restart n2' 'restart n3' 'verify' > long.story
+  run -12 raftctl sim --story long.story --shrink 600 -- "$python" my.py
+  run -0 grep -v -e '^#' -e '^nodes' my.story
+  assert_output --regexp $'^start all\nverify\nkill n1\n'
+}
+
 @test "sim PROGRAM: a wrong vote is blamed on a late append only after one" {
   sed '/and candidate_log >= own_log/d' "$root/clusters/own/raft.py" > my.py
   local start=('nodes 3 T=536ms beat=100ms seed=1' 'start all' 'elect n1 voters=n2' 'run for 150ms')
