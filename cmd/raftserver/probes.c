@@ -604,6 +604,16 @@ static void on_answer(void *context, struct raft_probe_answer *answer)
     wait_for_confirmation(index, false);
 }
 
+void probes_ask_again(void)
+{
+    for (uint32_t i = 0; i < probes.recipe.probes_count; i++) {
+        if (!runs[i].is_asking) {
+            runs[i].due_ms = 0;
+        }
+    }
+    raft_probe_wake(probes.asker, 0);
+}
+
 void probes_poll(void)
 {
     raft_probe_poll(probes.asker, adapter_is_frozen());

@@ -41,6 +41,8 @@ enum raft_error probes_open(struct parts *parts) RAFT_MUST_USE;
 /* Answers the open requests of clients: their outcome is unknown. */
 void probes_close(void);
 void probes_poll(void);
+/* Ends the pause of each probe. */
+void probes_ask_again(void);
 /* Takes a piece of the program's output. */
 void probes_take_output(struct raft_span text);
 /* Sets the fields that probes can read, and `unknown`. */

@@ -103,6 +103,9 @@ static void fall_back_to_probes(void)
     wire.has_ended = true;
     probes_note_unchecked();
 
+    /* Beside messages the probes run seldom, so the commit index would seem to stand still. */
+    probes_ask_again();
+
     if (wire.unknown != 0) {
         const struct raft_shm_event event = {.probed.unknown_before = wire.unknown,
                                              .data.change = RAFT_SHM_CHANGE_PROBED};
