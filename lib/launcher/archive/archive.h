@@ -27,6 +27,7 @@ struct raft_archive_gap {
 /* The cluster at one moment. A stored view has only the fields that format.c lists. */
 struct raft_archive_state {
     struct raft_view view;
+    raft_time given_timeout; /* the election timeout of `up`; the view may have an estimate */
     uint32_t faults_count;
     struct raft_shm_event faults[RAFT_FAULTS_MAX]; /* for each active one, an event that makes it */
 };

@@ -78,6 +78,7 @@ static const struct stored_field state_fields[] = {
     UP_TO("frozen", view.frozen, 1),
     NUMBER("lacks", view.cluster.lacks),
     NUMBER("election_timeout", view.cluster.election_timeout),
+    NUMBER("given_timeout", given_timeout),
     NUMBER("config_index", view.config_index),
     UP_TO("config_committed", view.config_committed, 1),
     UP_TO("members_count", view.config.count, RAFT_NODES_MAX),

@@ -130,6 +130,9 @@ void raft_archive_state_read(const struct raft_shm *shm, struct raft_archive_sta
     const struct raft_faults *faults = &state->view.faults;
     raft_view_read(shm, &state->view);
 
+    struct raft_shm_cluster cluster;
+    state->given_timeout = raft_shm_cluster_read(shm, &cluster) ? cluster.election_timeout : 0;
+
     state->faults_count = 0;
     for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
         if (faults->list[i].id != 0) {

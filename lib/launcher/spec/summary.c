@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "base/words.h"
-#include "shm/shm.h"
 #include "spec/recipe.h"
 #include "spec/timing.h"
 
@@ -75,7 +74,7 @@ bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_S
     return true;
 }
 
-struct raft_summary raft_summary_read(const struct raft_paths *paths, const struct raft_shm *shm)
+struct raft_summary raft_summary_read(const struct raft_paths *paths, uint64_t timeout_us)
 {
     struct raft_summary summary = {.program = ""};
     struct raft_spec spec;
@@ -102,17 +101,17 @@ struct raft_summary raft_summary_read(const struct raft_paths *paths, const stru
     }
 
     /* Other programs have their own timers, of which raftctl's default says nothing. */
-    struct raft_shm_cluster run = {.election_timeout = spec.election_timeout};
     bool is_known = strcmp(spec.timing, RAFT_TIMING_CUSTOM) == 0;
+    uint64_t given_us = spec.election_timeout;
     if (raft_recipe_takes_timing(&spec)) {
-        is_known = !raft_recipe_is_timing_overridden(&spec) && shm != nullptr &&
-                   raft_shm_cluster_read(shm, &run);
+        is_known = !raft_recipe_is_timing_overridden(&spec) && timeout_us != 0;
+        given_us = timeout_us;
     }
 
     if (is_known) {
         raft_text_format(summary.timing, sizeof summary.timing,
                          "election timeout %" PRIu64 " ms (as given to raftctl, not measured)",
-                         run.election_timeout / 1000);
+                         given_us / 1000);
     }
     return summary;
 }

@@ -20,10 +20,9 @@ struct raft_summary {
     char timing[RAFT_SUMMARY_TEXT];  /* "election timeout 500-750 ms, heartbeat 50 ms, pre-vote" */
 };
 
-/* Describes the cluster as cluster.json has it. The timeout that servers get depends on the
- * environment of `up`, so only the table of their run has it; nullptr = that table is gone. */
-struct raft_shm;
-struct raft_summary raft_summary_read(const struct raft_paths *paths, const struct raft_shm *shm);
+/* Describes the cluster as cluster.json has it. The election timeout that servers get depends on
+ * the environment of `up`, so `timeout_us` is that of their run; 0 = it is not known. */
+struct raft_summary raft_summary_read(const struct raft_paths *paths, uint64_t timeout_us);
 
 /* Names the program of these words. */
 void raft_summary_program(const char *const *words, size_t count, char text[RAFT_SUMMARY_TEXT]);

@@ -29,7 +29,7 @@ enum {
     BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
-static raft_request_handler answer_ping, answer_why, begin_nodes, begin_down;
+static raft_request_handler answer_ping, answer_record, answer_why, begin_nodes, begin_down;
 
 static const struct verb {
     const char *name;
@@ -38,6 +38,7 @@ static const struct verb {
     int signal; /* that each node gets; 0 = none. Only `kill` has SIGKILL, as its default. */
 } verbs[] = {
     {"ping", answer_ping, RAFT_GOAL_NONE, 0},
+    {"record", answer_record, RAFT_GOAL_NONE, 0},
     {"why", answer_why, RAFT_GOAL_UP, 0},
     {"start", begin_nodes, RAFT_GOAL_UP, 0},
     {"stop", begin_nodes, RAFT_GOAL_DOWN, 0},
@@ -329,6 +330,15 @@ static struct raft_json *answer_ping(struct raft_supervisor *supervisor,
     raft_json_add_integer(answer, "pid", getpid());
     raft_json_add_bool(answer, "sets_commands", true);
     return answer;
+}
+
+/* Writes the event of a command that does its work without the supervisor. */
+static struct raft_json *answer_record(struct raft_supervisor *supervisor,
+                                       struct raft_client_request *request,
+                                       const struct raft_json *json)
+{
+    (void)request;
+    return raft_control_ok(raft_supervisor_report_command(supervisor, json));
 }
 
 static struct raft_json *begin_down(struct raft_supervisor *supervisor,

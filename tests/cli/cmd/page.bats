@@ -137,6 +137,19 @@ fails() {
   assert_output --regexp '<b>Outage of [^<]*</b> Active faults: [^<]*n[1-5]: '
 }
 
+@test "a report lists the commands above the outages, and counts equal faults" {
+  calm_up 3
+  for _ in 1 2 3; do
+    raftctl kill n1
+    raftctl start n1
+  done
+  raftctl report "$RAFTCTL_HOME/commands.html"
+  run -0 browse commands.html
+  assert_output --partial '<p>Faults: n1: killed by signal 9 (3 times)</p>'
+  assert_output --regexp 'id="command-lane">.*<title>kill n1</title>.*<title>start n1</title>.*id="fault-lane"'
+  assert_output --regexp '<div id="commands">.*UTC\)</td><td><code>kill n1</code>.*<h2>Failovers and outages'
+}
+
 @test "the page of a running, a finished and a simulated run names the network and a thin link" {
   cd "$RAFTCTL_HOME"
   echo '{nodes: 3, network: [{link: all, delay: 1ms, bandwidth: 100mbit}, {link: n1-n2, bandwidth: unlimited}]}' > thin.yaml

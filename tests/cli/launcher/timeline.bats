@@ -23,6 +23,21 @@ teardown() { cluster_down; }
   assert_line --regexp '^L= leader '
 }
 
+@test "timeline lists the commands above the failovers, also those that only affect a client or read the data" {
+  cd "$BATS_TEST_TMPDIR"
+  raftctl exec shop -- true
+  local typed=('partition isolate shop' heal 'restart n1' 'backup saved' 'member add' 'kill leader --wait')
+  for line in "${typed[@]}"; do
+    read -ra words <<< "$line"
+    raftctl "${words[@]}"
+    raftctl wait leader
+  done
+  run -0 raftctl timeline
+  assert_equal "$(sed -n '/^AT  *COMMAND$/,/^$/s/^[0-9:.]*  //p' <<< "$output")" "$(printf '%s\n' "${typed[@]}")"
+  assert_output --regexp 'AT +COMMAND.*AT +OLD LEADER'
+  assert_equal "$(raftctl timeline --json | json '["commands"][3]["text"]')" 'backup saved'
+}
+
 @test "the strips of long ids begin below the first time" {
   printf 'nodes:\n  - id: 1\n  - id: 100000\n' >"$BATS_TEST_TMPDIR/ids.yaml"
   raftctl down --wipe --yes

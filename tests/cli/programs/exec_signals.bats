@@ -75,7 +75,8 @@ END
   raftctl stop shop,n1 --timeout 100ms
   wait $! || true
 
-  assert_equal "$(raftctl timeline | awk '$2 == "shop" { print $3 }' | xargs)" 'paused resumed killed paused stopped stopped'
+  assert_equal "$(raftctl timeline --json | grep -o '"name":"shop","action":"[a-z]*' | sed 's/.*"//' | xargs)" \
+    'paused resumed killed paused stopped stopped'
   raftctl events | grep -q 'client shop killed'
   raftctl assert 'down n1'
 }

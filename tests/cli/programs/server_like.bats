@@ -52,7 +52,7 @@ logged_timing() {
   assert_output --partial 'election timeout 720 ms'
   raftctl down
   run -0 raftctl report --previous -
-  refute_output --partial 'election timeout 1000 ms'
+  assert_output --partial 'election timeout 720 ms'
 }
 
 @test "config and bench failover store the election timeout of a variable" {

@@ -54,6 +54,20 @@ struct raft_archive_source run_open(struct call *call)
     return source;
 }
 
+struct raft_summary run_summary(const struct call *call, const struct raft_archive_source *source)
+{
+    if (source->shm != nullptr) {
+        struct raft_shm_cluster cluster;
+        bool is_read = raft_shm_cluster_read(source->shm, &cluster);
+        return raft_summary_read(&call->paths, is_read ? cluster.election_timeout : 0);
+    }
+
+    struct raft_archive_end *end = raft_archive_read_end(source);
+    const struct raft_summary summary = raft_summary_read(&call->paths, end->state.given_timeout);
+    free(end);
+    return summary;
+}
+
 void run_warn(const struct call *call, const struct raft_archive_gap *gap)
 {
     char text[RAFT_ARCHIVE_GAP_TEXT];

@@ -7,6 +7,7 @@
 
 #include "archive/archive.h"
 #include "command/command.h"
+#include "spec/summary.h"
 
 #define PREVIOUS_OPTION FLAG_OPTION(0, "previous", "use the most recent finished run")
 
@@ -27,5 +28,8 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
 /* Returns whether the event is the exit of a node that has crashed: neither a command nor an
  * injected fault has ended it. */
 bool run_is_crash(const struct raft_shm_event *event);
+
+/* Describes the program and the timing of a run. */
+struct raft_summary run_summary(const struct call *call, const struct raft_archive_source *source);
 
 #endif

@@ -13,6 +13,7 @@
 #include "spec/recipe.h"
 #include "spec/summary.h"
 #include "spec/variant.h"
+#include "state/run.h"
 #include "view/traffic.h"
 
 static int check_cluster(const struct failover_subject *subject)
@@ -115,7 +116,8 @@ static void describe_setting(const struct failover_subject *subject, const struc
 {
     const struct call *call = subject->call;
     const struct raft_view *view = call->view;
-    struct raft_summary summary = raft_summary_read(&call->paths, call->shm);
+    const struct raft_archive_source run = run_present(call);
+    struct raft_summary summary = run_summary(call, &run);
     char words[RAFT_SUMMARY_TEXT];
     snprintf(text, FAILOVER_TEXT, "%u nodes", view->nodes_count);
     if (view->up < view->nodes_count) {

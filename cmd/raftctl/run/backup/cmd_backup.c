@@ -16,6 +16,8 @@
 #include "command/arguments.h"
 #include "up/up.h"
 
+enum { RECORD_MS = 2000 }; /* how long the supervisor may take to record the command */
+
 static int run_backup(struct call *call);
 
 static const struct option_row backup_options[] = {
@@ -212,6 +214,10 @@ static int run_backup(struct call *call)
     backup_open_cluster(call, &spec);
     refuse_own_files(call, call->argv[0]);
     swap_resume(call);
+
+    /* Without a supervisor there is no run to record the command in, and the backup needs none. */
+    (void)try_supervisor(call, request_new(call, "record"), RECORD_MS);
+
     if (raft_spec_has_servers(&spec)) {
         return back_up_server(call, &spec);
     }

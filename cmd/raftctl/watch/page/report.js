@@ -116,8 +116,9 @@ function showSummary() {
 // The figures of a run hold only for its network and its faults.
 function showConditions() {
   const most = 3;
-  const faults = [...new Set(allFaults.map((fault) => fault.text))];
-  const more = faults.length > most ? [`${faults.length - most} more`] : [];
+  const groups = [...Map.groupBy(allFaults, (fault) => fault.text)];
+  const faults = groups.map(([text, equal]) => equal.length > 1 ? `${text} (${equal.length} times)` : text);
+  const more = groups.length > most ? [`${groups.slice(most).flatMap(([, equal]) => equal).length} more`] : [];
   if (data.network?.length > 0) add($("conditions"), "p", `Network: ${data.network.join(" · ")}`);
   if (faults.length > 0) add($("conditions"), "p", `Faults: ${[...faults.slice(0, most), ...more].join(" · ")}`);
 }
@@ -158,7 +159,8 @@ function drawSpan(node, i, y) {
 }
 
 function drawLanes() {
-  const belowFaults = allFaults.length > 0 ? 46 : 24;
+  const belowCommands = data.commands.length > 0 ? 46 : 24;
+  const belowFaults = belowCommands + (allFaults.length > 0 ? 22 : 0);
   const top = belowFaults + (data.outages.length > 0 ? 22 : 0);
   const commits = listCommits();
   const bottom = top + data.nodes.length * 30 + 6;
@@ -170,7 +172,8 @@ function drawLanes() {
     out += path(`M${xOf(ms)} 20V${bottom}`, "var(--line)");
     if (xOf(ms) + 8 * text.length < laneWidth()) out += words(xOf(ms) + 3, 14, text, 13, soft);
   }
-  if (allFaults.length > 0) out += drawFaults(allFaults, 25);
+  if (data.commands.length > 0) out += drawCommands(25);
+  if (allFaults.length > 0) out += drawFaults(allFaults, belowCommands + 1);
   if (data.outages.length > 0) out += drawOutages(belowFaults + 1);
   data.nodes.forEach((node, row) => {
     const y = top + row * 30 + 15;
@@ -486,6 +489,7 @@ if (data.nodes) {
   allFaults = [...data.faults, ...listFreezes(steps), ...data.failures.map(describeFailure)].sort((a, b) => a.begin_ms - b.begin_ms);
   showSummary();
   showConditions();
+  showCommands();
   showIncidents(steps);
   showLeaderless(spans, steps);
   showElections(spans, steps);

@@ -18,6 +18,7 @@
 #include "page/web.h"
 #include "project/clusters.h"
 #include "record/report.h"
+#include "state/run.h"
 
 enum { KEEPALIVE_MS = 10000 }; /* After so long, an empty line detects closed connections. */
 
@@ -130,7 +131,7 @@ static void begin_recording(struct web_stream *stream, const struct call *call)
     raft_timeline_free(&stream->timeline);
     stream->events = raft_archive_open(&source);
     raft_reading_begin(&stream->timeline.reading, call->view);
-    stream->summary = raft_summary_read(&call->paths, source.shm);
+    stream->summary = run_summary(call, &source);
 
     raft_view_checks_finish(&stream->checks);
     raft_view_checks_init(&stream->checks);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Collects the events SIGNALLED, and prints them. */
+/* Collects the events SIGNALLED, and lists them as JSON. */
 #include "record/client_acts.h"
 
 #include "base/array.h"
@@ -27,27 +27,6 @@ static size_t find_first(const struct client_acts *acts, uint64_t from)
         first++;
     }
     return first;
-}
-
-void client_acts_print(const struct call *call, const struct client_acts *acts, uint64_t from)
-{
-    size_t first = find_first(acts, from);
-    if (first == acts->count) {
-        return;
-    }
-
-    struct table table;
-    table_begin(&table, (const char *const[]){"AT", "CLIENT", "ACTION", nullptr});
-    for (size_t i = first; i < acts->count; i++) {
-        char at[48];
-        print_clock(acts->list[i].at, at, sizeof at);
-        table_add(&table, PLAIN, "%s", at);
-        table_add(&table, PLAIN, "%s", acts->list[i].name);
-        table_add(&table, PLAIN, "%s", acts->list[i].action);
-    }
-
-    printf("\n");
-    table_print(&table, stdout, call->colour);
 }
 
 void client_acts_add_json(const struct client_acts *acts, uint64_t from, struct raft_json *json)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * What kill, stop, pause and resume have done to named clients, for `timeline`.
+ * What kill, stop, pause and resume have done to named clients, for `timeline --json`.
  */
 #ifndef RAFTCTL_RECORD_CLIENT_ACTS_H
 #define RAFTCTL_RECORD_CLIENT_ACTS_H
@@ -21,8 +21,7 @@ struct client_acts {
 
 void client_acts_add(struct client_acts *acts, const struct raft_archive_item *item);
 
-/* Both show the acts from this time on. */
-void client_acts_print(const struct call *call, const struct client_acts *acts, uint64_t from);
+/* Adds the acts from this time on. */
 void client_acts_add_json(const struct client_acts *acts, uint64_t from, struct raft_json *json);
 
 #endif

@@ -182,7 +182,7 @@ static int run_report(struct call *call)
     raft_reading_begin(&report.timeline.reading, call->view);
     struct raft_archive *archive = raft_archive_open(&source);
     raft_recording_table_begin(&recording, &source, call->view);
-    report.summary = raft_summary_read(&call->paths, source.shm);
+    report.summary = run_summary(call, &source);
     raft_view_checks_init(&checks);
     run_check_past(&source, call->view, &checks);
     recording.checks = &checks;

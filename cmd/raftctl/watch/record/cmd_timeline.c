@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * timeline: one strip per node with its role and term over time, the failovers and the outages.
+ * timeline: one strip per node with its role and term over time, the commands, the failovers and
+ * the outages.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,6 +13,7 @@
 #include "output/output_file.h"
 #include "output/print.h"
 #include "record/client_acts.h"
+#include "record/command_log.h"
 #include "record/incident_table.h"
 #include "record/timeline_text.h"
 #include "state/run.h"
@@ -41,8 +43,9 @@ const struct command command_timeline = {
                "Each column of the chart is a slice of time. In a long run, it may hide a short\n"
                "election, so zoom in with `--last`.\n"
                "\n"
-               "A table lists the last 20 failovers and outages with their causes, and the\n"
-               "longest outage. `-v` lists them all. See `raftctl help experiments`.\n"
+               "One table lists the last 20 commands that acted on the cluster. Another lists\n"
+               "the last 20 failovers and outages with their causes, and the longest outage.\n"
+               "`-v` lists them all. See `raftctl help experiments`.\n"
                "\n"
                "Examples:\n"
                "  raftctl timeline --last 10s  # zoom in on the last ten seconds",
@@ -51,8 +54,15 @@ const struct command command_timeline = {
     .run = run_timeline,
 };
 
+/* What is shown beside the roles and the outages. */
+struct surroundings {
+    struct timeline_freezes freezes;
+    struct command_log commands;
+    struct client_acts acts;
+};
+
 static void print_json(const struct call *call, const struct raft_timeline *timeline,
-                       const struct client_acts *acts)
+                       const struct surroundings *around)
 {
     struct raft_json *json = new_object("raftctl.timeline/1", call->paths.name);
     char when[48];
@@ -91,12 +101,13 @@ static void print_json(const struct call *call, const struct raft_timeline *time
     raft_failovers_add_json(&timeline->failovers, timeline->begin, json);
     const struct raft_outage_list outages = raft_timeline_outages(timeline, call->view);
     raft_timeline_add_outages(timeline, &outages, json);
-    client_acts_add_json(acts, timeline->begin, json);
+    command_log_add_json(&around->commands, timeline->begin, json);
+    client_acts_add_json(&around->acts, timeline->begin, json);
     print_object(json);
 }
 
-static void read_run(struct call *call, struct raft_timeline *timeline,
-                     struct timeline_freezes *freezes, struct client_acts *acts, uint64_t last_ns)
+static void read_run(struct call *call, struct raft_timeline *timeline, struct surroundings *around,
+                     uint64_t last_ns)
 {
     const struct raft_archive_source source = run_open(call);
     struct raft_archive *archive = raft_archive_open(&source);
@@ -106,8 +117,11 @@ static void read_run(struct call *call, struct raft_timeline *timeline,
 
     while (raft_archive_next(archive, &item)) {
         raft_timeline_item(timeline, &item);
-        timeline_freezes_add(freezes, &item);
-        client_acts_add(acts, &item);
+        timeline_freezes_add(&around->freezes, &item);
+        client_acts_add(&around->acts, &item);
+        if (item.kind == RAFT_ARCHIVE_EVENT) {
+            command_log_add(&around->commands, &item.event, item.real);
+        }
 
         /* With --last, a gap before the shown time needs no warning. */
         if (item.kind == RAFT_ARCHIVE_GAP && item.gap.end + last_ns >= now) {
@@ -196,12 +210,11 @@ static void check_timeline(struct call *call)
 static int run_timeline(struct call *call)
 {
     struct raft_timeline timeline = {.nodes_count = 0};
-    struct timeline_freezes freezes = {.count = 0};
-    struct client_acts acts = {.count = 0};
+    struct surroundings around = {};
     uint64_t last_ns = options_number(&call->options, "last", 0) * 1000000; /* from ms */
     const char *report = options_text(&call->options, "report", nullptr);
 
-    read_run(call, &timeline, &freezes, &acts, last_ns);
+    read_run(call, &timeline, &around, last_ns);
 
     /* The strips of a running cluster end at present, the others at the last event. */
     raft_timeline_end(&timeline, call->view,
@@ -213,16 +226,17 @@ static int run_timeline(struct call *call)
 
     int code = report != nullptr ? write_outages(call, &timeline, report) : EXIT_DONE;
     if (call->json) {
-        print_json(call, &timeline, &acts);
+        print_json(call, &timeline, &around);
     } else if (timeline.nodes_count > 0) {
         omit_forgotten(call, &timeline);
-        timeline_print_strips(call, &timeline, &freezes);
-        client_acts_print(call, &acts, timeline.begin);
+        timeline_print_strips(call, &timeline, &around.freezes);
+        command_log_print(call, &around.commands, timeline.begin);
         incident_table_print(call, &timeline);
     }
 
-    free(acts.list);
-    free(freezes.list);
+    command_log_free(&around.commands);
+    free(around.acts.list);
+    free(around.freezes.list);
     raft_timeline_free(&timeline);
     return code;
 }

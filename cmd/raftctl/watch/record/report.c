@@ -49,6 +49,7 @@ void report_free(struct report *report)
     free(report->samples);
     free(report->notable.list);
     free(report->routine.list);
+    command_log_free(&report->commands);
     free(report->faults);
     free(report->freezes);
     free(report->anew);
@@ -138,6 +139,8 @@ void report_event(struct report *report, const struct raft_shm_event *event, uin
 
 void report_list_event(struct report *report, const struct raft_shm_event *event, uint64_t time)
 {
+    command_log_add(&report->commands, event, time);
+
     if (event->type == RAFT_SHM_EVENT_FAULT) {
         report_fault(report, event, time);
     } else if (event->data.change == RAFT_SHM_CHANGE_HIT &&
@@ -458,6 +461,7 @@ static struct raft_json *make_data(const struct report *report, const struct raf
     raft_json_add(json, "elections", elections_json(&report->elections, view, &report->timeline));
 
     raft_json_add(json, "samples", list_samples(report));
+    command_log_add_json(&report->commands, report->timeline.begin, json);
     raft_json_add(json, "faults", list_faults(report));
     raft_json_add(json, "events", list_events(report, false));
     raft_json_add(json, "failures", list_events(report, true));

@@ -10,6 +10,7 @@
 #define RAFTCTL_REPORT_H
 
 #include "command/command.h"
+#include "record/command_log.h"
 #include "spec/summary.h"
 #include "timeline/elections.h"
 #include "timeline/timeline.h"
@@ -69,6 +70,7 @@ struct report {
     struct report_sample *samples;
     struct report_events notable; /* kept for longer than the many others */
     struct report_events routine;
+    struct command_log commands;
     size_t faults_count;
     size_t faults_room;
     struct report_fault *faults;

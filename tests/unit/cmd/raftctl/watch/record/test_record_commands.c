@@ -61,7 +61,7 @@ static void a_timeline_shows_each_state_in_its_columns(void **state)
            "'approximate':false,'ending':'down','text':'no majority: n2 was down, n6 was paused; "
            "until the run ended'}],"
            "'outage_summary':{'count':1,'longest_ms':24.0,'sees_waiting_writes':false},"
-           "'clients':[]}\n");
+           "'commands':[],'clients':[]}\n");
 }
 
 /* -- web ----------------------------------------------------------------------------------------*/
