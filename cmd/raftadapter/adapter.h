@@ -31,8 +31,7 @@ extern struct adapter adapter;
 extern const struct raft_node_kind adapter_kind;
 
 /* start.c: a prepare_node function. Starts the program and waits until it answers `init`. */
-enum raft_error start_program(const struct node_options *options,
-                              struct parts *parts) RAFT_MUST_USE;
+enum raft_error start_program(const struct node_options *options, struct parts *parts);
 /* The part of start_program() that raftserver shares: sets `adapter` and the kind of node. */
 void adapter_prepare(const struct node_options *options, struct parts *parts,
                      const struct raft_node_kind *kind);
@@ -59,7 +58,7 @@ uint64_t adapter_find_date(void);
 bool adapter_is_frozen(void);
 
 /* names.c: takes the names of program_fields, and those that the nodes have learnt. */
-bool adapter_open_names(const char *fields, char *why, size_t why_bytes);
+[[nodiscard]] bool adapter_open_names(const char *fields, char *why, size_t why_bytes);
 /* Takes what other nodes have learnt meanwhile. */
 void adapter_follow_names(void);
 /* Stores learnt names, and reports what is not understood. */

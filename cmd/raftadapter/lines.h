@@ -57,22 +57,22 @@ struct lines_options {
 };
 
 enum raft_error lines_start(struct lines *lines, const struct lines_options *options, char *message,
-                            size_t message_bytes) RAFT_MUST_USE;
+                            size_t message_bytes);
 
 /* Queues a message, without its newline. Returns false if too much waits already. */
-bool lines_write(struct lines *lines, struct raft_span line);
+[[nodiscard]] bool lines_write(struct lines *lines, struct raft_span line);
 
 /* Writes the next line if the program has read the last one. Returns whether all are read. */
-bool lines_flush(struct lines *lines);
+[[nodiscard]] bool lines_flush(struct lines *lines);
 
 /* Reads a piece of stdout and of stderr. Returns false if stdout has nothing more now. */
-bool lines_fill(struct lines *lines);
+[[nodiscard]] bool lines_fill(struct lines *lines);
 
 /* Writes a line of stdout that is no message to the log. */
 void lines_log(struct raft_span line);
 
 /* Returns the next complete line, which is valid until the next call; false: there is none. */
-bool lines_read(struct lines *lines, struct raft_span *line);
+[[nodiscard]] bool lines_read(struct lines *lines, struct raft_span *line);
 
 /* Waits until the program has written something, or has ended. */
 bool lines_wait(struct lines *lines, int ms);

@@ -10,8 +10,7 @@
 #include "spec/recipe.h"
 
 /* Borrows the parts, and all that the words point to. Without steps, it opens nothing. */
-enum raft_error service_open(struct parts *parts,
-                             const struct raft_recipe_words *words) RAFT_MUST_USE;
+enum raft_error service_open(struct parts *parts, const struct raft_recipe_words *words);
 /* Answers the open requests: their outcome is unknown. */
 void service_close(void);
 

@@ -36,7 +36,7 @@ struct copy {
 };
 
 /* Sets the message: "cannot VERB PATH: REASON", from errno. */
-enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path) RAFT_MUST_USE;
+enum raft_error copy_fail(struct copy *copy, const char *verb, const char *path);
 
 /* Finds the store of a data folder. A program that embeds a node keeps it in the subfolder "log".
  */
@@ -44,19 +44,18 @@ void copy_find_store(const char *folder, char store[PATH_MAX]);
 
 /* Opens the log in a data folder as it is now, also while a node uses it. RAFT_NOT_FOUND: the
  * folder has no entries. */
-enum raft_error copy_open_folder(struct copy *copy, const char *folder) RAFT_MUST_USE;
+enum raft_error copy_open_folder(struct copy *copy, const char *folder);
 
 /* Returns RAFT_CORRUPT, with a message, if the opened log has lost entries. Warns on stderr if that
  * is not known. */
-enum raft_error copy_check_complete(struct copy *copy, const char *job) RAFT_MUST_USE;
+enum raft_error copy_check_complete(struct copy *copy, const char *job);
 
 /* Warns on stderr if the log in this folder has lost entries, or may have. */
 void copy_warn_of_loss(const char *folder, const char *job);
 
 /* Opens a backup; "-" is the standard input. It needs disk space in `directory`. If that is
  * nullptr, it opens a regular file in place. */
-enum raft_error copy_open_file(struct copy *copy, const char *file,
-                               const char *directory) RAFT_MUST_USE;
+enum raft_error copy_open_file(struct copy *copy, const char *file, const char *directory);
 
 /* Returns whether the path is "-", or anything but a directory. */
 bool copy_is_backup(const char *path);
@@ -74,20 +73,19 @@ struct copy_entry {
 };
 
 /* Describes an entry of the source, or the last one of its snapshot. */
-enum raft_error copy_read_entry(struct copy *copy, raft_index index,
-                                struct copy_entry *found) RAFT_MUST_USE;
+enum raft_error copy_read_entry(struct copy *copy, raft_index index, struct copy_entry *found);
 
 /* Writes snapshot and entries into a new store, which needs disk space in `directory`. */
-enum raft_error copy_log(struct copy *copy, const char *directory) RAFT_MUST_USE;
+enum raft_error copy_log(struct copy *copy, const char *directory);
 
 /* Replaces the file by the new store. store is the data folder in which
  * it will run, or nullptr for a backup, which replaces only an earlier one (former.h). An owner or
  * group of -1 is not changed. */
 enum raft_error copy_save(struct copy *copy, const char *file, const char *store, uid_t owner,
-                          gid_t group) RAFT_MUST_USE;
+                          gid_t group);
 
 /* Writes the new store to an open pipe or file. */
-enum raft_error copy_send(struct copy *copy, int fd) RAFT_MUST_USE;
+enum raft_error copy_send(struct copy *copy, int fd);
 
 /* Call it also after an error. */
 void copy_close(struct copy *copy);

@@ -25,6 +25,6 @@ struct doubts {
 
 /* Gives the file another name and warns, unless the closed store in `backup_fd` supersedes it. The
  * caller holds the lock of the directory. False: errno has the reason. */
-bool keep_former_file(const char *file, int backup_fd, const struct doubts *doubts);
+[[nodiscard]] bool keep_former_file(const char *file, int backup_fd, const struct doubts *doubts);
 
 #endif

@@ -46,8 +46,8 @@ struct node_options {
 };
 
 /* Reads the command line; false: message says what is wrong. */
-bool read_options(int argc, char **argv, struct node_options *options, char *message,
-                  size_t message_bytes);
+[[nodiscard]] bool read_options(int argc, char **argv, struct node_options *options, char *message,
+                                size_t message_bytes);
 
 /* Prints the text of --help. */
 void print_help(void);

@@ -29,7 +29,7 @@ struct parts {
 typedef enum raft_error (*prepare_node)(const struct node_options *options, struct parts *parts);
 
 /* store.c: prepares a node of our Raft. */
-enum raft_error open_store(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error open_store(const struct node_options *options, struct parts *parts);
 
 /* process.c: runs the command line and returns the exit code. */
 int run_process(int argc, char **argv, prepare_node prepare);
@@ -63,25 +63,23 @@ int fail_job(const char *job, enum raft_error error, const char *message);
 int finish_output(const char *job);
 
 /* Reads --spec, with the endpoint of --endpoint. */
-enum raft_error read_spec(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error read_spec(const struct node_options *options, struct parts *parts);
 
 /* Reads the cluster's description and opens the status table. */
-enum raft_error open_table(struct node_options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error open_table(struct node_options *options, struct parts *parts);
 
 /* Derives parts->plan.settings from the command line and the description. */
 void fill_settings(const struct node_options *options, struct parts *parts);
 
 /* key.c: sets *key_file to the node's key, or fails if the user must supply one. */
 enum raft_error choose_key(const struct node_options *options, struct parts *parts,
-                           const char **key_file) RAFT_MUST_USE;
+                           const char **key_file);
 
 /* Opens all parts, and makes the server. */
-enum raft_error open_parts(struct node_options *options, prepare_node prepare,
-                           struct parts *parts) RAFT_MUST_USE;
+enum raft_error open_parts(struct node_options *options, prepare_node prepare, struct parts *parts);
 
 /* Makes the folder of --data if it is missing. */
-enum raft_error make_node_folder(const struct node_options *options,
-                                 struct parts *parts) RAFT_MUST_USE;
+enum raft_error make_node_folder(const struct node_options *options, struct parts *parts);
 
 /* Call it also after an error. */
 void close_parts(struct parts *parts);

@@ -10,11 +10,10 @@
 
 /* Call it before the node's folder is used. Without disk faults *tracer is nullptr. */
 enum raft_error open_disk_tracer(const struct node_options *options, struct parts *parts,
-                                 struct raft_disk_tracer **tracer) RAFT_MUST_USE;
+                                 struct raft_disk_tracer **tracer);
 
 /* The same for our Raft: also starts a tracer for this thread and the threads that it starts. */
-enum raft_error trace_this_thread(const struct node_options *options,
-                                  struct parts *parts) RAFT_MUST_USE;
+enum raft_error trace_this_thread(const struct node_options *options, struct parts *parts);
 
 /* Calls serve() on a thread that trace_this_thread() may trace, and returns its exit code. */
 typedef int serve_node(struct node_options *options, prepare_node prepare);

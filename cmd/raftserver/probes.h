@@ -37,7 +37,7 @@ struct probes {
 extern struct probes probes;
 
 /* Call it before the program starts: what a file has then is from an earlier process. */
-enum raft_error probes_open(struct parts *parts) RAFT_MUST_USE;
+enum raft_error probes_open(struct parts *parts);
 /* Answers the open requests of clients: their outcome is unknown. */
 void probes_close(void);
 void probes_poll(void);

@@ -29,7 +29,7 @@ extern struct server server;
 extern const struct raft_node_kind server_kind;
 
 /* start.c: a prepare_node function. Starts the program, and waits until it has opened a port. */
-enum raft_error start_server(const struct node_options *options, struct parts *parts) RAFT_MUST_USE;
+enum raft_error start_server(const struct node_options *options, struct parts *parts);
 /* Returns the working folder of the program. */
 const char *server_folder(void);
 /* Keeps the first text of each kind about traffic that faults miss. The commands that make faults
@@ -39,7 +39,7 @@ void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const 
 /* access.c: whether the server gets a door. Says so if a required one cannot work here. */
 bool access_needs_door(void);
 /* Opens server.door. calls: as for raft_door_open(). */
-enum raft_error access_open(int calls, char *message, size_t message_bytes) RAFT_MUST_USE;
+enum raft_error access_open(int calls, char *message, size_t message_bytes);
 /* Writes the events for its refusals. Returns false if its process has ended. */
 bool access_poll(void);
 
@@ -48,7 +48,7 @@ void server_tell_change(struct raft_shm_event event, const char *text);
 /* While no loop runs: waits for the program or the relay (-1 = no limit), and runs the relay. */
 void server_wait(int ms);
 /* Logs what the program has printed. Returns whether it has ended; `why` then says how. */
-bool server_read_output(char *why, size_t why_bytes);
+[[nodiscard]] bool server_read_output(char *why, size_t why_bytes);
 /* Waits until a frozen program has processed its input. Has no effect on one that runs. */
 void server_rest(void);
 

@@ -57,6 +57,6 @@ bool raft_archive_take_frame(const struct raft_archive_buffer *from, size_t *off
                              struct raft_archive_frame *frame, bool *has_skipped);
 
 /* Fills an object of the type of the frame's kind. False: the payload is malformed. */
-bool raft_archive_decode(const struct raft_archive_frame *frame, void *object);
+[[nodiscard]] bool raft_archive_decode(const struct raft_archive_frame *frame, void *object);
 
 #endif

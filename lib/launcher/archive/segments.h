@@ -34,6 +34,7 @@ void raft_archive_load(const char *data, const struct raft_archive_segment *segm
 
 /* Makes an empty file for a segment, and sets its number. First shrinks the others to bytes_max.
  * False: errno has the reason. */
-bool raft_archive_create(const char *data, struct raft_archive_segment *segment, size_t bytes_max);
+[[nodiscard]] bool raft_archive_create(const char *data, struct raft_archive_segment *segment,
+                                       size_t bytes_max);
 
 #endif

@@ -20,6 +20,6 @@ void raft_archive_writer_destroy(struct raft_archive_writer **writer);
 
 /* Stores what is new. is_last: the run ends, so the results of the checks are stored too. False:
  * errno has the reason, and the next call tries again. */
-bool raft_archive_write(struct raft_archive_writer *writer, bool is_last);
+[[nodiscard]] bool raft_archive_write(struct raft_archive_writer *writer, bool is_last);
 
 #endif

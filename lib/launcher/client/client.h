@@ -91,8 +91,7 @@ struct raft_client_answer {
 };
 
 enum raft_error raft_client_open(const struct raft_client_options *options,
-                                 struct raft_client **client, char *message,
-                                 size_t message_bytes) RAFT_MUST_USE;
+                                 struct raft_client **client, char *message, size_t message_bytes);
 
 /* Runs one command within timeout_ms. `hint` is the first node to try, 0 = any. If `only` is not 0,
  * no other node is tried, and its refusal is final. */

@@ -33,7 +33,7 @@ struct raft_client_members {
 
 enum raft_error raft_client_members_open(struct raft_client_members *members,
                                          const struct raft_endpoint *endpoints, uint32_t count,
-                                         char *message, size_t message_bytes) RAFT_MUST_USE;
+                                         char *message, size_t message_bytes);
 
 /* Returns the slot of a node; members->count if it is unknown. */
 uint32_t raft_client_members_find(const struct raft_client_members *members, raft_id id);
@@ -48,8 +48,8 @@ void raft_client_members_learn(struct raft_client_members *members, uint32_t sen
                                struct raft_span list);
 
 /* Sends a datagram to the node at this slot. False: the node certainly does not receive it. */
-bool raft_client_members_send(struct raft_client_members *members, uint32_t slot,
-                              struct raft_span datagram);
+[[nodiscard]] bool raft_client_members_send(struct raft_client_members *members, uint32_t slot,
+                                            struct raft_span datagram);
 
 /* What to wait for before the next call of raft_client_members_receive(). */
 struct pollfd raft_client_members_watch(const struct raft_client_members *members, uint32_t slot);

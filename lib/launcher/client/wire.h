@@ -31,12 +31,12 @@ struct raft_client_wire {
 /* The wire must be zeroed before, and closed also after an error. */
 enum raft_error raft_client_wire_open(struct raft_client_wire *wire,
                                       const struct raft_client_options *options, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 void raft_client_wire_close(struct raft_client_wire *wire);
 
 /* Sends a packet to the member at this slot. False: the member certainly did not get it. */
-bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
-                           const struct raft_packet *packet);
+[[nodiscard]] bool raft_client_wire_send(struct raft_client_wire *wire, uint32_t slot,
+                                         const struct raft_packet *packet);
 
 /* Whether a large packet is still on its way to this member. */
 bool raft_client_wire_is_sending(const struct raft_client_wire *wire, uint32_t slot);

@@ -24,7 +24,7 @@ struct raft_disk_loss {
 };
 
 /* Opens the disk of a node's folder, and makes its undo folder. False: see errno. */
-bool raft_disk_open(struct raft_disk *disk, const char *folder);
+[[nodiscard]] bool raft_disk_open(struct raft_disk *disk, const char *folder);
 void raft_disk_close(struct raft_disk *disk);
 
 /* Drops the records after raft_disk_enter() has returned false. The next cut reports that. */

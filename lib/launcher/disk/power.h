@@ -12,7 +12,7 @@
 #include "disk/cut.h"
 
 /* Waits up to wait_ms for the lock. It ends when all copies of disk->undo_at are closed. */
-bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms);
+[[nodiscard]] bool raft_power_lock(const struct raft_disk *disk, uint32_t wait_ms);
 
 /* Marks a cut as pending. False: see errno. */
 bool raft_power_request(const struct raft_disk *disk, bool is_torn);
@@ -20,13 +20,13 @@ bool raft_power_is_pending(const struct raft_disk *disk);
 
 /* Makes the pending cut, so that it does not count as an edit (ended.h). Needs the lock. `folder`
  * is that of raft_disk_open(). False: see errno. */
-bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_server,
-                    struct raft_disk_loss *loss);
+[[nodiscard]] bool raft_power_cut(const struct raft_disk *disk, const char *folder, bool is_server,
+                                  struct raft_disk_loss *loss);
 
 /* Returns how many cuts the node of this folder has had. */
 uint64_t raft_power_count(const char *folder);
 
 /* As raft_disk_sync(), also while the node runs, or if it never had disk faults. */
-bool raft_power_sync(const char *folder);
+[[nodiscard]] bool raft_power_sync(const char *folder);
 
 #endif

@@ -29,12 +29,14 @@ struct raft_note_checked {
 
 /* Takes `extension`, an object with further keys, or nullptr. Returns false if the note is too long
  * or cannot be written. */
-bool raft_note_checked_write(const struct raft_shm *shm, uint32_t slot,
-                             const struct raft_note_checked *note, struct raft_json *extension);
+[[nodiscard]] bool raft_note_checked_write(const struct raft_shm *shm, uint32_t slot,
+                                           const struct raft_note_checked *note,
+                                           struct raft_json *extension);
 /* Returns false, and zeros, if there is none. Unless `extension` is nullptr, it gets the note's
  * object or nullptr, for the caller to free. */
-bool raft_note_checked_read(const struct raft_shm *shm, uint32_t slot,
-                            struct raft_note_checked *note, struct raft_json **extension);
+[[nodiscard]] bool raft_note_checked_read(const struct raft_shm *shm, uint32_t slot,
+                                          struct raft_note_checked *note,
+                                          struct raft_json **extension);
 
 /* Servers may run several Raft groups, and all nodes show the first one that any node has seen.
  * Proposes a group, and returns the chosen one in `chosen`. */

@@ -48,13 +48,14 @@ struct raft_json *raft_note_encode(struct raft_json *json, const struct raft_not
 void raft_note_decode(const struct raft_json *json, const struct raft_note_key *keys, void *note);
 
 /* Writes a note as raft_shm_note_write() does, and frees `json`. */
-bool raft_note_store(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
-                     struct raft_json *json);
+[[nodiscard]] bool raft_note_store(const struct raft_shm *shm, enum raft_shm_note_kind kind,
+                                   uint64_t number, struct raft_json *json);
 /* Returns nullptr if there is no such note. */
 struct raft_json *raft_note_load(const struct raft_shm *shm, enum raft_shm_note_kind kind,
                                  uint64_t number);
 /* Loads and decodes a note. Returns false if there is none. */
-bool raft_note_load_keys(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
-                         const struct raft_note_key *keys, void *note);
+[[nodiscard]] bool raft_note_load_keys(const struct raft_shm *shm, enum raft_shm_note_kind kind,
+                                       uint64_t number, const struct raft_note_key *keys,
+                                       void *note);
 
 #endif

@@ -103,8 +103,8 @@ void raft_note_probed_write(const struct raft_shm *shm, uint32_t slot,
                             const struct raft_note_probed *note);
 /* Returns false if there is none. Then `needed` is RAFT_NODES_MAX and read_ms is INT64_MAX, and all
  * else is zero. */
-bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot,
-                           struct raft_note_probed *note);
+[[nodiscard]] bool raft_note_probed_read(const struct raft_shm *shm, uint32_t slot,
+                                         struct raft_note_probed *note);
 
 /* Returns the HTTP address of a member, or the fallback. */
 const char *raft_note_probed_http(const struct raft_note_probed *note, raft_id id,

@@ -48,8 +48,8 @@ struct raft_note_applied {
 void raft_note_applied_write(const struct raft_shm *shm, const struct raft_note_applied *note);
 /* Returns false if there is none. Indexes share their places, so a later one may have replaced it.
  */
-bool raft_note_applied_read(const struct raft_shm *shm, int64_t index,
-                            struct raft_note_applied *note);
+[[nodiscard]] bool raft_note_applied_read(const struct raft_shm *shm, int64_t index,
+                                          struct raft_note_applied *note);
 
 /* The first state that any socket server has shown at an applied index. */
 struct raft_note_state {
@@ -61,7 +61,8 @@ struct raft_note_state {
 };
 void raft_note_state_write(const struct raft_shm *shm, const struct raft_note_state *note);
 /* As raft_note_applied_read(). */
-bool raft_note_state_read(const struct raft_shm *shm, int64_t index, struct raft_note_state *note);
+[[nodiscard]] bool raft_note_state_read(const struct raft_shm *shm, int64_t index,
+                                        struct raft_note_state *note);
 
 /* How often a stdio node was in each rare situation, at least. */
 struct raft_note_coverage {

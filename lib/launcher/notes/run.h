@@ -16,7 +16,7 @@ struct raft_owner {
     uint32_t pid;         /* 0 = the run has no owner */
     uint64_t start_ticks; /* tells it from a later process with the same pid */
 };
-bool raft_note_owner_write(const struct raft_shm *shm, struct raft_owner owner);
+[[nodiscard]] bool raft_note_owner_write(const struct raft_shm *shm, struct raft_owner owner);
 struct raft_owner raft_note_owner_read(const struct raft_shm *shm);
 
 /* How many facts each check has compared without a failure during the last `chaos`. */

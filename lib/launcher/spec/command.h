@@ -30,20 +30,18 @@ size_t raft_command_flags_offset(const char *line);
 /* Sets the node's program to the absolute path of `name`, which is looked up as the first word of a
  * command line is (program.h). */
 enum raft_error raft_command_set_program(struct raft_spec_node *node, const char *name,
-                                         const char *base_dir, char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         const char *base_dir, char *message, size_t message_bytes);
 
 /* Sets the node's arguments. A word that names a file in base_dir gets its absolute path. */
 enum raft_error raft_command_set_arguments(struct raft_spec_node *node, char *const *words,
                                            size_t count, const char *base_dir, char *message,
-                                           size_t message_bytes) RAFT_MUST_USE;
+                                           size_t message_bytes);
 
 /* Finds the file that the node would run now, with all symbolic links resolved. `folder` is the
  * node's own. */
 enum raft_error raft_command_find_program(const struct raft_spec *spec,
                                           const struct raft_spec_node *node, const char *folder,
-                                          char path[PATH_MAX], char *message,
-                                          size_t message_bytes) RAFT_MUST_USE;
+                                          char path[PATH_MAX], char *message, size_t message_bytes);
 
 /* Returns why the node cannot have its own program or arguments in this cluster; nullptr = it can.
  */
@@ -51,7 +49,8 @@ const char *raft_command_find_problem(const struct raft_spec *spec,
                                       const struct raft_spec_node *node);
 
 /* Copies the last value that a line gives to a flag. False: the line lacks that flag. */
-bool raft_command_read_flag(const char *line, const char *flag, char *value, size_t value_bytes);
+[[nodiscard]] bool raft_command_read_flag(const char *line, const char *flag, char *value,
+                                          size_t value_bytes);
 
 struct raft_fixed_flag {
     char name[64]; /* "" = none */
@@ -66,6 +65,6 @@ struct raft_fixed_flag raft_command_find_conflict(const char *fixed, const char 
  * recipes of both clusters count. */
 enum raft_error raft_command_check_change(const struct raft_spec *former,
                                           const struct raft_spec *wanted, char *message,
-                                          size_t message_bytes) RAFT_MUST_USE;
+                                          size_t message_bytes);
 
 #endif

@@ -30,11 +30,11 @@ void raft_data_write_path(const struct raft_paths *paths);
  * clients, and its key, and gives the spec a new id. The caller then writes the spec. RAFT_BUSY: a
  * node's folder is a link to that of the original. */
 enum raft_error raft_data_detach_copy(const struct raft_paths *paths, struct raft_spec *spec,
-                                      char *message, size_t message_bytes) RAFT_MUST_USE;
+                                      char *message, size_t message_bytes);
 
 /* Replaces hard links to files of the stopped cluster by copies: `cp -al` makes such links, and
  * nodes change their files in place. */
 enum raft_error raft_data_copy_hard_links(const struct raft_paths *paths, char *message,
-                                          size_t message_bytes) RAFT_MUST_USE;
+                                          size_t message_bytes);
 
 #endif

@@ -14,7 +14,6 @@
 #include "base/error.h"
 
 /* RAFT_BUSY: another process holds it. */
-enum raft_error raft_lock_take(const char *path, int *fd, char *message,
-                               size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_lock_take(const char *path, int *fd, char *message, size_t message_bytes);
 
 #endif

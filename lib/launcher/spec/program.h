@@ -18,8 +18,7 @@ bool raft_spec_program_is_installed(const char *name);
 
 /* Writes the absolute path of a program, which is looked up as raft_spec_program_make() does it. */
 enum raft_error raft_spec_program_locate(const char *name, const char *base_dir,
-                                         char path[PATH_MAX], char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         char path[PATH_MAX], char *message, size_t message_bytes);
 
 /* Appends a word to a line, quoted for base/words.h if necessary. False: there is no room. */
 bool raft_spec_program_append(char *line, size_t room, const char *word);
@@ -33,19 +32,19 @@ bool raft_spec_program_append(char *line, size_t room, const char *word);
  */
 enum raft_error raft_spec_program_make(char *const *words, size_t count, const char *base_dir,
                                        char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 
 /* The same, but the words are appended to the line. */
 enum raft_error raft_spec_program_extend(char *const *words, size_t count, const char *base_dir,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         size_t message_bytes);
 
 /* The same for the line of a cluster file, in place. With RAFT_OK, message is "", or warns of a
  * word that is meant for a shell, such as 2>log. A word that names one of the recipe's files
  * becomes {folder}/NAME, with the placeholder for the node's folder. */
 enum raft_error raft_spec_program_settle(const char *base_dir, const struct raft_recipe *recipe,
                                          char line[RAFT_SPEC_PROGRAM_BYTES], char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         size_t message_bytes);
 
 /* Compares a line with a stored one, in which an older version may have resolved symbolic links. */
 bool raft_spec_program_is_same(const char *line, const char *stored);

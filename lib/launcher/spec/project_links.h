@@ -38,8 +38,8 @@ bool raft_project_links_cover(const struct raft_project_links *links, const char
 
 /* Creates the links that a node's directory lacks. An entry that exists there stays as it is.
  * False: `why` says what has failed. */
-bool raft_project_links_make(const struct raft_project_links *links, const char *node_folder,
-                             char *why, size_t why_bytes);
+[[nodiscard]] bool raft_project_links_make(const struct raft_project_links *links,
+                                           const char *node_folder, char *why, size_t why_bytes);
 
 /* A hash of the sizes and dates of what each link points to. */
 struct raft_project_state {

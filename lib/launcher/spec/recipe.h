@@ -213,8 +213,7 @@ struct raft_recipe {
 /* Parses spec->recipe. Messages name `file` and the line. A cluster without a recipe gets an empty
  * one. */
 enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
-                                 struct raft_recipe *recipe, char *message,
-                                 size_t message_bytes) RAFT_MUST_USE;
+                                 struct raft_recipe *recipe, char *message, size_t message_bytes);
 
 /* Returns what the nodes of a cluster cannot do, as a mask of shm/node_kinds.h. */
 uint32_t raft_recipe_lacks(const struct raft_spec *spec);
@@ -230,7 +229,7 @@ static inline bool raft_recipe_admits_only_owner(const struct raft_recipe *recip
 bool raft_recipe_was_bundled(const struct raft_recipe *recipe);
 
 /* Writes {gossip_key} into the shared folder, unless it is there. False: errno and `path`. */
-bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
+[[nodiscard]] bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
 
 /* Whether the recipe has "wire: etcd". */
 bool raft_recipe_is_etcd(const struct raft_spec *spec);
@@ -274,7 +273,7 @@ bool raft_recipe_can_change_timing(const struct raft_spec *spec);
 bool raft_recipe_is_timing_overridden(const struct raft_spec *spec);
 /* Refuses a timing that the servers would get, but cannot take. */
 enum raft_error raft_recipe_check_timing(const struct raft_spec *spec, char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         size_t message_bytes);
 
 /* Returns the key of a rule, such as "term". */
 const char *raft_recipe_rule_name(enum raft_recipe_rule rule);
@@ -335,12 +334,14 @@ struct raft_recipe_words {
 
 /* Makes the arguments of the server. False: message says why. Call raft_words_finish() in any
  * case. */
-bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_words *command,
-                         char *message, size_t message_bytes);
+[[nodiscard]] bool raft_recipe_command(const struct raft_recipe_words *words,
+                                       struct raft_words *command, char *message,
+                                       size_t message_bytes);
 
 /* The same for the helper. */
-bool raft_recipe_helper_command(const struct raft_recipe_words *words, struct raft_words *command,
-                                char *message, size_t message_bytes);
+[[nodiscard]] bool raft_recipe_helper_command(const struct raft_recipe_words *words,
+                                              struct raft_words *command, char *message,
+                                              size_t message_bytes);
 
 /* Returns the variables of `env` that the user has not overridden, as bits. */
 uint32_t raft_recipe_select_variables(const struct raft_recipe_words *words);
@@ -389,7 +390,7 @@ struct raft_recipe_request {
 enum raft_error raft_recipe_request(const struct raft_recipe_words *words,
                                     const struct raft_recipe_step *step,
                                     struct raft_recipe_request *request, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    size_t message_bytes);
 void raft_recipe_request_finish(struct raft_recipe_request *request);
 
 /* Whether the servers run here, and not all on 127.0.0.1. Two of them may then have the same port
@@ -400,6 +401,6 @@ bool raft_recipe_has_own_hosts(const struct raft_spec *spec);
  * waits a moment until the ports are free (else RAFT_BUSY). *line is the command for
  * base/words.h; the caller frees it. */
 enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char **line,
-                                    char *message, size_t message_bytes) RAFT_MUST_USE;
+                                    char *message, size_t message_bytes);
 
 #endif

@@ -15,6 +15,6 @@
 size_t raft_recipe_measure_hex(const char *at);
 
 /* Writes the bytes of the word at `at`, unless `out` is nullptr. False: the word is invalid. */
-bool raft_recipe_write_hex(FILE *out, const char *at);
+[[nodiscard]] bool raft_recipe_write_hex(FILE *out, const char *at);
 
 #endif

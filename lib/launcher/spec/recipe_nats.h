@@ -11,6 +11,6 @@
 /* RAFT_INVALID: all requests of the step use one reply subject. NATS sends a reply to every
  * subscriber, so a request could get the reply to another one. */
 enum raft_error raft_recipe_check_nats(const struct raft_recipe_step *step, char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 
 #endif

@@ -34,6 +34,7 @@ struct raft_span raft_recipe_order_encode(struct raft_recipe_order order,
                                           uint8_t buffer[RAFT_RECIPE_ORDER_BYTES]);
 
 /* False: the command is not an order. */
-bool raft_recipe_order_decode(struct raft_span command, struct raft_recipe_order *order);
+[[nodiscard]] bool raft_recipe_order_decode(struct raft_span command,
+                                            struct raft_recipe_order *order);
 
 #endif

@@ -19,7 +19,7 @@ enum raft_reserve { RAFT_RESERVE_UDP, RAFT_RESERVE_TCP, RAFT_RESERVE_HTTP, RAFT_
 
 /* Binds a socket; *fd is -1 on an error. RAFT_BUSY: the port is taken. */
 enum raft_error raft_reserve_port(enum raft_reserve what, const struct raft_endpoint *endpoint,
-                                  int *fd, char *message, size_t message_bytes) RAFT_MUST_USE;
+                                  int *fd, char *message, size_t message_bytes);
 
 /* Turns SO_REUSEADDR on or off, so that a starting node can bind the port too. While it is on, any
  * other program with that option can bind the port as well. */

@@ -46,13 +46,13 @@ bool raft_running_is_left(const struct raft_paths *paths);
 /* Replaces data/running in one step (supervisor, under its lock). */
 enum raft_error raft_running_write(const struct raft_paths *paths,
                                    const struct raft_running *running, char *message,
-                                   size_t message_bytes) RAFT_MUST_USE;
+                                   size_t message_bytes);
 /* Removes data/running. */
 void raft_running_forget(const struct raft_paths *paths);
 
 /* Takes data/lock. Waits for a holder that is starting or ending. RAFT_BUSY: it is still held. */
 enum raft_error raft_running_lock(const struct raft_paths *paths, int *lock, char *message,
-                                  size_t message_bytes) RAFT_MUST_USE;
+                                  size_t message_bytes);
 
 /* Is the cluster supervised by a process that /proc does not show? Another container or another
  * machine may use the same folder. Only for a cluster that seems not to run. */
@@ -64,12 +64,12 @@ bool raft_running_is_connected(const struct raft_paths *paths);
 /* Returns RAFT_BUSY if a node that /proc does not show uses its data folder. The caller holds
  * data/lock, so that no other supervisor can start a node. */
 enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *message,
-                                          size_t message_bytes) RAFT_MUST_USE;
+                                          size_t message_bytes);
 
 /* Locks the data folder, so that no supervisor can start; close(*lock) unlocks it. RAFT_BUSY: a
  * supervisor or a node of the cluster is alive, maybe in another container. RAFT_NOT_FOUND: there
  * is no folder. */
 enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, char *message,
-                                     size_t message_bytes) RAFT_MUST_USE;
+                                     size_t message_bytes);
 
 #endif

@@ -140,17 +140,16 @@ struct raft_spec {
 bool raft_spec_timing(const char *name, raft_time *election_timeout, raft_time *heartbeat_interval);
 
 enum raft_error raft_spec_read(const char *path, struct raft_spec *spec, char *message,
-                               size_t message_bytes) RAFT_MUST_USE;
+                               size_t message_bytes);
 enum raft_error raft_spec_write(const char *path, const struct raft_spec *spec, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+                                size_t message_bytes);
 
 /* Checks a whole description: names, ids, slots, ports, hosts, timing. */
-enum raft_error raft_spec_check(const struct raft_spec *spec, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_spec_check(const struct raft_spec *spec, char *message, size_t message_bytes);
 
 /* The part of that check which compares the number of nodes with max_nodes of the recipe. */
 enum raft_error raft_spec_check_count(const struct raft_spec *spec, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 
 /* Options of the first `up`. For 0 and nullptr the value of the file is used, or else the default.
  */
@@ -192,11 +191,11 @@ void raft_spec_sockets_close(struct raft_spec_sockets *sockets);
 /* Makes the description of a new cluster: the nodes of the file, or ids 1..N on 127.0.0.1; a random
  * cluster id; free ports. On an error no socket stays open. */
 enum raft_error raft_spec_make(const struct raft_spec_options *options, struct raft_spec *spec,
-                               char *message, size_t message_bytes) RAFT_MUST_USE;
+                               char *message, size_t message_bytes);
 
 /* The same without free ports: nodes without a given port have port 0. Binds nothing. */
 enum raft_error raft_spec_fill(const struct raft_spec_options *options, struct raft_spec *spec,
-                               char *message, size_t message_bytes) RAFT_MUST_USE;
+                               char *message, size_t message_bytes);
 
 /* raft_spec_complete() gives ports to the nodes that have none (spec_ports.c), and then checks the
  * description. Node i gets no HTTP port if bit i of without_http is set. */
@@ -206,7 +205,7 @@ struct raft_spec_ports {
     struct raft_spec_sockets *sockets;
 };
 enum raft_error raft_spec_complete(struct raft_spec *spec, const struct raft_spec_ports *ports,
-                                   char *message, size_t message_bytes) RAFT_MUST_USE;
+                                   char *message, size_t message_bytes);
 
 /* Returns the --base-port that gives the first node its present ports. */
 uint16_t raft_spec_base_port(const struct raft_spec *spec);
@@ -221,7 +220,7 @@ uint32_t raft_spec_free_slot(const struct raft_spec *spec);
  * sockets. RAFT_LIMIT: there is no room. */
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                               struct raft_spec_sockets *sockets, char *message,
-                              size_t message_bytes) RAFT_MUST_USE;
+                              size_t message_bytes);
 
 /* Removes a node; its slot and ports become free. */
 void raft_spec_remove(struct raft_spec *spec, raft_id id);

@@ -36,7 +36,7 @@ void raft_spec_inherit_links(struct raft_spec *spec, raft_id heir, raft_id repla
 /* Checks that each item of both lists has a link in this cluster, and that the nodes support its
  * qualities: TCP streams, for example, have no loss. */
 enum raft_error raft_spec_check_faults(const struct raft_spec *spec, char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 
 /* Do both have the same faults in the same order? */
 bool raft_spec_faults_are_equal(const struct raft_spec *a, const struct raft_spec *b);

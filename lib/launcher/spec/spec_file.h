@@ -71,21 +71,21 @@ struct raft_spec_file {
 /* Reads a cluster file or a config.json, which has the field addresses. RAFT_MALFORMED: it is no
  * YAML or JSON. RAFT_INVALID: a field is wrong. */
 enum raft_error raft_spec_load(const char *path, struct raft_spec_file *file, char *message,
-                               size_t message_bytes) RAFT_MUST_USE;
+                               size_t message_bytes);
 
 /* The same for nodes on several hosts, which may have any address. */
 enum raft_error raft_spec_load_hosts(const char *path, struct raft_spec_file *file, char *message,
-                                     size_t message_bytes) RAFT_MUST_USE;
+                                     size_t message_bytes);
 
 /* Reads a cluster file that has no program, and takes the fields that it lacks from a recipe. The
  * caller has checked the recipe alone, so all messages name the cluster file. */
 enum raft_error raft_spec_load_with_recipe(const char *path, const char *recipe_path,
                                            struct raft_spec_file *file, char *message,
-                                           size_t message_bytes) RAFT_MUST_USE;
+                                           size_t message_bytes);
 
 /* Reads a config.json and checks that it has a node with this index (from 0). */
 enum raft_error raft_spec_course(const char *path, uint32_t index, struct raft_spec_file *file,
-                                 char *message, size_t message_bytes) RAFT_MUST_USE;
+                                 char *message, size_t message_bytes);
 
 void raft_spec_file_finish(struct raft_spec_file *file);
 

@@ -73,8 +73,8 @@ bool raft_start_is_given(const struct raft_start_state *state);
 raft_term raft_start_last_term(const struct raft_start_state *state);
 
 /* Appends an entry and copies its command; false if there are too many entries. */
-bool raft_start_append(struct raft_start_state *state, raft_term term, const void *command,
-                       size_t bytes);
+[[nodiscard]] bool raft_start_append(struct raft_start_state *state, raft_term term,
+                                     const void *command, size_t bytes);
 
 /* Returns the leader of a term: the node with that role, or else the node with the longest log of
  * those that end in this term; 0 = none is known. */
@@ -102,8 +102,8 @@ void raft_start_text(const struct raft_start_state *state, char *text, size_t by
 /* write stores the states of all nodes. read loads the state of one node, which is empty if the
  * file does not have this node. */
 enum raft_error raft_start_write(const char *path, const struct raft_start_state *states,
-                                 uint32_t count, char *message, size_t message_bytes) RAFT_MUST_USE;
+                                 uint32_t count, char *message, size_t message_bytes);
 enum raft_error raft_start_read(const char *path, raft_id id, struct raft_start_state *state,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 #endif

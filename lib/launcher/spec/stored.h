@@ -11,10 +11,10 @@ enum { RAFT_STORED_BYTES_MAX = 1024 * 1024 };
 
 /* Reads a file into a struct. RAFT_CORRUPT: it is no JSON, too large, or a field is wrong. */
 enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows, void *into,
-                                 char *message, size_t message_bytes) RAFT_MUST_USE;
+                                 char *message, size_t message_bytes);
 
 /* Replaces a file in one step: writes a temporary one, syncs it and renames it. Frees json. */
 enum raft_error raft_stored_write(const char *path, struct raft_json **json, char *message,
-                                  size_t message_bytes) RAFT_MUST_USE;
+                                  size_t message_bytes);
 
 #endif

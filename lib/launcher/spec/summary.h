@@ -30,6 +30,7 @@ void raft_summary_program(const char *const *words, size_t count, char text[RAFT
 /* Describes the timing that the nodes get if this process starts them, and so passes on its
  * environment. False: they choose their own. */
 struct raft_spec;
-bool raft_summary_timing_at_start(const struct raft_spec *spec, char text[RAFT_SUMMARY_TEXT]);
+[[nodiscard]] bool raft_summary_timing_at_start(const struct raft_spec *spec,
+                                                char text[RAFT_SUMMARY_TEXT]);
 
 #endif

@@ -19,11 +19,11 @@ enum { RAFT_TIMING_TEXT = 64 };
 const char *raft_timing_name(size_t n);
 
 /* Sets the election timeout from "150" or "150-155". False: the text is no valid range. */
-bool raft_timing_read_range(const char *text, struct raft_spec *spec);
+[[nodiscard]] bool raft_timing_read_range(const char *text, struct raft_spec *spec);
 
 /* Sets the whole timing. */
 enum raft_error raft_timing_read(const char *text, struct raft_spec *spec, char *message,
-                                 size_t message_bytes) RAFT_MUST_USE;
+                                 size_t message_bytes);
 
 void raft_timing_copy(struct raft_spec *to, const struct raft_spec *from);
 

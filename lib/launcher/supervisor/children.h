@@ -55,7 +55,7 @@ void raft_child_ended(struct raft_supervisor *supervisor, struct raft_child *chi
 /* Creates a marker file that lets a new node make its store. raft_child_unmark_new() removes it
  * when the node was ready once. If the store is missing later, the disk was lost (store.c). */
 enum raft_error raft_child_mark_new(const struct raft_supervisor *supervisor, raft_id id,
-                                    char *message, size_t message_bytes) RAFT_MUST_USE;
+                                    char *message, size_t message_bytes);
 void raft_child_unmark_new(const struct raft_supervisor *supervisor, raft_id id);
 
 /* Has a command asked for the end of its process? */

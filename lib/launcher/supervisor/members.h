@@ -14,11 +14,11 @@
 
 /* Makes a node with the next id, and starts it unless it awaits admission. It is no member yet. */
 enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
-                                 size_t message_bytes) RAFT_MUST_USE;
+                                 size_t message_bytes);
 
 /* Marks a node as GONE: raft_members_poll() stops it and frees its slot. */
 enum raft_error raft_members_remove(struct raft_supervisor *supervisor, raft_id id, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    size_t message_bytes);
 
 /* Whether this is a new socket server. `raftctl member` starts it when the others expect it. */
 bool raft_members_awaits_admission(const struct raft_supervisor *supervisor, raft_id id);

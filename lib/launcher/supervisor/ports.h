@@ -14,7 +14,7 @@
  * RAFT_BUSY: one is taken. On an error the spec stays as it was. */
 enum raft_error raft_ports_move(struct raft_spec *spec, uint16_t base_port,
                                 struct raft_spec_sockets *sockets, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+                                size_t message_bytes);
 
 /* Returns a base port from which on enough ports are free; 0 if it found none. */
 uint16_t raft_ports_find_base(const struct raft_spec *spec);

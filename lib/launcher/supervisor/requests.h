@@ -83,8 +83,7 @@ bool raft_fault_publish_topology(const struct raft_supervisor *supervisor);
 
 /* Gives a new node the links that the cluster file has for the node that it replaces. */
 enum raft_error raft_fault_inherit_links(struct raft_supervisor *supervisor, raft_id heir,
-                                         raft_id replaced, char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         raft_id replaced, char *message, size_t message_bytes);
 
 /* Applies the faults that the cluster's description begins with. */
 void raft_fault_begin(struct raft_supervisor *supervisor);

@@ -128,8 +128,12 @@ static enum raft_error fork_program(const struct raft_spawn *spawn, bool is_daem
 /* Opens a pidfd for a new child, or kills the child if that fails. Pid -1 is a failed fork. */
 static enum raft_error open_child(struct raft_process *process, char *message, size_t message_bytes)
 {
+    /* Without its start time, a later supervisor could not find the child. */
     char state;
-    process->pidfd = process->pid > 0 ? raft_process_open(process->pid) : -1;
+    bool is_known =
+        process->pid > 0 && raft_process_read_state(process->pid, &state, &process->start_ticks);
+
+    process->pidfd = is_known ? raft_process_open(process->pid) : -1;
     if (process->pidfd < 0) {
         bool is_refused = process->pid > 0 && (errno == ENOSYS || errno == EPERM);
         snprintf(message, message_bytes, "cannot start a process: %s%s", strerror(errno),
@@ -142,8 +146,6 @@ static enum raft_error open_child(struct raft_process *process, char *message, s
         return RAFT_LIMIT;
     }
 
-    process->start_ticks = 0;
-    raft_process_read_state(process->pid, &state, &process->start_ticks);
     return RAFT_OK;
 }
 

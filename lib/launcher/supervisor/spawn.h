@@ -39,11 +39,11 @@ struct raft_process {
 
 /* Starts a child. */
 enum raft_error raft_spawn_child(const struct raft_spawn *spawn, struct raft_process *process,
-                                 char *message, size_t message_bytes) RAFT_MUST_USE;
+                                 char *message, size_t message_bytes);
 
 /* Starts a daemon, which is not our child. Only process->ready is set. */
 enum raft_error raft_spawn_daemon(const struct raft_spawn *spawn, struct raft_process *process,
-                                  char *message, size_t message_bytes) RAFT_MUST_USE;
+                                  char *message, size_t message_bytes);
 
 struct raft_spawn_self {
     char *const *argv;
@@ -55,7 +55,7 @@ struct raft_spawn_self {
 /* Starts this program again as a child, with our environment and a process group of its own. Its
  * stdout and stderr are a pipe (process->ready, non-blocking). */
 enum raft_error raft_spawn_self(const struct raft_spawn_self *self, struct raft_process *process,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 /* The same with these descriptors as stdout and stderr. Returns the pid, or -1 with errno. */
 pid_t raft_spawn_self_into(const struct raft_spawn_self *self, int output, int errors);

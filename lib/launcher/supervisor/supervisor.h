@@ -85,6 +85,6 @@ struct raft_supervisor_start {
  */
 enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char *raftctl,
                                       const struct raft_supervisor_start *start, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 
 #endif

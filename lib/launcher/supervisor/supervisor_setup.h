@@ -10,7 +10,7 @@
 
 /* Takes the lock, then everything that it protects. RAFT_BUSY: another supervisor has it. */
 enum raft_error raft_supervisor_set_up(struct raft_supervisor *supervisor, char *message,
-                                       size_t bytes) RAFT_MUST_USE;
+                                       size_t bytes);
 
 /* adopt.c: makes the children from cluster.json and takes over the processes that the table has.
  * Kills nodes of this cluster that are not in the table, because their table was lost. */

@@ -39,7 +39,9 @@ void raft_tree_complain(struct raft_tree_builder *builder, uint32_t line, const 
     __attribute__((format(printf, 3, 4)));
 
 /* The readers of the two formats. A NUL byte follows the text. False: there is an error. */
-bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text, size_t bytes);
-bool raft_tree_from_json(struct raft_tree_builder *builder, const char *text, size_t bytes);
+[[nodiscard]] bool raft_tree_from_yaml(struct raft_tree_builder *builder, const char *text,
+                                       size_t bytes);
+[[nodiscard]] bool raft_tree_from_json(struct raft_tree_builder *builder, const char *text,
+                                       size_t bytes);
 
 #endif

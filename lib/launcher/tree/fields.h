@@ -110,8 +110,8 @@ struct raft_fields_shape {
     .offset = offsetof(struct type, member), .bytes = sizeof(((struct type *)0)->member)
 
 /* Reads all fields of a map; false if there is an error, also an earlier one. */
-bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
-                      struct raft_fields_rows rows);
+[[nodiscard]] bool raft_fields_read(struct raft_fields *fields, const struct raft_tree *map,
+                                    struct raft_fields_rows rows);
 
 /* Returns the fields of one form as a JSON object. Empty texts are left out. */
 struct raft_json *raft_fields_write(struct raft_fields_rows rows, uint32_t form, const void *from);
@@ -139,11 +139,11 @@ struct raft_fields_range {
 };
 
 /* Reads decimal digits within the range, also in quotes. Else reports an error: false. */
-bool raft_fields_number(struct raft_fields *fields, const struct raft_tree *value,
-                        struct raft_fields_range range, uint64_t *number);
+[[nodiscard]] bool raft_fields_number(struct raft_fields *fields, const struct raft_tree *value,
+                                      struct raft_fields_range range, uint64_t *number);
 
 /* Reads decimal digits without a sign or leading zero; false if it is anything else or too large.
  */
-bool raft_fields_digits(const char *text, uint64_t max, uint64_t *number);
+[[nodiscard]] bool raft_fields_digits(const char *text, uint64_t max, uint64_t *number);
 
 #endif

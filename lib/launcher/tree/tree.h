@@ -58,7 +58,7 @@ struct raft_tree {
  * within a second.
  * message is "FILE: why" or "FILE:LINE: why". RAFT_MALFORMED: it is no YAML or JSON. */
 enum raft_error raft_tree_read(const char *path, struct raft_tree **tree, char *message,
-                               size_t message_bytes) RAFT_MUST_USE;
+                               size_t message_bytes);
 
 /* The same for text in memory; messages use name as the name of the file. */
 struct raft_tree_text {
@@ -68,7 +68,7 @@ struct raft_tree_text {
     bool is_json;
 };
 enum raft_error raft_tree_parse(const struct raft_tree_text *text, struct raft_tree **tree,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 void raft_tree_free(struct raft_tree **tree); /* nullptr is allowed */
 

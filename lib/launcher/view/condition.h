@@ -25,13 +25,13 @@ struct raft_condition;
  * count. */
 enum raft_error raft_condition_parse(int argc, const char *const *argv, uint64_t after,
                                      struct raft_condition **condition, char *message,
-                                     size_t message_bytes) RAFT_MUST_USE;
+                                     size_t message_bytes);
 
 /* Checks that each word which may be a node's name is one, and that the caller can evaluate each
  * term. RAFT_INVALID: message names the offending word. */
 enum raft_error raft_condition_check(const struct raft_condition *condition,
                                      const struct raft_view *view, char *message,
-                                     size_t message_bytes) RAFT_MUST_USE;
+                                     size_t message_bytes);
 
 /* Adds an event. Call it in the order of seq. */
 void raft_condition_event(struct raft_condition *condition, const struct raft_shm_event *event);

@@ -111,7 +111,7 @@ typedef int raft_condition_extension(int argc, const char *const *argv);
 enum raft_error raft_condition_parse_with(raft_condition_extension *extension, int argc,
                                           const char *const *argv,
                                           struct raft_condition **condition, char *message,
-                                          size_t message_bytes) RAFT_MUST_USE;
+                                          size_t message_bytes);
 
 /* Can the messages of a program or a server show this substate (rules/facts_status.c)? */
 static inline bool raft_condition_can_infer(uint64_t substate)

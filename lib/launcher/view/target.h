@@ -33,11 +33,11 @@ void raft_target_describe(const struct raft_view *view, char *text, size_t bytes
  * RAFT_NOT_FOUND: there is no such node or no leader. RAFT_INVALID: the text is not a target. */
 enum raft_error raft_target_parse(const char *text, const struct raft_view *view,
                                   struct raft_random *random, struct raft_target *target,
-                                  char *message, size_t message_bytes) RAFT_MUST_USE;
+                                  char *message, size_t message_bytes);
 
 /* The same for the end of a link, which may also name clients. Then `count` may be 0. */
 enum raft_error raft_target_parse_end(const char *text, const struct raft_view *view,
                                       struct raft_random *random, struct raft_target *target,
-                                      char *message, size_t message_bytes) RAFT_MUST_USE;
+                                      char *message, size_t message_bytes);
 
 #endif

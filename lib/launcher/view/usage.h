@@ -14,8 +14,8 @@
 #include "view/view.h"
 
 /* Returns false if the node has no process on this machine. */
-bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *node,
-                     struct raft_process_usage *usage);
+[[nodiscard]] bool raft_usage_read(const struct raft_view *view, const struct raft_view_node *node,
+                                   struct raft_process_usage *usage);
 
 /* Writes "4.2 MiB", "312 MiB" or "1.5 GiB". */
 void raft_usage_memory_text(uint64_t memory_bytes, char *text, size_t bytes);

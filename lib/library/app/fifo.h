@@ -73,7 +73,7 @@ bool raft_fifo_next(struct raft_fifo_walk *walk, struct raft_span *message);
 void raft_fifo_freeze(struct raft_fifo *fifo);
 
 /* Returns the next message of a frozen queue, valid until the next call; false at the end. */
-bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message);
+[[nodiscard]] bool raft_fifo_read(struct raft_fifo_frozen *frozen, struct raft_span *message);
 
 /* Ends the freeze, if there is one. */
 void raft_fifo_thaw(struct raft_fifo *fifo);

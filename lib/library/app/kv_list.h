@@ -44,7 +44,7 @@ size_t raft_kv_list_encode(const struct raft_kv_list *list, uint8_t query[RAFT_K
 size_t raft_kv_list_run(const struct raft_kv_map *map, struct raft_span query, uint8_t *result);
 
 /* Returns false if the result is not a valid page. The page points into the result. */
-bool raft_kv_page_decode(struct raft_span result, struct raft_kv_page *page);
+[[nodiscard]] bool raft_kv_page_decode(struct raft_span result, struct raft_kv_page *page);
 
 /* Takes the next pair from a page. Returns false if none is left. */
 bool raft_kv_page_next(struct raft_kv_page *page, struct raft_span *key, struct raft_span *value);

@@ -28,13 +28,18 @@
     X(VERSION, 15, "another version")                                                              \
     X(LIMIT, 16, "a limit of this build or system is reached")
 
-enum raft_error {
+/* This header is also read as C11, which has no attributes. */
+#if defined(__cplusplus) || __STDC_VERSION__ >= 202311L
+#define RAFT_NODISCARD [[nodiscard]]
+#else
+#define RAFT_NODISCARD
+#endif
+
+enum RAFT_NODISCARD raft_error {
 #define X(name, value, text) RAFT_##name = value,
     RAFT_ERRORS(X)
 #undef X
 };
-
-#define RAFT_MUST_USE __attribute__((warn_unused_result))
 
 /* Translates errno; never returns RAFT_OK. */
 enum raft_error raft_error_of_errno(int number);

@@ -35,7 +35,7 @@ struct raft_file_making {
 };
 
 /* Creates a folder and its missing parents, like mkdir -p. False: errno has the reason. */
-bool raft_file_make_folder(const char *path, struct raft_file_making *making);
+[[nodiscard]] bool raft_file_make_folder(const char *path, struct raft_file_making *making);
 
 /* Creates the folder that contains `path` in the same way. A failure shows when `path` is used. */
 void raft_file_make_parents(const char *path, mode_t mode);
@@ -47,6 +47,6 @@ enum raft_file_flags {
 
 /* Writes PATH.new and renames it to PATH, so that a reader never sees a part of it. False: errno
  * has the reason. */
-bool raft_file_replace(const char *path, struct raft_span content, unsigned flags);
+[[nodiscard]] bool raft_file_replace(const char *path, struct raft_span content, unsigned flags);
 
 #endif

@@ -24,7 +24,7 @@ struct raft_input_fault {
 
 /* Skips the byte-order mark and checks the encoding; does not change the line ends. False: `fault`
  * contains the reason. */
-bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault);
+[[nodiscard]] bool raft_input_decode(struct raft_span *text, struct raft_input_fault *fault);
 
 /* Makes every line end a single LF, in place. Returns the new number of bytes. */
 size_t raft_input_unify_lines(char *text, size_t bytes);
@@ -34,7 +34,7 @@ size_t raft_input_unify_lines(char *text, size_t bytes);
  * "FILE:LINE: why". RAFT_INVALID: a directory, or a pipe without a writer. RAFT_TOO_LARGE: more
  * than bytes_max. RAFT_MALFORMED: not UTF-8. */
 enum raft_error raft_input_read(const char *path, size_t bytes_max, char **text, size_t *bytes,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 /* From now on, raft_input_read() opens only regular files in this process. A trial run needs that:
  * even opening a pipe releases its writer, and what is read from it is gone. */

@@ -28,6 +28,6 @@ struct raft_port {
 /* Checks `ops`, which begins with its version. RAFT_VERSION: it has another one. RAFT_INVALID: ops
  * is nullptr or a function is missing. */
 enum raft_error raft_port_check(const struct raft_port *port, const void *ops, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+                                size_t message_bytes);
 
 #endif

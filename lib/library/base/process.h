@@ -13,7 +13,7 @@
 #include <sys/types.h>
 
 /* Reads the state (R, S, T, Z ..) and the start time in clock ticks. False: no such process. */
-bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks);
+[[nodiscard]] bool raft_process_read_state(int64_t pid, char *state, uint64_t *start_ticks);
 
 /* Returns the state of a running process; 0 if it has ended, is a zombie, or the pid was reused. */
 char raft_process_state(int64_t pid, uint64_t start_ticks);
@@ -30,7 +30,7 @@ void raft_process_read_boot(char *id, size_t bytes);
 pid_t raft_process_parent(pid_t pid);
 
 /* Reads the command line: words that each end with a NUL byte, then an empty one. */
-bool raft_process_words(int64_t pid, char *words, size_t bytes);
+[[nodiscard]] bool raft_process_words(int64_t pid, char *words, size_t bytes);
 
 /* Opens a pidfd for a process that was not reaped; -1: errno says why. */
 int raft_process_open(pid_t pid);
@@ -69,7 +69,7 @@ struct raft_process_usage {
 };
 
 /* Returns false if there is no such process. */
-bool raft_process_read_usage(pid_t pid, struct raft_process_usage *usage);
+[[nodiscard]] bool raft_process_read_usage(pid_t pid, struct raft_process_usage *usage);
 
 /* Closes the descriptors from first to last that are open; INT_MAX: all from first on. A child may
  * call it before it runs its program. */
@@ -80,6 +80,6 @@ void raft_process_close(int first, int last);
 int raft_process_catch(const int *signals, sigset_t *former);
 
 /* Reads the path of this program. False: /proc is not mounted. */
-bool raft_process_program(char *path, size_t bytes);
+[[nodiscard]] bool raft_process_program(char *path, size_t bytes);
 
 #endif

@@ -8,9 +8,9 @@
 
 /* Deletes a file, or a directory with all its contents. A path that does not exist counts as
  * deleted. False: errno has the first error. */
-bool raft_remove_tree(const char *path);
+[[nodiscard]] bool raft_remove_tree(const char *path);
 
 /* The same, but keeps the directory itself. */
-bool raft_remove_contents(const char *path);
+[[nodiscard]] bool raft_remove_contents(const char *path);
 
 #endif

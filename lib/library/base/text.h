@@ -88,14 +88,14 @@ enum raft_error raft_text_fail(char *message, size_t message_bytes, enum raft_er
                                const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Reads decimal digits and nothing else. Returns false for other text and for too large numbers. */
-bool raft_text_number(const char *text, uint64_t *number);
+[[nodiscard]] bool raft_text_number(const char *text, uint64_t *number);
 
 /* Reads the id of a node, "n3" or "3". Returns 0 for other text and for too large numbers. */
 uint32_t raft_text_node(const char *text);
 
 /* Reads decimal digits and moves *text behind them. Returns false if there are none or the number
  * is too large. */
-bool raft_text_digits(const char **text, uint64_t *number);
+[[nodiscard]] bool raft_text_digits(const char **text, uint64_t *number);
 
 /* Returns the number of typing mistakes (a character too many, too few or wrong, two neighbours
  * swapped) between two words: optimal string alignment. 24 if a word is longer than that. */

@@ -32,8 +32,8 @@ struct raft_words_rules {
 };
 
 /* False: message contains the reason. Call raft_words_finish in any case. */
-bool raft_words_split(const char *line, const struct raft_words_rules *rules,
-                      struct raft_words *words, char *message, size_t message_bytes);
+[[nodiscard]] bool raft_words_split(const char *line, const struct raft_words_rules *rules,
+                                    struct raft_words *words, char *message, size_t message_bytes);
 void raft_words_finish(struct raft_words *words);
 
 #endif

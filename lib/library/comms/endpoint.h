@@ -19,7 +19,7 @@ union raft_socket_address {
 
 /* Converts an endpoint. RAFT_INVALID if host is not a numeric address. */
 enum raft_error raft_endpoint_parse(const struct raft_endpoint *endpoint,
-                                    union raft_socket_address *address) RAFT_MUST_USE;
+                                    union raft_socket_address *address);
 
 /* Converts an address back; endpoint->id stays. */
 void raft_endpoint_write(const union raft_socket_address *address, struct raft_endpoint *endpoint);
@@ -44,7 +44,7 @@ void raft_endpoint_text(const struct raft_endpoint *endpoint, char *text, size_t
 
 /* Reads such a text; "localhost" is 127.0.0.1, and endpoint->id stays. Returns RAFT_INVALID, and
  * changes nothing, without a numeric address and a port from 1 to 65535. */
-enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpoint) RAFT_MUST_USE;
+enum raft_error raft_endpoint_read(const char *text, struct raft_endpoint *endpoint);
 
 /* Whether a text of at most 63 bytes can be the name of a host: letters, digits, dots, dashes and
  * underscores, with a letter behind the last dot. */
@@ -52,7 +52,6 @@ bool raft_endpoint_is_name(const char *text);
 
 /* Reads an endpoint whose host may also be a name: "db1.example.org:9101". RAFT_TOO_LARGE: the name
  * has more than 63 bytes. */
-enum raft_error raft_endpoint_read_name(const char *text,
-                                        struct raft_endpoint *endpoint) RAFT_MUST_USE;
+enum raft_error raft_endpoint_read_name(const char *text, struct raft_endpoint *endpoint);
 
 #endif

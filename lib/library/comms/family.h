@@ -15,7 +15,7 @@ bool raft_family_is_any(const union raft_socket_address *address);
 bool raft_family_is_both(const union raft_socket_address *address);
 
 /* Binds a socket, whatever the system's default for IPV6_V6ONLY is. Sets errno on error. */
-bool raft_family_bind(int fd, const union raft_socket_address *address);
+[[nodiscard]] bool raft_family_bind(int fd, const union raft_socket_address *address);
 
 /* Opens a non-blocking TCP socket that listens at the address; -1: errno says why. */
 int raft_family_listen(const union raft_socket_address *address, int backlog);

@@ -45,8 +45,8 @@ struct raft_fragment {
 
 /* Reads a fragment from the body of its datagram. Returns false if count or the size of the part
  * does not fit whole_bytes and part_bytes, or if whole_bytes exceeds bytes_max. */
-bool raft_fragment_read(uint32_t index, uint32_t count, struct raft_span body, uint32_t bytes_max,
-                        struct raft_fragment *fragment);
+[[nodiscard]] bool raft_fragment_read(uint32_t index, uint32_t count, struct raft_span body,
+                                      uint32_t bytes_max, struct raft_fragment *fragment);
 
 struct raft_fragment_part {
     raft_time sent;  /* when it was last sent; 0 = it must be sent */
@@ -71,8 +71,8 @@ struct raft_fragment_out {
 };
 
 /* Takes over the body, which is from malloc(). Without memory, frees it and returns false. */
-bool raft_fragment_out_init(struct raft_fragment_out *out, uint32_t transfer, uint8_t *body,
-                            uint32_t bytes, uint32_t part_bytes);
+[[nodiscard]] bool raft_fragment_out_init(struct raft_fragment_out *out, uint32_t transfer,
+                                          uint8_t *body, uint32_t bytes, uint32_t part_bytes);
 void raft_fragment_out_finish(struct raft_fragment_out *out);
 
 /* Chooses the next part and marks it as sent at `now`, which must not be 0. Returns its index, or

@@ -21,10 +21,9 @@
 /* Reads the keys of a file. RAFT_NOT_FOUND: there is no file. RAFT_PERMISSION: other users can use
  * it. RAFT_INVALID: it is no key. message has the reason and a solution. */
 enum raft_error raft_key_read(const char *path, struct raft_keys *keys, char *message,
-                              size_t message_bytes) RAFT_MUST_USE;
+                              size_t message_bytes);
 
 /* Makes a file with a new key, in one step: after a crash there is a whole key or none. */
-enum raft_error raft_key_create(const char *path, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_key_create(const char *path, char *message, size_t message_bytes);
 
 #endif

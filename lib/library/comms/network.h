@@ -32,18 +32,17 @@ struct raft_network_adapter {
 /* Makes an adapter. On error *comms is nullptr, and message says why. */
 enum raft_error raft_network_open(const struct raft_network_adapter *adapter,
                                   const struct raft_comms_udp_options *options,
-                                  struct raft_comms **comms, char *message,
-                                  size_t message_bytes) RAFT_MUST_USE;
+                                  struct raft_comms **comms, char *message, size_t message_bytes);
 
 /* Frees the adapter. The caller has closed its sockets. */
 void raft_network_finish(struct raft_network *network);
 
 /* Implement start, stop and introduce of raft_comms_ops. */
 enum raft_error raft_network_start(struct raft_comms *comms, raft_comms_receiver receiver,
-                                   void *context) RAFT_MUST_USE;
+                                   void *context);
 void raft_network_stop(struct raft_comms *comms);
 enum raft_error raft_network_introduce(struct raft_comms *comms,
-                                       const struct raft_endpoint *endpoint) RAFT_MUST_USE;
+                                       const struct raft_endpoint *endpoint);
 
 /* Passes a hint about a node to the receiver, if it wants hints. Call it only from read(). */
 void raft_network_hint(struct raft_network *network, raft_id node, enum raft_hint hint);

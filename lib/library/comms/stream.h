@@ -59,13 +59,14 @@ enum raft_stream_overflow {
 /* Binds a port of this machine and listens. Connections that a former process left there do not
  * matter. RAFT_BUSY: another program uses the port. On an error *fd is -1 and message says why. */
 enum raft_error raft_stream_listen(const union raft_socket_address *address, int *fd, char *message,
-                                   size_t message_bytes) RAFT_MUST_USE;
+                                   size_t message_bytes);
 
 /* Begins to connect. Frames can be sent at once; they wait in the queue. Returns false if the
  * system refuses. source: an address of this host, with port 0; nullptr = the kernel chooses. */
-bool raft_stream_connect(struct raft_stream *stream, const union raft_socket_address *source,
-                         const union raft_socket_address *address,
-                         struct raft_stream_counts *counts);
+[[nodiscard]] bool raft_stream_connect(struct raft_stream *stream,
+                                       const union raft_socket_address *source,
+                                       const union raft_socket_address *address,
+                                       struct raft_stream_counts *counts);
 
 /* Whether the other system has accepted the connection, and it has not ended. */
 bool raft_stream_is_connected(const struct raft_stream *stream);
@@ -77,11 +78,11 @@ void raft_stream_take(struct raft_stream *stream, int fd, struct raft_stream_cou
 void raft_stream_close(struct raft_stream *stream);
 
 /* Sends a datagram. Returns false if the connection has failed; close it then. */
-bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
-                      enum raft_stream_overflow overflow);
+[[nodiscard]] bool raft_stream_send(struct raft_stream *stream, struct raft_span datagram,
+                                    enum raft_stream_overflow overflow);
 
 /* Sends what is queued, as far as the kernel takes it. Returns as raft_stream_send(). */
-bool raft_stream_flush(struct raft_stream *stream);
+[[nodiscard]] bool raft_stream_flush(struct raft_stream *stream);
 
 /* Whether frames wait for the kernel. If so, flush when the socket is writable. */
 static inline bool raft_stream_has_queue(const struct raft_stream *stream)

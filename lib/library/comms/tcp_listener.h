@@ -73,7 +73,8 @@ struct raft_address raft_tcp_listener_find(const struct raft_tcp_listener *liste
                                            const union raft_socket_address *source);
 
 /* Returns false if the connection has ended. */
-bool raft_tcp_listener_send(struct raft_tcp_listener *listener, const struct raft_address *address,
-                            struct raft_span datagram);
+[[nodiscard]] bool raft_tcp_listener_send(struct raft_tcp_listener *listener,
+                                          const struct raft_address *address,
+                                          struct raft_span datagram);
 
 #endif

@@ -13,11 +13,11 @@
 /* Binds a non-blocking, close-on-exec socket; port 0 = any. RAFT_BUSY: the port is taken. On error,
  * message says why. */
 enum raft_error raft_comms_socket_bind(const union raft_socket_address *address, int *fd,
-                                       char *message, size_t message_bytes) RAFT_MUST_USE;
+                                       char *message, size_t message_bytes);
 
 /* The same for an endpoint. */
 enum raft_error raft_comms_socket_hold(const struct raft_endpoint *endpoint, int *fd, char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 
 /* Whether this descriptor is a socket of this type (SOCK_DGRAM, SOCK_STREAM) and address. */
 bool raft_comms_socket_is_bound(int fd, int type, const union raft_socket_address *address);
@@ -25,7 +25,7 @@ bool raft_comms_socket_is_bound(int fd, int type, const union raft_socket_addres
 /* Takes over an inherited socket and discards old datagrams. RAFT_INVALID: it has another address.
  */
 enum raft_error raft_comms_socket_take(int fd, const union raft_socket_address *address,
-                                       char *message, size_t message_bytes) RAFT_MUST_USE;
+                                       char *message, size_t message_bytes);
 
 /* Makes the port refuse datagrams as a closed one does, or accept them again. It stays reserved if
  * it was bound by its number. Returns false on an error. */

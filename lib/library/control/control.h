@@ -77,25 +77,23 @@
 #include "json/json.h"
 
 /* Binds and listens (0600, close-on-exec, non-blocking); replaces a stale socket file. */
-enum raft_error raft_control_listen(const char *path, int *fd, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_control_listen(const char *path, int *fd, char *message, size_t message_bytes);
 
 /* Accepts a connection from our own user or root. RAFT_NOT_FOUND: there is none, or it came from
  * another user and was closed. After any other error, such as RAFT_LIMIT (no descriptor is left),
  * the client still waits: stop listening for a while. */
-enum raft_error raft_control_accept(int listener, int *fd) RAFT_MUST_USE;
+enum raft_error raft_control_accept(int listener, int *fd);
 
 /* Client side: sends one request and waits for its answer for timeout_ms (0 = without a limit).
  * RAFT_NOT_FOUND: no process serves this path; RAFT_CLOSED: it closed the connection. The caller
  * frees the answer. */
 enum raft_error raft_control_request(const char *path, const struct raft_json *request,
                                      uint32_t timeout_ms, struct raft_json **answer, char *message,
-                                     size_t message_bytes) RAFT_MUST_USE;
+                                     size_t message_bytes);
 
 /* The same without waiting: sends the request. Its answer is one line that can be read from *fd,
  * which does not block. The caller closes it. */
-enum raft_error raft_control_send(const char *path, const struct raft_json *request,
-                                  int *fd) RAFT_MUST_USE;
+enum raft_error raft_control_send(const char *path, const struct raft_json *request, int *fd);
 
 /* Make the standard answers. */
 struct raft_json *raft_control_ok(uint64_t seq);

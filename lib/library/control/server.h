@@ -28,7 +28,7 @@ typedef struct raft_json *(*raft_control_handler)(void *context, uint32_t client
 /* Serves path; nullptr: only the connections of raft_control_server_add(). */
 enum raft_error raft_control_server_open(const char *path, raft_control_handler handler,
                                          void *context, struct raft_control_server **server,
-                                         char *message, size_t message_bytes) RAFT_MUST_USE;
+                                         char *message, size_t message_bytes);
 
 int raft_control_server_fd(const struct raft_control_server *server);
 void raft_control_server_run(struct raft_control_server *server);

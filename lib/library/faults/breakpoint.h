@@ -159,7 +159,7 @@ void raft_breaks_init(struct raft_breaks *breaks);
 /* Adds a breakpoint and sets its id. RAFT_INVALID: its parts do not fit together, for example
  * action `drop` where there is no message. RAFT_LIMIT: there are RAFT_BREAKS_MAX. */
 enum raft_error raft_breaks_add(struct raft_breaks *breaks, const struct raft_break *added,
-                                uint64_t *id, char *message, size_t message_bytes) RAFT_MUST_USE;
+                                uint64_t *id, char *message, size_t message_bytes);
 
 /* Removes breakpoint `id`, 0 = all. Returns how many. */
 uint32_t raft_breaks_remove(struct raft_breaks *breaks, uint64_t id);
@@ -179,12 +179,12 @@ bool raft_break_is_on_message(enum raft_break_action action);
  * action and delay_us; "append,vote" into types; "term>3 & role=candidate" into terms.
  * RAFT_INVALID: message names the word that is wrong and what is possible. */
 enum raft_error raft_break_read_point(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 enum raft_error raft_break_read_action(struct raft_break *one, const char *text, char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 enum raft_error raft_break_read_types(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 enum raft_error raft_break_read_terms(struct raft_break *one, const char *text, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 
 #endif

@@ -47,6 +47,6 @@ struct raft_link raft_faults_combine(const struct raft_faults *faults, uint64_t 
 /* As raft_partition_make(), but the groups may also contain the slots `clients`. */
 enum raft_error raft_partition_with_clients(const struct raft_partition_spec *spec,
                                             uint64_t clients, struct raft_fault *fault,
-                                            char *message, size_t message_bytes) RAFT_MUST_USE;
+                                            char *message, size_t message_bytes);
 
 #endif

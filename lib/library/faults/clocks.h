@@ -48,8 +48,8 @@ uint64_t raft_faults_clock_slots(const struct raft_faults *faults);
 bool raft_clock_fault_is_valid(const struct raft_clock_fault *clock);
 
 /* Read "4" or "0.5", and "+1h" or "-30s". False: the value is invalid, and *clock is unchanged. */
-bool raft_clock_fault_read_rate(struct raft_clock_fault *clock, const char *text);
-bool raft_clock_fault_read_offset(struct raft_clock_fault *clock, const char *text);
+[[nodiscard]] bool raft_clock_fault_read_rate(struct raft_clock_fault *clock, const char *text);
+[[nodiscard]] bool raft_clock_fault_read_offset(struct raft_clock_fault *clock, const char *text);
 
 /* Appends the values that are not 0: "rate=4 offset=+1h". */
 void raft_clock_fault_append(const struct raft_clock_fault *clock, char *text, size_t bytes);

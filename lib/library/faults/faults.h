@@ -87,7 +87,7 @@ void raft_fault_text(const struct raft_fault *fault, char *text, size_t bytes);
 /* Adds a fault and sets its id; the caller has set `made` and `since`. replace: first removes all
  * faults that cut links. */
 enum raft_error raft_faults_add(struct raft_faults *faults, const struct raft_fault *fault,
-                                bool replace, uint64_t *id) RAFT_MUST_USE;
+                                bool replace, uint64_t *id);
 
 /* Removes the fault `id`. If id is 0, removes the faults whose links all begin or end at a slot in
  * `mask`, or all faults if mask is 0 too. Returns the number of removed faults. */
@@ -156,13 +156,12 @@ struct raft_partition_spec {
  * later; groups may contain RAFT_FAULT_LATER_BIT. RAFT_INVALID: the arguments do not fit the kind,
  * or no link would be cut. */
 enum raft_error raft_partition_make(const struct raft_partition_spec *spec,
-                                    struct raft_fault *fault, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    struct raft_fault *fault, char *message, size_t message_bytes);
 
 /* The same for the present nodes alone: fills `rows`. */
 enum raft_error raft_partition_rows(const struct raft_partition_spec *spec,
                                     uint64_t rows[RAFT_NODES_MAX], char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    size_t message_bytes);
 
 const char *raft_partition_name(enum raft_partition kind);
 

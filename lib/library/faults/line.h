@@ -48,12 +48,14 @@ struct raft_fault_site {
 };
 
 /* Reads the arguments of the command "partition", "link", "disk" or "clock" into a line. */
-bool raft_fault_line_read(struct raft_fault_site *site, const char *command, uint32_t count,
-                          const char *const *arguments, struct raft_fault_line *line);
+[[nodiscard]] bool raft_fault_line_read(struct raft_fault_site *site, const char *command,
+                                        uint32_t count, const char *const *arguments,
+                                        struct raft_fault_line *line);
 
 /* Makes the fault, without its id and times. Refuses one that does not work at this site. */
-bool raft_fault_line_make(struct raft_fault_site *site, const struct raft_fault_line *line,
-                          struct raft_fault *fault);
+[[nodiscard]] bool raft_fault_line_make(struct raft_fault_site *site,
+                                        const struct raft_fault_line *line,
+                                        struct raft_fault *fault);
 
 /* Adds the links of a word such as "n1:n2" or "n3" to the fault, its target and its rule. */
 bool raft_fault_line_links(struct raft_fault_site *site, const char *word,

@@ -51,7 +51,7 @@ struct raft_link_lists {
 
 /* Reads "n1:n2", "n1-n2", "n2" (means "n2-*") and "*" (means "*-*"). With another separator a dash
  * is part of a side: 1-3:4 has the range 1-3. False: it is not a link. */
-bool raft_link_lists_read(struct raft_link_lists *sides, const char *text);
+[[nodiscard]] bool raft_link_lists_read(struct raft_link_lists *sides, const char *text);
 
 /* Lists the slots that have a node, by ascending id. Returns their number. */
 uint32_t raft_sides_order(const raft_id ids[RAFT_NODES_MAX], uint32_t slots[RAFT_NODES_MAX]);

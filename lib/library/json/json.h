@@ -78,7 +78,7 @@ enum raft_json_kind raft_json_kind(const struct raft_json *value);
 /* Parses one document. RAFT_TOO_LARGE: it has more than 2 MiB, or an integer has more than 64 bits.
  */
 enum raft_error raft_json_parse(const char *text, size_t bytes, struct raft_json **json,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 struct raft_json_mistake {
     uint32_t line; /* 0 = it is about the whole text */
@@ -89,7 +89,7 @@ struct raft_json_mistake {
 /* As raft_json_parse(), but returns the position of an error. If keeps_integers is false, all
  * numbers become RAFT_JSON_NUMBER and may exceed 64 bits; the caller reads them from the text. */
 enum raft_error raft_json_read(struct raft_span text, bool keeps_integers, struct raft_json **json,
-                               struct raft_json_mistake *mistake) RAFT_MUST_USE;
+                               struct raft_json_mistake *mistake);
 void raft_json_explain(const struct raft_json_mistake *mistake, char *message,
                        size_t message_bytes);
 

@@ -10,6 +10,6 @@
 
 /* Works like raft_json_parse(), but accepts a document of any size. */
 enum raft_error raft_json_parse_large(const char *text, size_t bytes, struct raft_json **json,
-                                      char *message, size_t message_bytes) RAFT_MUST_USE;
+                                      char *message, size_t message_bytes);
 
 #endif

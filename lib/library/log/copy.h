@@ -30,6 +30,6 @@ void raft_log_copy_finish(struct raft_log_copy *copy);
 bool raft_log_copy_is_done(const struct raft_log_copy *copy);
 
 /* RAFT_CORRUPT: the snapshot or an entry is damaged. */
-enum raft_error raft_log_copy_step(struct raft_log_copy *copy) RAFT_MUST_USE;
+enum raft_error raft_log_copy_step(struct raft_log_copy *copy);
 
 #endif

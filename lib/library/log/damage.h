@@ -20,7 +20,6 @@ enum raft_damage {
 /* Call it when reader->next is the first frame that cannot be read. With RAFT_DAMAGE_KNOWN, summary
  * gets the newest term and vote, and the index and term at which the log had ended. */
 enum raft_error raft_damage_find(const struct raft_store *store, struct raft_journal_reader *reader,
-                                 struct raft_log_summary *summary,
-                                 enum raft_damage *damage) RAFT_MUST_USE;
+                                 struct raft_log_summary *summary, enum raft_damage *damage);
 
 #endif

@@ -19,14 +19,14 @@ struct raft_log_description {
 
 /* Stores the description in a loaded log of raft_log_lmdb_open(). */
 enum raft_error raft_log_describe(struct raft_log *log,
-                                  const struct raft_log_description *description) RAFT_MUST_USE;
+                                  const struct raft_log_description *description);
 
 /* Reads the description of such a log. Its texts are printable ASCII. */
 struct raft_log_description raft_log_read_description(struct raft_log *log);
 
 /* The marks of a backup whose node was not seen to be current: it failed the test, or had none. */
 enum raft_log_mark { RAFT_LOG_UNHEALTHY, RAFT_LOG_OFFLINE };
-enum raft_error raft_log_mark(struct raft_log *log, enum raft_log_mark mark) RAFT_MUST_USE;
+enum raft_error raft_log_mark(struct raft_log *log, enum raft_log_mark mark);
 bool raft_log_has_mark(struct raft_log *log, enum raft_log_mark mark);
 
 #endif

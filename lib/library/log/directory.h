@@ -20,7 +20,7 @@ bool raft_directory_is_recovering(const char *directory, char *text, size_t text
 /* Locks <directory>/owner.lock until the descriptor is closed. RAFT_BUSY: another process has the
  * lock. */
 enum raft_error raft_directory_lock(const char *directory, int *fd, char *message,
-                                    size_t message_bytes) RAFT_MUST_USE;
+                                    size_t message_bytes);
 
 /* Closes that descriptor; -1 is allowed. The process that took the lock also releases it for its
  * children, which share it after a fork(). */
@@ -31,10 +31,10 @@ void raft_directory_unlock(int *fd, pid_t owner);
 bool raft_directory_is_in_use(const char *directory);
 
 /* Makes the file names in the directory durable. */
-enum raft_error raft_directory_sync(const char *directory) RAFT_MUST_USE;
+enum raft_error raft_directory_sync(const char *directory);
 
 /* Syncs all folders above the directory that are on its disk and that this user may read. */
-enum raft_error raft_directory_sync_parents(const char *directory) RAFT_MUST_USE;
+enum raft_error raft_directory_sync_parents(const char *directory);
 
 /* In place of a directory, a store may get /proc/self/fd/N of an open data file that nothing else
  * uses. It then has no other files, and locks this one. For writing, it must be is_temporary. */
@@ -56,8 +56,7 @@ struct raft_directory_space {
 
 /* Allocates disk space for the first `bytes` of a file, so that writing them cannot fail for lack
  * of space. RAFT_FULL: there is no room and nothing was written. */
-enum raft_error raft_directory_reserve(struct raft_directory_space *space, int fd,
-                                       uint64_t bytes) RAFT_MUST_USE;
+enum raft_error raft_directory_reserve(struct raft_directory_space *space, int fd, uint64_t bytes);
 
 /* The same for space that is not needed yet. It leaves a few megabytes of the disk to other files.
  * Returns whether the space is allocated. */
@@ -65,6 +64,7 @@ bool raft_directory_reserve_ahead(struct raft_directory_space *space, int fd, ui
 
 /* Allocates blocks for any holes in the file, and sets *bytes to the allocated size. Returns false
  * if that fails, or if the file is larger than ulimit -f allows. */
-bool raft_directory_fill_holes(struct raft_directory_space *space, int fd, uint64_t *bytes);
+[[nodiscard]] bool raft_directory_fill_holes(struct raft_directory_space *space, int fd,
+                                             uint64_t *bytes);
 
 #endif

@@ -38,22 +38,21 @@ struct raft_environment {
  * is nullptr, and message says why. */
 enum raft_error raft_environment_open(const struct raft_table_options *options,
                                       struct raft_environment **environment, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 
 /* *environment becomes nullptr; nullptr is allowed. */
 void raft_environment_close(struct raft_environment **environment);
 
 /* Between two write transactions: the file may grow up to `bytes`, or by any amount (0). RAFT_IO:
  * the environment cannot be used any more. */
-enum raft_error raft_environment_bound(struct raft_environment *environment,
-                                       uint64_t bytes) RAFT_MUST_USE;
+enum raft_error raft_environment_bound(struct raft_environment *environment, uint64_t bytes);
 
 /* Makes `copy`, an environment of RAFT_TABLE_COPY, that of data.mdb: renames its two files, and
  * exchanges the content of the two structs. RAFT_BUSY: another table uses the environment, and
  * nothing has changed. After RAFT_IO it must not be written any more. */
 enum raft_error raft_environment_replace(struct raft_environment *environment,
                                          struct raft_environment *copy, int directory_fd,
-                                         struct raft_folder *folder) RAFT_MUST_USE;
+                                         struct raft_folder *folder);
 
 /* Take and release map_lock for a reader. */
 void raft_environment_enter(struct raft_environment *environment);

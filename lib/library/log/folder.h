@@ -16,7 +16,7 @@
 struct raft_folder;
 
 /* Notes the folder of an open store, and its data.mdb. */
-enum raft_error raft_folder_open(const char *path, struct raft_folder **folder) RAFT_MUST_USE;
+enum raft_error raft_folder_open(const char *path, struct raft_folder **folder);
 void raft_folder_close(struct raft_folder **folder); /* nullptr is allowed */
 
 /* Notes the open journal. Call it once. */
@@ -27,7 +27,8 @@ int raft_folder_open_lock(const struct raft_folder *folder);
 
 /* Renames a file of the directory to data.mdb, which the checks expect from then on. Returns false
  * if that fails, or if a check fails before. folder may be nullptr. */
-bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd, const char *name);
+[[nodiscard]] bool raft_folder_replace_data(struct raft_folder *folder, int directory_fd,
+                                            const char *name);
 
 /* Allows the directories above the folder to be renamed: only its name in its parent is checked.
  * For a host that can find the folder after such a rename. Call it right after the open. */

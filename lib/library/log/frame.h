@@ -109,6 +109,6 @@ void raft_log_frame_reader_finish(struct raft_log_frame_reader *reader);
 /* Reads the next write, which is valid until the next call. RAFT_NOT_FOUND: there is none.
  * RAFT_CORRUPT: these are not the bytes of a write. */
 enum raft_error raft_log_frame_next(struct raft_log_frame_reader *reader,
-                                    struct raft_log_write *write) RAFT_MUST_USE;
+                                    struct raft_log_write *write);
 
 #endif

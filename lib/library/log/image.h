@@ -15,17 +15,16 @@ enum { RAFT_IMAGE_PIECE_BYTES = 256 * 1024 };
 /* Stores the next piece of an image within a write transaction. *offset is a multiple of
  * RAFT_IMAGE_PIECE_BYTES, and moves to the end of the piece. */
 enum raft_error raft_log_image_put(struct raft_table *table, const struct raft_snapshot *snapshot,
-                                   const void *image, uint64_t *offset) RAFT_MUST_USE;
+                                   const void *image, uint64_t *offset);
 
 /* Removes at most *pieces records of unneeded images, within a write transaction; *pieces becomes
  * their number. The image of the stored snapshot stays, the newer ones up to `claimed`, which the
  * journal may need, and the one that is being written. */
 enum raft_error raft_log_image_prune(struct raft_table *table, raft_index stored,
-                                     raft_index claimed, raft_index written,
-                                     uint32_t *pieces) RAFT_MUST_USE;
+                                     raft_index claimed, raft_index written, uint32_t *pieces);
 
 /* Copies a part of the image of the snapshot at index into buffer. */
 enum raft_error raft_log_image_get(struct raft_table *table, raft_index index, uint64_t offset,
-                                   size_t bytes, void *buffer) RAFT_MUST_USE;
+                                   size_t bytes, void *buffer);
 
 #endif

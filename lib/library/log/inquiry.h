@@ -40,7 +40,7 @@ enum raft_obstacle {
 int raft_inquiry_begin(const char *directory);
 
 /* Returns false if the node does not show this gauge at the moment. */
-bool raft_inquiry_read(int fd, enum raft_gauge gauge, uint32_t *value);
+[[nodiscard]] bool raft_inquiry_read(int fd, enum raft_gauge gauge, uint32_t *value);
 
 /* For the node, whose descriptor of owner.lock must be writable. */
 bool raft_inquiry_is_open(int fd);

@@ -43,14 +43,14 @@ struct raft_journal {
 };
 
 /* Makes a new file for a journal, or replaces it. Its size is rounded up to whole blocks. */
-enum raft_error raft_journal_create(const char *directory, uint64_t bytes) RAFT_MUST_USE;
+enum raft_error raft_journal_create(const char *directory, uint64_t bytes);
 
 /* Renames a file that has lost frames to journal.damaged, for a person who wants to look at it. */
-enum raft_error raft_journal_set_aside(const char *directory) RAFT_MUST_USE;
+enum raft_error raft_journal_set_aside(const char *directory);
 
 /* Opens the file. With read_only, it is copied to memory. RAFT_NOT_FOUND: there is none. */
 enum raft_error raft_journal_open(const char *directory, bool read_only,
-                                  struct raft_journal **journal) RAFT_MUST_USE;
+                                  struct raft_journal **journal);
 
 /* *journal becomes nullptr; nullptr is allowed. */
 void raft_journal_close(struct raft_journal **journal);
@@ -68,12 +68,11 @@ void *raft_journal_prepare(struct raft_journal *journal, size_t bytes);
 
 /* Writes the prepared frame and makes it durable. *body becomes the position of its body. After
  * RAFT_FULL the frame does not exist. */
-enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes,
-                                    uint64_t *body) RAFT_MUST_USE;
+enum raft_error raft_journal_append(struct raft_journal *journal, size_t bytes, uint64_t *body);
 
 /* Copies bytes of the file, without checking a checksum. */
 enum raft_error raft_journal_copy(const struct raft_journal *journal, uint64_t position,
-                                  size_t bytes, void *to) RAFT_MUST_USE;
+                                  size_t bytes, void *to);
 
 /* Reads frames in order, also while others are appended. */
 struct raft_journal_reader {
@@ -88,18 +87,18 @@ void raft_journal_reader_finish(struct raft_journal_reader *reader);
 /* Reads the next frame; body is valid until the next call, and *position is where it begins.
  * RAFT_NOT_FOUND: there is no valid frame. */
 enum raft_error raft_journal_next(struct raft_journal_reader *reader, struct raft_span *body,
-                                  uint64_t *position) RAFT_MUST_USE;
+                                  uint64_t *position);
 
 /* Reads the frame whose body begins at a position; body is valid until the next call.
  * RAFT_NOT_FOUND: it is damaged. */
 enum raft_error raft_journal_read(struct raft_journal_reader *reader, uint64_t position,
-                                  struct raft_span *body) RAFT_MUST_USE;
+                                  struct raft_span *body);
 
 /* Moves the reader from a missing frame to the first valid one after it. RAFT_NOT_FOUND: there is
  * none. */
-enum raft_error raft_journal_find_later(struct raft_journal_reader *reader) RAFT_MUST_USE;
+enum raft_error raft_journal_find_later(struct raft_journal_reader *reader);
 
 /* RAFT_NOT_FOUND: the file has no valid frame at all, not even an old one. */
-enum raft_error raft_journal_find_any(struct raft_journal_reader *reader) RAFT_MUST_USE;
+enum raft_error raft_journal_find_any(struct raft_journal_reader *reader);
 
 #endif

@@ -56,11 +56,10 @@ void raft_last_write_note_transaction(struct raft_last_write *file, uint64_t fil
 /* Notes a durable frame. For the first frame of a journal the file is synced: after a power
  * failure, nothing else would show that an empty journal once had a frame. */
 enum raft_error raft_last_write_note_frame(struct raft_last_write *file, uint64_t salt,
-                                           uint64_t seq,
-                                           const struct raft_log_summary *summary) RAFT_MUST_USE;
+                                           uint64_t seq, const struct raft_log_summary *summary);
 
 /* Makes the file and its name durable. */
-enum raft_error raft_last_write_sync(const struct raft_last_write *file) RAFT_MUST_USE;
+enum raft_error raft_last_write_sync(const struct raft_last_write *file);
 
 /* Notes that the log is closed, and closes the file. */
 void raft_last_write_close(struct raft_last_write *file);

@@ -60,25 +60,25 @@ struct raft_log_journal *raft_log_journal_make(struct raft_store *store,
  * closed. *is_checked is false if a loss of the newest writes would go unnoticed (last_write.h). */
 enum raft_error raft_log_open_fixed(const char *directory, struct raft_log **log,
                                     struct raft_log_identity *identity, bool *is_checked,
-                                    char *message, size_t message_bytes) RAFT_MUST_USE;
+                                    char *message, size_t message_bytes);
 
 /* Checks writes against the rules and updates the summary. */
 enum raft_error raft_log_journal_check(struct raft_log_journal *self,
                                        const struct raft_log_write *writes, uint32_t count,
-                                       struct raft_log_summary *summary) RAFT_MUST_USE;
+                                       struct raft_log_summary *summary);
 
 /* Checks a compaction against the rules and updates the summary. */
 enum raft_error raft_log_journal_check_compaction(struct raft_log_journal *self,
                                                   const struct raft_snapshot *snapshot,
                                                   raft_index first,
-                                                  struct raft_log_summary *summary) RAFT_MUST_USE;
+                                                  struct raft_log_summary *summary);
 
 /* raft_log_read() and raft_log_read_image() of this log. */
 enum raft_error raft_log_journal_read(struct raft_log *log, raft_index first, raft_index last,
                                       size_t bytes_max, struct raft_entry *entries, uint32_t *count,
-                                      void *buffer) RAFT_MUST_USE;
+                                      void *buffer);
 enum raft_error raft_log_journal_read_image(struct raft_log *log, raft_index index, uint64_t offset,
-                                            size_t bytes, void *buffer) RAFT_MUST_USE;
+                                            size_t bytes, void *buffer);
 
 /* With at_once, a snapshot is in the store when its write returns, so that a damaged journal cannot
  * lose it. An app on disk needs this (node/snapshot/durable_app.c). It has no effect on other logs.

@@ -48,7 +48,7 @@ bool raft_origin_has_other_files(const struct raft_record_origin *stored, const 
 /* Makes the next empty file. The caller syncs the directory before it stores origin->next. If no
  * file can be made, the former one stays in use. */
 void raft_origin_renew(struct raft_origin *origin);
-enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin) RAFT_MUST_USE;
+enum raft_error raft_origin_renew_and_sync(struct raft_origin *origin);
 
 /* Returns origin->next for a file that is about to replace data.mdb. Its `files` may be 0. */
 struct raft_record_origin raft_origin_of_file(const struct raft_origin *origin, const char *name);

@@ -55,12 +55,11 @@ const struct raft_recent_entry *raft_recent_find(const struct raft_recent *recen
  * fit. */
 enum raft_error raft_recent_read(struct raft_recent *recent, raft_index first, raft_index last,
                                  size_t bytes_max, struct raft_entry *entries, uint32_t *count,
-                                 void *buffer) RAFT_MUST_USE;
+                                 void *buffer);
 
 /* These add the recent entries to the store's result of raft_log_runs() or raft_log_configs(). */
 enum raft_error raft_recent_runs(const struct raft_recent *recent, raft_index from,
-                                 struct raft_run *runs, uint32_t runs_max,
-                                 uint32_t *count) RAFT_MUST_USE;
+                                 struct raft_run *runs, uint32_t runs_max, uint32_t *count);
 void raft_recent_configs(const struct raft_recent *recent, raft_index after, raft_index *indexes,
                          uint32_t indexes_max, uint32_t *count);
 

@@ -127,13 +127,13 @@ void raft_record_put_entry(void *to, const struct raft_entry *entry);
 
 /* Reads the record of this index; entry->data borrows from it. */
 enum raft_error raft_record_get_entry(struct raft_span record, raft_index index,
-                                      struct raft_entry *entry) RAFT_MUST_USE;
+                                      struct raft_entry *entry);
 
 /* Sets the hash, which is the first field of each record. Not for entries. */
 void raft_record_set_hash(void *record, size_t bytes);
 
 /* Copies such a record out of a table, or returns RAFT_CORRUPT. */
-enum raft_error raft_record_open(struct raft_span stored, void *record, size_t bytes) RAFT_MUST_USE;
+enum raft_error raft_record_open(struct raft_span stored, void *record, size_t bytes);
 
 void raft_record_make_identity(struct raft_record_identity *record,
                                const struct raft_log_identity *identity);
@@ -142,6 +142,6 @@ void raft_record_make_identity(struct raft_record_identity *record,
  * otherwise, and message says why. */
 enum raft_error raft_record_check_identity(struct raft_span bytes,
                                            const struct raft_log_identity *identity, char *message,
-                                           size_t message_bytes) RAFT_MUST_USE;
+                                           size_t message_bytes);
 
 #endif

@@ -48,14 +48,13 @@ raft_index raft_log_summary_needed_index(const struct raft_log_summary *summary,
 /* Applies a write to the summary, or returns RAFT_INVALID and changes nothing. needed_term is the
  * term of the entry that raft_log_summary_needed_index() returned. */
 enum raft_error raft_log_summary_advance(struct raft_log_summary *summary,
-                                         const struct raft_log_write *write,
-                                         raft_term needed_term) RAFT_MUST_USE;
+                                         const struct raft_log_write *write, raft_term needed_term);
 
 /* Applies a compaction to the summary, or returns RAFT_INVALID and changes nothing. stored is the
  * term of the log's entry at snapshot->index; 0 = none. */
 enum raft_error raft_log_summary_compact(struct raft_log_summary *summary,
                                          const struct raft_snapshot *snapshot, raft_index first,
-                                         raft_term stored) RAFT_MUST_USE;
+                                         raft_term stored);
 
 /* Appends an index to a list; a full list drops its first one. */
 void raft_log_note_index(raft_index *indexes, uint32_t indexes_max, uint32_t *count,
@@ -63,7 +62,7 @@ void raft_log_note_index(raft_index *indexes, uint32_t indexes_max, uint32_t *co
 
 /* Checks whether [first, last] can be read, and cuts *last to the log's last. */
 enum raft_error raft_log_summary_check_range(const struct raft_log_summary *summary,
-                                             raft_index first, raft_index *last) RAFT_MUST_USE;
+                                             raft_index first, raft_index *last);
 
 /* Copies the payload to buffer + *used, and updates the entry and *used. Returns false and changes
  * nothing if the buffer would get more than bytes_max. */
@@ -75,11 +74,10 @@ bool raft_log_writes_find_term(const struct raft_log_write *writes, uint32_t cou
 
 /* Appends a run that begins at index, unless the last run has this term. RAFT_LIMIT: no room. */
 enum raft_error raft_log_runs_add(struct raft_run *runs, uint32_t runs_max, uint32_t *count,
-                                  raft_index index, raft_term term) RAFT_MUST_USE;
+                                  raft_index index, raft_term term);
 
 /* Checks whether this part of the image at index can be read. */
 enum raft_error raft_log_summary_check_image(const struct raft_log_summary *summary,
-                                             raft_index index, uint64_t offset,
-                                             size_t bytes) RAFT_MUST_USE;
+                                             raft_index index, uint64_t offset, size_t bytes);
 
 #endif

@@ -62,8 +62,7 @@ struct raft_store {
 
 /* Opens or makes the store and leaves the journal alone. */
 enum raft_error raft_store_open(const struct raft_log_lmdb_options *options,
-                                struct raft_store **store, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+                                struct raft_store **store, char *message, size_t message_bytes);
 
 /* Returns the text of an error of this store, with its cause if the disk was full. */
 const char *raft_store_explain(const struct raft_store *store, enum raft_error error);
@@ -76,41 +75,39 @@ void raft_store_set_mark(struct raft_store *store, const struct raft_record_jour
 bool raft_store_is_mark_current(struct raft_store *store, const char *directory);
 
 /* Begins a transaction. summary becomes what is durable. */
-enum raft_error raft_store_begin(struct raft_store *store,
-                                 struct raft_log_summary *summary) RAFT_MUST_USE;
+enum raft_error raft_store_begin(struct raft_store *store, struct raft_log_summary *summary);
 
 /* Applies one write within the transaction and updates the summary. */
 enum raft_error raft_store_apply(struct raft_store *store, struct raft_log_summary *summary,
-                                 const struct raft_log_write *write) RAFT_MUST_USE;
+                                 const struct raft_log_write *write);
 
 /* Applies a compaction within the transaction and updates the summary. write has only the snapshot
  * and its image. */
 enum raft_error raft_store_compact(struct raft_store *store, struct raft_log_summary *summary,
-                                   const struct raft_log_write *write,
-                                   raft_index first) RAFT_MUST_USE;
+                                   const struct raft_log_write *write, raft_index first);
 
 /* Commits the transaction; after an error, aborts it and returns that error. */
 enum raft_error raft_store_end(struct raft_store *store, const struct raft_log_summary *summary,
-                               enum raft_error error) RAFT_MUST_USE;
+                               enum raft_error error);
 
 /* Reads an entry, which borrows from the view. */
 enum raft_error raft_store_read_entry(struct raft_table_view *view, raft_index index,
-                                      struct raft_entry *entry) RAFT_MUST_USE;
+                                      struct raft_entry *entry);
 
 /* Like raft_log_read() for entries that exist. This function and the next one may be called while
  * another thread writes. */
 enum raft_error raft_store_read(const struct raft_store *store, raft_index first, raft_index last,
                                 size_t bytes_max, struct raft_entry *entries, uint32_t *count,
-                                void *buffer) RAFT_MUST_USE;
+                                void *buffer);
 
 /* Returns the term of an entry. */
 enum raft_error raft_store_read_term(const struct raft_store *store, raft_index index,
-                                     raft_term *term) RAFT_MUST_USE;
+                                     raft_term *term);
 
 /* store_image.c: stores the next part of an image in a transaction of its own, also while another
  * thread uses the store. *done begins with 0 and ends with snapshot->bytes. */
 enum raft_error raft_store_prepare(struct raft_store *store, const struct raft_snapshot *snapshot,
-                                   const void *image, uint64_t *done) RAFT_MUST_USE;
+                                   const void *image, uint64_t *done);
 
 /* Returns the bytes that raft_store_prepare() has stored for a snapshot after the index `stored`.
  * Any thread may call it, and it does not wait. */
@@ -118,15 +115,15 @@ uint64_t raft_store_count_prepared(const struct raft_store *store, raft_index st
 
 /* Whether the image was stored by raft_store_prepare(). If so, it is kept for the journal, which is
  * about to contain the snapshot. */
-bool raft_store_claim(struct raft_store *store, const struct raft_snapshot *snapshot);
+[[nodiscard]] bool raft_store_claim(struct raft_store *store, const struct raft_snapshot *snapshot);
 
 /* Stores a whole image within the transaction, unless it is prepared, and removes all others. */
 enum raft_error raft_store_put_image(struct raft_store *store, const struct raft_snapshot *snapshot,
-                                     const void *image) RAFT_MUST_USE;
+                                     const void *image);
 
 /* The first implements raft_log_label(). The second stores the label in an open transaction. */
-enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *label) RAFT_MUST_USE;
-enum raft_error raft_store_put_label(struct raft_store *store) RAFT_MUST_USE;
+enum raft_error raft_store_label(struct raft_log *log, struct raft_log_label *label);
+enum raft_error raft_store_put_label(struct raft_store *store);
 
 /* store_space.c. After RAFT_FULL: removes data that is no longer needed, and switches between
  * growing the file and using only its present space (raft_table_toggle_growth). */
@@ -136,26 +133,26 @@ void raft_store_free_space(struct raft_store *store);
 bool raft_store_is_oversized(const struct raft_store *store, const struct raft_snapshot *snapshot);
 
 /* Removes all data that is no longer needed. */
-enum raft_error raft_store_tidy(struct raft_store *store) RAFT_MUST_USE;
+enum raft_error raft_store_tidy(struct raft_store *store);
 
 /* Does the same. If most of the file is unused then, replaces it by a compact copy with room for
  * so many more bytes. After RAFT_FULL the old file is in use. folder may be nullptr. */
 enum raft_error raft_store_trim(struct raft_store *store, uint64_t room,
-                                struct raft_folder *folder) RAFT_MUST_USE;
+                                struct raft_folder *folder);
 
 /* Call it before the first transaction. Removes a copy that a crash has left. Replaces a file with
  * large holes, as version 0.5 made them: a commit would have to allocate them all. */
-enum raft_error raft_store_prepare_file(struct raft_store *store) RAFT_MUST_USE;
+enum raft_error raft_store_prepare_file(struct raft_store *store);
 
 /* A write fails with RAFT_FULL only after so many attempts, each with raft_store_free_space(). */
 enum { RAFT_STORE_ATTEMPTS = 3 };
 
 /* Shared by log_store.c and store_*.c. */
-enum raft_error raft_store_upgrade(struct raft_store *store) RAFT_MUST_USE;
-enum raft_error raft_store_commit(struct raft_store *store, enum raft_error error) RAFT_MUST_USE;
-enum raft_error raft_store_put_identity(struct raft_store *store) RAFT_MUST_USE;
+enum raft_error raft_store_upgrade(struct raft_store *store);
+enum raft_error raft_store_commit(struct raft_store *store, enum raft_error error);
+enum raft_error raft_store_put_identity(struct raft_store *store);
 enum raft_error raft_store_put_snapshot(struct raft_store *store,
-                                        const struct raft_log_summary *summary) RAFT_MUST_USE;
+                                        const struct raft_log_summary *summary);
 extern const struct raft_log_ops raft_store_ops;
 
 #endif

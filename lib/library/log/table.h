@@ -36,7 +36,7 @@ struct raft_table_options {
 /* Opens or makes a table. A new one begins with an open write transaction, so that the table and
  * its first records are created in one step. On error, *table is nullptr and message says why. */
 enum raft_error raft_table_open(const struct raft_table_options *options, struct raft_table **table,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 /* Whether the file has the format of another release of LMDB, for which the open fails with
  * RAFT_VERSION. The message then explains that. */
@@ -90,33 +90,31 @@ bool raft_table_has_failed_for_space(const struct raft_table *table);
  *   RAFT_BUSY nothing has changed; after RAFT_IO the table accepts no further transaction.
  * - drop_copy() closes *copy, which may be nullptr, and removes what is left of the files. */
 enum raft_error raft_table_copy(struct raft_table *table, int directory_fd, uint64_t room,
-                                struct raft_table **copy) RAFT_MUST_USE;
+                                struct raft_table **copy);
 enum raft_error raft_table_replace(struct raft_table *table, struct raft_table *copy,
-                                   int directory_fd, struct raft_folder *folder) RAFT_MUST_USE;
+                                   int directory_fd, struct raft_folder *folder);
 void raft_table_drop_copy(int directory_fd, struct raft_table **copy);
 
 /* For a reader: whether the writer has replaced the file since it was opened. */
 bool raft_table_is_replaced(const struct raft_table *table, const char *directory);
 
 /* Makes everything that can be read durable. */
-enum raft_error raft_table_sync(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_sync(struct raft_table *table);
 
 /* Returns the number of the newest committed transaction. It rises with each commit. */
 uint64_t raft_table_transaction(struct raft_table *table);
 
-enum raft_error raft_table_begin(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_begin(struct raft_table *table);
 
 /* Sets a named record. */
-enum raft_error raft_table_put(struct raft_table *table, const char *name,
-                               struct raft_span record) RAFT_MUST_USE;
+enum raft_error raft_table_put(struct raft_table *table, const char *name, struct raft_span record);
 
 /* Removes a named record. */
-enum raft_error raft_table_remove(struct raft_table *table, const char *name) RAFT_MUST_USE;
+enum raft_error raft_table_remove(struct raft_table *table, const char *name);
 
 /* Replaces a name by the first one in the table that does not sort before it; "" = there is none.
  */
-enum raft_error raft_table_find(struct raft_table *table,
-                                char name[RAFT_TABLE_NAME_BYTES]) RAFT_MUST_USE;
+enum raft_error raft_table_find(struct raft_table *table, char name[RAFT_TABLE_NAME_BYTES]);
 
 /* Whether this thread has a transaction or view open. LMDB does not check its pages, so a crash at
  * such a time is a sign of damage. A signal handler may call it. */
@@ -127,40 +125,37 @@ void raft_table_reserve_later(struct raft_table *table, uint64_t bytes);
 
 /* Adds a record after the last one; the caller fills *to at once. */
 enum raft_error raft_table_append(struct raft_table *table, uint64_t index, size_t bytes,
-                                  void **to) RAFT_MUST_USE;
+                                  void **to);
 
 /* Reads a numbered record within the write transaction. */
-enum raft_error raft_table_get(struct raft_table *table, uint64_t index,
-                               struct raft_span *record) RAFT_MUST_USE;
+enum raft_error raft_table_get(struct raft_table *table, uint64_t index, struct raft_span *record);
 
 /* Removes the last `count` records. */
-enum raft_error raft_table_drop(struct raft_table *table, uint64_t count) RAFT_MUST_USE;
+enum raft_error raft_table_drop(struct raft_table *table, uint64_t count);
 
 /* Removes the first records up to index, at most *count. *count becomes how many there were. */
-enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index,
-                                      uint64_t *count) RAFT_MUST_USE;
+enum raft_error raft_table_drop_until(struct raft_table *table, uint64_t index, uint64_t *count);
 
-enum raft_error raft_table_commit(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_commit(struct raft_table *table);
 void raft_table_abort(struct raft_table *table);
 
 /* From here on, all views show the table as it was when it was opened. RAFT_BUSY: another process
  * has written since then. For a table that is only read, by one thread. */
-enum raft_error raft_table_pin(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_pin(struct raft_table *table);
 
-enum raft_error raft_table_view_open(struct raft_table *table,
-                                     struct raft_table_view **view) RAFT_MUST_USE;
+enum raft_error raft_table_view_open(struct raft_table *table, struct raft_table_view **view);
 void raft_table_view_close(struct raft_table_view **view);
 
 /* Returns a numbered record; fastest in ascending order. RAFT_CORRUPT if it is missing. */
 enum raft_error raft_table_view_get(struct raft_table_view *view, uint64_t index,
-                                    struct raft_span *record) RAFT_MUST_USE;
+                                    struct raft_span *record);
 
 /* Returns a named record. RAFT_CORRUPT if it is missing. */
 enum raft_error raft_table_view_named(struct raft_table_view *view, const char *name,
-                                      struct raft_span *record) RAFT_MUST_USE;
+                                      struct raft_span *record);
 
 /* Returns the number of records after `base`, and the highest index. */
 enum raft_error raft_table_view_measure(struct raft_table_view *view, uint64_t base,
-                                        uint64_t *count, uint64_t *last) RAFT_MUST_USE;
+                                        uint64_t *count, uint64_t *last);
 
 #endif

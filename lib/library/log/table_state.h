@@ -34,7 +34,7 @@ struct raft_table {
 void raft_table_reserve(struct raft_table *table, size_t bytes);
 
 /* Allocates the disk space that the open transaction needs if it reuses no page. */
-enum raft_error raft_table_reserve_commit(struct raft_table *table) RAFT_MUST_USE;
+enum raft_error raft_table_reserve_commit(struct raft_table *table);
 
 /* Returns the bytes of the pages with records. Note them after the transaction is committed. */
 uint64_t raft_table_count_used(const struct raft_table *table, MDB_txn *txn);

@@ -184,8 +184,7 @@ void raft_node_send(struct raft_native *node, struct raft_packet *packet,
 
 /* configs.c: reads the configurations after the snapshot; the caller frees *configs. */
 enum raft_error raft_node_configs_load(struct raft_native *node, const struct raft_log_state *state,
-                                       struct raft_config_at **configs,
-                                       uint32_t *count) RAFT_MUST_USE;
+                                       struct raft_config_at **configs, uint32_t *count);
 
 /* removal.c */
 void raft_node_removal_load(struct raft_native *node, const struct raft_event *start);
@@ -226,7 +225,7 @@ void raft_node_snapshot_run(struct raft_native *node);
 /* Checks the stored snapshot for the start event, and begins to load it. */
 enum raft_error raft_node_snapshot_load(struct raft_native *node,
                                         const struct raft_log_state *state,
-                                        struct raft_event *start) RAFT_MUST_USE;
+                                        struct raft_event *start);
 /* Returns whether the state of the stored snapshot is still being loaded. */
 bool raft_node_is_recovering(const struct raft_native *node);
 /* Returns whether the app has the state that belongs to the log. False while a snapshot is still
@@ -240,12 +239,11 @@ void raft_node_snapshot_stop(struct raft_native *node);
 
 /* durable_app.c: asks an app with its state on disk for its last entry, and raises state->commit to
  * it. Returns RAFT_NOT_FOUND if the log never had that entry. */
-enum raft_error raft_node_durable_app_find(struct raft_native *node,
-                                           struct raft_log_state *state) RAFT_MUST_USE;
+enum raft_error raft_node_durable_app_find(struct raft_native *node, struct raft_log_state *state);
 /* Starts with the app's own state, which is not older than the stored snapshot. */
 enum raft_error raft_node_durable_app_load(struct raft_native *node,
                                            const struct raft_log_state *state,
-                                           struct raft_event *start) RAFT_MUST_USE;
+                                           struct raft_event *start);
 /* Tells the app that node->stored is durable and contained in its state. */
 void raft_node_durable_app_stored(struct raft_native *node);
 void raft_node_durable_app_replay(struct raft_native *node,

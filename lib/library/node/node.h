@@ -166,7 +166,7 @@ void raft_node_unobserve(struct raft_node *node, struct raft_node_observer *obse
 void raft_node_resume(struct raft_node *node);
 
 /* Loads the log, starts comms and begins. Returns RAFT_EXISTS on a second call. */
-enum raft_error raft_node_start(struct raft_node *node, raft_time now) RAFT_MUST_USE;
+enum raft_error raft_node_start(struct raft_node *node, raft_time now);
 
 /* Sets the time. */
 void raft_node_advance(struct raft_node *node, raft_time now);
@@ -245,8 +245,7 @@ uint32_t raft_node_places(const struct raft_node *node,
  * status.core.snapshot reaches *index. `keep` entries before it stay in the log; RAFT_NODE_KEEP =
  * options.snapshot_trailing. Returns RAFT_EXISTS if the stored snapshot at *index is up to date,
  * RAFT_BUSY if none can be taken now. */
-enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep,
-                                   raft_index *index) RAFT_MUST_USE;
+enum raft_error raft_node_snapshot(struct raft_node *node, uint32_t keep, raft_index *index);
 #define RAFT_NODE_KEEP UINT32_MAX
 
 /* Called once for a command: with the app's result after it was applied (for a forwarded command:

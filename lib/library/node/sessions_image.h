@@ -29,8 +29,8 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
 size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen);
 
 /* Writes the next piece of the image, about bytes_max bytes. Returns false after the last one. */
-bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
-                         struct raft_app_sink *sink);
+[[nodiscard]] bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
+                                       struct raft_app_sink *sink);
 
 /* Frees the frozen sessions. *frozen becomes nullptr; nullptr is fine. */
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen);
@@ -47,7 +47,7 @@ struct raft_sessions_load *raft_sessions_load_begin(const struct raft_sessions *
                                                     struct raft_span image, raft_index applied);
 
 /* Reads the next piece, about bytes_max bytes. Returns false after the last one. */
-bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max);
+[[nodiscard]] bool raft_sessions_load_next(struct raft_sessions_load *load, size_t bytes_max);
 
 /* Returns false if the image is malformed, too large or not read to its end. */
 bool raft_sessions_load_is_good(const struct raft_sessions_load *load);

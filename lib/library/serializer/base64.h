@@ -18,12 +18,12 @@ void raft_base64_put(struct raft_span from, char *to);
 char *raft_base64_text(struct raft_span from);
 
 /* Decodes a text into at most three quarters of its length. False: the text is malformed. */
-bool raft_base64_get(struct raft_span text, void *to, size_t *bytes);
+[[nodiscard]] bool raft_base64_get(struct raft_span text, void *to, size_t *bytes);
 
 /* Writes two lower-case digits for each byte, and a NUL byte. */
 void raft_serializer_put_hex(struct raft_span from, char *to);
 
 /* Decodes a text into half of its length. False: it does not consist of pairs of digits. */
-bool raft_serializer_get_hex(struct raft_span text, void *to);
+[[nodiscard]] bool raft_serializer_get_hex(struct raft_span text, void *to);
 
 #endif

@@ -46,11 +46,10 @@ struct raft_body_schema raft_body_schema(const struct raft_packet *packet);
 /* The decode functions of the port; self is not used. */
 enum raft_error raft_body_packet(const struct raft_serializer *self, struct raft_span body,
                                  struct raft_packet *packet, struct raft_entry *entries,
-                                 uint32_t entries_max) RAFT_MUST_USE;
+                                 uint32_t entries_max);
 enum raft_error raft_body_record(const struct raft_serializer *self, struct raft_span body,
-                                 struct raft_entry *entry) RAFT_MUST_USE;
+                                 struct raft_entry *entry);
 enum raft_error raft_body_dict(const struct raft_serializer *self, struct raft_span body,
-                               struct raft_pair *pairs, uint32_t pairs_max,
-                               uint32_t *count) RAFT_MUST_USE;
+                               struct raft_pair *pairs, uint32_t pairs_max, uint32_t *count);
 
 #endif

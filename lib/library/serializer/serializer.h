@@ -218,19 +218,18 @@ struct raft_serializer_ops {
      * point to entries, which has room for entries_max. */
     enum raft_error (*decode)(const struct raft_serializer *self, struct raft_span body,
                               struct raft_packet *packet, struct raft_entry *entries,
-                              uint32_t entries_max) RAFT_MUST_USE;
+                              uint32_t entries_max);
     /* The largest size of an entry with this payload in an append. */
     size_t (*entry_bytes)(const struct raft_serializer *self, uint32_t payload_bytes);
     /* As encode and decode, for an entry in a log and for a dictionary. */
     size_t (*encode_record)(const struct raft_serializer *self, const struct raft_entry *entry,
                             void *buffer, size_t bytes);
     enum raft_error (*decode_record)(const struct raft_serializer *self, struct raft_span body,
-                                     struct raft_entry *entry) RAFT_MUST_USE;
+                                     struct raft_entry *entry);
     size_t (*encode_dict)(const struct raft_serializer *self, const struct raft_dict *dict,
                           void *buffer, size_t bytes);
     enum raft_error (*decode_dict)(const struct raft_serializer *self, struct raft_span body,
-                                   struct raft_pair *pairs, uint32_t pairs_max,
-                                   uint32_t *count) RAFT_MUST_USE;
+                                   struct raft_pair *pairs, uint32_t pairs_max, uint32_t *count);
 };
 
 struct raft_serializer {
@@ -239,7 +238,7 @@ struct raft_serializer {
 
 /* Checks that an adapter is complete and of this version; message names what is missing. */
 enum raft_error raft_serializer_check(const struct raft_serializer *serializer, char *message,
-                                      size_t message_bytes) RAFT_MUST_USE;
+                                      size_t message_bytes);
 
 const struct raft_serializer *raft_serializer_msgpack(void);
 

@@ -18,7 +18,7 @@ void raft_server_differences_init(struct raft_server *server);
 /* Call it after the node has loaded its log. Returns an error if the stored members contradict the
  * given ones, or if the node has ended earlier because a leader contradicted its log. */
 enum raft_error raft_server_differences_start(struct raft_server *server, char *message,
-                                              size_t message_bytes) RAFT_MUST_USE;
+                                              size_t message_bytes);
 /* If the app has not restored the state of a snapshot (node/digest.h), tells `raftctl check`,
  * writes the reason, and returns true. */
 bool raft_server_report_mismatch(struct raft_server *server, char *message, size_t message_bytes);

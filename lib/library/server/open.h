@@ -32,7 +32,7 @@ struct raft_server *raft_server_make(const struct raft_server_options *options,
 /* The server takes log, udp and app. After an error they are still the caller's, and message says
  * what is wrong. */
 enum raft_error raft_server_open_with(struct raft_server_parts *parts, struct raft_server **server,
-                                      char *message, size_t message_bytes) RAFT_MUST_USE;
+                                      char *message, size_t message_bytes);
 
 /* The names that error messages use for fields of raft_server_config. lib/library/embed has its
  * own. */
@@ -47,7 +47,7 @@ struct raft_server_names {
 enum raft_error raft_server_open_named(const struct raft_server_config *config,
                                        const struct raft_server_names *names,
                                        struct raft_server **server, char *message,
-                                       size_t message_bytes) RAFT_MUST_USE;
+                                       size_t message_bytes);
 
 /* As raft_node_excuse_founders(). Call it before the start. */
 void raft_server_excuse_founders(struct raft_server *server, const struct raft_config *removed);

@@ -57,7 +57,8 @@ socklen_t raft_wrapper_address(const char *name, struct sockaddr_un *address);
 bool raft_wrapper_is_own_user(int connection);
 
 /* For the wrapper: sends the settings and the transport's socket; 0 = it has none. */
-bool raft_wrapper_send_settings(int connection, const struct raft_settings *settings, int socket);
+[[nodiscard]] bool raft_wrapper_send_settings(int connection, const struct raft_settings *settings,
+                                              int socket);
 
 /* The library's end of the connection. */
 struct raft_wrapper {
@@ -75,11 +76,11 @@ struct raft_wrapper *raft_wrapper_connect(void);
 enum raft_error raft_wrapper_open_server(struct raft_wrapper *wrapper, struct raft_app *app,
                                          const struct raft_server_lines *lines,
                                          struct raft_server **server, char *message,
-                                         size_t message_bytes) RAFT_MUST_USE;
+                                         size_t message_bytes);
 
 /* Offers a line for the node's log, which the program may have printed too. False: it was not sent.
  */
-bool raft_wrapper_send_line(const struct raft_wrapper *wrapper, const char *text);
+[[nodiscard]] bool raft_wrapper_send_line(const struct raft_wrapper *wrapper, const char *text);
 
 /* Writes a line of the node's log to stderr. */
 void raft_wrapper_print_line(raft_id id, const char *text);

@@ -71,12 +71,13 @@ off_t raft_shm_note_offset(enum raft_shm_note_kind kind, uint64_t number);
 
 /* Returns false if the text is too long or cannot be written, or if the cluster's kind of node has
  * no such note. */
-bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
-                         const char *text);
+[[nodiscard]] bool raft_shm_note_write(const struct raft_shm *shm, enum raft_shm_note_kind kind,
+                                       uint64_t number, const char *text);
 /* Keeps a note that exists. Of several processes that call this at the same time, only one writes.
  * Returns false if there is still no note. */
-bool raft_shm_note_write_once(const struct raft_shm *shm, enum raft_shm_note_kind kind,
-                              uint64_t number, const char *text);
+[[nodiscard]] bool raft_shm_note_write_once(const struct raft_shm *shm,
+                                            enum raft_shm_note_kind kind, uint64_t number,
+                                            const char *text);
 /* Returns the length of the text; 0 = there is none, and the text is "". */
 size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind kind, uint64_t number,
                           char text[RAFT_SHM_NOTE_BYTES]);

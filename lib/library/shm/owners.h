@@ -41,8 +41,9 @@ struct raft_shm_claim {
 static_assert(sizeof(struct raft_shm_claim) == 40, "nodes of two releases may share a table");
 
 /* Returns false if the file cannot grow. */
-bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
-                          const struct raft_shm_port *port, const struct raft_shm_claim *claim);
+[[nodiscard]] bool raft_shm_claim_write(const struct raft_shm *shm, uint32_t slot,
+                                        const struct raft_shm_port *port,
+                                        const struct raft_shm_claim *claim);
 /* Returns a slot's claim for this protocol, number and address. */
 struct raft_shm_claim raft_shm_claim_read(const struct raft_shm *shm, uint32_t slot,
                                           const struct raft_shm_port *port);

@@ -33,7 +33,8 @@ struct raft_refused_vote {
 void raft_shm_set_vote_facts(struct raft_shm_event *event, const struct raft_vote_facts *facts);
 
 /* Returns false unless the event is a refused vote whose reason is known. */
-bool raft_shm_read_refusal(const struct raft_shm_event *event, struct raft_refused_vote *refusal);
+[[nodiscard]] bool raft_shm_read_refusal(const struct raft_shm_event *event,
+                                         struct raft_refused_vote *refusal);
 
 /* Is the candidate's log less up-to-date than the voter's, whatever the voter has refused it for?
  */

@@ -181,12 +181,12 @@ struct raft_shm_clock {
 /* Maps the table of this cluster for writing, or creates a new one if there is none since the last
  * boot. For the supervisor, which must hold its lock. */
 enum raft_error raft_shm_create(const char *path, uint64_t cluster, struct raft_shm **shm,
-                                char *message, size_t message_bytes) RAFT_MUST_USE;
+                                char *message, size_t message_bytes);
 
 /* Maps an existing table; writable for nodes and commands. RAFT_NOT_FOUND, RAFT_VERSION (another
  * ABI: message says which), RAFT_FOREIGN (another boot's), RAFT_CORRUPT. */
 enum raft_error raft_shm_open(const char *path, bool writable, struct raft_shm **shm, char *message,
-                              size_t message_bytes) RAFT_MUST_USE;
+                              size_t message_bytes);
 
 /* Creates a table in anonymous memory, for a node without supervisor and for tests. */
 struct raft_shm *raft_shm_private(uint64_t cluster);

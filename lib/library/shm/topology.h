@@ -10,7 +10,8 @@
 #include "shm/shm.h"
 
 /* Returns false if the note cannot be written. */
-bool raft_shm_topology_write(const struct raft_shm *shm, const struct raft_topology *topology);
+[[nodiscard]] bool raft_shm_topology_write(const struct raft_shm *shm,
+                                           const struct raft_topology *topology);
 
 /* Leaves *topology as it is if there is no note, or if it is being written. */
 void raft_shm_topology_read(const struct raft_shm *shm, struct raft_topology *topology);

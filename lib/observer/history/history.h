@@ -69,7 +69,7 @@ struct raft_history_operation {
 /* Reads the value that a get of a test client has returned. Such clients write numbers from 1 on,
  * and a node may return 7.0 or 7e+00 for 7. Any other value becomes RAFT_HISTORY_FOREIGN, which no
  * write explains. Returns whether the text is a number. */
-bool raft_history_read_value(const char *text, uint64_t *value);
+[[nodiscard]] bool raft_history_read_value(const char *text, uint64_t *value);
 
 /* Is it a failed cas whose answer lacks the present value? */
 bool raft_history_hides_value(const struct raft_history_operation *operation);

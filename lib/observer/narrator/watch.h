@@ -22,8 +22,7 @@ struct raft_watch {
 
 /* Maps the table of the cluster whose view this is, and skips what is recorded so far. */
 enum raft_error raft_watch_open(struct raft_watch *watch, const struct raft_paths *paths,
-                                const struct raft_view *view, char *message,
-                                size_t message_bytes) RAFT_MUST_USE;
+                                const struct raft_view *view, char *message, size_t message_bytes);
 void raft_watch_close(struct raft_watch *watch);
 
 /* Asks the nodes to record all messages for a moment, as raft_watch_open() does. Otherwise a busy

@@ -15,7 +15,7 @@
 
 /* Passes the messages to the source's handler, in the order of sending. Returns false if some may
  * be missing, because newer records have overwritten them. */
-bool raft_election_flows_read(const struct raft_timeline_election *election,
-                              const struct raft_flows_source *source);
+[[nodiscard]] bool raft_election_flows_read(const struct raft_timeline_election *election,
+                                            const struct raft_flows_source *source);
 
 #endif

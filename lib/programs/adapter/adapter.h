@@ -125,7 +125,8 @@ struct raft_json *raft_adapter_init(raft_id id, const struct raft_node_options *
                                     const char *data_dir);
 /* Sends a message of one of this node's clients, counted from 0, to the program, and frees the
  * body. Returns false if the program does not read. */
-bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client, struct raft_json **body);
+[[nodiscard]] bool raft_adapter_send(struct raft_adapter *adapter, uint32_t client,
+                                     struct raft_json **body);
 
 /* Takes a line of the program's stdout. Returns whether it is the answer to `init`. */
 bool raft_adapter_take(struct raft_adapter *adapter, struct raft_span line);

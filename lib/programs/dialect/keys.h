@@ -77,7 +77,8 @@ bool raft_program_matches(const char *patterns, const char *simple);
 /* meaning.c. Reads success or vote_granted; `given` is its list of program_fields. If that has
  * values for the key ("status:ok"), only those mean yes. Otherwise true and 1 mean yes, and false
  * and 0 mean no. So do words such as SUCCESS and FAILURE. Returns false for any other value. */
-bool raft_program_read_result(const struct raft_program_key *key, const char *given, bool *is_yes);
+[[nodiscard]] bool raft_program_read_result(const struct raft_program_key *key, const char *given,
+                                            bool *is_yes);
 
 /* -- types.c ----------------------------------------------------------------------------------- */
 

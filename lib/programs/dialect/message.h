@@ -64,7 +64,7 @@ struct raft_program_message {
 enum raft_error raft_program_read(const char *line, size_t bytes,
                                   const struct raft_program_names *names,
                                   struct raft_program_message *message, char *why,
-                                  size_t why_bytes) RAFT_MUST_USE;
+                                  size_t why_bytes);
 void raft_program_message_finish(struct raft_program_message *message);
 
 /* Sets message->meaning from message->json; it may be called again for the same message. `type` is

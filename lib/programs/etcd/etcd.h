@@ -28,7 +28,7 @@ struct raft_etcd_message {
 };
 
 /* Decodes a protocol buffer. Returns false if it is malformed or of an unknown type. */
-bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message);
+[[nodiscard]] bool raft_etcd_read(struct raft_span bytes, struct raft_etcd_message *message);
 /* Sets the nodes and the ids. reply_to -1 = it is no reply, or its request is unknown. */
 void raft_etcd_address(struct raft_etcd_message *message, raft_id from, raft_id to, int64_t id,
                        int64_t reply_to);

@@ -18,14 +18,14 @@ enum { RAFT_GRPC_BYTES_MAX = 2 << 20 }; /* of a response, both encoded and as JS
 #define RAFT_GRPC_TOO_LARGE "the response exceeds 2 MiB"
 
 /* Appends the encoding of a JSON object. The caller frees out->data, even after a failure. */
-bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
-                      struct raft_buffer *out, char *why, size_t why_bytes);
+[[nodiscard]] bool raft_grpc_encode(const struct raft_proto_type *type, struct raft_span json,
+                                    struct raft_buffer *out, char *why, size_t why_bytes);
 
 /* Appends an untrusted message as JSON without spaces, with its fields in the order of the file. An
  * absent field has its default value, unless it is a message, optional or part of a oneof. Unknown
  * fields are skipped. The caller frees out->data, even after a failure. */
-bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes,
-                      struct raft_buffer *out, char *why, size_t why_bytes);
+[[nodiscard]] bool raft_grpc_decode(const struct raft_proto_type *type, struct raft_span bytes,
+                                    struct raft_buffer *out, char *why, size_t why_bytes);
 
 /* Finds a field, or a value of an enum. nullptr: `why` lists the valid names. */
 const struct raft_proto_field *raft_grpc_find_field(const struct raft_proto_type *type,

@@ -10,8 +10,8 @@
 
 /* Loads the cluster's .proto file, or else the only one next to its program. *proto is nullptr if
  * there is none. False: the file that the user has named cannot be read. */
-bool raft_grpc_load_proto(const struct raft_spec *spec, struct raft_proto **proto, char *why,
-                          size_t why_bytes);
+[[nodiscard]] bool raft_grpc_load_proto(const struct raft_spec *spec, struct raft_proto **proto,
+                                        char *why, size_t why_bytes);
 
 /* Returns the method that a grpc step calls. nullptr: it cannot be called, and `why` has the
  * reason. proto may be nullptr. */

@@ -26,8 +26,8 @@ enum { RAFT_NETRPC_BYTES_MAX = 2 << 20 }; /* of a response, both encoded and as 
 
 /* Appends a stream with each item of a JSON list as one value. The caller frees out->data, even
  * after a failure. */
-bool raft_netrpc_encode(const struct raft_json *values, struct raft_buffer *out, char *why,
-                        size_t why_bytes);
+[[nodiscard]] bool raft_netrpc_encode(const struct raft_json *values, struct raft_buffer *out,
+                                      char *why, size_t why_bytes);
 
 /* Appends the value of a message that raft_gob_read_message() has begun, as a JSON object without
  * spaces. A value that is no struct becomes {"result":VALUE}. gob omits the fields that have their

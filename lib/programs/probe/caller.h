@@ -95,7 +95,8 @@ extern const struct raft_probe_host raft_probe_real_time;
 
 /* Compiles the steps. False: one is invalid, and `why` names it. In any case, call
  * raft_probe_caller_finish() once the host has ended all requests. */
-bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why, size_t why_bytes);
+[[nodiscard]] bool raft_probe_caller_init(struct raft_probe_caller *caller, char *why,
+                                          size_t why_bytes);
 void raft_probe_caller_finish(struct raft_probe_caller *caller);
 
 /* Sends a step. `request` brings the callback, is_write and until, and perhaps timeout_ms and

@@ -37,6 +37,6 @@ void raft_probe_session_release(struct raft_probe_session **idle,
 void raft_probe_session_end(struct raft_probe_session **session);
 
 /* Reads its stderr into error_line. Returns false if the program has closed it. */
-bool raft_probe_session_read_errors(struct raft_probe_session *session);
+[[nodiscard]] bool raft_probe_session_read_errors(struct raft_probe_session *session);
 
 #endif

@@ -31,8 +31,8 @@ struct raft_probe_state {
 
 /* Returns whether the last two responses have shown the same pair, and writes it. The state before
  * the first entry does not count. */
-bool raft_probe_read_state(const struct raft_probe_reading *reading, uint64_t life,
-                           struct raft_probe_state *state);
+[[nodiscard]] bool raft_probe_read_state(const struct raft_probe_reading *reading, uint64_t life,
+                                         struct raft_probe_state *state);
 
 enum raft_probe_match {
     RAFT_PROBE_UNRELATED, /* another index, or the same process */

@@ -35,8 +35,9 @@ struct raft_probe_rules {
 };
 
 /* False: a rule is wrong, and `why` names it. Call raft_probe_rules_finish in any case. */
-bool raft_probe_rules_init(struct raft_probe_rules *rules, const struct raft_recipe_step *step,
-                           char *why, size_t why_bytes);
+[[nodiscard]] bool raft_probe_rules_init(struct raft_probe_rules *rules,
+                                         const struct raft_recipe_step *step, char *why,
+                                         size_t why_bytes);
 void raft_probe_rules_finish(struct raft_probe_rules *rules);
 
 /* What the rule `voters` has found last. */
@@ -106,7 +107,8 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
 const char *raft_probe_read_ailment(const struct raft_probe_reading *reading);
 
 /* Returns false unless the latest request of its probe has shown the applied index. */
-bool raft_probe_read_applied(const struct raft_probe_reading *reading, raft_index *applied);
+[[nodiscard]] bool raft_probe_read_applied(const struct raft_probe_reading *reading,
+                                           raft_index *applied);
 
 /* Sets role, term, leader, commit, applied and unknown. */
 void raft_probe_conclude(const struct raft_probe_reading *reading, struct raft_node_status *status);

@@ -39,8 +39,9 @@ struct raft_foreground_end {
 
 /* Starts argv, which ends with nullptr. Signals stay blocked in this process. Without sets_filter,
  * `calls` is -1. False: nothing was started, and `why` has the reason. */
-bool raft_foreground_start(char *const *argv, bool sets_filter, struct raft_foreground *command,
-                           char *why, size_t why_bytes);
+[[nodiscard]] bool raft_foreground_start(char *const *argv, bool sets_filter,
+                                         struct raft_foreground *command, char *why,
+                                         size_t why_bytes);
 
 /* Passes the signals on that have arrived. Call it when `socket` or `signals` is readable. */
 enum raft_foreground_state raft_foreground_follow(const struct raft_foreground *command);

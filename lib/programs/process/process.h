@@ -68,7 +68,7 @@ struct raft_program_options {
 /* Starts the program. RAFT_NOT_FOUND, RAFT_PERMISSION: message names the program and what to do. */
 enum raft_error raft_program_start(const struct raft_program_options *options,
                                    struct raft_program **program, char *message,
-                                   size_t message_bytes) RAFT_MUST_USE;
+                                   size_t message_bytes);
 
 /* False: it runs in real time, by choice or because tracing was refused. */
 bool raft_program_has_clock(const struct raft_program *program);

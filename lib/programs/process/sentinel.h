@@ -17,7 +17,7 @@ struct raft_sentinel {
 };
 
 /* Call it on the main thread. The sentinel ends with this process. False: see errno. */
-bool raft_sentinel_start(struct raft_sentinel *sentinel);
+[[nodiscard]] bool raft_sentinel_start(struct raft_sentinel *sentinel);
 
 /* Adds the signals that the group has got since the last call. Each of them has also been sent to
  * this process when it returns. Adds none if the sentinel was killed. */

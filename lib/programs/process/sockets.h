@@ -73,7 +73,9 @@ bool raft_sockets_can_give(void);
 bool raft_sockets_has_port(pid_t pid);
 
 /* Read and write the memory of the program. False: see errno. */
-bool raft_sockets_read(const struct raft_sockets_call *call, uint64_t from, void *to, size_t bytes);
-bool raft_sockets_write(const struct raft_sockets_call *call, uint64_t to, uint32_t value);
+[[nodiscard]] bool raft_sockets_read(const struct raft_sockets_call *call, uint64_t from, void *to,
+                                     size_t bytes);
+[[nodiscard]] bool raft_sockets_write(const struct raft_sockets_call *call, uint64_t to,
+                                      uint32_t value);
 
 #endif

@@ -47,7 +47,8 @@ static int64_t open_port(struct raft_relay_call *call, struct raft_shm_port port
                                                : bind(call->fd, &call->name.any, call->name.bytes);
     if (result != 0) {
         int error = errno;
-        raft_shm_claim_write(options->shm, options->slot, &port, &former);
+        /* The claim above has made room for this one, or else it was not stored either. */
+        (void)raft_shm_claim_write(options->shm, options->slot, &port, &former);
         return -error;
     }
 
@@ -102,7 +103,9 @@ static int64_t make_bind(struct raft_relay_call *call)
         const struct raft_relay_options *options = &call->relay->options;
         struct raft_shm_claim claim = raft_shm_claim_read(options->shm, options->slot, port);
         claim.is_any = is_any;
-        raft_shm_claim_write(options->shm, options->slot, port, &claim);
+        if (!raft_shm_claim_write(options->shm, options->slot, port, &claim)) {
+            return -ENOMEM;
+        }
     }
     return 0;
 }

@@ -424,7 +424,7 @@ int raft_relay_open_proxy(struct raft_relay *relay, int fd, const struct raft_sh
 static void answer_offer(struct raft_gate_input *input)
 {
     struct offer *offer = (struct offer *)input;
-    raft_relay_send_note(offer->relay, &offer->note.from, offer->note, nullptr);
+    (void)raft_relay_send_note(offer->relay, &offer->note.from, offer->note, nullptr);
     free(offer);
 }
 

@@ -109,7 +109,8 @@ static int dial_program(const struct front *front, int client)
     struct raft_shm_port source = to;
     struct raft_relay_name name = {.bytes = sizeof name.ipv6};
     if (getpeername(client, &name.any, &name.bytes) == 0) {
-        raft_relay_read_name(&name, &source);
+        (void)raft_relay_read_name(&name,
+                                   &source); /* The peer of a TCP socket has an IP address. */
     }
 
     bool is_ipv4 = raft_relay_is_ipv4(&to);

@@ -31,7 +31,8 @@ bool raft_door_set_switch(int front, struct raft_shm_pass pass, const struct raf
 /* Opens the front for a socket that is bound, and does not listen yet. -1: see errno. */
 int raft_door_open_front(int fd);
 /* Lets that socket listen behind its front. False: see errno. */
-bool raft_door_listen_behind(int front, int fd, const struct raft_door_request *request);
+[[nodiscard]] bool raft_door_listen_behind(int front, int fd,
+                                           const struct raft_door_request *request);
 
 /* door_fronts.c */
 [[noreturn]] void raft_door_run(int requests, int refusals, int calls, const char *marker);

@@ -203,7 +203,8 @@ bool raft_relay_is_ipv4(const struct raft_shm_port *port);
 struct raft_shm_port raft_relay_loopback(bool is_ipv4, uint16_t protocol);
 /* Returns the address for a socket of the program that has asked for none. */
 struct in6_addr raft_relay_home(const struct raft_relay *relay, bool is_ipv4);
-bool raft_relay_read_name(const struct raft_relay_name *name, struct raft_shm_port *port);
+[[nodiscard]] bool raft_relay_read_name(const struct raft_relay_name *name,
+                                        struct raft_shm_port *port);
 /* Returns the address in the form that this socket needs. */
 struct raft_relay_name raft_relay_make_name(int fd, const struct raft_shm_port *port);
 /* Returns the address that a socket is bound to. */
@@ -264,12 +265,13 @@ void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *wa
 int raft_relay_make_listener(const struct raft_relay_call *call, const struct raft_shm_port *port);
 
 /* peers.c */
-bool raft_relay_listen(struct raft_relay *relay);
+[[nodiscard]] bool raft_relay_listen(struct raft_relay *relay);
 /* Returns a socket to the relay of this node, or -1. */
 int raft_relay_connect_peer(const struct raft_relay *relay, raft_id node);
 /* Sends a note, with two descriptors or none (nullptr). Returns false if it is lost. */
-bool raft_relay_send_note(struct raft_relay *relay, const struct raft_relay_target *to,
-                          struct raft_relay_note note, const int *fds);
+[[nodiscard]] bool raft_relay_send_note(struct raft_relay *relay,
+                                        const struct raft_relay_target *to,
+                                        struct raft_relay_note note, const int *fds);
 /* Whether the relay of this node has read enough notes, so that one more is not lost. */
 bool raft_relay_can_send(const struct raft_relay *relay, const struct raft_relay_target *to);
 void raft_relay_report_too_many(struct raft_relay *relay, raft_id peer);
@@ -285,8 +287,9 @@ void raft_relay_take_copy(struct raft_relay *relay, const struct raft_relay_note
                           struct raft_span bytes);
 
 /* Sends a note and bytes on the socket for copies. Returns false if they are lost. */
-bool raft_relay_send_bytes(struct raft_relay *relay, const struct raft_relay_target *to,
-                           struct raft_relay_note note, struct iovec bytes);
+[[nodiscard]] bool raft_relay_send_bytes(struct raft_relay *relay,
+                                         const struct raft_relay_target *to,
+                                         struct raft_relay_note note, struct iovec bytes);
 
 /* arrivals.c. Whether the receiver can make a datagram appear to come from this source. */
 bool raft_relay_can_imitate(const struct raft_shm_port *source, const struct raft_shm_port *to);

@@ -69,8 +69,9 @@ struct raft_shm_port raft_relay_own_port(int fd, uint16_t protocol)
 {
     struct raft_shm_port port = {.protocol = protocol};
     struct raft_relay_name name = {.bytes = sizeof name.ipv6};
-    getsockname(fd, &name.any, &name.bytes); /* After an error the port is 0. */
-    raft_relay_read_name(&name, &port);
+    /* After an error the port is 0. */
+    getsockname(fd, &name.any, &name.bytes);
+    (void)raft_relay_read_name(&name, &port);
     return port;
 }
 
@@ -355,7 +356,8 @@ void raft_relay_release_ports(struct raft_relay *relay, bool is_all)
             ended.pid = 0;
             ended.pass = (struct raft_shm_pass){};
         }
-        raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port, &ended);
+        /* Replacing a stored claim needs no room. */
+        (void)raft_shm_claim_write(relay->options.shm, relay->options.slot, &own->port, &ended);
 
         *at = own->next;
         free(own);

@@ -108,7 +108,7 @@ bool raft_relay_is_unguarded(uint32_t kind);
  * says why the socket for the other relays cannot be opened. Call raft_relay_close() in any case.
  */
 enum raft_error raft_relay_open(const struct raft_relay_options *options, int calls,
-                                struct raft_relay **relay) RAFT_MUST_USE;
+                                struct raft_relay **relay);
 /* Sets the gate, or removes it with what waits there (nullptr). Without one all input passes. */
 void raft_relay_set_gate(struct raft_relay *relay, struct raft_gate *gate);
 void raft_relay_close(struct raft_relay **relay); /* nullptr is fine */

@@ -179,8 +179,9 @@ struct raft_program_applied {
 /* Does the report have an index, and a command or a digest? */
 bool raft_rules_can_read_applied(const struct raft_program_message *message);
 /* Returns false if there is nothing to compare. */
-bool raft_rules_read_applied(struct raft_facts *facts, const struct raft_program_message *message,
-                             struct raft_program_applied *applied);
+[[nodiscard]] bool raft_rules_read_applied(struct raft_facts *facts,
+                                           const struct raft_program_message *message,
+                                           struct raft_program_applied *applied);
 /* Compares two reports of one index. Returns the node of the verdict; 0 = they agree. */
 raft_id raft_rules_compare_applied(const struct raft_program_applied *first,
                                    const struct raft_program_applied *second,

@@ -68,7 +68,7 @@ bool raft_gob_next_field(struct raft_reader *reader, uint64_t *field, uint64_t c
 int64_t raft_gob_read_message(struct raft_gob_stream *gob, struct raft_span bytes);
 
 /* Reads an interface up to its value, and sets the id of its type. False: it is nil. */
-bool raft_gob_read_interface(struct raft_gob_stream *gob, int64_t *id);
+[[nodiscard]] bool raft_gob_read_interface(struct raft_gob_stream *gob, int64_t *id);
 
 /* Call it before the value of a message or of an interface. */
 void raft_gob_begin_value(struct raft_gob_stream *gob, int64_t id);

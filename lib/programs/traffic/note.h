@@ -33,11 +33,11 @@ struct raft_traffic_note {
 };
 
 /* Returns false if the note is too long or cannot be written. */
-bool raft_traffic_note_write(const struct raft_shm *shm, uint32_t slot,
-                             const struct raft_traffic_note *note);
+[[nodiscard]] bool raft_traffic_note_write(const struct raft_shm *shm, uint32_t slot,
+                                           const struct raft_traffic_note *note);
 /* Returns false, and zeros, if there is none. */
-bool raft_traffic_note_read(const struct raft_shm *shm, uint32_t slot,
-                            struct raft_traffic_note *note);
+[[nodiscard]] bool raft_traffic_note_read(const struct raft_shm *shm, uint32_t slot,
+                                          struct raft_traffic_note *note);
 
 /* The nodes share their records as JSON, as a part of this note. */
 struct raft_json *raft_traffic_write_record(const struct raft_traffic_record *record);

@@ -76,7 +76,7 @@ const struct raft_proto_field *raft_proto_find_number(const struct raft_proto_ty
 
 /* Adds a summary of a message to an object: texts are cut, and the messages in a list are only
  * counted. type may be nullptr. False: the bytes are malformed. */
-bool raft_proto_decode(const struct raft_proto_type *type, struct raft_span bytes,
-                       struct raft_json *to);
+[[nodiscard]] bool raft_proto_decode(const struct raft_proto_type *type, struct raft_span bytes,
+                                     struct raft_json *to);
 
 #endif

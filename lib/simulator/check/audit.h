@@ -235,7 +235,8 @@ bool raft_audit_can_go_on(const struct raft_audit *audit, uint64_t set);
  * of them are up. The log of a voter counts as it was before its disk lost a part of it. */
 bool raft_audit_can_elect(const struct raft_audit *audit, uint64_t candidates, uint64_t voters);
 /* Returns false if the payload of a CONFIG entry is damaged. */
-bool raft_check_config_decode(const struct raft_entry *entry, struct raft_check_config *config);
+[[nodiscard]] bool raft_check_config_decode(const struct raft_entry *entry,
+                                            struct raft_check_config *config);
 
 /* check_table.c: all checkers, ended by nullptr. */
 extern const struct raft_check *const raft_check_list[];
@@ -243,6 +244,7 @@ extern const struct raft_check *const raft_check_list[];
 /* Writes the names of checkers with - for blanks, joined by commas; "none" for mask 0. */
 void raft_check_text(uint32_t mask, char *text, size_t bytes);
 /* Returns false, with a message, if there is no such checker. */
-bool raft_check_parse(const char *text, uint32_t *mask, char *message, size_t message_bytes);
+[[nodiscard]] bool raft_check_parse(const char *text, uint32_t *mask, char *message,
+                                    size_t message_bytes);
 
 #endif

@@ -151,7 +151,7 @@ struct raft_guest {
 
 /* node.c */
 extern const struct raft_node_kind raft_guest_kind;
-bool raft_guest_write(struct raft_adapter *adapter, struct raft_span line);
+[[nodiscard]] bool raft_guest_write(struct raft_adapter *adapter, struct raft_span line);
 
 /* life.c: what both kinds of node do with their process. The first three are for their tables. */
 struct raft_node *raft_guest_create_node(void *context, const struct raft_node_options *options,

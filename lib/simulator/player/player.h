@@ -125,7 +125,7 @@ void raft_player_branch(const struct raft_player *player, uint32_t number,
 void raft_player_switch(struct raft_player *player, uint32_t number);
 
 /* Writes a story that leads to this position and checks that the state there is the same. */
-bool raft_player_save(const struct raft_player *player, FILE *out);
+[[nodiscard]] bool raft_player_save(const struct raft_player *player, FILE *out);
 
 /* A node that has started, with the log that its disk has kept. */
 struct raft_player_start {

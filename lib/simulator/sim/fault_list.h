@@ -22,8 +22,8 @@ struct raft_fault_list {
 };
 
 /* A minus also leaves out the variants of a kind: -crash leaves out power. */
-bool raft_fault_list_read(const char *text, struct raft_fault_list *list, char *message,
-                          size_t message_bytes);
+[[nodiscard]] bool raft_fault_list_read(const char *text, struct raft_fault_list *list,
+                                        char *message, size_t message_bytes);
 
 /* Returns a fault that the list names, and that is in neither mask of `possible`; nullptr = none.
  */

@@ -61,15 +61,15 @@ void raft_sim_trial_judge(const struct raft_sim *sim, struct raft_sim_result *re
 void raft_sim_trial_note(const struct raft_sim_trial *trial, char *text, size_t bytes);
 /* Reads the fields from a note; returns false, with the reason in message, if the note is
  * invalid. */
-bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note, char *message,
-                          size_t message_bytes);
+[[nodiscard]] bool raft_sim_trial_parse(struct raft_sim_trial *trial, const char *note,
+                                        char *message, size_t message_bytes);
 
 /* Reads a recording and its trial from the text of a file; the caller frees the recording. Fails if
  * the text is no recording, or has another version (RAFT_VERSION). The caller prints the message
  * after the name of the file and a colon. */
 enum raft_error raft_sim_trial_read(struct raft_sim_trial *trial,
                                     struct raft_sim_recording *recording, const char *text,
-                                    char *message, size_t message_bytes) RAFT_MUST_USE;
+                                    char *message, size_t message_bytes);
 
 /* Writes the command that runs the seed of a trial. */
 void raft_sim_trial_command(const struct raft_sim_trial *trial, char *text, size_t bytes);

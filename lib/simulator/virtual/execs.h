@@ -43,7 +43,8 @@ struct raft_execs {
 };
 
 /* Creates execs->scratch in `parent`, with a copy of the folder `source`. False: see errno. */
-bool raft_execs_init(struct raft_execs *execs, const char *parent, const char *source);
+[[nodiscard]] bool raft_execs_init(struct raft_execs *execs, const char *parent,
+                                   const char *source);
 /* Frees the memory. execs->scratch stays. */
 void raft_execs_finish(struct raft_execs *execs);
 

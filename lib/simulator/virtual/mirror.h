@@ -18,7 +18,7 @@ struct raft_mirror {
 
 /* Gives `to` the folders, regular files and symbolic links of `from`, and removes all others. Files
  * that are equal stay untouched. False: errno has the reason. */
-bool raft_mirror_copy(struct raft_mirror *mirror);
+[[nodiscard]] bool raft_mirror_copy(struct raft_mirror *mirror);
 
 struct raft_mirror_state {
     uint64_t hash; /* changes when anything in the folder does */

@@ -81,8 +81,8 @@ bool raft_virtual_fail(struct raft_virtual_end *end, enum raft_virtual_cause cau
                        const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 /* in_memory: prefers /dev/shm. False: *end says why. */
-bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory,
-                              struct raft_virtual_end *end);
+[[nodiscard]] bool raft_virtual_make_folder(struct raft_virtual_folder *folder, bool in_memory,
+                                            struct raft_virtual_end *end);
 void raft_virtual_empty_folder(const char *path);
 void raft_virtual_remove_folder(struct raft_virtual_folder *folder);
 
@@ -96,17 +96,18 @@ char *raft_command_replace_text(const char *text, const char *old, const char *n
 char **raft_command_environment(char *const *from, const char *folder);
 /* Sets arguments and environment. With a folder, a word that names a file in it becomes an absolute
  * path, as for `raftctl up`. False: *end says why. */
-bool raft_command_set(struct raft_command *command, char *const *argv, char *const *environment,
-                      const char *folder, struct raft_virtual_end *end);
+[[nodiscard]] bool raft_command_set(struct raft_command *command, char *const *argv,
+                                    char *const *environment, const char *folder,
+                                    struct raft_virtual_end *end);
 void raft_command_set_files(struct raft_command *command, const struct raft_virtual_command *from);
 /* Sets command->path, or "" if there is no such file. A name without / is searched in PATH. */
 void raft_command_find_executable(struct raft_command *command);
 /* Creates the files and the working folder that a node's folder lacks. False: *end says why. */
-bool raft_command_write_files(const struct raft_command *command, const char *folder,
-                              struct raft_virtual_end *end);
+[[nodiscard]] bool raft_command_write_files(const struct raft_command *command, const char *folder,
+                                            struct raft_virtual_end *end);
 /* Creates the links of the program that a node's folder lacks. False: *end says why. */
-bool raft_virtual_make_links(const struct raft_virtual_program *program, const char *folder,
-                             struct raft_virtual_end *end);
+[[nodiscard]] bool raft_virtual_make_links(const struct raft_virtual_program *program,
+                                           const char *folder, struct raft_virtual_end *end);
 void raft_command_destroy(struct raft_command **command);
 
 /* stored.c. Returns whether a node's folder has a file that is neither empty nor exactly as this
@@ -125,8 +126,8 @@ struct raft_command *raft_wrapper_find_server(const struct raft_virtual_program 
                                               struct raft_virtual_end *end);
 
 /* script.c. Runs a server's start script for a new node. False: *end says why. */
-bool raft_script_prepare(const struct raft_virtual_program *program, struct raft_command *script,
-                         struct raft_virtual_end *end);
+[[nodiscard]] bool raft_script_prepare(const struct raft_virtual_program *program,
+                                       struct raft_command *script, struct raft_virtual_end *end);
 /* Changes a node's folder as the script would, and returns its command. nullptr: *end says why. */
 const struct raft_command *raft_script_choose(const struct raft_virtual_program *program,
                                               struct raft_command *script, const char *folder,
@@ -142,8 +143,10 @@ struct raft_template_start {
 };
 
 /* False: *end says why, and a channel may have the program's output. */
-bool raft_template_start(struct raft_template *template, const struct raft_virtual_program *program,
-                         const struct raft_template_start *start, struct raft_virtual_end *end);
+[[nodiscard]] bool raft_template_start(struct raft_template *template,
+                                       const struct raft_virtual_program *program,
+                                       const struct raft_template_start *start,
+                                       struct raft_virtual_end *end);
 void raft_template_wake(_Atomic uint32_t *counter);
 /* Waits until channel->replies differs from `replies`. False: the life has ended, *end says why. */
 bool raft_template_await(struct raft_template *template, const struct raft_virtual_program *program,

@@ -64,7 +64,8 @@ static bool try_program(struct raft_virtual_program *program, struct raft_virtua
         return false;
     }
 
-    raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
+    /* A life that cannot start has ended, and its cause is read below. */
+    (void)raft_virtual_start(cluster, 0, &(struct raft_virtual_life){.seed = 0});
     for (uint64_t limit = program->is_server ? SILENT_NS : TRY_NS;;) {
         while (raft_virtual_read(cluster, 0, &output)) {
             if (output.frame != nullptr) {

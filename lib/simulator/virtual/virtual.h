@@ -120,9 +120,9 @@ struct raft_virtual_program *raft_virtual_prepare(const struct raft_virtual_opti
 /* Adds a command to a server, and sets *number for raft_virtual_life. If command 0 is a wrapper,
  * this one is run once in real time too, up to its first use of the network; so add commands before
  * forking workers. Clusters that are open can use it. False: *end says why. */
-bool raft_virtual_add_command(struct raft_virtual_program *program,
-                              const struct raft_virtual_command *command, uint32_t *number,
-                              struct raft_virtual_end *end);
+[[nodiscard]] bool raft_virtual_add_command(struct raft_virtual_program *program,
+                                            const struct raft_virtual_command *command,
+                                            uint32_t *number, struct raft_virtual_end *end);
 void raft_virtual_release(struct raft_virtual_program **program);
 /* Clusters that are opened later see more processors, and the real /proc and /sys. Their runs may
  * not repeat. */
@@ -161,8 +161,8 @@ struct raft_virtual_life {
 
 /* Begins a life of a node (below RAFT_VIRTUAL_NODES) that is down. It is due at once. False:
  * raft_virtual_end() says why. */
-bool raft_virtual_start(struct raft_virtual *cluster, uint32_t node,
-                        const struct raft_virtual_life *life);
+[[nodiscard]] bool raft_virtual_start(struct raft_virtual *cluster, uint32_t node,
+                                      const struct raft_virtual_life *life);
 
 struct raft_virtual_turn {
     uint64_t now;     /* its clock goes forward to this time, never back */
@@ -204,8 +204,8 @@ struct raft_virtual_output {
 
 /* Takes the next line or frame of the node's last turn. False: no more. The next turn drops what is
  * unread. For a server, stdout counts as stderr. */
-bool raft_virtual_read(struct raft_virtual *cluster, uint32_t node,
-                       struct raft_virtual_output *output);
+[[nodiscard]] bool raft_virtual_read(struct raft_virtual *cluster, uint32_t node,
+                                     struct raft_virtual_output *output);
 
 /* Returns when the node needs its next turn without input; RAFT_VIRTUAL_NEVER if it is down. */
 uint64_t raft_virtual_due(const struct raft_virtual *cluster, uint32_t node);

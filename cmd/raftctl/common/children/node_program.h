@@ -9,7 +9,7 @@
 
 /* Makes the path of an installed file. `name` is relative to the directory of this program, as in
  * "raftnode" or "../share/raftctl". The file need not exist. */
-bool find_installed(const char *name, char *path, size_t bytes);
+[[nodiscard]] bool find_installed(const char *name, char *path, size_t bytes);
 
 /* Runs raftnode with argv, which ends with nullptr. It prints one JSON object per line; *lines gets
  * them as an array, which the caller frees. Returns an exit code. After an error it prints "cannot

@@ -22,7 +22,7 @@ struct starter_reply {
 /* Works like raft_supervisor_spawn(), but leaves the start to the cluster's starter, if any. */
 enum raft_error starter_spawn(const struct raft_paths *paths,
                               const struct raft_supervisor_start *start, char *message,
-                              size_t message_bytes) RAFT_MUST_USE;
+                              size_t message_bytes);
 
 /* Returns a descriptor that is readable when a request has arrived, or -1 with errno set. */
 int starter_open(const struct raft_paths *paths);

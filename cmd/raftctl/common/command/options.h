@@ -75,11 +75,12 @@ void options_add(struct options *options, const struct option_row *rows);
 
 /* Reads argv[0..argc). stop_at_argument: everything from the first argument on is left in
  * options->argv as it is. False: message says what is wrong. */
-bool options_parse(struct options *options, int argc, char *const *argv, bool stop_at_argument,
-                   char *message, size_t message_bytes);
+[[nodiscard]] bool options_parse(struct options *options, int argc, char *const *argv,
+                                 bool stop_at_argument, char *message, size_t message_bytes);
 
 /* Fills in what was not given from the environment. */
-bool options_environment(struct options *options, char *message, size_t message_bytes);
+[[nodiscard]] bool options_environment(struct options *options, char *message,
+                                       size_t message_bytes);
 
 void options_free(struct options *options);
 
@@ -93,7 +94,7 @@ uint64_t options_number(const struct options *options, const char *name, uint64_
 void options_set(struct options *options, const char *name, const char *text);
 
 /* Parses "30", "1.5s", "500ms", "2m" or "1h". unit_ms is the unit of a number without one. */
-bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms);
+[[nodiscard]] bool options_duration(const char *text, uint64_t unit_ms, uint64_t *ms);
 
 enum { ARGUMENTS_TEXT = 1024 }; /* enough to name every node several times */
 

@@ -19,7 +19,7 @@ struct followed_table {
 };
 
 enum raft_error followed_table_open(struct followed_table *table, const struct raft_paths *paths,
-                                    char *message, size_t message_bytes) RAFT_MUST_USE;
+                                    char *message, size_t message_bytes);
 void followed_table_close(struct followed_table *table);
 
 /* Is the table mapped, and still the file that the path names? */

@@ -32,8 +32,9 @@ struct failover_repeater {
 
 /* Call it while this process has one thread. The command gets `cluster` in RAFTCTL_CLUSTER. False:
  * errno has the reason. */
-bool failover_repeater_start(struct failover_repeater *repeater, const char *const *argv,
-                             const char *cluster, const struct raft_shm *shm);
+[[nodiscard]] bool failover_repeater_start(struct failover_repeater *repeater,
+                                           const char *const *argv, const char *cluster,
+                                           const struct raft_shm *shm);
 /* Adds the runs that have ended. The worker waits if this is not called for some seconds. */
 void failover_repeater_read(struct failover_repeater *repeater);
 void failover_repeater_stop(struct failover_repeater *repeater);

@@ -59,7 +59,7 @@ uint64_t failover_writer_find(struct failover_writer *writer, struct failover_sp
                               raft_id except);
 
 /* Sends a get while no thread runs, and puts the outcome into it. False: no answer. */
-bool failover_writer_read(struct failover_writer *writer, struct client_request *get,
-                          bool is_stale);
+[[nodiscard]] bool failover_writer_read(struct failover_writer *writer, struct client_request *get,
+                                        bool is_stale);
 
 #endif

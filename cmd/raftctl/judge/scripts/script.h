@@ -53,8 +53,8 @@ void script_set_number(struct script_variables *variables, const char *name, uin
 void script_variables_finish(struct script_variables *variables);
 
 /* Splits a line into words, with the values of its variables; as raft_words_split. */
-bool script_split(const char *line, const struct script_variables *variables,
-                  struct raft_words *words, char *message, size_t message_bytes);
+[[nodiscard]] bool script_split(const char *line, const struct script_variables *variables,
+                                struct raft_words *words, char *message, size_t message_bytes);
 
 /* -- lines (script.c) -- */
 
@@ -84,13 +84,13 @@ struct script {
 
 /* Parses the text of a file; the file "-" is called stdin. False: message is "FILE:LINE: what is
  * wrong". Always call script_finish(). */
-bool script_parse(const char *file, const char *text, size_t bytes, struct script *script,
-                  char *message, size_t message_bytes);
+[[nodiscard]] bool script_parse(const char *file, const char *text, size_t bytes,
+                                struct script *script, char *message, size_t message_bytes);
 void script_finish(struct script *script);
 
 /* Reads the number of a repeat line. False: message says what is wrong. */
-bool script_read_rounds(const struct raft_words *words, uint64_t *rounds, char *message,
-                        size_t message_bytes);
+[[nodiscard]] bool script_read_rounds(const struct raft_words *words, uint64_t *rounds,
+                                      char *message, size_t message_bytes);
 
 /* -- what is expected (script_expect.c) -- */
 

@@ -34,7 +34,7 @@ void sim_report_print(struct call *call, const struct raft_sim_trial *trial,
 void sim_report_add_seed(struct raft_json *json, const char *key, uint64_t seed);
 void sim_report_add_hash(struct raft_json *json, uint64_t hash);
 /* Reads the seeds "A..B". */
-bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last);
+[[nodiscard]] bool sim_parse_range(const char *text, uint64_t *first, uint64_t *last);
 
 /* Returns the exit code for a verdict. */
 int sim_report_exit(enum raft_sim_verdict verdict);
@@ -47,6 +47,6 @@ bool sim_crash_shrink(const struct raft_sim_trial *trial, struct raft_sim_record
                       const char *target);
 
 /* Writes a choice log. False: errno says why not. */
-bool sim_crash_write(const struct raft_sim_recording *recording, const char *path);
+[[nodiscard]] bool sim_crash_write(const struct raft_sim_recording *recording, const char *path);
 
 #endif

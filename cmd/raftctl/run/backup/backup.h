@@ -27,7 +27,7 @@ struct log_end {
 };
 
 /* Reads where the log in PARENT/nID ends. Returns false if it is missing, empty or damaged. */
-bool log_end_read(const char *parent, raft_id id, struct log_end *end);
+[[nodiscard]] bool log_end_read(const char *parent, raft_id id, struct log_end *end);
 
 /* Compares two logs as a voter does (section 5.4.1 of the Raft paper). If they end with the same
  * entry, a whole log counts as newer. */

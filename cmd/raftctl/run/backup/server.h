@@ -29,7 +29,7 @@ int server_run_step(const struct call *call, const struct raft_recipe_words *wor
                     const struct raft_recipe_tool *tool);
 
 /* Copies the rest of a file. False: errno has the reason. */
-bool server_copy_file(int from, int to);
+[[nodiscard]] bool server_copy_file(int from, int to);
 
 /* -- server_backup.c -- */
 

@@ -38,7 +38,8 @@ bool app_only_reads(enum app_kind app, enum app_verb verb);
 
 /* Decodes a result as one of the key-value store: an empty or missing topic is NOT_FOUND. That of a
  * bank has no value. Returns false if it is malformed. */
-bool app_decode(enum app_kind app, struct raft_span bytes, struct raft_kv_result *result);
+[[nodiscard]] bool app_decode(enum app_kind app, struct raft_span bytes,
+                              struct raft_kv_result *result);
 
 /* Returns whether the app has answered with an error, and sets *why then. A missing key or an empty
  * topic is no error of a read. */

@@ -38,7 +38,8 @@ void client_request_send(enum app_kind app, struct raft_client *client,
                          struct raft_client_answer *answer);
 
 /* Puts the outcome into the request. Returns whether it was executed. */
-bool client_request_read(struct client_request *request, const struct raft_client_answer *answer);
+[[nodiscard]] bool client_request_read(struct client_request *request,
+                                       const struct raft_client_answer *answer);
 
 /* Appends "put 101" or "cas 101 102", with the key after the verb if with_key. */
 void client_request_name(const struct raft_history_operation *operation, bool with_key, char *text,

@@ -18,7 +18,7 @@ void fault_require(const struct call *call, enum raft_fault_kind kind);
 
 /* Returns RAFT_INVALID if the cluster has disk faults, but it or this machine is unfit for them. */
 enum raft_error disk_faults_check(const struct raft_spec *spec, char *message,
-                                  size_t message_bytes) RAFT_MUST_USE;
+                                  size_t message_bytes);
 
 /* Counts all files of the nodes as synced. An error ends the program. */
 void disk_faults_drop_records(const struct call *call, const struct raft_spec *spec);

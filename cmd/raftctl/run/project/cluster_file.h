@@ -22,7 +22,7 @@ const struct raft_spec_file *cluster_file_read(const struct call *call, const ch
 
 /* Reads a project's file for the name of its cluster. Its nodes may be on any host, and it may be
  * valid only with one of the recipes of --like. Returns false if it is invalid in any case. */
-bool cluster_file_load_project(const char *path, struct raft_spec_file *file);
+[[nodiscard]] bool cluster_file_load_project(const char *path, struct raft_spec_file *file);
 
 /* Writes the name of the cluster in ./raftctl.yaml, which commands without -c use; "" if there is
  * no file or no name in it. Returns an exit code. */

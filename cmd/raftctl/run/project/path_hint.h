@@ -20,8 +20,8 @@ bool path_hint_applies(const struct call *call, const struct raft_spec *spec);
 
 /* Splits the program's command line as a cluster stores it. Call raft_words_finish() in any case.
  */
-bool path_hint_split_program(const struct call *call, const struct raft_spec *spec,
-                             struct raft_words *words);
+[[nodiscard]] bool path_hint_split_program(const struct call *call, const struct raft_spec *spec,
+                                           struct raft_words *words);
 
 /* Prints the command of the call in one line, with this value for an option. `flags` are further
  * options, each after a blank. */

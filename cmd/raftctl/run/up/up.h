@@ -115,7 +115,7 @@ bool up_differs(const struct up *up, const struct raft_spec *stored);
 
 /* Describes the cluster that up_prepare_data() would create, without its ports. False: the settings
  * are invalid. */
-bool up_fill_spec(struct up *up, struct raft_spec *spec);
+[[nodiscard]] bool up_fill_spec(struct up *up, struct raft_spec *spec);
 
 /* For --fresh: names the settings of the stored cluster that the new one would lack. */
 void up_warn_of_dropped_settings(const struct up *up);

@@ -54,7 +54,7 @@ int draft_end(const struct draft *draft);
 const struct command *draft_command(const struct draft *draft);
 
 /* False: there is no command, or an option is wrong. */
-bool draft_parse(const struct draft *draft, struct draft_parsed *parsed);
+[[nodiscard]] bool draft_parse(const struct draft *draft, struct draft_parsed *parsed);
 
 void draft_add_note(struct draft *draft, const char *note); /* nullptr is ignored */
 void draft_insert(struct draft *draft, int at, const char *word);

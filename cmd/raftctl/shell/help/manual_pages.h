@@ -48,7 +48,7 @@ FILE *manual_open_page(const struct manual_page *page, const char *directory,
                        const char *extension);
 
 /* Reads a line without its newline; false at the end. */
-bool manual_read_line(FILE *file, char line[MANUAL_LINE_BYTES]);
+[[nodiscard]] bool manual_read_line(FILE *file, char line[MANUAL_LINE_BYTES]);
 
 /* Writes the argument of `help` that opens a page. */
 void manual_write_topic(const struct manual *manual, const struct manual_page *page,
@@ -56,7 +56,7 @@ void manual_write_topic(const struct manual *manual, const struct manual_page *p
 
 /* If a line is a heading, makes *section the section that it begins. This works for Markdown and
  * for the formatted text. */
-bool manual_read_heading(const char *line, struct manual_section *section);
+[[nodiscard]] bool manual_read_heading(const char *line, struct manual_section *section);
 
 /* Converts a heading as a git host does for a link: "Go's net/rpc" becomes "gos-netrpc". */
 void manual_write_anchor(const char *heading, char anchor[MANUAL_HEADING_BYTES]);

@@ -28,7 +28,7 @@ bool manual_has_term(const struct manual_query *query, const char *stem);
 
 /* Reads the stem of the next word of Markdown that has a meaning of its own, and moves *text past
  * that word. Returns false at the end. */
-bool manual_read_stem(const char **text, char stem[MANUAL_WORD_BYTES]);
+[[nodiscard]] bool manual_read_stem(const char **text, char stem[MANUAL_WORD_BYTES]);
 
 /* Returns 1 if a stem is that of the term, less for a synonym, and 0 otherwise. */
 double manual_match_term(const struct manual_term *term, const char *stem);

@@ -63,7 +63,7 @@ struct web_stream {
 };
 
 /* Adds what has happened, and renews call->view. Returns true if it has begun a new recording. */
-bool web_stream_read(struct web_stream *stream, struct call *call);
+[[nodiscard]] bool web_stream_read(struct web_stream *stream, struct call *call);
 /* Returns the offset in `data` for a client that has so many lines already. */
 size_t web_stream_find(const struct web_stream *stream, uint64_t lines);
 void web_stream_close(struct web_stream *stream);

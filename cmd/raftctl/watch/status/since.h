@@ -11,7 +11,7 @@
 
 /* Reads "5m" (a bare number is seconds), the most recent "14:30" or "14:30:05", or "2025-01-31
  * 14:30:05". A time without a zone is local. now_us and *us are microseconds since 1970. */
-bool since_read(const char *text, int64_t now_us, int64_t *us);
+[[nodiscard]] bool since_read(const char *text, int64_t now_us, int64_t *us);
 
 /* Returns the present value of the wall clock. */
 int64_t since_now_us(void);

@@ -12,8 +12,7 @@ struct top_live;
 
 /* Maps the status table; fills the source. */
 enum raft_error top_live_open(const struct raft_paths *paths, struct top_live **live,
-                              struct top_source *source, char *message,
-                              size_t message_bytes) RAFT_MUST_USE;
+                              struct top_source *source, char *message, size_t message_bytes);
 
 /* Returns the paths of the cluster that is shown. The command `use` changes them. */
 const struct raft_paths *top_live_paths(const struct top_live *live);

@@ -31,7 +31,8 @@ void top_screen_resize(struct top_screen *screen);
 void top_screen_draw(struct top_screen *screen, const struct top_frame *frame);
 
 /* Reads input after poll(2) has reported it. False: the terminal is gone. */
-bool top_screen_read(struct top_screen *screen, uint8_t *bytes, size_t room, size_t *count);
+[[nodiscard]] bool top_screen_read(struct top_screen *screen, uint8_t *bytes, size_t room,
+                                   size_t *count);
 
 /* Ctrl-Z: restores the terminal and stops the process group until a shell continues it. False: no
  * shell could continue it, so it was not stopped. */

@@ -103,7 +103,7 @@ static inline uint64_t raft_folder_of_recovery(uint64_t founding)
 /* folders.c: whether the ids of folders have an effect on this node. */
 bool raft_node_uses_folders(const struct raft_native *node);
 /* Before and after the log is loaded. */
-enum raft_error raft_node_folders_open(struct raft_native *node) RAFT_MUST_USE;
+enum raft_error raft_node_folders_open(struct raft_native *node);
 void raft_node_folders_load(struct raft_native *node, const struct raft_event *start);
 /* Before and after each step. */
 enum raft_standing raft_node_folders_begin_step(struct raft_native *node);
@@ -114,7 +114,7 @@ void raft_node_folders_assign(struct raft_native *node, const struct raft_config
 /* Turns the new voters of a change into joining learners if their folders are not known. */
 void raft_node_folders_delay_voters(struct raft_native *node, struct raft_config *target);
 /* Writes a founding into the label. Returns false if that has failed. */
-bool raft_node_store_founding(struct raft_native *node, uint64_t founding);
+[[nodiscard]] bool raft_node_store_founding(struct raft_native *node, uint64_t founding);
 /* Reports that the leader lacks an entry that is committed on this node. */
 void raft_node_folders_contradicted(struct raft_native *node, raft_id leader, raft_index index);
 

@@ -73,6 +73,6 @@ void raft_image_put_head(struct raft_image_buffer *buffer, const struct raft_ima
 uint64_t raft_image_head_bytes(struct raft_span begin);
 
 /* Splits an image into its parts, which borrow from bytes. Returns false if it is malformed. */
-bool raft_image_read(struct raft_span bytes, struct raft_image *image);
+[[nodiscard]] bool raft_image_read(struct raft_span bytes, struct raft_image *image);
 
 #endif

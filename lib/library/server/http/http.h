@@ -322,8 +322,7 @@ struct raft_http *raft_http_create(struct raft_server *server);
 /* Counts an update that is refused as busy, for the metrics and the node's cause (shm/cause.h). */
 void raft_http_note_overload(struct raft_http *http);
 /* Starts to listen, if the options have a port. */
-enum raft_error raft_http_open(struct raft_http *http, char *message,
-                               size_t message_bytes) RAFT_MUST_USE;
+enum raft_error raft_http_open(struct raft_http *http, char *message, size_t message_bytes);
 void raft_http_free(struct raft_http **http);
 
 /* Writes the "http://HOST:PORT" at which the client of this call reaches the leader; false if the
