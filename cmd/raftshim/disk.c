@@ -11,16 +11,17 @@
  * The driver may also plan that one call fails.
  */
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <sys/stat.h>
 
 #include "disk/model.h"
 #include "shim.h"
 
-enum call_object { DESCRIPTOR, PATH, MEMORY, ALL_FILES };
+enum call_object : uint8_t { DESCRIPTOR, PATH, MEMORY, ALL_FILES };
 
 static const struct changing_call {
-    uint8_t call;     /* enum raft_file_call */
-    uint8_t object;   /* enum call_object */
+    enum raft_file_call call;
+    enum call_object object;
     uint8_t argument; /* that has the object */
     uint8_t new_name; /* the argument with a second path; 0 = none */
 } changing_calls[] = {
@@ -176,7 +177,7 @@ static long allocate_sparsely(const union shim_word *a)
     long end;
     bool keeps_size = a[1].i == FALLOC_FL_KEEP_SIZE;
     if ((a[1].i != 0 && !keeps_size) || a[2].n < 0 || a[3].n <= 0 ||
-        __builtin_add_overflow(a[2].n, a[3].n, &end) || REAL(fstat, a[0].fd, &about) < 0 ||
+        ckd_add(&end, a[2].n, a[3].n) || REAL(fstat, a[0].fd, &about) < 0 ||
         !S_ISREG(about.st_mode) || (REAL(fcntl, a[0].fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
         return NOT_OURS;
     }

@@ -473,6 +473,12 @@ bool tcp_take(const struct raft_frame *frame, const char *data)
         }
         note_socket_change(s);
         return true;
-    default: take_reset(s); return true;
+    case RAFT_FRAME_RESET: take_reset(s); return true;
+    case RAFT_FRAME_OPEN:
+    case RAFT_FRAME_DATAGRAM:
+    case RAFT_FRAME_UNREACHABLE:
+    case RAFT_FRAME_TCP_PORT:
+    case RAFT_FRAME_UDP_PORT: break;
     }
+    return false; /* It does not belong to a connection. */
 }

@@ -13,7 +13,7 @@
 enum { RAFT_DISK_CHANGE_NAME = 72 };
 
 struct raft_disk_change {
-    uint8_t call;      /* enum raft_file_call */
+    enum raft_file_call call;
     uint8_t truncates; /* it opens with O_TRUNC */
     char name[RAFT_DISK_CHANGE_NAME];
     char new_name[RAFT_DISK_CHANGE_NAME]; /* of a rename or link; else "" */

@@ -3,6 +3,7 @@
 #include "base/duration.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -49,12 +50,10 @@ bool raft_duration_read(const char *text, uint64_t unit_us, uint64_t *us)
         return false;
     }
 
-    if (whole >= UINT64_MAX / unit_us) {
+    if (ckd_mul(us, whole, unit_us) || ckd_add(us, *us, billionths * unit_us / BILLION)) {
         *us = UINT64_MAX;
         return true;
     }
-
-    *us = whole * unit_us + billionths * unit_us / BILLION;
 
     /* A time above 0 is not rounded down to 0. */
     if (*us == 0 && billionths > 0) {

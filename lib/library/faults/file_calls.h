@@ -17,7 +17,7 @@
     X(UNLINK, "unlink", "removing")                                                                \
     X(MKDIR, "mkdir", "making")
 
-enum raft_file_call {
+enum raft_file_call : uint8_t {
     RAFT_FILE_NO_CALL,
 #define X(name, word, phrase) RAFT_FILE_##name,
     RAFT_FILE_CALLS(X)

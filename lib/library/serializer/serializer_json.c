@@ -10,6 +10,7 @@
  * Example: the record [7,2,2,"aGk="] is entry 7 of term 2, a command with the bytes "hi".
  */
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -155,8 +156,8 @@ static void read_number(struct raft_reader *reader, struct output *output)
 
     while (peek(reader) >= '0' && peek(reader) <= '9' && !reader->bad) {
         uint64_t digit = raft_reader_number(reader, 1) - '0';
-        raft_reader_require(reader, number <= (UINT64_MAX - digit) / 10);
-        number = number * 10 + digit;
+        bool overflows = ckd_mul(&number, number, 10) || ckd_add(&number, number, digit);
+        raft_reader_require(reader, !overflows);
         digits++;
     }
 

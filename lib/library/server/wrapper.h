@@ -33,7 +33,7 @@ enum raft_wrapper_order {
     RAFT_WRAPPER_YIELD = 'y' /* hand over, but keep running */
 };
 
-enum raft_wrapper_event {
+enum raft_wrapper_event : uint32_t {
     RAFT_WRAPPER_STARTED = 1,
     RAFT_WRAPPER_FAILED,
     RAFT_WRAPPER_ENDED,
@@ -45,7 +45,7 @@ enum raft_wrapper_event {
 enum { RAFT_WRAPPER_CAN_YIELD = 1 };
 
 struct raft_wrapper_report {
-    uint32_t event; /* enum raft_wrapper_event */
+    enum raft_wrapper_event event;
     uint32_t code;  /* FAILED: enum raft_error; ENDED: enum raft_shm_exit */
     char text[512]; /* FAILED: the reason */
 };

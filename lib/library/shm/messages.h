@@ -14,7 +14,7 @@
 
 enum { RAFT_SHM_MESSAGES = 1024 }; /* in each ring */
 
-enum raft_shm_message_kind {
+enum raft_shm_message_kind : uint32_t {
     RAFT_SHM_RECEIVED,
     RAFT_SHM_SENT,
     RAFT_SHM_LOG,      /* change */
@@ -48,8 +48,8 @@ struct raft_shm_message {
     uint64_t number; /* of this node's messages, from 1 */
     uint64_t real;   /* raft_shm_wall(): orders the messages of all nodes */
     uint64_t time;   /* cluster time, microseconds */
-    uint32_t kind;   /* enum raft_shm_message_kind */
-    uint32_t node;   /* whose ring it is from */
+    enum raft_shm_message_kind kind;
+    uint32_t node; /* whose ring it is from */
     union {
         struct raft_message message; /* without the entries' data */
         struct raft_shm_log_change change;

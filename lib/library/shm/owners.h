@@ -15,14 +15,14 @@
 
 #include "shm/shm.h"
 
-enum raft_shm_protocol { RAFT_SHM_TCP, RAFT_SHM_UDP, RAFT_SHM_UNIX, RAFT_SHM_PROTOCOLS };
+enum raft_shm_protocol : uint16_t { RAFT_SHM_TCP, RAFT_SHM_UDP, RAFT_SHM_UNIX, RAFT_SHM_PROTOCOLS };
 
 /* An IPv4 address has the form ::ffff:a.b.c.d. For a Unix socket, ip and port are a hash of its
  * name. */
 struct raft_shm_port {
     struct in6_addr ip;
     uint16_t port;
-    uint16_t protocol; /* enum raft_shm_protocol */
+    enum raft_shm_protocol protocol;
 };
 
 /* The secret that leads a connection past the door of a port (relay/door.h). All 0 = none. */

@@ -7,6 +7,7 @@
  * Zero values are written too. Go's encoder omits them, but its decoder accepts both.
  */
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -292,12 +293,13 @@ static int64_t put_time(struct gob_encoder *encoder, struct raft_buffer *out,
 {
     const uint64_t seconds_before_1970 = UINT64_C(62135596800);
     uint64_t seconds = 0;
-    if (!read_uint(value, &seconds) || seconds > INT64_MAX - seconds_before_1970) {
+    int64_t since_year_1 = 0;
+    if (!read_uint(value, &seconds) || ckd_add(&since_year_1, seconds, seconds_before_1970)) {
         return refuse(encoder, "time requires the seconds since 1970, as an integer");
     }
 
     uint8_t bytes[15] = {1, [13] = 0xff, 0xff};
-    (void)raft_bytes_put(bytes + 1, seconds + seconds_before_1970, 8);
+    (void)raft_bytes_put(bytes + 1, (uint64_t)since_year_1, 8);
     add_bytes(out, bytes, sizeof bytes);
     return find_type(encoder, OWN_GOB, (struct raft_buffer){0});
 }

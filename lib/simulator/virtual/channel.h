@@ -79,9 +79,9 @@ struct raft_channel {
     /* The reply. */
     _Atomic uint32_t replies;
     _Atomic int32_t pid; /* of the process that works */
-    uint32_t cause;      /* enum raft_virtual_cause */
-    int32_t number;      /* as in struct raft_virtual_end */
-    int64_t due;         /* when the life needs its next turn */
+    enum raft_virtual_cause cause;
+    int32_t number; /* as in struct raft_virtual_end */
+    int64_t due;    /* when the life needs its next turn */
     int64_t output_bytes;
     struct raft_disk_moment moment;
     struct raft_disk_change failed; /* in this turn; no call = none */

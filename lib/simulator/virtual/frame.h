@@ -32,7 +32,7 @@ enum {
 /* The ids of connections that nodes open begin here. The driver numbers its own from 1. */
 #define RAFT_FRAME_FIRST_CONNECTION (UINT64_C(1) << 56)
 
-enum raft_frame_kind {
+enum raft_frame_kind : uint32_t {
     RAFT_FRAME_OPEN = 1,
     RAFT_FRAME_ACCEPT,
     RAFT_FRAME_DATA,
@@ -65,9 +65,9 @@ struct raft_frame {
     uint64_t connection;            /* chosen by the opener, unique in a run; 0 without TCP */
     struct raft_frame_address from; /* Each frame of a connection has both addresses. */
     struct raft_frame_address to;
-    uint32_t bytes;        /* of DATA (at least 1) or a DATAGRAM; else 0 */
-    uint32_t window;       /* of OPEN, ACCEPT and WINDOW; else 0 */
-    uint32_t kind;         /* enum raft_frame_kind */
+    uint32_t bytes;  /* of DATA (at least 1) or a DATAGRAM; else 0 */
+    uint32_t window; /* of OPEN, ACCEPT and WINDOW; else 0 */
+    enum raft_frame_kind kind;
     uint16_t is_of_opener; /* TCP: 1 if the opener sends it. A node can connect to itself. */
     /* DATAGRAM: 1 if its socket is connected, and so notices UNREACHABLE. OPEN: the driver sets it
      * if accept() must wait for the opener's next frame, which ends the handshake. */

@@ -48,7 +48,7 @@ struct raft_virtual_templates {
 
 /* The disk errors of a node. */
 struct raft_virtual_errors {
-    uint8_t call; /* the planned one: enum raft_file_call */
+    enum raft_file_call call; /* the planned one */
     uint64_t skip;
     struct raft_disk_change failed; /* in its last turn; no call = none */
     bool has_occurred;              /* in its last life */

@@ -39,7 +39,7 @@
     "the program needs files in /proc or /sys, or more processors than it sees in virtual time"
 enum { RAFT_VIRTUAL_NODES = 64, RAFT_VIRTUAL_TEXT = 1024 };
 
-enum raft_virtual_cause {
+enum raft_virtual_cause : uint32_t {
     RAFT_VIRTUAL_ALIVE,
     /* The program has ended by itself. */
     RAFT_VIRTUAL_EXITED,   /* number: its exit code */

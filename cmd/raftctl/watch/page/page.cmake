@@ -32,12 +32,13 @@ function(page_read result)
     set(${result} "${all}" PARENT_SCOPE)
 endfunction()
 
-# page_array(NAME TEXT): writes the text as an array NAME into page/NAME.h.
-function(page_array name text)
-    string(HEX "${text}" bytes)
-    string(REGEX REPLACE "(..)" "0x\\1," bytes "${bytes}")
-    string(REGEX REPLACE "(................................................................................)" "\\1\n" bytes "${bytes}")
-    file(CONFIGURE OUTPUT page/${name}.h @ONLY CONTENT "static const unsigned char ${name}[] = {\n@bytes@0};\n")
+# page_embed(NAME FILE TEXT): writes page/FILE, and page/NAME.h, which embeds it as the array NAME. That header contains
+# a hash, because ccache does not notice that an embedded file has changed.
+function(page_embed name file text)
+    string(SHA256 hash "${text}")
+    file(CONFIGURE OUTPUT page/${file} @ONLY CONTENT "@text@")
+    file(CONFIGURE OUTPUT page/${name}.h @ONLY CONTENT
+        "static const unsigned char @name@[] = {\n#embed \"@file@\"\n, 0}; /* @hash@ */\n")
 endfunction()
 
 # page_make(NAME POLICY FILE..): POLICY is added to the Content-Security-Policy.
@@ -57,13 +58,12 @@ function(page_make name policy)
     string(REPLACE "@PARTS@" "${parts}" page "${page}")
     string(REPLACE "@STYLE@" "${style}" page "${page}")
     string(REPLACE "@SCRIPT@" "${script}" page "${page}")
-    file(WRITE ${PROJECT_BINARY_DIR}/page/${name}.html "${page}")
-    page_array(${name}_page "${page}")
+    page_embed(${name}_page ${name}.html "${page}")
 endfunction()
 
 # For pages that C code writes.
 page_read(common_style common.css)
-page_array(common_style "${common_style}")
+page_embed(common_style common.css "${common_style}")
 
 set(player common.css player.css recording.js busy_logs.js picture.js player.js)
 page_make(report "" ${player} report.html report.css live_steps.js report_commits.js report_incidents.js

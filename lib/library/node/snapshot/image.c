@@ -5,6 +5,7 @@
  */
 #include "node/snapshot/image.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -146,8 +147,9 @@ uint64_t raft_image_head_bytes(struct raft_span begin)
 
     uint64_t sessions = raft_reader_number(&reader, 8);
     size_t sessions_offset = begin.bytes - reader.left;
-    bool is_malformed = reader.bad || sessions > UINT64_MAX - sessions_offset;
-    return is_malformed ? 0 : sessions_offset + sessions;
+    uint64_t end = 0;
+    bool is_malformed = reader.bad || ckd_add(&end, sessions_offset, sessions);
+    return is_malformed ? 0 : end;
 }
 
 bool raft_image_read(struct raft_span bytes, struct raft_image *image)
