@@ -133,25 +133,6 @@ static bool is_shared_with_original(const struct raft_paths *paths, const char *
     return stat(path, &status) == 0 && status.st_nlink > 1 && raft_data_is_copy(paths, original);
 }
 
-/* True if a supervisor holds the lock, but /proc shows no process: it is in another container. */
-bool raft_running_is_hidden(const struct raft_paths *paths)
-{
-    char path[PATH_MAX];
-    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
-    raft_paths_lock(paths, path, sizeof path);
-
-    /* Opened for writing, so that closing it wakes await_unlock(). */
-    if (!is_locked(path, O_RDWR) || raft_processes_find(paths, list) != 0) {
-        return false;
-    }
-
-    /* A command that deletes or restores the data holds the lock too, but only a supervisor has a
-     * record. That is read last, because the supervisor may just have ended. */
-    char record[PATH_MAX];
-    snprintf(record, sizeof record, "%.*s/running", PATH_MAX - 16, paths->data);
-    return access(record, F_OK) == 0 && !is_shared_with_original(paths, path);
-}
-
 static void discard_events(int inotify)
 {
     char events[1024];
@@ -159,7 +140,7 @@ static void discard_events(int inotify)
     }
 }
 
-/* Does a node still hold this lock after END_MS? A killed node needs time to end. */
+/* Does a process still hold this lock after END_MS? A killed one needs time to end. */
 static bool is_locked_after_wait(const char *path)
 {
     struct pollfd watched = {.fd = inotify_init1(IN_CLOEXEC | IN_NONBLOCK), .events = POLLIN};
@@ -175,6 +156,41 @@ static bool is_locked_after_wait(const char *path)
 
     raft_file_close(&watched.fd);
     return is_taken;
+}
+
+/* A process that is ending loses its command line before its locks, but keeps its pid. */
+static bool is_supervisor_visible(const struct raft_paths *paths)
+{
+    struct raft_running running;
+    char state;
+    uint64_t start_ticks;
+    return read_record(paths, &running) &&
+           raft_process_read_state(running.pid, &state, &start_ticks) &&
+           start_ticks == running.start_ticks;
+}
+
+/* True if a supervisor holds the lock, but /proc shows no process: it is in another container. */
+bool raft_running_is_hidden(const struct raft_paths *paths)
+{
+    char path[PATH_MAX];
+    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
+    raft_paths_lock(paths, path, sizeof path);
+
+    /* Opened for writing, so that closing it wakes await_unlock(). */
+    if (!is_locked(path, O_RDWR) || raft_processes_find(paths, list) != 0) {
+        return false;
+    }
+
+    /* A command that deletes or restores the data holds the lock too, but only a supervisor has a
+     * record. That is read after the lock, because the supervisor may just have ended. */
+    char record[PATH_MAX];
+    snprintf(record, sizeof record, "%.*s/running", PATH_MAX - 16, paths->data);
+    if (access(record, F_OK) != 0 || is_shared_with_original(paths, path)) {
+        return false;
+    }
+
+    /* A killed supervisor leaves its record, and a child that it has just forked has the lock. */
+    return !is_supervisor_visible(paths) && is_locked_after_wait(path);
 }
 
 /* Does /proc show a node? Supervisors have the id 0 and come first in the list. */

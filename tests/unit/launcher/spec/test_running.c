@@ -260,6 +260,14 @@ static void a_lock_shows_a_supervisor_that_proc_does_not(void **state)
     shell("touch data/demo/running");
     assert_true(raft_running_is_hidden(&paths));
 
+    /* Like this process, a supervisor that is being killed has the lock, but no such command. */
+    char letter;
+    struct raft_running ending = {.run = "/", .sockets = "/", .pid = (uint32_t)getpid()};
+    assert_true(raft_process_read_state(getpid(), &letter, &ending.start_ticks));
+    assert_int_equal(raft_running_write(&paths, &ending, message, sizeof message), RAFT_OK);
+    assert_false(raft_running_is_hidden(&paths));
+    shell(": > data/demo/running");
+
     shell("rm -r data/other && cp -al data/demo data/other");
     assert_false(raft_running_is_hidden(&other));
     assert_int_equal(raft_running_exclude(&other, &second, message, sizeof message), RAFT_OK);
