@@ -12,19 +12,7 @@
 #include "relay/door.h"
 #include "spec/paths.h"
 
-bool access_needs_door(void)
-{
-    char why[RAFT_SHM_DETAIL];
-    if (!raft_recipe_admits_only_owner(&probes.recipe, &server.parts->spec)) {
-        return false;
-    }
-
-    bool works = raft_door_test(why, sizeof why);
-    if (!works) {
-        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_PORTS_OPEN}, why);
-    }
-    return works;
-}
+static char failure[RAFT_SHM_TEXT]; /* why the program must end; "" = it need not */
 
 static void show_pass(int fd, const struct sockaddr *address, size_t bytes)
 {
@@ -53,7 +41,14 @@ enum raft_error access_open(int calls, char *message, size_t message_bytes)
     return RAFT_OK;
 }
 
-bool access_poll(void)
+void access_fail(const char *why)
+{
+    if (failure[0] == '\0') {
+        raft_text_format(failure, sizeof failure, "%s", why);
+    }
+}
+
+const char *access_poll(void)
 {
     struct raft_door_refusal refusal;
     enum raft_door_news news = RAFT_DOOR_QUIET;
@@ -61,5 +56,9 @@ bool access_poll(void)
            (news = raft_door_next(server.door, &refusal)) == RAFT_DOOR_REFUSED) {
         server_tell_change((struct raft_shm_event){.data.change = refusal.change}, refusal.text);
     }
-    return news != RAFT_DOOR_ENDED;
+
+    if (news == RAFT_DOOR_ENDED) {
+        access_fail(refusal.text);
+    }
+    return failure[0] != '\0' ? failure : nullptr;
 }

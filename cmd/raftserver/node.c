@@ -132,6 +132,13 @@ bool server_read_output(char *why, size_t why_bytes)
     bool has_ended = raft_program_has_ended(adapter.lines.program, &code, &signal);
     (void)lines_fill(&adapter.lines);
 
+    /* The door is asked last, because it may have caused that end. */
+    const char *failure = access_poll();
+    if (failure != nullptr) {
+        (void)snprintf(why, why_bytes, "%s", failure);
+        return true;
+    }
+
     server.is_removed = has_ended && signal == 0 &&
                         (voters_was_removed(adapter_errors()) || (code == 0 && voters_has_left()));
     if (server.is_removed) {
@@ -266,11 +273,6 @@ static void poll_parts(struct raft_node *node)
     bool has_work = server.relay == nullptr ||
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
-
-    if (has_work && !access_poll()) {
-        adapter_publish_end(RAFT_SHM_EXIT_PROGRAM, "the process that guards its ports has ended");
-        adapter_end(RAFT_SHM_EXIT_PROGRAM);
-    }
 
     if (has_work && adapter.lines.program != nullptr && server_read_output(text, sizeof text)) {
         if (!is_terminated) {

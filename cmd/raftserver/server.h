@@ -36,18 +36,18 @@ const char *server_folder(void);
  * print it, also after a restart of the node. */
 void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const char *text);
 
-/* access.c: whether the server gets a door. Says so if a required one cannot work here. */
-bool access_needs_door(void);
-/* Opens server.door. calls: as for raft_door_open(). */
+/* access.c: opens server.door. calls: as for raft_door_open(). */
 enum raft_error access_open(int calls, char *message, size_t message_bytes);
-/* Writes the events for its refusals. Returns false if its process has ended. */
-bool access_poll(void);
+/* Notes that the door cannot guard the program. */
+void access_fail(const char *why);
+/* Writes the events for the door's refusals. Returns why the program must end, or nullptr. */
+const char *access_poll(void);
 
 /* node.c: writes the event as one of this node, with the type CLUSTER. */
 void server_tell_change(struct raft_shm_event event, const char *text);
 /* While no loop runs: waits for the program or the relay (-1 = no limit), and runs the relay. */
 void server_wait(int ms);
-/* Logs what the program has printed. Returns whether it has ended; `why` then says how. */
+/* Logs what the program has printed. Returns whether it has ended or must end; `why` says how. */
 [[nodiscard]] bool server_read_output(char *why, size_t why_bytes);
 /* Waits until a frozen program has processed its input. Has no effect on one that runs. */
 void server_rest(void);

@@ -70,8 +70,7 @@ void server_note_missed(enum raft_note_obstacle obstacle, int relay_kind, const 
 static void report_missed(uint32_t kind, const char *text)
 {
     if (raft_relay_is_unguarded(kind)) {
-        server_tell_change((struct raft_shm_event){.data.change = RAFT_SHM_CHANGE_PORTS_OPEN},
-                           text);
+        access_fail(text);
         return;
     }
 
@@ -206,9 +205,12 @@ static enum raft_error launch_watched(struct launch *launch)
 {
     struct parts *parts = launch->parts;
     char why[RAFT_SHM_DETAIL];
-    bool has_door = access_needs_door();
-    bool has_relay = !has_door || raft_sockets_test(why, sizeof why);
+    bool has_door = raft_recipe_admits_only_owner(&probes.recipe, &parts->spec);
+    if (has_door && !raft_door_test(parts->message, sizeof parts->message)) {
+        return RAFT_LIMIT;
+    }
 
+    bool has_relay = !has_door || raft_sockets_test(why, sizeof why);
     int calls = has_door
                     ? raft_sockets_watch_guarded(launch_program, launch, has_relay, why, sizeof why)
                     : raft_sockets_watch(launch_program, launch, why, sizeof why);

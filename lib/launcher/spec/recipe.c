@@ -439,7 +439,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
     }
 
     if (error == RAFT_OK && !fields.failed && raft_tree_find(root, "owner_only") == nullptr) {
-        recipe->owner_only = !spec->is_embedded && raft_recipe_was_bundled(recipe);
+        recipe->owner_only = !spec->is_embedded && recipe->package[0] != '\0';
     }
 
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;

@@ -225,9 +225,6 @@ static inline bool raft_recipe_admits_only_owner(const struct raft_recipe *recip
     return recipe->owner_only && !spec->http_open;
 }
 
-/* Whether a recipe without the key owner_only is one that an earlier release has installed. */
-bool raft_recipe_was_bundled(const struct raft_recipe *recipe);
-
 /* Writes {gossip_key} into the shared folder, unless it is there. False: errno and `path`. */
 [[nodiscard]] bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX]);
 

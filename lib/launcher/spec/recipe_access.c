@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* What keeps other users away from the servers of a recipe: the default of owner_only, and the key
- * for gossip over UDP. */
+/* The key that keeps other users away from the gossip of a recipe's servers over UDP. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,31 +9,6 @@
 #include "base/text.h"
 #include "serializer/base64.h"
 #include "spec/recipe.h"
-
-/* A cluster does not store the name of its recipe, but only these recipes have these hints. */
-bool raft_recipe_was_bundled(const struct raft_recipe *recipe)
-{
-    static const char *const packages[] = {
-        "apt-get install etcd-server etcd-client",
-        "apt-get install nats-server",
-        "apt-get install zookeeper",
-        "micromamba create -n consul -c conda-forge consul && micromamba activate consul",
-        ("micromamba create -n mongodb -c conda-forge mongodb pymongo && micromamba activate "
-         "mongodb"),
-        "micromamba create -n nomad -c conda-forge nomad && micromamba activate nomad",
-        ("micromamba create -n rabbitmq -c conda-forge rabbitmq-server && micromamba activate "
-         "rabbitmq"),
-        "micromamba create -n vault -c conda-forge vault && micromamba activate vault",
-        "micromamba install -c conda-forge consul",
-        "micromamba install -c conda-forge vault"};
-
-    for (size_t i = 0; i < sizeof packages / sizeof packages[0]; i++) {
-        if (strcmp(recipe->package, packages[i]) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 bool raft_recipe_make_gossip_key(const char *node_folder, char path[PATH_MAX])
 {

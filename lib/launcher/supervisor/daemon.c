@@ -12,7 +12,20 @@
 #include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 
-/* Reads the readiness line of a new supervisor: "ok", "busy TEXT" or "error TEXT". */
+void raft_supervisor_tell_spawner(int ready_fd, enum raft_error error, const char *message)
+{
+    if (error == RAFT_OK) {
+        dprintf(ready_fd, "ok\n");
+    } else if (error == RAFT_BUSY) {
+        dprintf(ready_fd, "busy %s\n", message);
+    } else if (error == RAFT_INVALID) {
+        dprintf(ready_fd, "refused %s\n", message);
+    } else {
+        dprintf(ready_fd, "error %s\n", message);
+    }
+}
+
+/* Reads the readiness line of a new supervisor. */
 static enum raft_error read_ready_line(int fd, char *message, size_t message_bytes)
 {
     char line[1024];
@@ -23,6 +36,9 @@ static enum raft_error read_ready_line(int fd, char *message, size_t message_byt
     }
     if (strncmp(line, "busy ", 5) == 0) {
         return raft_text_fail(message, message_bytes, RAFT_BUSY, "%s", line + 5);
+    }
+    if (strncmp(line, "refused ", 8) == 0) {
+        return raft_text_fail(message, message_bytes, RAFT_INVALID, "%s", line + 8);
     }
     return raft_text_fail(message, message_bytes, RAFT_IO, "%s",
                           strncmp(line, "error ", 6) == 0 ? line + 6

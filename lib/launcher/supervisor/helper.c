@@ -38,11 +38,10 @@ static void report(struct raft_supervisor *supervisor, const char *text)
     raft_supervisor_report(supervisor, &event, "%s", text);
 }
 
-/* Reports the refusals of the helper's door. Returns false if the door has ended. */
-static bool poll_door(struct raft_supervisor *supervisor)
+/* Reports the refusals of the helper's door. False: the helper must end, and `text` says why. */
+static bool poll_door(struct raft_supervisor *supervisor, char text[RAFT_SHM_TEXT])
 {
     enum raft_shm_change change;
-    char text[RAFT_SHM_TEXT];
     enum raft_helper_news news;
     while ((news = supervisor->options->runner->poll_door(&change, text)) == RAFT_HELPER_REFUSED) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER, .data.change = change};
@@ -51,26 +50,25 @@ static bool poll_door(struct raft_supervisor *supervisor)
     return news != RAFT_HELPER_DOOR_ENDED;
 }
 
-/* Returns false if the helper still runs. Otherwise frees it, and writes how it has ended. */
-static bool reap(struct raft_supervisor *supervisor, char *text, size_t bytes)
+/* Returns false if the helper still runs. Otherwise frees it, and writes how it has ended. `remark`
+ * follows an end that the door has not caused. */
+static bool reap(struct raft_supervisor *supervisor, const char *remark, char *text, size_t bytes)
 {
-    /* Without its door, the helper's ports would answer no one. */
-    if (!poll_door(supervisor)) {
-        raft_text_format(text, bytes, "lost the process that guards its ports");
-        raft_helper_end(supervisor);
-        return true;
-    }
-
     int code;
     int signal;
-    if (!supervisor->options->runner->has_ended(supervisor->helper.program, &code, &signal)) {
-        return false;
-    }
+    char why[RAFT_SHM_TEXT];
+    bool has_ended =
+        supervisor->options->runner->has_ended(supervisor->helper.program, &code, &signal);
 
-    if (signal != 0) {
-        raft_text_format(text, bytes, "was killed by signal %d", signal);
+    /* The door is asked last, because it may have caused that end. */
+    if (!poll_door(supervisor, why)) {
+        raft_text_format(text, bytes, "was stopped: %s", why);
+    } else if (!has_ended) {
+        return false;
+    } else if (signal != 0) {
+        raft_text_format(text, bytes, "was killed by signal %d%s", signal, remark);
     } else {
-        raft_text_format(text, bytes, "exited with code %d", code);
+        raft_text_format(text, bytes, "exited with code %d%s", code, remark);
     }
 
     raft_helper_end(supervisor);
@@ -79,8 +77,8 @@ static bool reap(struct raft_supervisor *supervisor, char *text, size_t bytes)
 
 static void notice_end(struct raft_supervisor *supervisor)
 {
-    char how[64];
-    if (!reap(supervisor, how, sizeof how)) {
+    char how[2 * RAFT_SHM_TEXT];
+    if (!reap(supervisor, "", how, sizeof how)) {
         return;
     }
 
@@ -274,13 +272,13 @@ static void start_if_port_is_free(struct raft_supervisor *supervisor, uint64_t n
 static void check_start(struct raft_supervisor *supervisor, uint64_t now)
 {
     struct raft_helper *helper = &supervisor->helper;
-    char how[64];
+    char how[2 * RAFT_SHM_TEXT];
     char path[PATH_MAX];
     find_log(supervisor, path);
 
-    if (reap(supervisor, how, sizeof how)) {
-        raft_text_format(helper->failure, sizeof helper->failure,
-                         "the recipe's helper %s, but must keep running (see %s)", how, path);
+    if (reap(supervisor, ", but must keep running", how, sizeof how)) {
+        raft_text_format(helper->failure, sizeof helper->failure, "the recipe's helper %s (see %s)",
+                         how, path);
         fail_start(supervisor);
         return;
     }

@@ -50,14 +50,15 @@ struct raft_helper_runner {
     bool (*has_ended)(const struct raft_program *program, int *code, int *signal);
     void (*end)(struct raft_program **program);
     int (*door_fd)(void); /* -1 = the helper has no door */
-    /* Sets both arguments if the door has refused a connection. */
+    /* Sets both arguments unless the door is quiet. */
     enum raft_helper_news (*poll_door)(enum raft_shm_change *change, char text[RAFT_SHM_TEXT]);
 };
 
 struct raft_supervisor_options {
     const struct raft_paths *paths;
     const char *raftnode; /* path of the node program */
-    /* Gets one line at the start: "ok\n", "busy text\n" or "error text\n". -1 = none. */
+    /* Gets one line at the start: "ok\n", "busy text\n", "refused text\n" or "error text\n".
+     * -1 = none. */
     int ready_fd;
     uint32_t sockets_count;  /* so many descriptors after RAFT_SPAWN_READY_FD are nodes' sockets */
     bool start_all;          /* desired = up for every node (the verb `up`); else only adopt */
@@ -81,10 +82,12 @@ struct raft_supervisor_start {
 
 /* Starts a supervisor as a daemon in a session of its own, with supervisor.log as its output, and
  * waits until it is ready. raftctl nullptr = this program. RAFT_BUSY: there is a supervisor
- * already.
- */
+ * already. RAFT_INVALID: it has refused to start the nodes. */
 enum raft_error raft_supervisor_spawn(const struct raft_paths *paths, const char *raftctl,
                                       const struct raft_supervisor_start *start, char *message,
                                       size_t message_bytes);
+
+/* For a supervisor that will not run: makes raft_supervisor_spawn() return this result. */
+void raft_supervisor_tell_spawner(int ready_fd, enum raft_error error, const char *message);
 
 #endif

@@ -212,17 +212,32 @@ int raft_sockets_give(int calls, const struct raft_sockets_call *call, int fd, b
     return ioctl(calls, SECCOMP_IOCTL_NOTIF_ADDFD, &request);
 }
 
-bool raft_sockets_can_give(void)
+/* The work of the thread of raft_sockets_try_giving(). */
+static void *try_giving(void *result)
 {
-    char why[256];
-    int calls = raft_sockets_watch_guarded(nullptr, nullptr, false, why, sizeof why);
+    int calls = set_filter(&(struct job){.has_door = true, .lacks_relay = true});
+    int *error = result;
+    if (calls < 0) {
+        *error = errno == EBUSY ? EBUSY : ENOSYS;
+        return nullptr;
+    }
 
     /* No call is stopped: ENOENT shows that the kernel knows the request. */
-    bool can_give = calls >= 0 &&
-                    raft_sockets_give(calls, &(struct raft_sockets_call){}, calls, true) < 0 &&
-                    errno == ENOENT;
-    raft_file_close(&calls);
-    return can_give;
+    bool is_known =
+        raft_sockets_give(calls, &(struct raft_sockets_call){}, calls, true) < 0 && errno == ENOENT;
+    *error = is_known ? 0 : ENOTSUP;
+    close(calls);
+    return nullptr;
+}
+
+int raft_sockets_try_giving(void)
+{
+    pthread_t thread;
+    int error = EAGAIN;
+    if (pthread_create(&thread, nullptr, try_giving, &error) == 0) {
+        pthread_join(thread, nullptr);
+    }
+    return error;
 }
 
 bool raft_sockets_test(char *why, size_t why_bytes)

@@ -65,8 +65,10 @@ int raft_sockets_copy(const struct raft_sockets_call *call);
 
 /* Adds a copy of `fd` to the process of a stopped call. Returns its number there; -1: see errno. */
 int raft_sockets_give(int calls, const struct raft_sockets_call *call, int fd, bool closes_at_exec);
-/* Tries whether that works here. It needs Linux 5.9. */
-bool raft_sockets_can_give(void);
+/* Tries whether that works here. Returns 0, or the obstacle: EBUSY = this process already has a
+ * filter that notifies, ENOSYS = it cannot set one, ENOTSUP = Linux is older than 5.9, EAGAIN = it
+ * cannot start a thread. */
+int raft_sockets_try_giving(void);
 
 /* Returns whether a process listens on a TCP port, or has a UDP port that is not connected. Returns
  * false without the permission to trace it. */

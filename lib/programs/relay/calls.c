@@ -89,13 +89,11 @@ static int64_t make_bind(struct raft_relay_call *call)
     if (port->port != 0) { /* A restart must not wait for old connections in TIME_WAIT. */
         setsockopt(call->fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
     }
-    if (port->port != 0 &&
-        call->relay->options.door != nullptr) { /* Its front may still be there. */
-        setsockopt(call->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
+    int error = raft_relay_bind_program(call);
+    if (error != 0) {
+        return error;
     }
-    if (bind(call->fd, &call->name.any, call->name.bytes) != 0) {
-        return -errno;
-    }
+
     *port = raft_relay_own_port(call->fd, port->protocol);
     if (port->protocol == RAFT_SHM_UDP) {
         raft_relay_claim(call->relay, port, is_any);
@@ -467,6 +465,7 @@ static int64_t handle_unreadable(struct raft_relay_call *call)
                       strerror(errno));
     if (call->made.number == SYS_listen && call->relay->options.door != nullptr) {
         raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_UNREADABLE);
+        return -EPERM;
     }
     return RAFT_SOCKETS_PASS;
 }
@@ -478,6 +477,7 @@ static int64_t make_call(struct raft_relay_call *call)
                           "faults miss the traffic of its 32-bit program");
         if (call->relay->options.door != nullptr) {
             raft_relay_report(call->relay, RAFT_RELAY_UNGUARDED, RAFT_DOOR_32_BIT);
+            return -EPERM;
         }
         return RAFT_SOCKETS_PASS;
     }

@@ -74,8 +74,17 @@ static const char *find_obstacle(void)
         return "all users have the same id in this user namespace";
     }
 
-    if (!raft_sockets_can_give()) {
-        return "seccomp is in use (by raftctl test or exec), missing, or before Linux 5.9";
+    switch (raft_sockets_try_giving()) {
+    case 0:
+        break;
+    case EBUSY:
+        return "another program already intercepts the system calls of this shell with seccomp";
+    case ENOTSUP:
+        return "that requires Linux 5.9 or later";
+    case EAGAIN:
+        return "no thread can be started (see ulimit -u)";
+    default:
+        return "that requires seccomp filters, on x86-64 or arm64";
     }
 
     return can_switch() ? nullptr : "SO_REUSEPORT filters or IP options do not work here";
@@ -85,7 +94,10 @@ bool raft_door_test(char *why, size_t why_bytes)
 {
     const char *obstacle = find_obstacle();
     if (obstacle != nullptr) {
-        raft_text_format(why, why_bytes, "the servers' ports are open to every user: %s", obstacle);
+        raft_text_format(why, why_bytes,
+                         "cannot close the servers' ports to other users: %s; to leave them "
+                         "open, " RAFT_DOOR_WAY_OUT " (for a whole suite)",
+                         obstacle);
     }
     return obstacle == nullptr;
 }
@@ -204,5 +216,10 @@ enum raft_door_news raft_door_next(const struct raft_door *door, struct raft_doo
     if (got < 0) {
         return RAFT_DOOR_QUIET;
     }
-    return got > 0 ? RAFT_DOOR_REFUSED : RAFT_DOOR_ENDED;
+
+    if (got == 0) {
+        *refusal = (struct raft_door_refusal){
+            .is_fatal = true, .text = "the process that guards its ports has ended"};
+    }
+    return refusal->is_fatal ? RAFT_DOOR_ENDED : RAFT_DOOR_REFUSED;
 }

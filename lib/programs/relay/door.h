@@ -14,7 +14,8 @@
  * of each front, so the port stays closed to others even if the door is killed first.
  *
  * door.c is the parent's side, door_fronts.c the child's loop, and door_streams.c copies the bytes.
- * door_calls.c takes the socket calls of a program that has no relay.
+ * door_calls.c takes the socket calls of a program that has no relay, and door_helper.c runs the
+ * helper of a recipe behind a door.
  */
 #ifndef RAFT_RELAY_DOOR_H
 #define RAFT_RELAY_DOOR_H
@@ -26,18 +27,21 @@
 struct raft_door;
 
 struct raft_door_refusal {
-    /* OTHER_USER, UNKNOWN_USER, or PORTS_OPEN if the door cannot guard a port. */
-    enum raft_shm_change change;
+    enum raft_shm_change change; /* OTHER_USER, UNKNOWN_USER, or 0 if the door lacks descriptors */
+    bool is_fatal;               /* the door cannot guard the program, which must therefore end */
     char text[RAFT_SHM_TEXT];
 };
 
-/* The texts of PORTS_OPEN for a program whose socket calls cannot be read. */
-#define RAFT_DOOR_32_BIT "ports may be open to every user: it is a 32-bit program"
+/* Why a program must end. Its listen() fails, so that no port is open meanwhile. */
+#define RAFT_DOOR_WAY_OUT "use up --http-open or RAFTCTL_HTTP_OPEN=1"
+#define RAFT_DOOR_32_BIT                                                                           \
+    "cannot close the ports of a 32-bit program to other users; " RAFT_DOOR_WAY_OUT
 #define RAFT_DOOR_UNREADABLE                                                                       \
-    "ports may be open to every user: the program's file is unreadable, or it forbids debugging"
+    "cannot close the ports of a program that is unreadable or forbids "                           \
+    "debugging; " RAFT_DOOR_WAY_OUT
 
-/* Tries whether a door works here. If not, `why` says that the ports are open, and the reason. */
-bool raft_door_test(char *why, size_t why_bytes);
+/* Tries whether a door works here. If not, `why` has the reason and the way out. */
+[[nodiscard]] bool raft_door_test(char *why, size_t why_bytes);
 
 /* calls: -1 if the program has a relay. Otherwise the descriptor of raft_sockets_watch_guarded(),
  * which it takes over. marker: see raft_door_next(). nullptr: see errno. */
@@ -53,8 +57,13 @@ int raft_door_listen(const struct raft_door *door, int calls, const struct raft_
 int raft_door_fd(const struct raft_door *door);
 /* Takes a refusal without blocking. Each kind is reported at most once a minute. Refused data also
  * creates the file `marker`, and is reported at once if that file was missing. So a reader who
- * deletes the file learns of the next refusal. */
+ * deletes the file learns of the next refusal. After ENDED, the text says why the program must end.
+ */
 enum raft_door_news { RAFT_DOOR_QUIET, RAFT_DOOR_REFUSED, RAFT_DOOR_ENDED };
 enum raft_door_news raft_door_next(const struct raft_door *door, struct raft_door_refusal *refusal);
+
+/* For the supervisor. marker: see raft_door_next(); it is copied. */
+struct raft_helper_runner;
+const struct raft_helper_runner *raft_door_helper_runner(const char *marker);
 
 #endif

@@ -18,8 +18,9 @@ enum { KEPT_MAX = 256 };
 
 static struct kept_socket {
     int fd;
-    ino_t inode;     /* 0 = the place is free */
-    uint64_t number; /* counts the sockets; 0 = the place is free */
+    ino_t inode;      /* 0 = the place is free */
+    uint64_t number;  /* counts the sockets; 0 = the place is free */
+    bool is_unshared; /* it has SO_REUSEPORT only for its bind() */
 } kept[KEPT_MAX];
 
 static void forget(struct kept_socket *place)
@@ -41,7 +42,7 @@ static void keep(int fd, ino_t inode)
     }
 
     forget(oldest);
-    *oldest = (struct kept_socket){fd, inode, ++count};
+    *oldest = (struct kept_socket){.fd = fd, .inode = inode, .number = ++count};
 }
 
 /* Returns the socket in the call's first argument, or nullptr. EACCES: the program hides it. */
@@ -78,16 +79,24 @@ static int64_t make_socket(int calls, const struct raft_sockets_call *call)
                     ? raft_sockets_give(calls, call, fd, (type & SOCK_CLOEXEC) != 0)
                     : -1;
     if (given < 0) {
+        int error = errno;
+        raft_door_report_shortage(fd < 0 ? error : 0);
         raft_file_close(&fd);
-        return -errno;
+        return -error;
     }
 
     keep(fd, status.st_ino);
     return given;
 }
 
-static int64_t make_listen(int calls, const struct raft_sockets_call *call, int fd)
+static int64_t make_listen(int calls, const struct raft_sockets_call *call,
+                           const struct kept_socket *place)
 {
+    int fd = place->fd;
+    if (place->is_unshared) {
+        (void)setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &(int){0}, sizeof(int));
+    }
+
     const struct raft_shm_port port = raft_relay_own_port(fd, RAFT_SHM_TCP);
     if (port.port == 0) {
         (void)raft_relay_bind(fd, &port); /* as the kernel would */
@@ -96,6 +105,7 @@ static int64_t make_listen(int calls, const struct raft_sockets_call *call, int 
     const struct raft_door_request request = {raft_door_draw_pass(), (int)call->arguments[1]};
     int front = raft_door_guard(fd, &request);
     if (front < 0) {
+        raft_door_report_shortage(-front);
         return front;
     }
 
@@ -110,15 +120,16 @@ static int64_t make_call(int calls, const struct raft_sockets_call *call)
     }
 
     if (call->number < 0) {
-        raft_door_report(&(struct raft_door_refusal){RAFT_SHM_CHANGE_PORTS_OPEN, RAFT_DOOR_32_BIT});
-        return RAFT_SOCKETS_PASS;
+        raft_door_report(&(struct raft_door_refusal){.is_fatal = true, .text = RAFT_DOOR_32_BIT});
+        return -EPERM;
     }
 
     errno = 0;
     struct kept_socket *place = find_kept(call);
     if (call->number == SYS_listen && errno == EACCES) {
         raft_door_report(
-            &(struct raft_door_refusal){RAFT_SHM_CHANGE_PORTS_OPEN, RAFT_DOOR_UNREADABLE});
+            &(struct raft_door_refusal){.is_fatal = true, .text = RAFT_DOOR_UNREADABLE});
+        return -EPERM;
     }
 
     if (place == nullptr) {
@@ -127,6 +138,7 @@ static int64_t make_call(int calls, const struct raft_sockets_call *call)
 
     /* The front of an earlier listener may still be on that port. */
     if (call->number == SYS_bind) {
+        place->is_unshared |= raft_relay_get_option(place->fd, SOL_SOCKET, SO_REUSEPORT) == 0;
         (void)setsockopt(place->fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
         (void)setsockopt(place->fd, SOL_SOCKET, SO_REUSEPORT, &(int){1}, sizeof(int));
         return RAFT_SOCKETS_PASS;
@@ -138,7 +150,7 @@ static int64_t make_call(int calls, const struct raft_sockets_call *call)
     }
 
     /* After a failure the socket is kept, because a second listen() must not escape the door. */
-    int64_t result = make_listen(calls, call, place->fd);
+    int64_t result = make_listen(calls, call, place);
     if (result == 0) {
         forget(place);
     }

@@ -4,9 +4,11 @@
  * when the program no longer listens behind it.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,13 +25,13 @@ enum { EVENTS_MAX = 64, REPORT_MS = 60000 };
 enum { CHECK_MS = 100 };   /* No event says that the program has closed a listener. */
 enum { LAST_TURNS = 256 }; /* for the bytes that are left at the end */
 
-enum { CHANGES_COUNT = RAFT_SHM_CHANGE_PORTS_OPEN - RAFT_SHM_CHANGE_OTHER_USER + 1 };
-
 struct front {
     struct raft_door_watch watch; /* its fd is -1 once it is closed */
     struct front *next;
     struct raft_shm_port port;
+    int device; /* the index of the interface to which it is bound; 0 = none */
     struct raft_shm_pass pass;
+    uint32_t listeners; /* of the program, as the switch knows them */
     int behind; /* an epoll set of the program's listeners, which the kernel drops at close() */
 };
 
@@ -38,7 +40,9 @@ static struct {
     int accounts; /* for raft_account_find() */
     struct front *fronts;
     const char *marker;
-    uint64_t quiet_until[CHANGES_COUNT];
+    struct {
+        uint64_t other_user, unknown_user, shortage;
+    } quiet_until; /* raft_clock_ms() of the next report of each kind */
     bool has_parent;
 } door;
 
@@ -60,20 +64,30 @@ void raft_door_watch(struct raft_door_watch *watch, uint32_t events)
 
 void raft_door_report(const struct raft_door_refusal *refusal)
 {
-    uint64_t *quiet_until = &door.quiet_until[refusal->change - RAFT_SHM_CHANGE_OTHER_USER];
+    (void)send(door.refusals, refusal, sizeof *refusal, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
 
-    /* A test has begun or ended since the last report, so this refusal belongs to another one. */
-    if (refusal->change == RAFT_SHM_CHANGE_UNKNOWN_USER &&
-        mknod(door.marker, S_IFREG | 0600, 0) == 0) {
-        *quiet_until = 0;
+static void report_rarely(const struct raft_door_refusal *refusal, uint64_t *quiet_until)
+{
+    if (raft_clock_ms() >= *quiet_until) {
+        *quiet_until = raft_clock_ms() + REPORT_MS;
+        raft_door_report(refusal);
     }
+}
 
-    if (raft_clock_ms() < *quiet_until) {
+void raft_door_report_shortage(int error)
+{
+    struct rlimit files = {};
+    if (error != EMFILE || getrlimit(RLIMIT_NOFILE, &files) != 0) {
         return;
     }
 
-    *quiet_until = raft_clock_ms() + REPORT_MS;
-    (void)send(door.refusals, refusal, sizeof *refusal, MSG_DONTWAIT | MSG_NOSIGNAL);
+    struct raft_door_refusal refusal = {};
+    raft_text_format(refusal.text, sizeof refusal.text,
+                     "ports are full: their guard needs two of its %ju open files for each "
+                     "connection; raise ulimit -Hn before up",
+                     (uintmax_t)files.rlim_cur);
+    report_rarely(&refusal, &door.quiet_until.shortage);
 }
 
 static bool is_admitted(const struct front *front, int client)
@@ -90,14 +104,19 @@ static bool is_admitted(const struct front *front, int client)
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused user %u: only the cluster's owner and root may connect",
                          front->port.port, user);
-        raft_door_report(&refusal);
+        report_rarely(&refusal, &door.quiet_until.other_user);
     } else if (recv(client, &(char){0}, 1, MSG_PEEK) > 0) {
         refusal.change = RAFT_SHM_CHANGE_UNKNOWN_USER;
         raft_text_format(refusal.text, sizeof refusal.text,
                          "port %u refused data of an unknown user: the client has closed the "
                          "connection at once, or is on another machine",
                          front->port.port);
-        raft_door_report(&refusal);
+
+        /* A test has begun or ended since the last report, so this refusal belongs to another. */
+        if (mknod(door.marker, S_IFREG | 0600, 0) == 0) {
+            door.quiet_until.unknown_user = 0;
+        }
+        report_rarely(&refusal, &door.quiet_until.unknown_user);
     }
     return false;
 }
@@ -127,7 +146,7 @@ static int dial_program(const struct front *front, int client)
         raft_door_show_pass(fd, front->pass);
     } else {
         source = raft_relay_own_port(fd, RAFT_SHM_TCP);
-        (void)raft_door_set_switch(front->watch.fd, front->pass, &source);
+        (void)raft_door_set_switch(front->watch.fd, front->pass, front->listeners, &source);
     }
 
     name = raft_relay_make_name(fd, &to);
@@ -136,17 +155,20 @@ static int dial_program(const struct front *front, int client)
     }
 
     if (!is_ipv4) {
-        (void)raft_door_set_switch(front->watch.fd, front->pass, nullptr);
+        (void)raft_door_set_switch(front->watch.fd, front->pass, front->listeners, nullptr);
     }
     return fd;
 }
 
 /* -- fronts ------------------------------------------------------------------------------------ */
 
-static bool has_listener(const struct front *front)
+/* Counts the program's listeners, and tells the switch. Returns whether there is one. */
+static bool count_listeners(struct front *front)
 {
+    enum { LISTENERS_MAX = 1024, LINE_BYTES = 128 };
+    static char text[LISTENERS_MAX * LINE_BYTES];
+    static struct epoll_event events[LISTENERS_MAX];
     char path[48];
-    char text[4096];
     raft_text_format(path, sizeof path, "/proc/self/fdinfo/%d", front->behind);
 
     /* In doubt the front stays, because without it the port would be open. */
@@ -160,9 +182,13 @@ static bool has_listener(const struct front *front)
     for (const char *at = text; (at = strstr(at, "tfd:")) != nullptr; at++) {
         count++;
     }
+    count -= epoll_wait(front->behind, events, LISTENERS_MAX, 0);
 
-    struct epoll_event events[EVENTS_MAX];
-    return count > epoll_wait(front->behind, events, EVENTS_MAX, 0);
+    if (count > 0 && (uint32_t)count != front->listeners &&
+        raft_door_set_switch(front->watch.fd, front->pass, (uint32_t)count, nullptr)) {
+        front->listeners = (uint32_t)count;
+    }
+    return count > 0;
 }
 
 /* The port then refuses connections, although the program still has a descriptor of the front. */
@@ -174,6 +200,17 @@ static void close_front(struct front *front)
     raft_file_close(&front->behind);
 }
 
+/* Accepts only if a second descriptor is free for the connection to the program. A client then
+ * waits in the backlog, as it would at a server without descriptors. -1: see errno. */
+static int accept_with_spare(int listener)
+{
+    int spare = fcntl(listener, F_DUPFD_CLOEXEC, 0);
+    int client =
+        spare >= 0 ? accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1;
+    raft_file_close(&spare);
+    return client;
+}
+
 static void accept_client(struct raft_door_watch *watch)
 {
     struct front *front = (struct front *)watch;
@@ -181,9 +218,10 @@ static void accept_client(struct raft_door_watch *watch)
         return;
     }
 
-    int client = accept4(watch->fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int client = accept_with_spare(watch->fd);
     if (client < 0) {
-        if (errno != EAGAIN) { /* Out of descriptors, it waits for check_fronts(). */
+        if (errno != EAGAIN) { /* It waits for check_fronts(). */
+            raft_door_report_shortage(errno);
             raft_door_watch(watch, 0);
         }
         return;
@@ -191,7 +229,7 @@ static void accept_client(struct raft_door_watch *watch)
 
     /* Without a listener behind it, the front would get its own connection. */
     int server = -1;
-    if (!has_listener(front)) {
+    if (!count_listeners(front)) {
         close_front(front);
     } else if (is_admitted(front, client)) {
         server = dial_program(front, client);
@@ -209,7 +247,7 @@ static void check_fronts(void)
 {
     for (struct front **at = &door.fronts; *at != nullptr;) {
         struct front *front = *at;
-        if (front->watch.fd >= 0 && !has_listener(front)) {
+        if (front->watch.fd >= 0 && !count_listeners(front)) {
             close_front(front);
         }
 
@@ -227,8 +265,10 @@ static void check_fronts(void)
 static struct front *find_front(int fd)
 {
     const struct raft_shm_port port = raft_relay_own_port(fd, RAFT_SHM_TCP);
+    int device = raft_relay_get_option(fd, SOL_SOCKET, SO_BINDTOIFINDEX);
     for (struct front *front = door.fronts; front != nullptr; front = front->next) {
-        if (front->watch.fd >= 0 && raft_relay_is_same_port(&front->port, &port)) {
+        if (front->watch.fd >= 0 && raft_relay_is_same_port(&front->port, &port) &&
+            front->device == device) {
             return front;
         }
     }
@@ -248,6 +288,7 @@ static struct front *find_front(int fd)
     *front = (struct front){.watch = {.ready = accept_client, .fd = listener},
                             .next = door.fronts,
                             .port = port,
+                            .device = device,
                             .behind = behind};
     door.fronts = front;
     raft_door_watch(&front->watch, EPOLLIN);
@@ -261,6 +302,12 @@ int raft_door_guard(int fd, const struct raft_door_request *request)
         return -errno;
     }
 
+    /* The door gives every listener SO_REUSEPORT, so it must refuse what the kernel would have. */
+    if (raft_relay_get_option(fd, SOL_SOCKET, SO_REUSEPORT) == 0 && front->listeners > 0 &&
+        count_listeners(front)) {
+        return -EADDRINUSE;
+    }
+
     /* It is in the set already if the program repeats its listen(). */
     if (epoll_ctl(front->behind, EPOLL_CTL_ADD, fd, &(struct epoll_event){}) != 0 &&
         errno != EEXIST) {
@@ -268,7 +315,13 @@ int raft_door_guard(int fd, const struct raft_door_request *request)
     }
 
     front->pass = request->pass;
-    return raft_door_listen_behind(front->watch.fd, fd, request) ? front->watch.fd : -errno;
+    front->listeners = 1;
+    if (!raft_door_listen_behind(front->watch.fd, fd, request)) {
+        return -errno;
+    }
+
+    (void)count_listeners(front); /* This one counts. */
+    return front->watch.fd;
 }
 
 /* -- the loop ---------------------------------------------------------------------------------- */
@@ -289,6 +342,7 @@ static void serve_request(struct raft_door_watch *requests)
 
     int front = fd >= 0 ? raft_door_guard(fd, &request) : -EMFILE;
     int error = front < 0 ? -front : 0;
+    raft_door_report_shortage(error);
     raft_file_close(&fd);
     (void)raft_descriptors_send(requests->fd, (struct raft_span){&error, sizeof error}, &front,
                                 front >= 0 ? 1 : 0); /* The parent may have ended. */

@@ -25,9 +25,10 @@ struct raft_door_watch {
 struct raft_shm_pass raft_door_draw_pass(void);
 /* Puts the pass into the packets of a socket that is not connected yet. IPv6 has no room for it. */
 void raft_door_show_pass(int fd, struct raft_shm_pass pass);
-/* Sends the connections with this pass to the program, and those from this IPv6 port (nullptr =
- * none). False: see errno. */
-bool raft_door_set_switch(int front, struct raft_shm_pass pass, const struct raft_shm_port *source);
+/* Spreads the connections with this pass, and those from this IPv6 port (nullptr = none), over the
+ * program's listeners. False: see errno. */
+bool raft_door_set_switch(int front, struct raft_shm_pass pass, uint32_t listeners,
+                          const struct raft_shm_port *source);
 /* Opens the front for a socket that is bound, and does not listen yet. -1: see errno. */
 int raft_door_open_front(int fd);
 /* Lets that socket listen behind its front. False: see errno. */
@@ -37,6 +38,8 @@ int raft_door_open_front(int fd);
 /* door_fronts.c */
 [[noreturn]] void raft_door_run(int requests, int refusals, int calls, const char *marker);
 void raft_door_report(const struct raft_door_refusal *refusal);
+/* Reports it if a call has failed with this errno because the door has too many open files. */
+void raft_door_report_shortage(int error);
 void raft_door_watch(struct raft_door_watch *watch, uint32_t events);
 /* Makes a socket of the program listen. Returns its front, which stays ours, or -errno. */
 int raft_door_guard(int fd, const struct raft_door_request *request);

@@ -5,16 +5,18 @@
  */
 #include <arpa/inet.h>
 #include <linux/filter.h>
+#include <net/if.h>
 #include <netinet/ip.h>
 #include <netinet/ip6.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "relay/door_internal.h"
 
 /* The kernel numbers the listeners of a port in the order of their listen(). */
 enum { TO_FRONT, TO_PROGRAM };
-enum { OPTION_WORDS = 3, ADDRESS_WORDS = 4, CHECKS_MAX = 8, CHECK_LINES = 3 };
+enum { OPTION_WORDS = 3, ADDRESS_WORDS = 4, CHECKS_MAX = 8, CHECK_LINES = 3, CHOICE_LINES = 4 };
 
 /* A "record route" option that is full. Any user may send one, and no host changes it. */
 union ip_option {
@@ -31,8 +33,9 @@ struct check {
 };
 
 struct switch_program {
-    struct sock_filter lines[2 * (CHECKS_MAX * CHECK_LINES + 1) + 1];
+    struct sock_filter lines[2 * (CHECKS_MAX * CHECK_LINES + CHOICE_LINES) + 1];
     uint16_t count;
+    uint32_t listeners; /* of the program; at least 1 */
 };
 
 struct raft_shm_pass raft_door_draw_pass(void)
@@ -60,19 +63,24 @@ void raft_door_show_pass(int fd, struct raft_shm_pass pass)
     (void)setsockopt(fd, IPPROTO_IP, IP_OPTIONS, &option, sizeof option); /* or to the front */
 }
 
-/* Adds lines that choose the program if all checks hold, and otherwise go on. */
+/* Adds lines that choose a random listener of the program if all checks hold, and otherwise go on.
+ */
 static void add_rule(struct switch_program *program, const struct check *checks, uint8_t count)
 {
     struct sock_filter *line = &program->lines[program->count];
     for (uint8_t i = 0; i < count; i++) {
-        uint8_t rest = (uint8_t)((count - 1 - i) * CHECK_LINES + 1);
+        uint8_t rest = (uint8_t)((count - 1 - i) * CHECK_LINES + CHOICE_LINES);
         *line++ = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
                                                (uint32_t)SKF_NET_OFF + checks[i].offset);
         *line++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_AND | BPF_K, checks[i].mask);
         *line++ = (struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, checks[i].value, 0, rest);
     }
 
-    *line++ = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, TO_PROGRAM);
+    *line++ = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+                                           (uint32_t)(SKF_AD_OFF + SKF_AD_RANDOM));
+    *line++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_MOD | BPF_K, program->listeners);
+    *line++ = (struct sock_filter)BPF_STMT(BPF_ALU | BPF_ADD | BPF_K, TO_PROGRAM);
+    *line++ = (struct sock_filter)BPF_STMT(BPF_RET | BPF_A, 0);
     program->count = (uint16_t)(line - program->lines);
 }
 
@@ -100,9 +108,10 @@ static void add_source_rule(struct switch_program *program, const struct raft_sh
     add_rule(program, checks, 3 + ADDRESS_WORDS);
 }
 
-bool raft_door_set_switch(int front, struct raft_shm_pass pass, const struct raft_shm_port *source)
+bool raft_door_set_switch(int front, struct raft_shm_pass pass, uint32_t listeners,
+                          const struct raft_shm_port *source)
 {
-    struct switch_program program = {};
+    struct switch_program program = {.listeners = MAX(listeners, 1U)};
     add_pass_rule(&program, pass);
     if (source != nullptr) {
         add_source_rule(&program, source);
@@ -118,9 +127,17 @@ static bool turn_on(int fd, int option)
     return setsockopt(fd, SOL_SOCKET, option, &(int){1}, sizeof(int)) == 0;
 }
 
+static bool copy_device(int from, int to)
+{
+    char name[IF_NAMESIZE];
+    socklen_t bytes = sizeof name;
+    return getsockopt(from, SOL_SOCKET, SO_BINDTODEVICE, name, &bytes) == 0 &&
+           (bytes == 0 || setsockopt(to, SOL_SOCKET, SO_BINDTODEVICE, name, bytes) == 0);
+}
+
 int raft_door_open_front(int fd)
 {
-    /* The kernel groups only listeners of the same family, address and IPV6_V6ONLY. */
+    /* The kernel groups only listeners of the same family, address, device and IPV6_V6ONLY. */
     int family = raft_relay_get_option(fd, SOL_SOCKET, SO_DOMAIN);
     int front = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (front >= 0 && family == AF_INET6) {
@@ -131,8 +148,8 @@ int raft_door_open_front(int fd)
     /* SO_REUSEPORT comes after the bind, which therefore fails if another socket listens there. */
     const struct raft_shm_port port = raft_relay_own_port(fd, RAFT_SHM_TCP);
     bool is_open = front >= 0 && turn_on(fd, SO_REUSEADDR) && turn_on(front, SO_REUSEADDR) &&
-                   raft_relay_bind(front, &port) == 0 && turn_on(front, SO_REUSEPORT) &&
-                   listen(front, SOMAXCONN) == 0;
+                   copy_device(fd, front) && raft_relay_bind(front, &port) == 0 &&
+                   turn_on(front, SO_REUSEPORT) && listen(front, SOMAXCONN) == 0;
     if (!is_open) {
         raft_file_close(&front);
     }
@@ -141,6 +158,6 @@ int raft_door_open_front(int fd)
 
 bool raft_door_listen_behind(int front, int fd, const struct raft_door_request *request)
 {
-    return raft_door_set_switch(front, request->pass, nullptr) && turn_on(fd, SO_REUSEPORT) &&
+    return raft_door_set_switch(front, request->pass, 1, nullptr) && turn_on(fd, SO_REUSEPORT) &&
            listen(fd, request->backlog) == 0;
 }

@@ -44,7 +44,7 @@ enum raft_relay_report {
     RAFT_RELAY_OTHER_USER,
     RAFT_RELAY_UNKNOWN_USER,
     RAFT_RELAY_REDIRECT,
-    RAFT_RELAY_UNGUARDED /* a listener has escaped the door */
+    RAFT_RELAY_UNGUARDED /* the door cannot guard the program */
 };
 
 /* A descriptor in the epoll set; the first member of what it belongs to. */
@@ -261,7 +261,9 @@ bool raft_relay_check_kind(const struct raft_relay_call *call, int family, int p
 void raft_relay_take_calls(struct raft_relay *relay, struct raft_relay_watch *watch,
                            uint32_t events);
 
-/* passes.c. Makes the program's listen(), behind its door if it has one. Returns as listen(). */
+/* passes.c. Makes the program's bind(). Returns 0 or -errno. */
+int raft_relay_bind_program(const struct raft_relay_call *call);
+/* Makes the program's listen(), behind its door if it has one. Returns as listen(). */
 int raft_relay_make_listener(const struct raft_relay_call *call, const struct raft_shm_port *port);
 
 /* peers.c */

@@ -101,7 +101,7 @@ bool raft_relay_is_bypass(uint32_t kind);
 bool raft_relay_is_stream(uint32_t kind);
 /* Or has the relay refused data that may have been the owner's? */
 bool raft_relay_is_refused_data(uint32_t kind);
-/* Or does the program listen without its door? */
+/* Or must the program end, because its door cannot guard it? */
 bool raft_relay_is_unguarded(uint32_t kind);
 
 /* calls: the descriptor of process/sockets.h, which it takes over; -1 = none. RAFT_EXISTS: errno

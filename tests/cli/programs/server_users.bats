@@ -28,6 +28,20 @@ up_echo() {
   await_port "${1:-127.0.0.1}" "$port"
 }
 
+# up_listeners WAY [WRAPPER..]: starts listeners.py as the server.
+up_listeners() {
+  printf '%s\n' "run: python3 $programs/listeners.py $1 {port}" 'owner_only: true' \
+    "probe: {file: log, role: 'listens as (leader)'}" > recipe.yaml
+  "${@:2}" "$RAFTCTL_BIN" up 1 -d -f recipe.yaml
+  port=$(raftctl port n1 --format '{port}')
+}
+
+# Connects until so many different listeners have answered.
+reach_listeners() {
+  : > answers
+  until (($(sort -u answers | wc -l) == $1)); do head -n 1 < "/dev/tcp/127.0.0.1/$port" >> answers; done
+}
+
 # The door is the younger child of the node's process.
 find_door() {
   local pid
@@ -100,9 +114,9 @@ keeps_out() {
   keeps_out zookeeper '{port}' '{port2}' '{port3}'
 }
 
-@test "a bundled recipe from before owner_only refuses other users, and a user's own recipe does not" {
+@test "a recipe with any package refuses other users by default, and one without a package does not" {
   require_root
-  grep -v '^owner_only:' "$CHECKOUT/clusters/recipes/etcd.yaml" > old.yaml
+  sed '/^owner_only:/d; s/^package:.*/package: make install/' "$CHECKOUT/clusters/recipes/etcd.yaml" > old.yaml
   raftctl up 1 -d -f old.yaml
   stranger refused "$(raftctl port n1 --format '{port2}')"
   raftctl down --wipe --yes
@@ -141,7 +155,7 @@ keeps_out() {
   echo_recipe
   up_echo
   slay "$(find_helpers_door)"
-  until raftctl events | grep 'helper lost the process that guards'; do poll_pause; done
+  until raftctl events | grep 'helper was stopped: the process that guards'; do poll_pause; done
 
   raftctl restart n1
   await_port 127.0.0.1 "$(raftctl port n1 --format '{helper_port}')"
@@ -224,19 +238,61 @@ keeps_out() {
   run -11 review end --start="$PWD" --title=later
 }
 
-@test "up says that the ports are open if the server forbids debugging" {
+@test "a server or helper that forbids debugging does not start, unless its ports may be open" {
   require_pidfd_getfd
   local plainly=()
   ((EUID != 0)) || plainly=(setpriv --bounding-set -sys_ptrace)
   echo_recipe
-  sed -i '/^run/s/echo.py serve /echo.py serve-hidden /' recipe.yaml
   echo "probe: {file: log, role: 'listens as (leader)'}" >> recipe.yaml
+  sed '/^run/s/echo.py serve /echo.py serve-hidden /' recipe.yaml > server.yaml
+  sed '/^helper/s/echo.py serve /echo.py serve-hidden /' recipe.yaml > helper.yaml
 
-  run -0 "${plainly[@]}" "$RAFTCTL_BIN" up 1 -d -f recipe.yaml
-  assert_output --partial 'open to every user'
+  run -1 "${plainly[@]}" "$RAFTCTL_BIN" up 1 -d -f server.yaml
+  assert_output --regexp 'forbids debugging.*--http-open'
+  run -1 "${plainly[@]}" "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" -c confined up 1 -d -f server.yaml
+  assert_output --regexp 'forbids debugging.*--http-open'
+  run -1 "${plainly[@]}" "$RAFTCTL_BIN" -c helper up 1 -d -f helper.yaml
+  assert_output --regexp 'helper.*forbids debugging.*--http-open'
 
-  "${plainly[@]}" "$CHECKOUT/tests/soak/systems/confined" "$RAFTCTL_BIN" -c confined up 1 -d -f recipe.yaml
-  until raftctl -c confined events | grep 'open to every user'; do poll_pause; done
+  "${plainly[@]}" "$RAFTCTL_BIN" -c open up 1 -d -f server.yaml --http-open
+}
+
+@test "a listener that is bound to a device refuses other users" {
+  for wrapper in env "$CHECKOUT/tests/soak/systems/confined"; do
+    up_listeners device "$wrapper"
+    reach_listeners 1
+    ((EUID != 0)) || stranger refused "$port"
+    raftctl down --wipe --yes
+  done
+}
+
+@test "each SO_REUSEPORT listener gets connections, and a second listener without that option fails" {
+  for wrapper in env "$CHECKOUT/tests/soak/systems/confined"; do
+    up_listeners shared "$wrapper"
+    reach_listeners 3
+    ((EUID != 0)) || stranger refused "$port" "$port" "$port" "$port"
+    raftctl down --wipe --yes
+
+    up_listeners unshared "$wrapper"
+    raftctl down --wipe --yes
+  done
+}
+
+@test "a server that gives up root before it listens serves its owner and itself" {
+  require_root
+  require_pidfd_getfd
+  up_listeners dropped
+  reach_listeners 2
+  stranger refused "$port"
+}
+
+@test "at the limit of open files, an event says so, and a connection waits for its turn" {
+  up_listeners device prlimit --nofile=128
+  python3 "$programs/listeners.py" hold "$port" 3>&- &
+  persistent=$!
+  until raftctl events | grep '128 open files'; do poll_pause; done
+  touch full
+  wait "$persistent"
 }
 
 @test "a server ends with its door" {
@@ -267,15 +323,40 @@ keeps_out() {
   assert_equal "$(grep -c 'warning: app: refused data' warnings)" 2
 }
 
-@test "up says that the ports are open where they cannot be guarded" {
+@test "a cluster that starts under exec or test refuses other users, and stops with the command" {
   require_pidfd_getfd
   echo_recipe
-  run -0 raftctl up 1 -d -f recipe.yaml
-  refute_output --partial 'are open'
+  up_echo
+  cat > suite << END
+set -e
+cd "$PWD"
+"$RAFTCTL_BIN" -c inner up 1 -d -f recipe.yaml
+"$RAFTCTL_BIN" -c inner restart n1
+for port in \$("$RAFTCTL_BIN" -c inner port n1 --format '{port} {helper_port}'); do
+  until python3 "$programs/echo.py" ask 127.0.0.1 \$port 5; do poll_pause; done
+  [ $EUID != 0 ] || python3 "$programs/stranger.py" refused \$port
+done
+END
+  export -f poll_pause
+  unset RAFTCTL_OWNER
+  raftctl exec app -- bash suite
+  until raftctl -c inner status 2>&1 | grep 'not running'; do poll_pause; done
 
-  # exec already intercepts the socket calls of its command.
-  run -0 raftctl exec app -- "$RAFTCTL_BIN" -c inner up 2 -d -f recipe.yaml
-  assert_equal "$(grep -c 'ports are open to every user: .*5\.9$' <<< "$output")" 1
+  raftctl test 1 -- bash -c 'raftctl put a 1 && bash suite'
+}
+
+@test "up refuses where the ports cannot be closed, and a variable opens them" {
+  require_pidfd_getfd
+  raftctl up 1 -d
+  echo_recipe
+
+  # Without its variable, exec is like any other program that intercepts system calls.
+  intercepted() { raftctl exec app -- env -u RAFTCTL_STARTER "$@"; }
+  run -5 intercepted RAFTCTL_HTTP_OPEN=0 "$RAFTCTL_BIN" -c inner up 1 -d -f recipe.yaml
+  assert_output --regexp 'already intercepts.*--http-open.*RAFTCTL_HTTP_OPEN'
+  run -5 intercepted RAFTCTL_HTTP_OPEN=1 "$RAFTCTL_BIN" -c inner up -d --no-http-open
+  run -2 intercepted RAFTCTL_HTTP_OPEN=no "$RAFTCTL_BIN" -c inner up -d
+  intercepted RAFTCTL_HTTP_OPEN=1 sh -c "'$RAFTCTL_BIN' -c inner up -d && '$RAFTCTL_BIN' -c inner down"
 }
 
 @test "a cluster of Consul or Nomad from before the gossip key takes the installed recipe" {

@@ -218,7 +218,7 @@ END
   run -0 run_script 1 << 'END'
 raftctl allow unused
 export RAFTCTL_CLUSTER=db
-raftctl up 1 -d --like etcd
+raftctl up 1 -d --like etcd --http-open # With closed ports, raftctl test would start it.
 raftctl exec worker -- true
 raftctl partition isolate worker || echo "refused with $?"
 

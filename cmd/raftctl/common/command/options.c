@@ -128,6 +128,16 @@ bool options_environment(struct options *options, char *message, size_t message_
             continue;
         }
 
+        if (value->row->kind == OPTION_FLAG && strcmp(text, "0") == 0) {
+            continue;
+        }
+
+        if (value->row->kind == OPTION_FLAG && strcmp(text, "1") != 0) {
+            snprintf(message, message_bytes, "%s in the environment: expected 1 or 0",
+                     value->row->env);
+            return false;
+        }
+
         char why[200];
         if (!set_value(value, text, why, sizeof why)) {
             snprintf(message, message_bytes, "%s in the environment: %s", value->row->env, why);

@@ -32,6 +32,7 @@ struct client_run {
     struct raft_switchboard *board; /* only for a runner */
     int calls;                      /* the source of socket calls; -1 = none */
     struct raft_relay *relay;       /* nullptr = nothing is intercepted */
+    int outside;                    /* the starter that goes with our filter; -1 = none */
 };
 
 /* Finds a source of socket calls that needs to be ready before the command starts, and sets the
@@ -70,7 +71,14 @@ static void open_relay(const struct call *call, struct client_run *run, uint32_t
 static int start(const struct call *call, struct client_run *run)
 {
     const struct client_command *client = run->client;
-    if (!prepare(run)) {
+    bool is_prepared = prepare(run);
+    bool sets_filter = run->board != nullptr || (client->mode == CLIENT_PLAIN && run->calls < 0);
+    if (is_prepared && sets_filter) {
+        run->outside = starter_open_outside();
+        is_prepared = run->outside >= 0;
+    }
+
+    if (!is_prepared) {
         return complain(call, EXIT_FALSE, "cannot prepare client %s: %s", client->name,
                         strerror(errno));
     }
@@ -80,7 +88,6 @@ static int start(const struct call *call, struct client_run *run)
     }
 
     char why[512];
-    bool sets_filter = run->board != nullptr || (client->mode == CLIENT_PLAIN && run->calls < 0);
     if (!raft_foreground_start((char *const *)(uintptr_t)client->argv, sets_filter, &run->command,
                                why, sizeof why)) {
         return complain(call, EXIT_REFUSED,
@@ -179,11 +186,12 @@ static bool warn_of_stop(const struct call *call, const struct client_run *run)
 /* Runs the relay until the command has ended. */
 static void serve(struct call *call, struct client_run *run)
 {
-    enum { RELAY, BOARD, STARTER, SIGNALS, GUARD, COUNT };
+    enum { RELAY, BOARD, STARTER, OUTSIDE, SIGNALS, GUARD, COUNT };
     const int *starter = run->client->starter;
     struct pollfd ready[COUNT] = {
         [RELAY] = {.fd = -1, .events = POLLIN},
         [STARTER] = {.fd = starter != nullptr ? *starter : -1, .events = POLLIN},
+        [OUTSIDE] = {.fd = run->outside, .events = POLLIN},
         [BOARD] = {.fd = run->board != nullptr ? raft_switchboard_fd(run->board) : -1,
                    .events = POLLIN},
         [SIGNALS] = {.fd = run->command.signals, .events = POLLIN},
@@ -193,6 +201,9 @@ static void serve(struct call *call, struct client_run *run)
     while (state != RAFT_FOREGROUND_ENDED) {
         if (ready[STARTER].revents != 0) {
             restart_cluster(call, run, ready[STARTER].fd);
+        }
+        if (ready[OUTSIDE].revents != 0) {
+            starter_serve_outside(run->outside);
         }
         if (ready[BOARD].revents != 0) {
             raft_switchboard_poll(run->board);
@@ -279,7 +290,7 @@ static void warn_of_killed(const struct call *call, const char *program,
 int client_command_run(struct call *call, const struct client_command *client,
                        struct raft_foreground_end *end)
 {
-    struct client_run run = {.client = client, .calls = -1};
+    struct client_run run = {.client = client, .calls = -1, .outside = -1};
     bool is_host = client->mode == CLIENT_PLAIN;
     if (is_host) {
         raft_shm_client_note_host(call->shm, client->slot, true);
@@ -287,12 +298,14 @@ int client_command_run(struct call *call, const struct client_command *client,
 
     int code = start(call, &run);
     if (code != EXIT_DONE) {
+        raft_file_close(&run.outside);
         raft_file_close(&run.calls);
         raft_switchboard_close(&run.board);
         return code;
     }
 
     serve(call, &run);
+    raft_file_close(&run.outside);
     *end = raft_foreground_finish(&run.command);
     warn_of_killed(call, client->argv[0], end);
     if (is_host) {

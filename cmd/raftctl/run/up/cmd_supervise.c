@@ -4,18 +4,14 @@
  * raft_supervisor_spawn() starts it.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <string.h>
-#include <unistd.h>
 
-#include "base/file.h"
-#include "base/text.h"
 #include "children/node_program.h"
+#include "children/starter.h"
 #include "command/command.h"
-#include "process/process.h"
 #include "relay/door.h"
-#include "spec/spec.h"
+#include "spec/recipe.h"
 #include "supervisor/process_log.h"
+#include "supervisor/spawn.h"
 #include "supervisor/supervisor.h"
 
 static int run_supervise(struct call *call);
@@ -40,112 +36,63 @@ static const struct option_row rows[] = {
     {.kind = OPTION_END},
 };
 
-struct helper_start {
-    struct raft_program_options options;
-    struct raft_program *program; /* nullptr = it has not started */
-    char *why;
-    size_t why_bytes;
-};
-
-static struct raft_door *helper_door;
-static char refused_marker[PATH_MAX];
-
-static void launch_helper(void *context)
+static bool needs_door(const struct raft_spec *spec)
 {
-    struct helper_start *start = context;
-    if (raft_program_start(&start->options, &start->program, start->why, start->why_bytes) !=
-        RAFT_OK) {
-        start->program = nullptr;
-    }
+    static struct raft_recipe recipe;
+    char unused[256]; /* A node reports a recipe that is malformed. */
+    return !raft_spec_is_connected(spec) &&
+           raft_recipe_read(spec, "recipe", &recipe, unused, sizeof unused) == RAFT_OK &&
+           raft_recipe_admits_only_owner(&recipe, spec);
 }
 
-static void launch_helper_with_door(struct helper_start *start)
+/* Under `test` or `exec`, this process has their filter of socket calls, so the doors could not set
+ * their own. Returns whether a supervisor without that filter has been asked to take its place. */
+static bool hand_over(const struct raft_supervisor_options *own)
 {
-    int calls =
-        raft_sockets_watch_guarded(launch_helper, start, false, start->why, start->why_bytes);
-    if (start->program == nullptr) {
-        raft_file_close(&calls);
-        return;
+    if (raft_sockets_try_giving() != EBUSY) {
+        return false;
     }
 
-    helper_door = raft_door_open(calls, refused_marker);
-    if (helper_door == nullptr) {
-        raft_text_format(start->why, start->why_bytes,
-                         "cannot start the process that guards its ports: %s", strerror(errno));
-        raft_program_end(&start->program);
+    int sockets[RAFT_SPEC_SOCKETS_MAX];
+    for (uint32_t i = 0; i < own->sockets_count; i++) {
+        sockets[i] = RAFT_SPAWN_READY_FD + 1 + (int)i;
     }
+
+    const struct raft_supervisor_start start = {.start_all = own->start_all,
+                                                .frozen = own->frozen,
+                                                .owner = own->owner,
+                                                .sockets = sockets,
+                                                .sockets_count = own->sockets_count};
+    struct starter_reply reply;
+    if (!starter_ask_outside(own->paths, &start, &reply)) {
+        return false;
+    }
+
+    raft_supervisor_tell_spawner(own->ready_fd, reply.error, reply.message);
+    return true;
 }
 
-static struct raft_program *start_helper(const struct raft_helper_launch *how, char *why,
-                                         size_t bytes)
+static int run_with_doors(const struct raft_supervisor_options *supervisor)
 {
-    struct helper_start start = {.options = {.argv = how->argv,
-                                             .environment = how->environment,
-                                             .folder = how->folder,
-                                             .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
-                                             .output = how->output,
-                                             .errors = how->output},
-                                 .why = why,
-                                 .why_bytes = bytes};
-    if (start.options.input < 0) {
-        raft_text_format(why, bytes, "cannot open /dev/null: %s", strerror(errno));
-        return nullptr;
+    if (hand_over(supervisor)) {
+        return EXIT_DONE;
     }
 
-    /* Where no door works, the nodes say that the ports are open. */
-    if (how->admits_only_owner && raft_door_test(why, bytes)) {
-        launch_helper_with_door(&start);
-    } else {
-        launch_helper(&start);
+    /* Running nodes are still adopted, so that they can be stopped. */
+    char why[RAFT_SHM_DETAIL];
+    if (supervisor->start_all && !raft_door_test(why, sizeof why)) {
+        raft_supervisor_tell_spawner(supervisor->ready_fd, RAFT_INVALID, why);
+        return EXIT_REFUSED;
     }
-
-    close(start.options.input);
-    return start.program;
+    return raft_supervisor_run(supervisor);
 }
-
-static void end_helper(struct raft_program **program)
-{
-    raft_program_end(program);
-    raft_door_close(&helper_door);
-}
-
-static int find_door_fd(void)
-{
-    return helper_door != nullptr ? raft_door_fd(helper_door) : -1;
-}
-
-static enum raft_helper_news poll_door(enum raft_shm_change *change, char text[RAFT_SHM_TEXT])
-{
-    if (helper_door == nullptr) {
-        return RAFT_HELPER_QUIET;
-    }
-
-    struct raft_door_refusal refusal;
-    switch (raft_door_next(helper_door, &refusal)) {
-    case RAFT_DOOR_QUIET:
-        break;
-    case RAFT_DOOR_REFUSED:
-        *change = refusal.change;
-        memcpy(text, refusal.text, sizeof refusal.text);
-        return RAFT_HELPER_REFUSED;
-    case RAFT_DOOR_ENDED:
-        return RAFT_HELPER_DOOR_ENDED;
-    }
-    return RAFT_HELPER_QUIET;
-}
-
-static const struct raft_helper_runner runner = {.start = start_helper,
-                                                 .fd = raft_program_fd,
-                                                 .has_ended = raft_program_has_ended,
-                                                 .end = end_helper,
-                                                 .door_fd = find_door_fd,
-                                                 .poll_door = poll_door};
 
 static int run_supervise(struct call *call)
 {
     static struct options options; /* lives as long as the process */
     char message[256] = "";
     char raftnode[PATH_MAX];
+    char refused_marker[PATH_MAX];
     struct raft_spec spec;
 
     options_add(&options, rows);
@@ -166,7 +113,7 @@ static int run_supervise(struct call *call)
     struct raft_supervisor_options supervisor = {
         .paths = &call->paths,
         .raftnode = raftnode,
-        .runner = &runner,
+        .runner = raft_door_helper_runner(refused_marker),
         .ready_fd =
             options_given(&options, "ready-fd") ? (int)options_number(&options, "ready-fd", 0) : -1,
         .sockets_count = (uint32_t)options_number(&options, "sockets", 0),
@@ -174,5 +121,5 @@ static int run_supervise(struct call *call)
         .frozen = options_given(&options, "frozen"),
         .owner = {(uint32_t)options_number(&options, "owner", 0),
                   options_number(&options, "owner-start", 0)}};
-    return raft_supervisor_run(&supervisor);
+    return needs_door(&spec) ? run_with_doors(&supervisor) : raft_supervisor_run(&supervisor);
 }

@@ -8,7 +8,6 @@
 #include "base/assert.h"
 #include "base/quote.h"
 #include "inject/disk_faults.h"
-#include "shm/event_text.h"
 #include "spec/recipe.h"
 
 enum { SYNC_MS = 30000 };
@@ -131,21 +130,6 @@ static bool starts_same_servers(const struct raft_recipe *a, const struct raft_r
            a->is_etcd == b->is_etcd && a->has_udp == b->has_udp && has_same_setup(a, b);
 }
 
-/* All nodes meet the same obstacle, so the first one speaks for them. */
-static void say_if_ports_are_open(const struct call *call)
-{
-    struct raft_shm_cursor cursor = {.next = 1};
-    struct raft_shm_event event;
-    while (raft_shm_event_next(call->shm, &cursor, &event)) {
-        if (event.data.change == RAFT_SHM_CHANGE_PORTS_OPEN) {
-            char text[RAFT_SHM_SENTENCE];
-            raft_shm_event_text(&event, text, sizeof text);
-            say(call, "%s", text);
-            return;
-        }
-    }
-}
-
 void up_say_notices(const struct call *call)
 {
     static struct raft_spec spec;
@@ -160,7 +144,6 @@ void up_say_notices(const struct call *call)
     if (recipe.notice[0] != 0) {
         say(call, "%s", recipe.notice);
     }
-    say_if_ports_are_open(call);
 }
 
 void up_sync_disks(struct call *call)

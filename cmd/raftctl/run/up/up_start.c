@@ -97,6 +97,9 @@ void up_start_supervisor(struct up *up, bool is_frozen)
     enum raft_error error = starter_spawn(&call->paths, &start, message, sizeof message);
     if (error == RAFT_BUSY) { /* Another `up` was faster, maybe with another run directory. */
         up_remove_empty(call);
+    } else if (error == RAFT_INVALID) {
+        up_mark_unstarted(up, EXIT_REFUSED);
+        fatal(call, EXIT_REFUSED, "%s", message);
     } else if (error != RAFT_OK) {
         fatal(call, error == RAFT_PERMISSION ? EXIT_NOT_PERMITTED : EXIT_FALSE,
               "the supervisor did not start: %s (its log: %s/supervisor.log)",

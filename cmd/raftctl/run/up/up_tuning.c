@@ -19,7 +19,7 @@ void up_tuning_check(const struct call *call)
     static const char *const opposites[][2] = {
         {"paper", "no-paper"}, {"disk-faults", "no-disk-faults"}, {"http-open", "no-http-open"}};
     for (size_t i = 0; i < sizeof opposites / sizeof opposites[0]; i++) {
-        if (options_given(options, opposites[i][0]) && options_given(options, opposites[i][1])) {
+        if (options_typed(options, opposites[i][0]) && options_typed(options, opposites[i][1])) {
             fatal(call, EXIT_USAGE, "--%s and --%s cannot be used together", opposites[i][0],
                   opposites[i][1]);
         }
