@@ -52,3 +52,10 @@ uint64_t raft_shm_relay_drops(const struct raft_shm *shm, uint32_t slot)
 {
     return atomic_load(&shm->table->nodes[slot].relay_drops);
 }
+
+bool raft_shm_is_of_0_13(const struct raft_shm *shm)
+{
+    struct raft_shm_cluster cluster;
+    return raft_shm_cluster_read(shm, &cluster) && cluster.supervisor_pid != 0 &&
+           atomic_load(&shm->table->faults_writer) == 0;
+}

@@ -45,7 +45,8 @@ int starter_open_outside(void);
 void starter_serve_outside(int starter);
 
 /* Returns false if there is no outside starter for this user and these namespaces. */
-bool starter_ask_outside(const struct raft_paths *paths, const struct raft_supervisor_start *start,
-                         struct starter_reply *reply);
+[[nodiscard]] bool starter_ask_outside(const struct raft_paths *paths,
+                                       const struct raft_supervisor_start *start,
+                                       struct starter_reply *reply);
 
 #endif
