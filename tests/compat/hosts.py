@@ -138,15 +138,14 @@ class Reply:
             time.sleep(0.01)
         raise Wrong(f'PUT {self.key}: no answer in {LIMIT} s')
 
-    def check(self, must_compare):
+    def check(self):
         """Each node answers a retry as the first attempt was answered, and applies no other write with that name."""
         for node in self.cluster.nodes:
             code, answer = self.put([node], self.value, self.headers)
             if (code, answer['X-Raft-Index']) != (204, self.index):
                 raise Wrong(f'n{node.id} answers the retry of {self.key} with {code}: {answer}')
             code, answer = self.put([node], 'other', self.headers)
-            is_warned = code == 204 and answer.get('X-Raft-Warning', '').startswith('not compared')
-            if code != 409 and (must_compare or not is_warned):
+            if code != 409:
                 raise Wrong(f'n{node.id} answers another write with the name of {self.key} with {code}: {answer}')
             if node.read(self.key) != (200, b'later'):
                 raise Wrong(f'the name of {self.key} has run twice')
@@ -212,7 +211,7 @@ class Cluster:
         self.settle()
 
     def restart_without(self, absent):
-        """The others restart and take snapshots while they cannot know the version of this node. It then gets one of them."""
+        """The others restart and take snapshots while this node is down. It then gets one of them."""
         absent.end()
         for node in self.nodes:
             if node is not absent:
@@ -222,11 +221,8 @@ class Cluster:
         absent.start(absent.program, *self.options)
         self.settle()
 
-    def replace(self, program, nodes, must_compare=False):
-        """Each node comes back with this program and gets a snapshot. Retries follow, also of all earlier calls unless
-        must_compare demands that the nodes recognize a name that is used again."""
-        if must_compare:
-            self.replies = []
+    def replace(self, program, nodes):
+        """Each node comes back with this program and gets a snapshot. Retries follow, also of all earlier calls."""
         rest = list(nodes)
         while rest:
             self.replies.append(Reply(self, next(self.numbers)))
@@ -239,7 +235,7 @@ class Cluster:
             self.settle()
             self.kill_leader()
             for reply in self.replies:
-                reply.check(must_compare)
+                reply.check()
 
     def check(self):
         """Every acknowledged write is on every node, and no node has found another state or lost data."""

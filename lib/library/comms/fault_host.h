@@ -21,8 +21,6 @@ struct raft_comms_fault_host {
      * time. 0 = it has none. With this function the host becomes a keeper itself, and must call
      * raft_comms_fault_deliver(). The inner comms must be those of UDP or TCP. */
     uint64_t (*find_keeper)(void *context, uint32_t slot);
-    /* Whether that keeper runs version 0.13. It is required with find_keeper. */
-    bool (*is_old)(void *context, uint32_t slot);
 };
 
 void raft_comms_fault_set_host(struct raft_comms *comms, const struct raft_comms_fault_host *host);

@@ -15,8 +15,7 @@ static bool find_link_of_packet(const struct raft_shaper *shaper, raft_id to,
 static bool find_link_of_parts(const struct raft_shaper *shaper, raft_id to,
                                struct raft_shaper_link *link)
 {
-    return find_link(shaper, to, link) && !link->is_old &&
-           raft_link_longest_time(&link->quality) > 0;
+    return find_link(shaper, to, link) && raft_link_longest_time(&link->quality) > 0;
 }
 
 raft_time raft_shaper_draw_delay(const struct raft_shaper *shaper, const struct raft_link *link)

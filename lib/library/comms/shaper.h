@@ -22,7 +22,6 @@ struct raft_shaper_link {
     struct raft_link quality;
     uint32_t slot; /* of the receiver */
     bool is_cut;
-    bool is_old; /* the receiver runs version 0.13, which keeps only whole packets */
 };
 
 struct raft_shaper {

@@ -12,7 +12,6 @@
 
 #include "base/assert.h"
 #include "node/internal.h"
-#include "node/snapshot/format.h"
 
 enum { FEW_ENTRIES = 8 }; /* a write with up to so many entries needs no allocation */
 
@@ -56,7 +55,6 @@ void raft_node_send_message(void *context, const struct raft_message *message)
 
     if (message->type == RAFT_MESSAGE_APPEND_REPLY) {
         raft_node_state_offer(node, message->to);
-        raft_node_format_query_silent(node);
     }
 }
 

@@ -124,8 +124,6 @@ struct raft_native {
     raft_index app_index;  /* the last entry in that state at the start */
 
     struct raft_snapshot stored;  /* the newest durable one */
-    bool is_stored_detailed;      /* its sessions are (snapshot/format.h) */
-    raft_time format_query_at;    /* the earliest time to query silent members again */
     struct raft_config_at loaded; /* the configuration of the snapshot found at the start */
     struct raft_node_recovery recovery;
     struct raft_node_verify verify;
@@ -150,7 +148,6 @@ struct raft_native {
     struct raft_node_copies copies;
     struct raft_node_rtt rtts[RAFT_NODES_MAX];
     struct raft_peer_info peer_infos[RAFT_NODES_MAX];
-    uint64_t lacking_features; /* mask of those that some peer has lacked since the start */
     struct raft_digest digests[RAFT_NODE_INTERVALS][RAFT_NODE_DIGESTS]; /* a ring each */
     raft_index reported_applied;            /* the applied index in the last state packet */
     uint32_t resends_left;                  /* how often that packet is still repeated */

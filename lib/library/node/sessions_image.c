@@ -18,6 +18,8 @@
 
 #define NUMBER_MAX (UINT64_C(1) << 62) /* the largest index or term, as in datagrams */
 
+enum { FORMAT_SHORT = 1, FORMAT_DETAILED = 2 };
+
 enum {
     IMAGE_HEAD_BYTES = 4 + 4 + 8,             /* format, count, watermark */
     IMAGE_SESSION_BYTES = 16 + 8 + 8 + 8 + 4, /* client, seq, index, term, result bytes */
@@ -28,9 +30,7 @@ enum {
 struct raft_sessions_frozen {
     bool has_written_head;
     uint32_t count;
-    uint32_t next;     /* the session to be written */
-    size_t head_bytes; /* of a session, in the format of this image */
-    size_t bytes;      /* of the image */
+    uint32_t next; /* the session to be written */
     uint8_t head[IMAGE_HEAD_BYTES];
     struct frozen_session {
         uint8_t head[IMAGE_SESSION_BYTES + IMAGE_DETAILS_BYTES];
@@ -55,17 +55,13 @@ size_t raft_sessions_image_bytes(const struct raft_sessions *sessions)
     return IMAGE_HEAD_BYTES + sessions->count * head_bytes + sessions->bytes;
 }
 
-struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions,
-                                                  enum raft_sessions_format format)
+struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions)
 {
     struct raft_sessions_frozen *frozen =
         raft_malloc(sizeof *frozen + sessions->count * sizeof frozen->list[0]);
     *frozen = (struct raft_sessions_frozen){.count = sessions->count};
-    frozen->head_bytes =
-        format == RAFT_SESSIONS_DETAILED ? sizeof frozen->list[0].head : IMAGE_SESSION_BYTES;
-    frozen->bytes = IMAGE_HEAD_BYTES + sessions->count * frozen->head_bytes + sessions->bytes;
 
-    uint8_t *to = raft_bytes_put(frozen->head, format, 4);
+    uint8_t *to = raft_bytes_put(frozen->head, FORMAT_DETAILED, 4);
     to = raft_bytes_put(to, sessions->count, 4);
     (void)raft_bytes_put(to, sessions->watermark, 8);
 
@@ -94,11 +90,6 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
     return frozen;
 }
 
-size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen)
-{
-    return frozen->bytes;
-}
-
 bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
                          struct raft_app_sink *sink)
 {
@@ -110,12 +101,12 @@ bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
 
     while (frozen->next < frozen->count && bytes < bytes_max) {
         const struct frozen_session *session = &frozen->list[frozen->next++];
-        raft_app_put_span(sink, (struct raft_span){session->head, frozen->head_bytes});
+        raft_app_put_span(sink, (struct raft_span){session->head, sizeof session->head});
         if (session->result != nullptr) {
             raft_app_put_span(sink, (struct raft_span){session->result->bytes, session->bytes});
         }
         raft_sessions_release(session->result);
-        bytes += frozen->head_bytes + session->bytes;
+        bytes += sizeof session->head + session->bytes;
     }
 
     return frozen->next < frozen->count;
@@ -130,11 +121,6 @@ void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
 
     free(old);
     *frozen = nullptr;
-}
-
-bool raft_sessions_image_is_detailed(struct raft_span image)
-{
-    return image.bytes >= 4 && raft_bytes_get(image.data, 4) == RAFT_SESSIONS_DETAILED;
 }
 
 bool raft_sessions_decode(struct raft_sessions *sessions, struct raft_span image,
@@ -158,13 +144,13 @@ struct raft_sessions_load *raft_sessions_load_begin(const struct raft_sessions *
     *load = (struct raft_sessions_load){
         .sessions = raft_sessions_create(sessions->count_max, sessions->bytes_max),
         .applied = applied,
-        .is_detailed = raft_sessions_image_is_detailed(image),
     };
 
     struct raft_reader *reader = &load->reader;
     raft_reader_init(reader, image);
     uint64_t format = raft_reader_number(reader, 4);
-    raft_reader_require(reader, format == RAFT_SESSIONS_SHORT || load->is_detailed);
+    load->is_detailed = format == FORMAT_DETAILED;
+    raft_reader_require(reader, format == FORMAT_SHORT || load->is_detailed);
     load->left = raft_reader_number(reader, 4);
     load->sessions->watermark = raft_reader_number(reader, 8);
 

@@ -6,6 +6,8 @@
  *     format u32 | count u32 | watermark u64 | the sessions, least recently used first
  *     session: client 16 | seq u64 | index u64 | term u64 | result bytes u32 | details | result
  *     details: fingerprint u64 | is_cut u8
+ *
+ * That is format 2. Format 1, which versions up to 0.14 may have stored, lacks the details.
  */
 #ifndef RAFT_NODE_SESSIONS_IMAGE_H
 #define RAFT_NODE_SESSIONS_IMAGE_H
@@ -13,20 +15,11 @@
 #include "app/app.h"
 #include "node/sessions.h"
 
-enum raft_sessions_format {
-    RAFT_SESSIONS_SHORT = 1,   /* without details; versions up to 0.13 read only this one */
-    RAFT_SESSIONS_DETAILED = 2 /* raft_sessions_image_bytes() is the size of this one */
-};
-
 /* The sessions as they were at a moment. They share their results with the present ones. */
 struct raft_sessions_frozen;
 
-/* Keeps the present sessions, for an image of this format. */
-struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions,
-                                                  enum raft_sessions_format format);
-
-/* Returns the size of their whole image. */
-size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen);
+/* Keeps the present sessions, whose image has raft_sessions_image_bytes(). */
+struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *sessions);
 
 /* Writes the next piece of the image, about bytes_max bytes. Returns false after the last one. */
 [[nodiscard]] bool raft_sessions_write(struct raft_sessions_frozen *frozen, size_t bytes_max,
@@ -34,9 +27,6 @@ size_t raft_sessions_frozen_bytes(const struct raft_sessions_frozen *frozen);
 
 /* Frees the frozen sessions. *frozen becomes nullptr; nullptr is fine. */
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen);
-
-/* Returns whether an image has the format RAFT_SESSIONS_DETAILED. */
-bool raft_sessions_image_is_detailed(struct raft_span image);
 
 /* Sessions that are being read from an image. */
 struct raft_sessions_load;

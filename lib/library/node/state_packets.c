@@ -360,7 +360,6 @@ void raft_node_state_receive(struct raft_native *node, const struct raft_packet 
     peer_info->incarnation = packet->incarnation;
     peer_info->state_sender = packet->incarnation;
     peer_info->features = state->features;
-    node->lacking_features |= RAFT_FEATURES & ~state->features;
     peer_info->heard = node->now;
     peer_info->tries = 0;
     peer_info->commit = state->commit;

@@ -66,7 +66,7 @@ struct raft_line {
     struct raft_span text;
 };
 
-/* What a node can do, as bits. Every supported version has the first four, but nodes of 0.13 still
+/* What a node can do, as bits. Every supported version has all of them, but nodes of 0.14 still
  * test for them. */
 enum raft_feature {
     RAFT_FEATURE_ADDRESSES = 1, /* it reads addresses in configurations */

@@ -29,20 +29,6 @@ uint64_t raft_shm_keeper_find(const struct raft_shm *shm, uint32_t slot)
     return keeper == service.incarnation ? keeper : 0;
 }
 
-bool raft_shm_keeper_is_old(const struct raft_shm *shm, uint32_t slot)
-{
-    const struct raft_shm_node_cell *cell = &shm->table->nodes[slot];
-    uint64_t keeper = atomic_load(&cell->keeper);
-    return keeper != 0 && (uint32_t)keeper != atomic_load(&cell->shaper);
-}
-
-bool raft_shm_supervisor_is_old(const struct raft_shm *shm)
-{
-    struct raft_shm_cluster cluster;
-    return raft_shm_cluster_read(shm, &cluster) && cluster.supervisor_pid != 0 &&
-           cluster.supervisor_pid != atomic_load(&shm->table->faults_writer);
-}
-
 void raft_shm_relay_drop(struct raft_shm *shm, uint32_t slot)
 {
     atomic_fetch_add(&shm->table->nodes[slot].relay_drops, 1);

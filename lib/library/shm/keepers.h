@@ -18,11 +18,6 @@ void raft_shm_keeper_announce(struct raft_shm *shm, uint32_t slot, uint64_t inca
 /* Returns the incarnation of the node's keeper, which may be paused; 0 = it has none. */
 uint64_t raft_shm_keeper_find(const struct raft_shm *shm, uint32_t slot);
 
-/* Whether the node's last keeper, or the supervisor, runs version 0.13. That version knows no
- * bandwidth, and delays neither single fragments nor the acceptance of a connection. */
-bool raft_shm_keeper_is_old(const struct raft_shm *shm, uint32_t slot);
-bool raft_shm_supervisor_is_old(const struct raft_shm *shm);
-
 /* Counts the datagrams that the relay of a socket server drops because too many wait. */
 void raft_shm_relay_drop(struct raft_shm *shm, uint32_t slot);
 uint64_t raft_shm_relay_drops(const struct raft_shm *shm, uint32_t slot);

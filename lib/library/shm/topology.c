@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The note is a list of hexadecimal numbers: the count of the rules, and then their fields. The
- * bandwidths and zeros follow after all rules, where nodes of version 0.13 do not read. */
+ * bandwidths and zeros follow after all rules, because the notes of older runs lack them. */
 #include "shm/topology.h"
 
 #include <inttypes.h>

@@ -134,9 +134,7 @@ static struct far_end dial(const struct raft_relay *relay,
         return (struct far_end){.fd = fd};
     }
 
-    bool can_wait =
-        relay->options.is_client || !raft_shm_keeper_is_old(relay->options.shm, peer->slot);
-    if (can_wait && raft_relay_find_round_trip(relay, peer->slot) > 0 &&
+    if (raft_relay_find_round_trip(relay, peer->slot) > 0 &&
         raft_account_has_listener(&peer->port.ip, peer->port.port)) {
         return (struct far_end){.fd = fd, .is_half_open = true};
     }

@@ -20,7 +20,6 @@
 #include "inject/lost_faults.h"
 #include "process/sockets.h"
 #include "shm/clients.h"
-#include "shm/keepers.h"
 #include "spec/spec_faults.h"
 #include "view/checks.h"
 #include "view/missed.h"
@@ -417,26 +416,6 @@ static void keep_worst(struct raft_link *worst, const struct raft_link *link)
     worst->quality[RAFT_LINK_BANDWIDTH] = both.quality[RAFT_LINK_BANDWIDTH];
 }
 
-void fault_require_bandwidth(const struct call *call)
-{
-    /* This comes first, because the way out also replaces the nodes. */
-    if (raft_shm_supervisor_is_old(call->shm)) {
-        fatal(call, EXIT_REFUSED,
-              "the supervisor runs version 0.13, which cannot limit the bandwidth; run raftctl "
-              "down, which keeps the data, then raftctl up");
-    }
-
-    for (uint32_t i = 0; i < call->view->nodes_count; i++) {
-        const struct raft_view_node *node = &call->view->nodes[i];
-        if (raft_shm_keeper_is_old(call->shm, node->slot)) {
-            fatal(call, EXIT_REFUSED,
-                  "n%u runs version 0.13, which cannot limit the bandwidth; restart it, and link "
-                  "an embedded program again first",
-                  node->id);
-        }
-    }
-}
-
 /* Prints the total if a new link fault adds to earlier ones. If its links differ, that is the
  * worst value of each impairment. */
 static void print_total(const struct call *call, const struct raft_fault *fault)
@@ -488,10 +467,6 @@ int fault_make(struct call *call, const struct raft_fault_line *line)
                   "until you run raftctl heal");
         print_change(call, nullptr, nullptr, "no fault");
         return EXIT_DONE;
-    }
-
-    if (line->link.quality[RAFT_LINK_BANDWIDTH] != 0) {
-        fault_require_bandwidth(call);
     }
 
     bool has_links = false;

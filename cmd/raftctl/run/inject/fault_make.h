@@ -33,7 +33,4 @@ void fault_find_missed(const struct call *call, struct raft_note_missed *all);
 /* Can the links of all nodes be cut? False: `why` says why not. */
 bool fault_test_links(const struct call *call, char *why, size_t why_bytes);
 
-/* Ends the program unless all processes of the cluster can limit the bandwidth. */
-void fault_require_bandwidth(const struct call *call);
-
 #endif

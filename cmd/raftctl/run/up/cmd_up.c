@@ -363,7 +363,6 @@ static int run_up(struct call *call)
         say_logs_are_kept(&up);
     }
     warn_of_data_folder(call);
-    up_links_check_nodes(call);
     return print_result(call, seq, up.runs);
 }
 

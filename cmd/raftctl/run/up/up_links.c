@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "up/up_links.h"
 
-#include "inject/fault_make.h"
 #include "project/cluster_file.h"
 #include "spec/spec_faults.h"
 
@@ -50,18 +49,5 @@ void up_links_require(const struct up *up, const struct raft_spec *wanted)
               "cluster %s is running with a different network or different faults than %s; stop it "
               "with raftctl -c %s down, which keeps the data, and try again",
               call->paths.name, up->path, call->paths.name);
-    }
-}
-
-void up_links_check_nodes(const struct call *call)
-{
-    const struct raft_view *view = call->view;
-    struct raft_link all = raft_faults_combine(&view->faults, view->faults.used);
-    for (uint32_t i = 0; i < view->topology.count; i++) {
-        raft_link_combine(&all, &view->topology.rules[i].link);
-    }
-
-    if (all.quality[RAFT_LINK_BANDWIDTH] != 0) {
-        fault_require_bandwidth(call);
     }
 }

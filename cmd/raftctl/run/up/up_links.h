@@ -14,7 +14,4 @@ bool up_links_apply(const struct up *up, struct raft_spec *spec);
 /* Ends the command unless the cluster can have the changed lists now. */
 void up_links_require(const struct up *up, const struct raft_spec *wanted);
 
-/* Ends the command if the started cluster has a bandwidth that one of its nodes would ignore. */
-void up_links_check_nodes(const struct call *call);
-
 #endif

@@ -276,7 +276,6 @@ void raft_node_fetch_persisted(struct raft_native *node, uint64_t seq)
     }
 
     node->stored = node->install.snapshot;
-    node->is_stored_detailed = raft_sessions_image_is_detailed(node->install.image.sessions);
     node->install.seq = 0;
     if (node->install.is_awaited) {
         restore_durable_app(node);

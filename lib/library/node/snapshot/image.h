@@ -6,7 +6,7 @@
  *     "RSNP" u32 | format u32 | index u64 | term u64 | config_index u64 |
  *     config bytes u32 | config | sessions bytes u64 | sessions | app
  *
- * All numbers are big-endian. Equal states may have different images (snapshot/format.h).
+ * All numbers are big-endian. Equal states may have different images (sessions_image.h).
  *
  * The digest of a program's state (node/digest.h) is the last note of the configuration
  * (raft/config.h), because that is the only place where older versions accept unknown bytes. They

@@ -6,7 +6,6 @@
 
 #include "base/hash.h"
 #include "node/internal.h"
-#include "node/snapshot/format.h"
 
 enum {
     BYTES_EVERY = 16 * 1024 * 1024,   /* bytes of applied entries after which a snapshot is due */
@@ -76,10 +75,6 @@ bool raft_node_snapshot_is_due(const struct raft_native *node)
 
     /* A snapshot with an outdated digest is replaced. After one attempt, the usual rules apply. */
     if (is_waived && newest == node->verify.waived && node->taking.snapshot.index <= newest) {
-        return true;
-    }
-
-    if (newest == node->stored.index && raft_node_format_is_too_new(node)) {
         return true;
     }
 

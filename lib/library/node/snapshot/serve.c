@@ -12,7 +12,6 @@
  */
 #include "base/hash.h"
 #include "node/internal.h"
-#include "node/snapshot/format.h"
 
 static struct raft_node_serve *find_slot(struct raft_native *node, raft_id peer,
                                          const struct raft_fetch *fetch);
@@ -34,11 +33,6 @@ void raft_node_serve(struct raft_native *node, const struct raft_packet *packet)
     bool is_other_snapshot = fetch->index != stored->index || fetch->checksum != stored->checksum;
     if (is_other_snapshot || fetch->offset >= stored->bytes || raft_node_has_diverged(node)) {
         send_chunk(node, &serve, (struct raft_span){.data = nullptr, .bytes = 0});
-        return;
-    }
-
-    /* The peer repeats its request, until a snapshot that it can read replaces this one. */
-    if (!raft_node_format_may_serve(node, packet->from)) {
         return;
     }
 

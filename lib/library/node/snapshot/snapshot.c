@@ -21,7 +21,6 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "node/internal.h"
-#include "node/snapshot/format.h"
 #include "node/snapshot/schedule.h"
 
 enum {
@@ -143,7 +142,6 @@ void raft_native_stored(struct raft_node *base, enum raft_error error)
     }
 
     node->stored = taking->snapshot;
-    node->is_stored_detailed = taking->format == RAFT_SESSIONS_DETAILED;
     raft_node_durable_app_stored(node);
     node->first = taking->first;
     raft_node_step(node, &event);
@@ -195,7 +193,6 @@ void raft_node_snapshot_found(struct raft_native *node, const struct raft_snapsh
                               const struct raft_image *image, struct raft_event *start)
 {
     node->stored = *snapshot;
-    node->is_stored_detailed = raft_sessions_image_is_detailed(image->sessions);
     node->loaded = image->config;
     raft_metadata_list_add(&node->metadata, image->config.index, image->metadata);
 
@@ -269,18 +266,16 @@ static bool begin_snapshot(struct raft_native *node, uint64_t keep)
     head.metadata = raft_metadata_list_at(&node->metadata, head.config.index);
     head.digest = raft_node_verify_digest(node);
 
-    enum raft_sessions_format format = raft_node_format_choose(node);
     *taking = (struct raft_node_taking){
         .collecting = true,
-        .sessions = raft_sessions_freeze(node->sessions, format),
-        .format = format,
+        .sessions = raft_sessions_freeze(node->sessions),
         .first = choose_first(node, keep),
         .state_bytes = raft_node_measure_state(node),
         .app_bytes = raft_app_state_bytes(node->ports.app),
         .failure = taking->failure,
     };
 
-    head.sessions.bytes = raft_sessions_frozen_bytes(taking->sessions);
+    head.sessions.bytes = raft_sessions_image_bytes(node->sessions);
     raft_image_buffer_init(&taking->buffer);
     raft_image_put_head(&taking->buffer, &head);
     taking->blocking = !raft_app_freeze(node->ports.app);

@@ -30,7 +30,7 @@ static inline struct raft_snapshot make_image_with(struct raft_image_buffer *buf
     image.sessions.bytes = raft_sessions_image_bytes(sessions);
     raft_image_buffer_init(buffer);
     raft_image_put_head(buffer, &image);
-    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions, RAFT_SESSIONS_DETAILED);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
     assert_false(raft_sessions_write(frozen, SIZE_MAX, &buffer->sink));
     raft_sessions_thaw(&frozen);
     bool more = true;

@@ -236,7 +236,7 @@ static void sessions_outlive_a_snapshot_that_is_given_up(void **state)
         raft_sessions_note(sessions, &name,
                            &(struct raft_session_answer){i, 1, {"abc", i % 2 * 3U}});
     }
-    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions, RAFT_SESSIONS_DETAILED);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
     for (int i = 0; i < 2; i++) {
         assert_true(raft_sessions_write(frozen, 1, &(struct raft_app_sink){ignore_bytes}));
     }

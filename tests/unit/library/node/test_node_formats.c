@@ -339,7 +339,7 @@ static void frozen_sessions_keep_results_that_are_replaced_meanwhile(void **stat
     raft_sessions_note(sessions, &(struct raft_session_name){.seq = 1},
                        &(struct raft_session_answer){1, 1, {"old", 3}});
     const uint64_t digest = raft_sessions_digest(sessions);
-    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions, RAFT_SESSIONS_DETAILED);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
     raft_sessions_note(sessions, &(struct raft_session_name){.seq = 2},
                        &(struct raft_session_answer){2, 1, {"new", 3}});
     raft_image_buffer_init(&buffer);

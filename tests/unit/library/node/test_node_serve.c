@@ -83,56 +83,6 @@ static void a_chunk_that_cannot_be_read_is_empty_and_frees_its_slot(void **state
     }
 }
 
-static void announce(struct fixture *f, uint64_t incarnation, uint64_t features)
-{
-    deliver(f, (struct raft_packet){.kind = RAFT_PACKET_STATE,
-                                    .from = 2,
-                                    .incarnation = incarnation,
-                                    .state.features = features});
-}
-
-/* Stores the snapshot that the node has taken, and returns the format of its sessions. */
-static uint8_t store_format(struct fixture *f, struct raft_snapshot *snapshot)
-{
-    struct raft_image image;
-    *snapshot = f->stored;
-    assert_int_not_equal(snapshot->index, 0);
-    assert_true(raft_image_read((struct raft_span){f->image, snapshot->bytes}, &image));
-    uint8_t format = ((const uint8_t *)image.sessions.data)[3];
-    complete_store(f);
-    return format;
-}
-
-/* The member is silent at first, and no client writes after the snapshot. */
-static void a_member_of_the_previous_version_gets_a_snapshot_of_the_short_format(void **state)
-{
-    struct fixture *f = *state;
-    struct raft_snapshot snapshot;
-    raft_index index = 0;
-    build(f, 1, 1000);
-    raft_native_of(f->node)->options.compares = true;
-    struct raft_config config = status_of(f).core.config;
-    assert_true(raft_config_set(&config, 2, RAFT_MEMBER_LEARNER));
-    assert_int_equal(raft_node_change(f->node, &config, 0, nullptr), RAFT_REFUSAL_NONE);
-    complete(f);
-    assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
-    assert_int_equal(store_format(f, &snapshot), RAFT_SESSIONS_DETAILED);
-
-    announce(f, 70, 15);
-    ask(f, snapshot.index, snapshot.checksum, 0);
-    assert_int_equal(f->image_reads, 0);
-    complete(f);
-    assert_int_equal(store_format(f, &snapshot), RAFT_SESSIONS_SHORT);
-    ask(f, snapshot.index, snapshot.checksum, 0);
-    assert_int_equal(f->image_reads, 1);
-
-    announce(f, 71, RAFT_FEATURES);
-    put(f, 1, 10);
-    complete(f);
-    assert_int_equal(raft_node_snapshot(f->node, 0, &index), RAFT_OK);
-    assert_int_equal(store_format(f, &snapshot), RAFT_SESSIONS_DETAILED);
-}
-
 static void keep_status(void *context, enum raft_reply_status status, raft_index index,
                         struct raft_span result)
 {
@@ -170,7 +120,6 @@ int main(void)
         TEST(a_damaged_snapshot_is_replaced_once),
         TEST(a_damaged_snapshot_of_the_last_entry_is_replaced_after_the_next),
         TEST(a_chunk_that_cannot_be_read_is_empty_and_frees_its_slot),
-        TEST(a_member_of_the_previous_version_gets_a_snapshot_of_the_short_format),
         TEST(a_retry_after_a_snapshot_still_learns_that_its_result_was_cut_off),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

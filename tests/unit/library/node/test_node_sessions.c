@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "app/app.h"
+#include "base/bytes.h"
 #include "base/random.h"
 #include "node/sessions_image.h"
 #include "node/sessions_table.h"
@@ -52,14 +53,13 @@ static enum raft_session_verdict apply_at(struct raft_sessions *sessions, raft_i
     return apply(sessions, client, seq, known, &answer);
 }
 
-static struct raft_span image_in(const struct raft_sessions *sessions,
-                                 enum raft_sessions_format format)
+static struct raft_span image_of(const struct raft_sessions *sessions)
 {
     struct raft_image_buffer buffer;
     raft_image_buffer_init(&buffer);
-    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions, format);
+    struct raft_sessions_frozen *frozen = raft_sessions_freeze(sessions);
     assert_false(raft_sessions_write(frozen, SIZE_MAX, &buffer.sink));
-    assert_int_equal(buffer.bytes, raft_sessions_frozen_bytes(frozen));
+    assert_int_equal(buffer.bytes, raft_sessions_image_bytes(sessions));
     raft_sessions_thaw(&frozen);
 
     uint8_t *bytes = malloc(buffer.bytes);
@@ -69,10 +69,20 @@ static struct raft_span image_in(const struct raft_sessions *sessions,
     return image;
 }
 
-static struct raft_span image_of(const struct raft_sessions *sessions)
+/* Returns the image in format 1, which earlier versions have stored: it lacks the details. */
+static struct raft_span short_image_of(const struct raft_sessions *sessions)
 {
-    struct raft_span image = image_in(sessions, RAFT_SESSIONS_DETAILED);
-    assert_int_equal(image.bytes, raft_sessions_image_bytes(sessions));
+    enum { HEAD = 16, SESSION = 44, DETAILS = 9 };
+    struct raft_span image = image_of(sessions);
+    uint8_t *bytes = (uint8_t *)image.data;
+    bytes[3] = 1;
+
+    for (size_t at = HEAD; at < image.bytes;) {
+        at += SESSION;
+        image.bytes -= DETAILS;
+        memmove(bytes + at, bytes + at + DETAILS, image.bytes - at);
+        at += raft_bytes_get(bytes + at - 4, 4);
+    }
     return image;
 }
 
@@ -310,7 +320,7 @@ static bool try_image(const uint8_t *bytes, size_t count, raft_index applied)
     }
     bool taken = raft_sessions_decode(sessions, (struct raft_span){exact, count}, applied);
     if (taken) {
-        struct raft_span again = image_in(sessions, (enum raft_sessions_format)bytes[3]);
+        struct raft_span again = bytes[3] == 1 ? short_image_of(sessions) : image_of(sessions);
         assert_int_equal(again.bytes, count);
         assert_memory_equal(again.data, bytes, count);
         free_image(again);
@@ -416,8 +426,7 @@ static void only_a_detailed_image_keeps_the_details_and_both_have_one_digest(voi
 
     for (int is_detailed = 0; is_detailed <= 1; is_detailed++) {
         struct raft_sessions *copy = raft_sessions_create(4, 64);
-        struct raft_span image =
-            image_in(sessions, is_detailed ? RAFT_SESSIONS_DETAILED : RAFT_SESSIONS_SHORT);
+        struct raft_span image = is_detailed ? image_of(sessions) : short_image_of(sessions);
         assert_true(raft_sessions_decode(copy, image, 1));
         assert_int_equal(raft_sessions_digest(copy), raft_sessions_digest(sessions));
 

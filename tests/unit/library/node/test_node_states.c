@@ -95,41 +95,6 @@ static void a_new_process_is_not_the_old_one(void **state)
     assert_int_equal(raft_node_features(f->node, 2), 3);
 }
 
-static bool has_queried(const struct fixture *f, raft_id peer)
-{
-    for (unsigned i = 0; i < f->sent_count; i++) {
-        const struct raft_packet *packet = &f->sent[i];
-        if (packet->kind == RAFT_PACKET_STATE && packet->to == peer && packet->state.asks) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A follower once kept a snapshot that the previous version cannot read, because the only
- * announcement of a returning member of that version was lost. */
-static void a_follower_with_a_detailed_snapshot_queries_a_member_until_it_answers(void **state)
-{
-    struct fixture *f = *state;
-    start(f);
-    hear_state(f, THEIRS, MINE);
-    hear_leader(f, THEIRS, 1);
-    assert_false(has_queried(f, 3));
-
-    raft_native_of(f->node)->is_stored_detailed = true;
-    hear_leader(f, THEIRS, 2);
-    assert_true(has_queried(f, 3));
-    assert_false(has_queried(f, 2));
-    hear_leader(f, THEIRS, T / 2);
-    assert_false(has_queried(f, 3));
-    hear_leader(f, THEIRS, T + 2);
-    assert_true(has_queried(f, 3));
-
-    hear_words(f, 3, &(struct raft_state){.features = RAFT_FEATURES});
-    hear_leader(f, THEIRS, 2 * T + 2);
-    assert_false(has_queried(f, 3));
-}
-
 /* An older version drops the packets: it gets one after 4 heartbeats, then after 8, 16, .. */
 static void a_silent_leader_is_told_less_and_less(void **state)
 {
@@ -271,7 +236,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(both_nodes_know_each_other),
         TEST(a_new_process_is_not_the_old_one),
-        TEST(a_follower_with_a_detailed_snapshot_queries_a_member_until_it_answers),
         TEST(a_silent_leader_is_told_less_and_less),
         TEST(without_its_data_it_elects_no_one_who_has_less),
         TEST(with_an_empty_log_it_asks_before_it_votes),
