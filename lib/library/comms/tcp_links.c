@@ -225,10 +225,10 @@ static bool flush_lane(struct raft_tcp_links *links, const struct raft_tcp_link 
 
     raft_time now = *links->peers->shaper->now;
     size_t burst = raft_link_burst(&quality);
-    lane->leaves = MIN(lane->leaves, raft_link_queue_end(queue, &quality, now));
+    raft_time turn = raft_pace_find_turn(&lane->pace, queue, &quality, now);
     links->has_paced = true;
 
-    while (raft_stream_has_queue(stream) && lane->leaves <= now) {
+    while (raft_stream_has_queue(stream) && turn <= now) {
         stream->allowance = burst;
         if (!raft_stream_flush(stream)) {
             return false;
@@ -236,14 +236,13 @@ static bool flush_lane(struct raft_tcp_links *links, const struct raft_tcp_link 
 
         /* The kernel takes nothing at present. The allowance that is left makes epoll wake us. */
         if (stream->allowance == burst) {
-            lane->is_backlogged = false;
+            raft_pace_skip_turn(&lane->pace);
             return true;
         }
 
-        raft_time previous = lane->is_backlogged ? lane->leaves : 0;
-        lane->leaves =
-            raft_link_queue_burst(queue, &quality, now, previous, burst - stream->allowance);
-        lane->is_backlogged = raft_stream_has_queue(stream);
+        const struct raft_pace_burst sent = {.bytes = burst - stream->allowance,
+                                             .has_more = raft_stream_has_queue(stream)};
+        turn = raft_pace_send(&lane->pace, queue, &quality, now, sent);
     }
 
     stream->allowance = 0;
@@ -277,7 +276,7 @@ raft_time raft_tcp_links_due(const struct raft_tcp_links *links)
         const struct raft_tcp_lane_state *lane =
             &links->list[tag / RAFT_TCP_LANES].lanes[tag % RAFT_TCP_LANES];
         if (awaits_link(lane)) {
-            due = MIN(due, lane->leaves);
+            due = MIN(due, lane->pace.leaves);
         }
     }
     return due;

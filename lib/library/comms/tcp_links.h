@@ -21,20 +21,20 @@
 #include "comms/bulk.h"
 #include "comms/peers.h"
 #include "comms/stream.h"
+#include "faults/pace.h"
 
 enum raft_tcp_lane { RAFT_TCP_BULK, RAFT_TCP_URGENT, RAFT_TCP_LANES };
 
 struct raft_tcp_lane_state {
     struct raft_stream stream;
-    bool is_connected;  /* the other system has accepted the connection */
-    bool is_late;       /* the kernel was retransmitting at the last check */
-    uint64_t check_ms;  /* when to check that again */
-    uint64_t began_ms;  /* of the last attempt */
-    uint64_t retry_ms;  /* the earliest time of the next one */
-    uint32_t pause_ms;  /* before the next attempt */
-    uint32_t attempts;  /* since the last connection */
-    raft_time leaves;   /* on a thin link (shaper.h): when its last burst leaves */
-    bool is_backlogged; /* more bytes were waiting for that burst */
+    bool is_connected;     /* the other system has accepted the connection */
+    bool is_late;          /* the kernel was retransmitting at the last check */
+    uint64_t check_ms;     /* when to check that again */
+    uint64_t began_ms;     /* of the last attempt */
+    uint64_t retry_ms;     /* the earliest time of the next one */
+    uint32_t pause_ms;     /* before the next attempt */
+    uint32_t attempts;     /* since the last connection */
+    struct raft_pace pace; /* on a thin link (shaper.h) */
 };
 
 struct raft_tcp_link {

@@ -250,9 +250,8 @@ static bool has_turn(struct raft_relay *relay, struct raft_relay_connection *con
     }
 
     struct raft_link_queue *queue = raft_relay_find_queue(relay, from, to);
-    connection->leaves = MIN(connection->leaves, raft_link_queue_end(queue, link, relay->now));
-    return raft_relay_is_due(relay, &(struct raft_link){{0}},
-                             find_departure(connection, connection->leaves), 0);
+    raft_time turn = raft_pace_find_turn(&connection->pace, queue, link, relay->now);
+    return raft_relay_is_due(relay, &(struct raft_link){{0}}, find_departure(connection, turn), 0);
 }
 
 /* Returns when a piece that was just read leaves a thin link. */
@@ -262,15 +261,14 @@ static raft_time queue_piece(struct raft_relay *relay, struct raft_relay_connect
     uint32_t from = find_sender(connection);
     uint32_t to = find_receiver(connection);
     struct raft_link_queue *queue = raft_relay_find_queue(relay, from, to);
-    raft_time previous = connection->is_backlogged ? connection->leaves : 0;
-
-    connection->leaves = raft_link_queue_burst(queue, link, relay->now, previous, bytes);
-    connection->is_backlogged = bytes == raft_link_burst(link);
+    const struct raft_pace_burst burst = {.bytes = bytes,
+                                          .has_more = bytes == raft_link_burst(link)};
+    raft_time leaves = raft_pace_send(&connection->pace, queue, link, relay->now, burst);
 
     if (relay->options.is_client) {
         raft_shm_client_write_queue(relay->options.shm, relay->options.slot, from, to, queue);
     }
-    return connection->leaves;
+    return leaves;
 }
 
 static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *connection)
@@ -294,7 +292,7 @@ static void read_pieces(struct raft_relay *relay, struct raft_relay_connection *
 
         ssize_t got = read_socket(relay, &connection->remote, most);
         if (got < 0) {
-            connection->is_backlogged = false;
+            raft_pace_skip_turn(&connection->pace);
             return;
         }
 
@@ -338,7 +336,7 @@ static void pass_pieces(struct raft_relay *relay, struct raft_relay_connection *
 
         const struct raft_link link = raft_relay_find_link(relay, from, to);
 
-        if (link.quality[RAFT_LINK_BANDWIDTH] == 0 && connection->leaves > relay->now) {
+        if (link.quality[RAFT_LINK_BANDWIDTH] == 0 && connection->pace.leaves > relay->now) {
             piece->sent = MIN(piece->sent, relay->now); /* The thin link was healed. */
         }
 

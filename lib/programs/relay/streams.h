@@ -5,6 +5,7 @@
 #ifndef RAFT_RELAY_STREAMS_H
 #define RAFT_RELAY_STREAMS_H
 
+#include "faults/pace.h"
 #include "relay/internal.h"
 
 struct stream_socket {
@@ -49,15 +50,14 @@ struct raft_relay_connection {
     raft_time dialled;   /* when the handshake began */
     raft_time handshake; /* how long it held back the first bytes, on the links of that time */
     bool is_half_open; /* `local` is connected only when the last packet of the handshake arrives */
-    raft_time leaves;  /* on a thin link: when the last piece leaves */
-    bool is_backlogged; /* more bytes were waiting for that piece */
-    bool is_throttled;  /* they are still waiting */
-    bool is_opener;     /* `local` leads to the program that has called connect() */
-    uint64_t faults;    /* of both directions as bits of raft_faults.used */
-    uint64_t answered;  /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
-    bool is_outgoing;   /* it carries a client's bytes: `remote` leads to it, `local` to the node */
-    bool has_entered;   /* the client has connected to an entrance, so there is no `opener` */
-    bool is_refused;    /* by the peer; the reset is on its way */
+    struct raft_pace pace; /* on a thin link */
+    bool is_throttled;     /* more bytes wait for their turn on it */
+    bool is_opener;        /* `local` leads to the program that has called connect() */
+    uint64_t faults;       /* of both directions as bits of raft_faults.used */
+    uint64_t answered;     /* raft_faults.next_id at the node's first bytes to a client; 0 = none */
+    bool is_outgoing; /* it carries a client's bytes: `remote` leads to it, `local` to the node */
+    bool has_entered; /* the client has connected to an entrance, so there is no `opener` */
+    bool is_refused;  /* by the peer; the reset is on its way */
     bool is_reset;
     struct raft_relay_loss loss; /* as it is set on the socket */
     bool has_lost_peer;          /* the node has lost its power, and with it this connection */
