@@ -60,6 +60,13 @@ bool raft_bulk_contains(const struct raft_bulk_append *all, const struct raft_bu
  * otherwise. */
 void raft_bulk_make_heartbeat(const struct raft_bulk_append *waiting, struct raft_packet *append);
 
+/* How a packet is sent when its turn has come. */
+enum raft_bulk_form : uint8_t {
+    RAFT_BULK_IN_PARTS,
+    RAFT_BULK_WHOLE_IF_WIDE, /* as one datagram if raft_bulk_fits_window() holds by then */
+    RAFT_BULK_ALWAYS_WHOLE
+};
+
 /* A packet to send: the header of its datagrams, and its encoded body. */
 struct raft_bulk_packet {
     struct raft_datagram_header header;
@@ -67,7 +74,7 @@ struct raft_bulk_packet {
     struct raft_span body;
     uint32_t part_bytes; /* the most that a datagram to this receiver should carry */
     bool may_drop_large; /* the path may drop datagrams of this size */
-    bool is_whole;       /* it only waits for its turn, and then goes as one datagram */
+    enum raft_bulk_form form;
 };
 
 struct raft_bulk_options {

@@ -19,6 +19,7 @@ struct raft_bulk_queued {
     struct raft_datagram_header header;
     struct raft_bulk_append append;
     struct raft_fragment_out out;
+    bool may_go_whole; /* it has the form RAFT_BULK_WHOLE_IF_WIDE, and no part was sent yet */
 };
 
 /* What is on its way to and from one node or client. */

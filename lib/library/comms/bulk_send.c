@@ -9,6 +9,9 @@
  * 4. After several timeouts the path counts as "narrow": it may drop large datagrams. Then all
  *    queued packets are split again, into smaller parts.
  *
+ * Parts cost a round trip for each packet. So whether a packet needs them is decided only when it
+ * is first in its queue: the packet before it may have measured the path meanwhile.
+ *
  * A packet's field `append` says which log entries it carries; its term is 0 if there are none.
  */
 #include <stdlib.h>
@@ -72,7 +75,7 @@ static bool already_covers(const struct raft_bulk_queued *packet,
 static uint32_t choose_part_bytes(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
                                   const struct raft_bulk_packet *packet)
 {
-    if (packet->is_whole) {
+    if (packet->form == RAFT_BULK_ALWAYS_WHOLE) {
         return (uint32_t)packet->body.bytes;
     }
 
@@ -93,7 +96,9 @@ static struct raft_bulk_queued *copy_packet(struct raft_bulk *bulk,
     }
 
     memcpy(body, from->body.data, from->body.bytes);
-    *packet = (struct raft_bulk_queued){.header = from->header, .append = from->append};
+    *packet = (struct raft_bulk_queued){.header = from->header,
+                                        .append = from->append,
+                                        .may_go_whole = from->form == RAFT_BULK_WHOLE_IF_WIDE};
     if (!raft_fragment_out_init(&packet->out, ++bulk->transfer, body, (uint32_t)from->body.bytes,
                                 choose_part_bytes(bulk, link, from))) {
         free(packet);
@@ -168,17 +173,21 @@ static uint32_t find_window(const struct raft_bulk_link *link)
     return link != nullptr && link->window != 0 ? link->window : WINDOW_FIRST;
 }
 
-bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t bytes)
+static bool fits_window(const struct raft_bulk *bulk, const struct raft_bulk_link *link,
+                        size_t bytes)
 {
-    const struct raft_node_address peer = {.id = to};
-    const struct raft_bulk_link *link = raft_bulk_find(bulk, &peer);
-
     /* A whole datagram gets no report, so it would not show that the path has become thin. */
     uint32_t window = find_window(link);
     if (link == nullptr || link->window == 0 || bulk->now - link->measured >= MEASURED_US) {
         window = MIN(window, WINDOW_FIRST / 2);
     }
     return bytes <= window * RAFT_BULK_NETWORK_BYTES;
+}
+
+bool raft_bulk_fits_window(const struct raft_bulk *bulk, raft_id to, size_t bytes)
+{
+    const struct raft_node_address peer = {.id = to};
+    return fits_window(bulk, raft_bulk_find(bulk, &peer), bytes);
 }
 
 bool raft_bulk_is_narrow(const struct raft_bulk *bulk, raft_id to)
@@ -243,6 +252,7 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
         window = 1;
     }
 
+    packet->may_go_whole = false;
     packet->header.fragments = (uint16_t)out->count;
     for (;;) {
         uint8_t head[RAFT_FRAGMENT_HEAD_BYTES];
@@ -259,12 +269,23 @@ static void send_fragments(struct raft_bulk *bulk, struct raft_bulk_link *link)
     }
 }
 
-/* Sends as much as the window allows. Small packets were queued only to keep the order, and need no
+static bool is_first_whole(const struct raft_bulk *bulk, const struct raft_bulk_link *link)
+{
+    const struct raft_bulk_queued *packet = link->queue;
+    if (packet->out.count == 1) {
+        return true;
+    }
+
+    return packet->may_go_whole && bulk->now >= link->narrow_until &&
+           fits_window(bulk, link, RAFT_HEADER_BYTES + packet->out.bytes);
+}
+
+/* Sends as much as the window allows. Whole packets were queued only to keep the order, and need no
  * report. */
 static void fill_window(struct raft_bulk *bulk, struct raft_bulk_link *link)
 {
     const struct raft_bulk_options *options = &bulk->options;
-    while (link->queue != nullptr && link->queue->out.count == 1) {
+    while (link->queue != nullptr && is_first_whole(bulk, link)) {
         struct raft_bulk_queued *packet = link->queue;
         packet->header.fragments = 1;
         options->send(options->context, &link->peer, &packet->header, (struct raft_span){0},

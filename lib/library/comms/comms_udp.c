@@ -182,46 +182,46 @@ static bool loses_large(struct udp_comms *self, const struct raft_packet *packet
            raft_mtu_loss_note(&self->mtu_loss, packet);
 }
 
-/* Decides whether a packet of this size is sent as one datagram. Call it once for each packet. */
-static bool may_go_whole(struct udp_comms *self, const struct raft_packet *packet,
-                         const struct raft_node_address *target, size_t bytes)
+/* Decides how a packet of this size is sent. Call it once for each packet. */
+static enum raft_bulk_form choose_form(struct udp_comms *self, const struct raft_packet *packet,
+                                       const struct raft_node_address *target, size_t bytes)
 {
     const struct raft_shaper *shaper = self->net.peers.shaper;
     size_t due_bytes = shaper != nullptr && shaper->has_packet ? RAFT_DUE_BYTES : 0;
     if (bytes == 0 || bytes + due_bytes > RAFT_DATAGRAM_BYTES_MAX) {
-        return false;
+        return RAFT_BULK_IN_PARTS;
     }
 
     if (bytes <= RAFT_HEADER_BYTES + RAFT_BULK_NARROW_BYTES) {
-        return true;
+        return RAFT_BULK_ALWAYS_WHOLE;
     }
 
     bool is_loopback = raft_endpoint_is_loopback(&target->address);
     if (!is_loopback && loses_large(self, packet)) {
-        return false;
+        return RAFT_BULK_IN_PARTS;
     }
 
     /* A snapshot adapts the size of its chunks itself (flow.h). The lines of a user's program stay
      * in order, as far as they can. */
     if (target->id == 0 || packet->kind == RAFT_PACKET_CHUNK || packet->kind == RAFT_PACKET_LINE) {
-        return true;
+        return RAFT_BULK_ALWAYS_WHOLE;
     }
 
     /* On a thin link, the heartbeats would wait behind one large datagram. */
     bool may_be_thin = !is_loopback || raft_shaper_times_parts(shaper, target->id);
-    return !may_be_thin || raft_bulk_fits_window(self->bulk, target->id, bytes);
+    return may_be_thin ? RAFT_BULK_WHOLE_IF_WIDE : RAFT_BULK_ALWAYS_WHOLE;
 }
 
 /* Queues an encoded packet that needs fragments, or must wait behind a queued append. */
 static bool queue_datagram(struct udp_comms *self, const struct raft_packet *packet,
                            const struct raft_node_address *target, uint8_t *buffer, size_t bytes,
-                           bool is_whole)
+                           enum raft_bulk_form form)
 {
     struct raft_shaper *shaper = self->net.peers.shaper;
     struct raft_bulk_packet large = {.append = raft_bulk_entries(packet),
                                      .part_bytes = LOOPBACK_PART_BYTES,
                                      .may_drop_large = !raft_endpoint_is_loopback(&target->address),
-                                     .is_whole = is_whole};
+                                     .form = form};
 
     bool times_parts = raft_shaper_times_parts(shaper, target->id);
     if (large.may_drop_large || times_parts) {
@@ -240,9 +240,8 @@ static bool queue_datagram(struct udp_comms *self, const struct raft_packet *pac
     return raft_bulk_put(self->bulk, target, &large);
 }
 
-/* must_wait: may_go_whole() has not judged the packet yet. */
 static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
-                      const struct raft_node_address *target, bool must_wait)
+                      const struct raft_node_address *target, enum raft_bulk_form form)
 {
     uint8_t *buffer = malloc(RAFT_PACKET_BYTES_MAX);
     if (buffer == nullptr) {
@@ -251,31 +250,50 @@ static bool send_bulk(struct udp_comms *self, const struct raft_packet *packet,
 
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, buffer, RAFT_PACKET_BYTES_MAX - RAFT_DUE_BYTES);
-    bool is_whole = must_wait && may_go_whole(self, packet, target, bytes + RAFT_DUE_BYTES);
-    bool is_queued = bytes > 0 && queue_datagram(self, packet, target, buffer, bytes, is_whole);
 
+    /* Both the packet and its datagram may get a due time. */
+    if (bytes + 2 * RAFT_DUE_BYTES > RAFT_DATAGRAM_BYTES_MAX) {
+        form = RAFT_BULK_IN_PARTS;
+    }
+
+    bool is_queued = bytes > 0 && queue_datagram(self, packet, target, buffer, bytes, form);
     free(buffer);
     return is_queued;
 }
 
-/* Writes a packet to self->outgoing. Returns its size; 0 = it needs fragments. */
+/* Writes a packet to self->outgoing, and chooses its form. Returns its size; 0 = it cannot go as
+ * one datagram now. */
 static size_t encode_outgoing(struct udp_comms *self, const struct raft_packet *packet,
-                              const struct raft_node_address *target)
+                              const struct raft_node_address *target, enum raft_bulk_form *form)
 {
     size_t bytes =
         raft_peers_encode(&self->net.peers, packet, self->outgoing, RAFT_DATAGRAM_BYTES_MAX);
-    return may_go_whole(self, packet, target, bytes) ? bytes : 0;
+    *form = choose_form(self, packet, target, bytes);
+
+    if (*form == RAFT_BULK_WHOLE_IF_WIDE) {
+        return raft_bulk_fits_window(self->bulk, target->id, bytes) ? bytes : 0;
+    }
+    return *form == RAFT_BULK_ALWAYS_WHOLE ? bytes : 0;
 }
 
-/* Returns false if the packet needs fragments. */
-static bool send_whole(struct udp_comms *self, const struct raft_packet *packet,
-                       const struct raft_node_address *target)
+static void send_whole(struct udp_comms *self, const struct raft_node_address *target, size_t bytes)
 {
-    size_t bytes = encode_outgoing(self, packet, target);
+    send_outgoing(self, finish_outgoing(self, bytes, target, RAFT_DATAGRAM_TIMED), target);
+}
+
+/* Sends an append without its entries, ahead of those that wait. */
+static void send_heartbeat(struct udp_comms *self, const struct raft_packet *append,
+                           const struct raft_node_address *target,
+                           const struct raft_bulk_append *waiting)
+{
+    struct raft_packet heartbeat = *append;
+    raft_bulk_make_heartbeat(waiting, &heartbeat);
+
+    enum raft_bulk_form form;
+    size_t bytes = encode_outgoing(self, &heartbeat, target, &form);
     if (bytes > 0) {
-        send_outgoing(self, finish_outgoing(self, bytes, target, RAFT_DATAGRAM_TIMED), target);
+        send_whole(self, target, bytes);
     }
-    return bytes > 0;
 }
 
 static void send_packet(struct raft_comms *comms, const struct raft_packet *packet,
@@ -292,20 +310,23 @@ static void send_packet(struct raft_comms *comms, const struct raft_packet *pack
     const struct raft_bulk_append waiting = raft_bulk_waiting(self->bulk, target.id);
     bool has_queued_append = waiting.term != 0;
     bool must_wait = has_queued_append && raft_bulk_is_append(packet);
-    if (!must_wait && send_whole(self, packet, &target)) {
+    if (must_wait && packet->message.append.count == 0) {
+        send_heartbeat(self, packet, &target, &waiting);
         return;
     }
 
-    if (raft_bulk_is_append(packet)) { /* A heartbeat goes ahead of entries that must wait. */
-        struct raft_packet heartbeat = *packet;
-        raft_bulk_make_heartbeat(&waiting, &heartbeat);
-        (void)send_whole(self, &heartbeat, &target); /* It is small. */
-        if (packet->message.append.count == 0) {
-            return;
-        }
+    enum raft_bulk_form form;
+    size_t bytes = encode_outgoing(self, packet, &target, &form);
+    if (bytes > 0 && !must_wait) {
+        send_whole(self, &target, bytes);
+        return;
     }
 
-    if (!send_bulk(self, packet, &target, must_wait)) {
+    if (raft_bulk_is_append(packet)) {
+        send_heartbeat(self, packet, &target, &waiting);
+    }
+
+    if (!send_bulk(self, packet, &target, form)) {
         self->net.peers.counters.dropped[RAFT_DROP_FULL]++;
     }
 }
@@ -317,7 +338,8 @@ static void send_damaged_packet(struct raft_comms *comms, const struct raft_pack
     struct udp_comms *self = cast_comms(comms);
     struct raft_node_address target;
     bool is_known = self->net.receiver != nullptr && find_target(self, packet, nullptr, &target);
-    size_t bytes = is_known ? encode_outgoing(self, packet, &target) : 0;
+    enum raft_bulk_form form;
+    size_t bytes = is_known ? encode_outgoing(self, packet, &target, &form) : 0;
     if (bytes == 0) {
         self->net.peers.counters.dropped[RAFT_DROP_SEND]++;
         return;

@@ -20,6 +20,7 @@
 #include "comms/fragment.h"
 
 enum { SIDES = 2, FLIGHT_MAX = 4096, LARGE = 1 << 20, PART = 1280, PACKETS = 4 };
+enum { MEDIUM = 5 * PART }; /* too large for one datagram on a path that is not measured */
 enum { QUEUE_US = 300000 }; /* A thin link drops what would wait longer. */
 
 struct flight {
@@ -28,7 +29,7 @@ struct flight {
     uint32_t to; /* a side */
     struct raft_datagram_header header;
     size_t bytes;
-    uint8_t body[RAFT_FRAGMENT_HEAD_BYTES + PART];
+    uint8_t body[MEDIUM];
 };
 
 struct side {
@@ -47,7 +48,8 @@ struct fixture {
     uint64_t life; /* of the first side */
     uint32_t loss; /* percent */
     uint32_t copies;
-    size_t path_bytes; /* larger bodies are lost; 0 = the receiver is on this machine */
+    size_t path_bytes;        /* larger bodies are lost; 0 = the receiver is on this machine */
+    enum raft_bulk_form form; /* of all packets */
     raft_time delay;
     raft_time jitter;
     raft_time part_us; /* a thin link needs so long for each fragment */
@@ -210,6 +212,7 @@ static bool put(struct fixture *fixture, uint32_t number, uint32_t bytes,
         .body = {body, bytes},
         .part_bytes = PART,
         .may_drop_large = fixture->path_bytes != 0,
+        .form = fixture->form,
     };
     bool is_queued = raft_bulk_put(fixture->sides[0].bulk, &fixture->sides[1].place, &packet);
     free(body);
@@ -461,6 +464,46 @@ static void a_path_is_measured_before_it_gets_a_large_datagram(void **state)
     assert_true(raft_bulk_fits_window(fixture->sides[0].bulk, 2, 9000));
 }
 
+/* Returns how long a queue of packets takes, which are all put before the path is measured. */
+static raft_time send_medium_packets(struct fixture *fixture, uint32_t count)
+{
+    raft_time began = fixture->now;
+    unsigned received = fixture->sides[1].received;
+    assert_false(raft_bulk_fits_window(fixture->sides[0].bulk, 2, MEDIUM));
+
+    fixture->form = RAFT_BULK_WHOLE_IF_WIDE;
+    for (uint32_t i = 1; i <= count; i++) {
+        assert_true(put(fixture, i, MEDIUM, (struct raft_bulk_append){0}));
+    }
+
+    run_all(fixture);
+    assert_int_equal(fixture->sides[1].received, received + count);
+    assert_int_equal(fixture->sides[1].last, count);
+    return fixture->now - began;
+}
+
+/* Each packet that was queued during a measurement once took a round trip of its own. */
+static void one_packet_measures_a_long_path_for_all_behind_it(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->delay = 75000;
+    (void)count_datagrams(fixture, LARGE);
+
+    for (int i = 0; i < 3; i++) {
+        fixture->now += 6000000; /* The measurement expires. */
+        raft_bulk_run(fixture->sides[0].bulk, fixture->now);
+        assert_in_range(send_medium_packets(fixture, 16), 0, 2 * 2 * fixture->delay);
+    }
+}
+
+static void packets_behind_the_measurement_of_a_thin_path_go_in_parts(void **state)
+{
+    struct fixture *fixture = *state;
+    fixture->part_us = 80000;
+
+    assert_true(send_medium_packets(fixture, 4) >= 4 * (MEDIUM / PART) * fixture->part_us);
+}
+
 static void a_silent_receiver_is_given_up(void **state)
 {
     struct fixture *fixture = *state;
@@ -543,6 +586,8 @@ int main(void)
         CASE(a_path_is_measured_before_it_gets_a_large_datagram),
         CASE(a_first_window_that_overflows_a_thin_link_shrinks),
         CASE(the_smallest_window_grows_on_a_long_link),
+        CASE(one_packet_measures_a_long_path_for_all_behind_it),
+        CASE(packets_behind_the_measurement_of_a_thin_path_go_in_parts),
         CASE(a_silent_receiver_is_given_up),
         CASE(a_receiver_that_is_back_gets_the_packet_soon),
         CASE(the_queue_of_a_receiver_is_bounded),
