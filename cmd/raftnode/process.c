@@ -221,16 +221,14 @@ static void prepare_process(const struct node_options *options)
 /* Tells the user and the supervisor why the node has not started. Returns the exit code. */
 static int report_failure(struct node_options *options, enum raft_error error)
 {
-    int code = (int)raft_server_exit_code(error);
-    if (error == RAFT_VERSION && has_other_lmdb(options)) {
-        code = RAFT_SHM_EXIT_CONFIG; /* The data is intact, and the message has the way out. */
-    } else {
+    /* The message about another LMDB has the way out already. */
+    if (error != RAFT_VERSION || !has_other_lmdb(options)) {
         add_advice(options, error);
     }
 
     raft_stderr_print("raftnode: %s\n", parts.message);
     report_ready(options, error);
-    return code;
+    return (int)raft_server_exit_code(error);
 }
 
 static int serve(struct node_options *options, prepare_node prepare)

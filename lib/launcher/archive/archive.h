@@ -76,6 +76,9 @@ struct raft_shm_cursor raft_archive_cursor(const struct raft_archive *archive);
 /* Returns the last seq that was read from a segment whose routine events are deleted; 0 = none. */
 uint64_t raft_archive_thinned(const struct raft_archive *archive);
 
+/* Returns whether the run is stored in a newer format. A reader would find only a gap. */
+bool raft_archive_is_newer(const struct raft_archive_source *source);
+
 /* The end of a run. */
 struct raft_archive_end {
     struct raft_archive_state state; /* the last stored one; all 0 = none */

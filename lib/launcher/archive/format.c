@@ -382,30 +382,54 @@ bool raft_archive_decode(const struct raft_archive_frame *frame, void *object)
     return !reader.bad;
 }
 
+/* Reads the frame that begins at an offset. Returns its end; 0 = no intact frame begins there. */
+static size_t read_frame(const struct raft_archive_buffer *from, size_t offset,
+                         struct raft_archive_frame *frame)
+{
+    struct raft_reader reader;
+    raft_reader_init(&reader, (struct raft_span){from->data + offset, from->bytes - offset});
+    raft_cursor_tuple(&reader, FRAME_ELEMENTS);
+    frame->kind = (uint32_t)raft_cursor_uint(&reader, UINT8_MAX);
+    frame->seq = raft_cursor_uint(&reader, INT64_MAX);
+    frame->real = raft_cursor_uint(&reader, UINT64_MAX);
+    uint64_t sum = raft_cursor_uint(&reader, UINT32_MAX);
+    frame->payload = raft_cursor_bytes(&reader, PAYLOAD_BYTES_MAX);
+
+    bool is_intact = !reader.bad && frame->payload.bytes > 0 && sum == sum_frame(frame);
+    return is_intact ? from->bytes - reader.left : 0;
+}
+
+/* Returns the version in the head of a segment; 0 = it cannot be read. */
+static uint32_t read_version(const struct raft_archive_frame *frame)
+{
+    struct raft_archive_head head;
+    return raft_archive_decode(frame, &head) ? head.version : 0;
+}
+
 bool raft_archive_take_frame(const struct raft_archive_buffer *from, size_t *offset,
                              struct raft_archive_frame *frame, bool *has_skipped)
 {
     /* After damaged bytes, each offset is tried until a frame with the right checksum begins
      * there. */
     for (; *offset < from->bytes; ++*offset, *has_skipped = true) {
-        struct raft_reader reader;
-        struct raft_archive_head head;
-        raft_reader_init(&reader, (struct raft_span){from->data + *offset, from->bytes - *offset});
-        raft_cursor_tuple(&reader, FRAME_ELEMENTS);
-        frame->kind = (uint32_t)raft_cursor_uint(&reader, UINT8_MAX);
-        frame->seq = raft_cursor_uint(&reader, INT64_MAX);
-        frame->real = raft_cursor_uint(&reader, UINT64_MAX);
-        uint64_t sum = raft_cursor_uint(&reader, UINT32_MAX);
-        frame->payload = raft_cursor_bytes(&reader, PAYLOAD_BYTES_MAX);
-        if (!reader.bad && frame->payload.bytes > 0 && sum == sum_frame(frame)) {
-            /* A segment of another version is skipped to its end, because its frames may mean other
-             * things. */
-            bool is_known =
-                frame->kind != RAFT_ARCHIVE_FRAME_HEAD ||
-                (raft_archive_decode(frame, &head) && head.version == RAFT_ARCHIVE_VERSION);
-            *offset = from->bytes - (is_known ? reader.left : 0);
-            return is_known;
+        size_t end = read_frame(from, *offset, frame);
+        if (end == 0) {
+            continue;
         }
+
+        /* A segment of another version is skipped to its end, because its frames may mean other
+         * things. */
+        bool is_known =
+            frame->kind != RAFT_ARCHIVE_FRAME_HEAD || read_version(frame) == RAFT_ARCHIVE_VERSION;
+        *offset = is_known ? end : from->bytes;
+        return is_known;
     }
     return false;
+}
+
+bool raft_archive_has_newer_head(const struct raft_archive_buffer *segment)
+{
+    struct raft_archive_frame frame;
+    return segment->bytes > 0 && read_frame(segment, 0, &frame) != 0 &&
+           frame.kind == RAFT_ARCHIVE_FRAME_HEAD && read_version(&frame) > RAFT_ARCHIVE_VERSION;
 }

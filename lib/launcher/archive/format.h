@@ -56,6 +56,9 @@ void raft_archive_encode(struct raft_archive_buffer *to, struct raft_archive_fra
 bool raft_archive_take_frame(const struct raft_archive_buffer *from, size_t *offset,
                              struct raft_archive_frame *frame, bool *has_skipped);
 
+/* Returns whether a later version has written this segment in a new format. */
+bool raft_archive_has_newer_head(const struct raft_archive_buffer *segment);
+
 /* Fills an object of the type of the frame's kind. False: the payload is malformed. */
 [[nodiscard]] bool raft_archive_decode(const struct raft_archive_frame *frame, void *object);
 

@@ -306,6 +306,18 @@ uint64_t raft_archive_thinned(const struct raft_archive *archive)
     return archive->thinned;
 }
 
+bool raft_archive_is_newer(const struct raft_archive_source *source)
+{
+    struct raft_archive *archive = raft_archive_open(source);
+    if (archive->segments.count > 0) {
+        raft_archive_load(source->data, &archive->segments.list[0], &archive->buffer);
+    }
+
+    bool is_newer = raft_archive_has_newer_head(&archive->buffer);
+    raft_archive_close(&archive);
+    return is_newer;
+}
+
 struct raft_archive_end *raft_archive_read_end(const struct raft_archive_source *source)
 {
     struct raft_archive_end *end = raft_calloc(1, sizeof *end);

@@ -10,6 +10,7 @@
 #include "base/units.h"
 #include "spec/paths.h"
 #include "spec/spec_reading.h"
+#include "spec/stored.h"
 #include "spec/timing.h"
 
 enum { IN_ALL = 0 };
@@ -24,7 +25,7 @@ enum { IN_ALL = 0 };
 #define OF_RECIPE        .forms = IN_FILE, .given = RAFT_SPEC_GIVEN_RECIPE /* recipe.c reads it */
 #define TIME_WANTED      "milliseconds 1..600000"
 
-static const char *const schemas[] = {"raftctl.cluster/1", nullptr};
+static const char *const schemas[] = {RAFT_STORED_CLUSTER_SCHEMA, nullptr};
 static const char *const restarts[] = {"never", "crash", nullptr};
 static const char *const stored_restarts[] = {"no", "crash", nullptr};
 #define X(name, text) text,
@@ -114,7 +115,7 @@ static const struct raft_fields_rows ids = {id_rows, 1};
  * cluster.json is written in the order of the rows. */
 static const struct raft_fields_row rows[] = {
     {"schema", RAFT_FIELD_WORD, IN_STORE, ALWAYS_STORED, .words = schemas,
-     .wanted = "\"raftctl.cluster/1\""},
+     .wanted = "\"" RAFT_STORED_CLUSTER_SCHEMA "\""},
     {"name", RAFT_FIELD_TEXT, IN_BOTH, ALWAYS_STORED, .given = RAFT_SPEC_GIVEN_NAME, SPEC(name),
      .is_fine = raft_paths_is_name,
      .wanted = "a name of 1 to 32 letters, digits, '.', '_' or '-', not beginning with '.' or "

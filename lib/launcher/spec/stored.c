@@ -13,6 +13,28 @@
 #include "base/text.h"
 #include "spec/spec_reading.h"
 
+bool raft_stored_is_newer(const char *schema, const char *own)
+{
+    size_t name_bytes = strcspn(own, "/") + 1;
+    uint64_t version = 0;
+    return strncmp(schema, own, name_bytes) == 0 &&
+           raft_text_number(schema + name_bytes, &version) &&
+           version > strtoull(own + name_bytes, nullptr, 10);
+}
+
+static enum raft_error check_schema(const struct raft_fields *fields, const struct raft_tree *root)
+{
+    const struct raft_tree *schema = raft_tree_find(root, "schema");
+    if (schema == nullptr || !raft_stored_is_newer(schema->text, RAFT_STORED_CLUSTER_SCHEMA)) {
+        return RAFT_OK;
+    }
+
+    return raft_text_fail(fields->message, fields->message_bytes, RAFT_VERSION,
+                          "%s has the format %s, which is newer than this version reads; use the "
+                          "version of raftctl that wrote it",
+                          fields->file, schema->text);
+}
+
 enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows, void *into,
                                  char *message, size_t message_bytes)
 {
@@ -32,6 +54,10 @@ enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows,
         text.text = contents;
         error = raft_tree_parse(&text, &root, message, message_bytes);
         free(contents);
+    }
+
+    if (error == RAFT_OK) {
+        error = check_schema(&fields, root);
     }
 
     if (error == RAFT_OK && !raft_fields_read(&fields, root, rows)) {

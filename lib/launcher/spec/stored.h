@@ -9,7 +9,13 @@
 
 enum { RAFT_STORED_BYTES_MAX = 1024 * 1024 };
 
-/* Reads a file into a struct. RAFT_CORRUPT: it is no JSON, too large, or a field is wrong. */
+#define RAFT_STORED_CLUSTER_SCHEMA "raftctl.cluster/1"
+
+/* Returns whether a schema such as "raftctl.cluster/2" is a later version of `own`. */
+bool raft_stored_is_newer(const char *schema, const char *own);
+
+/* Reads a file into a struct. RAFT_CORRUPT: it is no JSON, too large, or a field is wrong.
+ * RAFT_VERSION: it is a cluster.json with a newer schema. */
 enum raft_error raft_stored_read(const char *path, struct raft_fields_rows rows, void *into,
                                  char *message, size_t message_bytes);
 

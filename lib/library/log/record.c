@@ -83,6 +83,17 @@ enum raft_error raft_record_open(struct raft_span stored, void *record, size_t b
     return hash == hash_record(record, bytes) ? RAFT_OK : RAFT_CORRUPT;
 }
 
+uint64_t raft_record_find_format(struct raft_span stored)
+{
+    uint64_t fields[2]; /* the hash and the format */
+    if (stored.bytes < sizeof fields) {
+        return 0;
+    }
+
+    memcpy(fields, stored.data, sizeof fields);
+    return fields[0] == hash_record(stored.data, stored.bytes) ? fields[1] : 0;
+}
+
 void raft_record_make_identity(struct raft_record_identity *record,
                                const struct raft_log_identity *identity)
 {
@@ -99,13 +110,20 @@ enum raft_error raft_record_check_identity(struct raft_span bytes,
                                            const struct raft_log_identity *identity, char *message,
                                            size_t message_bytes)
 {
+    uint64_t format = raft_record_find_format(bytes);
+    if (format > RAFT_LOG_FORMAT_NEWEST) {
+        snprintf(message, message_bytes,
+                 "log: the store has format %" PRIu32 ", which is newer than this version reads",
+                 (uint32_t)format);
+        return RAFT_VERSION;
+    }
+
     struct raft_record_identity record;
     if (raft_record_open(bytes, &record, sizeof record) != RAFT_OK) {
         return RAFT_CORRUPT;
     }
 
-    /* These are the oldest and the newest format that this version reads. */
-    if (record.format < RAFT_LOG_FORMAT || record.format > RAFT_LOG_FORMAT_FOUNDED_LOST) {
+    if (record.format < RAFT_LOG_FORMAT) {
         snprintf(message, message_bytes, "log: the store has format %016" PRIx64 ", not %016llx",
                  record.format, RAFT_LOG_FORMAT);
         return RAFT_VERSION;

@@ -35,6 +35,10 @@ enum { RAFT_LOG_SMALL_ENTRY_BYTES = 32 * 1024 };
 #define RAFT_LOG_FORMAT_FOUNDED      0x7261667400000006ULL
 #define RAFT_LOG_FORMAT_FOUNDED_LOST 0x7261667400000007ULL
 
+/* A later version must raise this before it stores a new type of entry, or changes another record.
+ * Otherwise this version would take its store for a damaged one. */
+#define RAFT_LOG_FORMAT_NEWEST RAFT_LOG_FORMAT_FOUNDED_LOST
+
 /* The header of an entry's payload. */
 struct raft_record_head {
     uint64_t hash; /* over index, term, type, bytes and the payload */
@@ -134,6 +138,10 @@ void raft_record_set_hash(void *record, size_t bytes);
 
 /* Copies such a record out of a table, or returns RAFT_CORRUPT. */
 enum raft_error raft_record_open(struct raft_span stored, void *record, size_t bytes);
+
+/* Returns the format in the record of an identity or a journal; 0 = the record is damaged. It may
+ * have any size, because a later format may add fields. */
+uint64_t raft_record_find_format(struct raft_span stored);
 
 void raft_record_make_identity(struct raft_record_identity *record,
                                const struct raft_log_identity *identity);

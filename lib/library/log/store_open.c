@@ -169,6 +169,29 @@ static enum raft_error relabel_if_copy(struct raft_store *self, struct raft_tabl
     return error;
 }
 
+static enum raft_error read_journal_mark(struct raft_store *self, struct raft_table_view *view,
+                                         char *message, size_t message_bytes)
+{
+    struct raft_span bytes = {0};
+    enum raft_error error = raft_table_view_named(view, "journal", &bytes);
+    if (error != RAFT_OK) {
+        return error;
+    }
+
+    error = raft_record_open(bytes, &self->mark, sizeof self->mark);
+
+    /* The format of a journal that is not in use does not matter. */
+    bool is_unused = error == RAFT_OK && self->mark.salt == 0;
+    uint64_t format = raft_record_find_format(bytes);
+    if (format > RAFT_JOURNAL_VERSION && !is_unused) {
+        snprintf(message, message_bytes,
+                 "log: the journal has format %" PRIu64 ", which is newer than this version reads",
+                 format);
+        return RAFT_VERSION;
+    }
+    return error;
+}
+
 /* Checks the owner, and reads the format, the label and the journal's mark. Takes the owner from
  * the store, because a read-only open need not name one. */
 static enum raft_error read_identity(struct raft_store *self, struct raft_table_view *view,
@@ -201,13 +224,7 @@ static enum raft_error read_identity(struct raft_store *self, struct raft_table_
     self->has_lost =
         record.format == RAFT_LOG_FORMAT_LOST || record.format == RAFT_LOG_FORMAT_FOUNDED_LOST;
 
-    error = read_record(view, "journal", &self->mark, sizeof self->mark);
-    if (error == RAFT_OK && self->mark.salt != 0 && self->mark.version > RAFT_JOURNAL_VERSION) {
-        snprintf(message, message_bytes, "log: the journal has version %" PRIu64 ", newer than %d",
-                 self->mark.version, RAFT_JOURNAL_VERSION);
-        error = RAFT_VERSION;
-    }
-
+    error = read_journal_mark(self, view, message, message_bytes);
     self->is_marked = self->mark.salt != 0;
     /* Until the journal is copied into the store, it may contain a snapshot of any index. */
     self->claimed = self->is_marked ? RAFT_INDEX_MAX : 0;

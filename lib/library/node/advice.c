@@ -80,7 +80,7 @@ static const struct {
          "Make the state smaller, and take a new snapshot"},
     [RAFT_WAIT_UNUSABLE] =
         {"this node cannot load the snapshot of $n, and stays behind",
-         "Check that both run the same app, and that app.restore accepts its images"},
+         "Check that both run the same release and app, and that app.restore accepts its images"},
 };
 
 /* $V. A node cannot tell a moved folder from a backup, and offers this only for its own folder. */

@@ -123,6 +123,11 @@ void raft_sessions_thaw(struct raft_sessions_frozen **frozen)
     *frozen = nullptr;
 }
 
+bool raft_sessions_image_is_newer(struct raft_span begin)
+{
+    return begin.bytes >= 4 && raft_bytes_get(begin.data, 4) > FORMAT_DETAILED;
+}
+
 bool raft_sessions_decode(struct raft_sessions *sessions, struct raft_span image,
                           raft_index applied)
 {

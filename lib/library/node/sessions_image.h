@@ -28,6 +28,9 @@ struct raft_sessions_frozen *raft_sessions_freeze(const struct raft_sessions *se
 /* Frees the frozen sessions. *frozen becomes nullptr; nullptr is fine. */
 void raft_sessions_thaw(struct raft_sessions_frozen **frozen);
 
+/* Returns whether the first bytes of an image name a format that only later versions read. */
+bool raft_sessions_image_is_newer(struct raft_span begin);
+
 /* Sessions that are being read from an image. */
 struct raft_sessions_load;
 

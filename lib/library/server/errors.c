@@ -177,10 +177,10 @@ enum raft_shm_exit raft_server_exit_code(enum raft_error error)
     case RAFT_NOT_FOUND:
     case RAFT_PERMISSION:
     case RAFT_TOO_LARGE:
+    case RAFT_VERSION: /* The data is intact, and needs another program. */
         return RAFT_SHM_EXIT_CONFIG;
     case RAFT_CORRUPT:
     case RAFT_FOREIGN:
-    case RAFT_VERSION:
     case RAFT_MALFORMED:
         return RAFT_SHM_EXIT_CORRUPT;
     case RAFT_BUSY:

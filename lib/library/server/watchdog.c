@@ -102,6 +102,8 @@ void raft_watchdog_explain(const struct raft_watched_app *app, enum raft_error e
         (void)snprintf(text, bytes,
                        "the app has refused its stored snapshot: run the version of the program "
                        "that wrote it, or make its restore function accept it");
+    } else if (error == RAFT_VERSION) {
+        (void)snprintf(text, bytes, "its snapshot has a newer format than this version reads");
     } else if (error == RAFT_NOT_FOUND && app->applied > 0) {
         (void)snprintf(text, bytes,
                        "the app's state on disk contains entry %llu, but the log ends before it. "

@@ -25,6 +25,16 @@ static void load_last_view(struct call *call, const struct raft_archive_source *
     free(end);
 }
 
+static void require_readable(const struct call *call, const struct raft_archive_source *source)
+{
+    if (raft_archive_is_newer(source)) {
+        fatal(call, EXIT_REFUSED,
+              "the record of cluster %s has a newer format than this version reads; use the "
+              "version of raftctl that wrote it",
+              call->paths.name);
+    }
+}
+
 struct raft_archive_source run_open(struct call *call)
 {
     bool is_previous = options_given(&call->options, "previous");
@@ -32,7 +42,9 @@ struct raft_archive_source run_open(struct call *call)
 
     /* If all processes were killed, the run has ended, but its table is still there. */
     if (call->view != nullptr && (!is_previous || !view_runs(call->view))) {
-        return run_present(call);
+        const struct raft_archive_source present = run_present(call);
+        require_readable(call, &present);
+        return present;
     }
 
     const struct raft_archive_source source = {
@@ -50,6 +62,7 @@ struct raft_archive_source run_open(struct call *call)
               call->shm != nullptr ? " (omit --previous to read the current run)" : "");
     }
 
+    require_readable(call, &source);
     load_last_view(call, &source);
     return source;
 }

@@ -7,6 +7,7 @@
 
 #include "base/input.h"
 #include "failover/comparison.h"
+#include "spec/stored.h"
 #include "json/large.h"
 
 #define SCHEMA        "raftctl.bench_failover/1"
@@ -357,8 +358,15 @@ void failover_read(const struct call *call, const char *path, struct failover_co
         fatal(call, EXIT_USAGE, "--compare: %s", message);
     }
 
-    bool is_read = raft_json_parse_large(text, bytes, &json, message, sizeof message) == RAFT_OK &&
-                   read_results(call, path, json, all);
+    bool is_json = raft_json_parse_large(text, bytes, &json, message, sizeof message) == RAFT_OK;
+    const char *schema = is_json ? raft_json_string(json, "schema", "") : "";
+    if (raft_stored_is_newer(schema, SCHEMA) || raft_stored_is_newer(schema, SCHEMA_OF_ALL)) {
+        fatal(call, EXIT_USAGE,
+              "--compare: %s has the format %s, which is newer than this version reads", path,
+              schema);
+    }
+
+    bool is_read = is_json && read_results(call, path, json, all);
     raft_json_free(&json);
     free(text);
     if (!is_read) {

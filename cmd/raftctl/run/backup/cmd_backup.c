@@ -246,7 +246,7 @@ static int run_backup(struct call *call)
     if (!is_complete) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "the backup may lack acknowledged writes, because the data of %s is "
-                        "missing, damaged or outdated",
+                        "missing, unreadable or outdated",
                         names_of(&survey.unusable).text);
     }
     return EXIT_DONE;

@@ -159,6 +159,7 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
                                    uint64_t *head_bytes)
 {
     uint64_t checksum = RAFT_HASH_SEED;
+    bool is_newer = false;
     size_t bytes = 0;
     for (uint64_t done = 0; done < snapshot->bytes; done += bytes) {
         uint64_t left = snapshot->bytes - done;
@@ -172,7 +173,12 @@ static enum raft_error check_image(struct raft_native *node, const struct raft_s
         checksum = raft_hash_bytes(checksum, node->payload, bytes);
         if (done == 0) {
             *head_bytes = raft_image_head_bytes((struct raft_span){node->payload, bytes});
+            is_newer = raft_image_is_newer((struct raft_span){node->payload, bytes});
         }
+    }
+
+    if (checksum == snapshot->checksum && is_newer) {
+        return RAFT_VERSION;
     }
 
     bool is_valid =

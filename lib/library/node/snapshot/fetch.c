@@ -346,6 +346,12 @@ static void verify_image(struct raft_native *node)
     struct raft_node_fetch *fetch = &node->fetch;
     struct raft_span bytes = {fetch->buffer.data, fetch->buffer.bytes};
 
+    if (fetch->buffer.checksum == fetch->snapshot.checksum && raft_image_is_newer(bytes)) {
+        report_unusable(node, RAFT_WAIT_UNUSABLE, fetch->from, fetch->snapshot.index);
+        drop_fetch(node);
+        return;
+    }
+
     /* The image must be undamaged, and must be the snapshot that was offered. */
     fetch->whole = fetch->buffer.checksum == fetch->snapshot.checksum &&
                    raft_image_read(bytes, &fetch->image) &&

@@ -9,12 +9,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/reader.h"
 #include "base/text.h"
 #include "node/metadata.h"
+#include "node/sessions_image.h"
 
 enum {
     MAGIC = 0x52534e50, /* "RSNP" */
@@ -150,6 +152,25 @@ uint64_t raft_image_head_bytes(struct raft_span begin)
     uint64_t end = 0;
     bool is_malformed = reader.bad || ckd_add(&end, sessions_offset, sessions);
     return is_malformed ? 0 : end;
+}
+
+bool raft_image_is_newer(struct raft_span begin)
+{
+    struct raft_reader reader;
+    raft_reader_init(&reader, begin);
+
+    uint64_t magic = raft_reader_number(&reader, 4);
+    uint64_t format = raft_reader_number(&reader, 4);
+    if (magic != MAGIC || format != FORMAT) {
+        return magic == MAGIC && format > FORMAT;
+    }
+
+    /* Skips index, term, config_index and config. */
+    (void)raft_reader_take(&reader, 8 + 8 + 8);
+    (void)raft_reader_span(&reader, raft_reader_number(&reader, 4));
+
+    uint64_t sessions = raft_reader_number(&reader, 8);
+    return raft_sessions_image_is_newer(raft_reader_span(&reader, MIN(sessions, reader.left)));
 }
 
 bool raft_image_read(struct raft_span bytes, struct raft_image *image)

@@ -72,6 +72,10 @@ void raft_image_put_head(struct raft_image_buffer *buffer, const struct raft_ima
  * they are malformed. */
 uint64_t raft_image_head_bytes(struct raft_span begin);
 
+/* Returns whether the first bytes of an image show that a later version has written it, or its
+ * sessions, in a new format. That says something only if the image has its checksum. */
+bool raft_image_is_newer(struct raft_span begin);
+
 /* Splits an image into its parts, which borrow from bytes. Returns false if it is malformed. */
 [[nodiscard]] bool raft_image_read(struct raft_span bytes, struct raft_image *image);
 

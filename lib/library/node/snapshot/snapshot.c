@@ -173,9 +173,16 @@ enum raft_error raft_node_snapshot_load(struct raft_native *node,
         return error;
     }
 
-    if (raft_hash_bytes(RAFT_HASH_SEED, bytes, snapshot.bytes) != snapshot.checksum ||
-        !raft_image_read((struct raft_span){bytes, snapshot.bytes}, &recovery->image) ||
-        recovery->image.index != snapshot.index) {
+    const struct raft_span image = {bytes, snapshot.bytes};
+    if (raft_hash_bytes(RAFT_HASH_SEED, image.data, image.bytes) != snapshot.checksum) {
+        return RAFT_CORRUPT;
+    }
+
+    if (raft_image_is_newer(image)) {
+        return RAFT_VERSION;
+    }
+
+    if (!raft_image_read(image, &recovery->image) || recovery->image.index != snapshot.index) {
         return RAFT_CORRUPT;
     }
 

@@ -346,8 +346,8 @@ static int run_child(char *spec, char *data, const char *output)
 static void a_failed_start_gives_only_advice_that_can_work(void **state)
 {
     static const struct failed_start rows[] = {
-        {RAFT_VERSION, false, 2, false, 65, "the version of raftctl that wrote its data\n"},
-        {RAFT_VERSION, true, 2, false, 65, "the version of raftctl that wrote its data\n"},
+        {RAFT_VERSION, false, 2, false, 64, "the version of raftctl that wrote its data\n"},
+        {RAFT_VERSION, true, 2, false, 64, "the version of raftctl that wrote its data\n"},
         {RAFT_CORRUPT, false, 2, false, 65, "empty; otherwise restore the cluster with raftnode"},
         {RAFT_FOREIGN, false, 2, false, 65, "raftnode: why\n"},
         {RAFT_IO, true, 2, false, 74, "raftnode: why\n"},

@@ -200,7 +200,7 @@ struct fault {
 static const struct fault faults[] = {
     {"", ":1: "},
     {"[]", "schema"},
-    {"{\"schema\":\"raftctl.cluster/2\"}", "raftctl.cluster/1"},
+    {"{\"schema\":\"raftctl.other/2\"}", "raftctl.cluster/1"},
     {"{\"schema\":\"raftctl.cluster/1\"}", "name"},
     {FILE_WITH("5", "2", NODE("1", "0", "127.0.0.1", "9101")), "app"},
     {FILE_WITH("\"sql\"", "2", NODE("1", "0", "127.0.0.1", "9101")), "app"},

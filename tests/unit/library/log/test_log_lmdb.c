@@ -302,7 +302,20 @@ static void a_store_of_another_format_is_refused(void **state)
     }
 }
 
-/* For example, a later version has written it. */
+static void an_identity_with_more_fields_is_of_a_newer_format(void **state)
+{
+    (void)state;
+    const struct raft_log_identity identity = {.cluster = 1, .node = 1};
+    uint64_t record[6] = {0, RAFT_LOG_FORMAT_NEWEST + 1};
+    char message[256] = "";
+    seal(record, sizeof record);
+
+    assert_int_equal(raft_record_check_identity((struct raft_span){record, sizeof record},
+                                                &identity, message, sizeof message),
+                     RAFT_VERSION);
+}
+
+/* A later version that adds a type raises the format of the store, so this is damage. */
 static void a_stored_record_of_unknown_type_is_an_error(void **state)
 {
     (void)state;
@@ -494,6 +507,7 @@ int main(void)
         CASE(a_foreign_store_is_refused),
         CASE(a_file_of_another_lmdb_is_named_as_that),
         CASE(a_store_of_another_format_is_refused),
+        CASE(an_identity_with_more_fields_is_of_a_newer_format),
         CASE(a_stored_record_of_unknown_type_is_an_error),
         CASE(only_one_process_can_open_a_store_for_writing),
         CASE(a_store_in_use_can_be_read),

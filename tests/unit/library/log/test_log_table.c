@@ -209,7 +209,7 @@ static void a_store_whose_records_contradict_each_other_is_refused(void **state)
     struct raft_record_journal mark = {.version = RAFT_JOURNAL_VERSION + 1, .salt = 1};
     replace_record(fixture, "journal", &mark, sizeof mark);
     assert_int_equal(open_log(fixture), RAFT_VERSION);
-    assert_non_null(strstr(fixture->message, "the journal has version"));
+    assert_non_null(strstr(fixture->message, "the journal has format"));
 }
 
 static uint64_t ask_for_folder(struct fixture *fixture, uint64_t folder, enum raft_error expected)

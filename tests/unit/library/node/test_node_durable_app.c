@@ -3,6 +3,8 @@
  * A node whose app keeps its state on disk: what a start reads and runs again, and when an entry
  * may reach the app.
  */
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "unit/kept_app.h"
 #include "unit/library/node/snapshot_fixture.h"
 
@@ -134,6 +136,32 @@ static void no_app_starts_from_a_snapshot_with_a_changed_byte(void **state)
     assert_int_equal(disk.restores, 0);
 }
 
+static void an_intact_snapshot_of_a_newer_format_is_not_taken_for_a_damaged_one(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t image[1024] = {0};
+    disk.every = 1;
+    start(f, 1);
+    repeat(f, 1);
+    store_snapshot(f);
+    struct raft_snapshot snapshot = status_of(f).core.snapshot;
+    assert_int_equal(raft_log_read_image(f->log, snapshot.index, 0, snapshot.bytes, image),
+                     RAFT_OK);
+    destroy(f);
+
+    /* The last bytes of the two formats. The size of the configuration precedes the second. */
+    const size_t formats[] = {7, 47 + raft_bytes_get(image + 32, 4)};
+    for (int is_durable = 0; is_durable < 2; is_durable++) {
+        for (size_t i = 0; i < 2; i++) {
+            f->app = is_durable ? kept_open(&disk) : nullptr;
+            image[formats[i]]++;
+            snapshot.checksum = raft_hash_bytes(RAFT_HASH_SEED, image, snapshot.bytes);
+            assert_int_equal(start_from(f, &snapshot, image), RAFT_VERSION);
+            image[formats[i]]--;
+        }
+    }
+}
+
 /* Else the log could end before the state after a crash. */
 static void an_entry_is_applied_after_it_is_on_the_own_disk(void **state)
 {
@@ -228,6 +256,7 @@ int main(void)
         TEST(a_start_runs_nothing_that_the_state_contains),
         TEST(a_state_older_than_the_snapshot_is_replaced),
         TEST(no_app_starts_from_a_snapshot_with_a_changed_byte),
+        TEST(an_intact_snapshot_of_a_newer_format_is_not_taken_for_a_damaged_one),
         TEST(an_entry_is_applied_after_it_is_on_the_own_disk),
         TEST(an_app_ahead_of_a_damaged_log_takes_no_snapshot),
         TEST(a_lost_entry_that_the_app_contains_does_not_run_again),

@@ -95,7 +95,7 @@ static void each_error_has_its_exit_code(void **state)
 {
     static const int rows[][2] = {{RAFT_OK, 0},          {RAFT_INVALID, 64},   {RAFT_NOT_FOUND, 64},
                                   {RAFT_PERMISSION, 64}, {RAFT_TOO_LARGE, 64}, {RAFT_CORRUPT, 65},
-                                  {RAFT_FOREIGN, 65},    {RAFT_VERSION, 65},   {RAFT_MALFORMED, 65},
+                                  {RAFT_FOREIGN, 65},    {RAFT_VERSION, 64},   {RAFT_MALFORMED, 65},
                                   {RAFT_FULL, 74},       {RAFT_IO, 74},        {RAFT_CLOSED, 74},
                                   {RAFT_BUSY, 75},       {RAFT_EXISTS, 75},    {RAFT_TIMEOUT, 75},
                                   {RAFT_MEMORY, 75},     {RAFT_LIMIT, 75}};
