@@ -280,14 +280,6 @@ static bool is_pipe(const char *file)
     return stat(file, &status) == 0 && S_ISFIFO(status.st_mode);
 }
 
-/* Nothing but its size marks a key, and --backup is not told where the node has its own. */
-static bool is_key(const char *file)
-{
-    struct stat status;
-    return stat(file, &status) == 0 &&
-           (status.st_size == RAFT_KEY_BYTES || status.st_size == (off_t)2 * RAFT_KEY_BYTES);
-}
-
 static enum raft_error check_target(const struct node_options *options, struct copy *copy)
 {
     const char *file = options->backup;
@@ -305,14 +297,11 @@ static enum raft_error check_target(const struct node_options *options, struct c
                             "%s is in the data directory of a node; choose another location", file);
     }
 
-    if (!is_stdout && options->spec != nullptr && raft_file_is_same(file, options->spec)) {
-        return WITH_MESSAGE(copy, RAFT_INVALID,
-                            "%s is the file of --spec; choose another name for the backup", file);
-    }
-
-    if (!is_stdout && is_key(file)) {
-        return WITH_MESSAGE(copy, RAFT_INVALID,
-                            "%s may be a cluster's key; choose another name for the backup", file);
+    if (!is_stdout && !is_special && is_foreign_file(file)) {
+        return WITH_MESSAGE(
+            copy, RAFT_INVALID,
+            "%s exists and is not a readable backup; choose another name, or delete the file",
+            file);
     }
     return RAFT_OK;
 }

@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "copy.h"
 #include "log/directory.h"
+#include "log/table.h"
 #include "log/unverified.h"
 #include "supervisor/spawn.h"
 
@@ -25,12 +26,13 @@
 #define HEALTHY ".healthy"
 
 /* What the file is, compared with the new backup. */
-enum relation { SUPERSEDED, UNRELATED, AHEAD, VERIFIED, RELATIONS };
+enum relation { SUPERSEDED, UNRELATED, AHEAD, VERIFIED, CURRENT, FOREIGN, RELATIONS };
 
 static const char *const reasons[RELATIONS] = {[UNRELATED] = "is not a backup of the same history",
                                                [AHEAD] = "has entries that the new backup lacks",
                                                [VERIFIED] =
-                                                   "is from before a state that was not verified"};
+                                                   "is from before a state that was not verified",
+                                               [CURRENT] = "is from a healthy node"};
 
 struct former_file_facts {
     enum relation relation;
@@ -83,14 +85,40 @@ static enum relation find_relation(struct copy *old, struct copy *new, raft_inde
     return unverified != 0 && old->state.snapshot.index <= unverified ? VERIFIED : SUPERSEDED;
 }
 
+/* A damaged backup still begins as the files of LMDB do. */
+static bool lacks_magic(const char *file)
+{
+    int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    bool has_magic = fd >= 0 && raft_table_has_magic(fd);
+    raft_file_close(&fd);
+    return !has_magic;
+}
+
+static bool is_of_other_program(const char *file)
+{
+    char path[32];
+    int fd = open(file, O_RDONLY | O_CLOEXEC);
+    raft_text_format(path, sizeof path, "/proc/self/fd/%d", fd);
+
+    const struct raft_table_options options = {.directory = path, .read_only = true};
+    bool is_other = raft_table_is_of_other_program(&options);
+    raft_file_close(&fd);
+    return is_other;
+}
+
+/* backup_fd is -1 if only FOREIGN is of interest. */
 static struct former_file_facts compare_files(const char *file, int backup_fd,
                                               raft_index unverified)
 {
+    if (is_of_other_program(file)) {
+        return (struct former_file_facts){.relation = FOREIGN};
+    }
+
     static struct copy old; /* large */
     static struct copy new;
     char path[32];
     raft_text_format(path, sizeof path, "/proc/self/fd/%d", backup_fd);
-    if (copy_open_file(&old, file, nullptr) != RAFT_OK ||
+    if (backup_fd < 0 || copy_open_file(&old, file, nullptr) != RAFT_OK ||
         copy_open_file(&new, path, nullptr) != RAFT_OK) {
         return (struct former_file_facts){.relation = UNRELATED};
     }
@@ -106,6 +134,10 @@ static struct former_file_facts compare_files(const char *file, int backup_fd,
 static struct former_file_facts compare_safely(const char *file, int backup_fd,
                                                raft_index unverified)
 {
+    if (lacks_magic(file)) {
+        return (struct former_file_facts){.relation = FOREIGN};
+    }
+
     struct former_file_facts found = {.relation = UNRELATED};
     int fd = -1;
     pid_t pid = raft_spawn_worker(&fd);
@@ -126,6 +158,13 @@ static struct former_file_facts compare_safely(const char *file, int backup_fd,
 
     raft_file_close(&fd);
     return found;
+}
+
+bool is_foreign_file(const char *file)
+{
+    struct stat status;
+    bool has_contents = lstat(file, &status) == 0 && status.st_size > 0;
+    return has_contents && compare_safely(file, -1, 0).relation == FOREIGN;
 }
 
 struct former_files {
@@ -248,7 +287,8 @@ static bool clear_healthy(const char *file, const char *healthy, int backup_fd,
     }
 
     const struct former_file_facts found = compare_safely(healthy, backup_fd, doubts->unverified);
-    if (found.relation != SUPERSEDED && !keep_numbered(file, healthy, &found, doubts)) {
+    if (status.st_size > 0 && found.relation != SUPERSEDED &&
+        !keep_numbered(file, healthy, &found, doubts)) {
         return false;
     }
     return unlink(healthy) == 0 || errno == ENOENT;
@@ -258,6 +298,10 @@ static bool keep_healthy(const char *file, int backup_fd, const struct doubts *d
 {
     char healthy[PATH_MAX + sizeof HEALTHY];
     raft_text_format(healthy, sizeof healthy, "%s" HEALTHY, file);
+    if (is_foreign_file(healthy)) {
+        return keep_numbered(file, file, &(struct former_file_facts){.relation = CURRENT}, doubts);
+    }
+
     if (!clear_healthy(file, healthy, backup_fd, doubts)) {
         return false;
     }
@@ -284,6 +328,11 @@ bool keep_former_file(const char *file, int backup_fd, const struct doubts *doub
     }
 
     const struct former_file_facts found = compare_safely(file, backup_fd, doubts->unverified);
+    if (found.relation == FOREIGN) { /* It has appeared during the copy. */
+        errno = EEXIST;
+        return false;
+    }
+
     if (found.relation != SUPERSEDED) {
         return keep_numbered(file, file, &found, doubts);
     }

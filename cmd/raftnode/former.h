@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MIT
  *
  * Protects the file that --backup is about to replace. Only an earlier backup of the same history
- * may go. Any other file may be the last copy of its data, so it is kept as FILE.former.N.
+ * may go. Any other backup may be the last copy of its data, so it is kept as FILE.former.N. A file
+ * that is no backup is "foreign", and is neither replaced nor moved.
  *
  * An earlier backup stays too if the new one is in doubt:
  * - If it is from before a state that was not verified, it becomes FILE.former.N. Three such files
@@ -22,6 +23,8 @@ struct doubts {
     bool is_unhealthy;        /* its node was stopped, or has not confirmed that it is current */
     bool is_offline;          /* its node was not asked */
 };
+
+bool is_foreign_file(const char *file);
 
 /* Gives the file another name and warns, unless the closed store in `backup_fd` supersedes it. The
  * caller holds the lock of the directory. False: errno has the reason. */

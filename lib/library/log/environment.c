@@ -233,6 +233,15 @@ void raft_environment_close(struct raft_environment **environment)
     raft_unlock(&mutex);
 }
 
+bool raft_table_is_of_other_program(const struct raft_table_options *options)
+{
+    struct raft_environment *environment = nullptr;
+    bool is_other = raft_environment_open(options, &environment, nullptr, 0) == RAFT_OK &&
+                    !environment->has_databases;
+    raft_environment_close(&environment);
+    return is_other;
+}
+
 void raft_environment_count_use(int change)
 {
     open_transactions += change;

@@ -43,6 +43,9 @@ enum raft_error raft_table_open(const struct raft_table_options *options, struct
 bool raft_table_is_of_other_lmdb(const struct raft_table_options *options, char *message,
                                  size_t message_bytes);
 
+/* Whether the file is an intact one of LMDB that holds no table of ours. */
+bool raft_table_is_of_other_program(const struct raft_table_options *options);
+
 /* Whether the file begins as those of LMDB do. Only its first page has to be there. */
 bool raft_table_has_magic(int fd);
 

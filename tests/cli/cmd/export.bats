@@ -265,6 +265,20 @@ founding() { json '.get("founding", "majority")' < "$1/cluster.json"; }
   grep -qx '# mine' units/former/shop-n1.service.1
 }
 
+@test "export --update: a file of the user is not moved out of the way" {
+  raftctl export systemd -f shop.yaml -o units
+  echo '  - {host: 10.9.0.3, port: 9100}' >> shop.yaml
+
+  for name in shop-n3.service token; do
+    echo mine > units/$name
+    run -5 raftctl export systemd -f shop.yaml -o units --update
+    assert_output --partial "units/$name exists"
+    assert_equal "$(< units/$name)" mine
+    rm units/$name
+  done
+  assert [ ! -e units/former ]
+}
+
 @test "export --update: in a cluster that has grown, emptied founders wait for all nodes" {
   raftctl export systemd -f shop.yaml -o units
   echo '  - {host: 10.9.0.3, port: 9100}' >> shop.yaml

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
 # The files that commands write: which existing files they replace.
-# bats file_tags=cmd,quick
+# bats file_tags=cmd,quick,needs:xz
 load ../cli.bash
 
 setup() {
@@ -53,18 +53,43 @@ keeps() {
     --compare a,b.json --report a,b.json
 }
 
-@test "an output replaces an earlier one, an empty file, and a file that is named after its format" {
+@test "no output replaces a page, a picture or a table of the user" {
+  result=$CHECKOUT/tests/compat/data/0.13/failover.json
+  printf '%s\n' '<!DOCTYPE html>' '<!-- SPDX-License-Identifier: MIT -->' \
+    "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none';\">" '<title>Mine</title>' > a.html
+  echo '<svg xmlns="http://www.w3.org/2000/svg" font-family="sans-serif"><title>Mine</title></svg>' > a.svg
+  printf '%s\n' name,round first,1 > a.csv
+  echo 'broken: the disk of n2' > a.txt
+
+  keeps a.html report a.html
+  keeps a.html lab --page a.html
+  keeps a.html sim --story story --report a.html
+  keeps a.svg sim --story story --svg a.svg
+  keeps a.svg trace --svg a.svg
+  keeps a.csv timeline --report a.csv
+  keeps a.txt sim --seed 1 --minimise a
+  for file in a.html a.svg a.csv; do keeps $file bench failover --times 0 --compare "$result" --report $file; done
+}
+
+@test "an output replaces an earlier one and an empty file" {
   result=$CHECKOUT/tests/compat/data/0.13/failover.json
   touch page
-  echo old | tee a.html a.SVG > a.csv
   for _ in 1 2; do
     for page in page a.html /dev/null; do
       raftctl sim --story story --report $page
       raftctl bench failover --times 0 --compare "$result" --report $page
     done
     for picture in picture a.SVG; do raftctl sim --story story --svg $picture; done
-    for data in a.json a.csv; do raftctl bench failover --times 0 --compare "$result" --report $data; done
+    for data in a.json a.csv a.SVG; do raftctl bench failover --times 0 --compare "$result" --report $data; done
     raftctl sim --seed 1 --time 10 --faults none --choices log
   done
-  run -1 grep -x old a.html a.SVG a.csv
+}
+
+@test "an output replaces one of the last release" {
+  data=$CHECKOUT/tests/compat/data/0.14
+  tar -xf "$data/outputs.tar.xz"
+  for file in {story,failover}.{html,svg} {course,run}.html {failover,outages}.csv; do
+    assert [ -s $file ]
+    raftctl bench failover --times 0 --compare "$data/failover.json" --report $file
+  done
 }

@@ -56,7 +56,7 @@ write_on() {
   assert_output --partial "put colour green"
 }
 
-@test "backup replaces an earlier backup of the same history, and keeps any other file" {
+@test "backup replaces an earlier backup of the same history, and keeps any other backup" {
   cluster_up 1
   touch file
   for colour in green blue; do
@@ -80,11 +80,13 @@ write_on() {
   raftctl -c copy backup file
 
   head -c 10000 expected.1 | tee expected.3 > file
-  raftctl backup file
-  echo notes | tee expected.4 > file
   run -0 raftctl backup file
-  assert_output --partial '4 files'
-  for number in 1 2 3 4; do cmp expected.$number file.former.$number; done
+  assert_output --partial '3 files'
+  for number in 1 2 3; do cmp expected.$number file.former.$number; done
+
+  echo notes > file
+  run -2 raftctl backup file
+  assert_equal "$(< file)" notes
 }
 
 @test "backup does not replace the files that its cluster needs" {

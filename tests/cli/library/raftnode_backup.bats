@@ -269,9 +269,9 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   run -64 raftnode --data "$DATA" --backup "$DATA/data.mdb"
   assert_output --partial "is in the data directory of a node"
   run -64 raftnode --spec "$SPEC" --data "$DATA" --backup "$SPEC"
-  assert_output --partial "is the file of --spec"
+  assert_output --partial "is not a readable backup"
   run -64 raftnode --data "$DATA" --backup "$DATA/../key"
-  assert_output --partial "may be a cluster's key"
+  assert_output --partial "is not a readable backup"
   run -74 bash -c "raftnode --data $DATA --backup - > /dev/full"
   cmp file kept
   echo half | tee new/data.mdb.part > new/data.mdb.new # as after kill -9
@@ -281,6 +281,27 @@ last_entry() { raftnode --dump "$1" --first -1 --json | json "$2"; }
   assert_equal "$(ls -A new)" $'data.mdb\nlock.mdb\norigin.1'
   run -64 raftnode --data "$DATA" --backup new/data.mdb # Its node has never run.
   assert_output --partial "is in the data directory of a node"
+}
+
+@test "backup: no file of the user is replaced or moved" {
+  mkdir mine
+  echo notes | tee mine/{notes,nightly.part,nightly.healthy} > notes
+  # This is an intact file of LMDB, whose tables have other names.
+  raftnode --data "$DATA" --backup - | LC_ALL=C sed s/numbered/numerous/g | tee other.mdb > mine/other.mdb
+
+  for name in notes other.mdb; do
+    run -64 raftnode --data "$DATA" --backup mine/$name
+    assert_output --partial "$name exists and is not a readable backup"
+    cmp $name mine/$name
+  done
+
+  raftnode --data "$DATA" --backup mine/nightly
+  cp mine/nightly healthy
+  raftctl down
+  run -11 raftnode --data "$DATA" --backup mine/nightly
+  cmp healthy mine/nightly.former.1
+  cmp notes mine/nightly.part
+  cmp notes mine/nightly.healthy
 }
 
 @test "backup: after a killed --recover the node bootstraps no cluster, and --recover works again" {

@@ -3,53 +3,52 @@
 
 #include <fnmatch.h>
 #include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
 
 #include "base/file.h"
 
+enum { BEGINNING_BYTES = 4096, PATTERNS_MAX = 3 };
+
+/* Each pattern has enough of raftctl's own wording that no other file of its format matches. Those
+ * of the last release must stay. */
 static const struct {
     const char *name;
-    const char *extension;     /* any file with it may be replaced; nullptr = there is none */
-    const char *beginnings[3]; /* of earlier outputs, as patterns for fnmatch() */
+    const char *beginnings[PATTERNS_MAX]; /* of earlier outputs, as patterns for fnmatch() */
 } kinds[] = {
-    [OUTPUT_PAGE] = {"an HTML page",
-                     ".html",
-                     {"<!DOCTYPE html>\n<!-- SPDX-*Content-Security-Policy*",
-                      "<!doctype html>\n<html lang=en>*Content-Security-Policy*"}},
-    [OUTPUT_PICTURE] = {"an SVG picture", ".svg", {"<svg xmlns=*font-family=?sans-serif*"}},
-    [OUTPUT_TABLE] = {"a CSV table", ".csv", {nullptr}},
-    [OUTPUT_FAILOVERS] = {"a result of bench failover",
-                          nullptr,
-                          {"{\"schema\":\"raftctl.bench_failover*"}},
-    [OUTPUT_EVIDENCE] = {"the evidence of a check", nullptr, {"{\"schema\":\"raftctl.evidence/*"}},
-    [OUTPUT_CHOICES] = {"a choice log", nullptr, {"raft-choices *"}},
-    [OUTPUT_TRACE] = {"the trace of a run",
-                      nullptr,
-                      {"\\[????[0-9].[0-9][0-9][0-9]] *", "broken: *"}},
+    [OUTPUT_PAGE] = {"a page of raftctl",
+                     {"<!DOCTYPE html>\n<!-- SPDX-License-Identifier: MIT -->\n*"
+                      "\"Content-Security-Policy\" content=\"default-src 'none';*"
+                      "\n<title>Raft</title>\n*",
+                      "<!doctype html>\n<html lang=en><meta charset=utf-8>\n*"
+                      "<meta http-equiv=Content-Security-Policy content=\"default-src 'none';*"
+                      "</title>\n<style>\n*--paper*"}},
+    [OUTPUT_PICTURE] = {"a picture of raftctl",
+                        {"<svg xmlns=*</title>\n<style>\ntext{fill:#1f2933}.time{*",
+                         "<svg xmlns=* fill='#222'>\n<title>*</title><rect class='paper' *"}},
+    [OUTPUT_TABLE] = {"a table of raftctl",
+                      {"began,begin_ms,end_ms,duration_ms,approximate,cause,*",
+                       "name,round,outcome,old_leader,new_leader,first_timeout_ms,*"}},
+    [OUTPUT_FAILOVERS] = {"a result of bench failover", {"{\"schema\":\"raftctl.bench_failover*"}},
+    [OUTPUT_EVIDENCE] = {"the evidence of a check", {"{\"schema\":\"raftctl.evidence/*"}},
+    [OUTPUT_CHOICES] = {"a choice log", {"raft-choices *"}},
+    [OUTPUT_TRACE] = {"the trace of a run", {"\\[    0.000] *"}},
     /* Other clients write lines too, in any order of the fields. `echo > FILE` empties a file. */
-    [OUTPUT_HISTORY] = {"a history", nullptr, {"{[!\n]*", "\n", "\n{*"}},
+    [OUTPUT_HISTORY] = {"a history", {"{[!\n]*", "\n", "\n{*"}},
 };
 
 static bool has_extension(const char *path, const char *extension)
 {
     const char *dot = strrchr(path, '.');
-    return extension != nullptr && dot != nullptr && strcasecmp(dot, extension) == 0;
+    return dot != nullptr && strcasecmp(dot, extension) == 0;
 }
 
 static bool is_of_kind(const char *path, enum output_kind kind)
 {
-    /* The name of a symbolic link says nothing about the file that would be replaced. */
-    char real[PATH_MAX];
-    if (realpath(path, real) != nullptr && has_extension(real, kinds[kind].extension)) {
-        return true;
-    }
-
-    char beginning[512] = "";
+    char beginning[BEGINNING_BYTES] = "";
     (void)raft_file_read(path, beginning, sizeof beginning); /* An empty text matches nothing. */
-    for (size_t i = 0; i < 3 && kinds[kind].beginnings[i] != nullptr; i++) {
+    for (size_t i = 0; i < PATTERNS_MAX && kinds[kind].beginnings[i] != nullptr; i++) {
         if (fnmatch(kinds[kind].beginnings[i], beginning, 0) == 0) {
             return true;
         }

@@ -3,9 +3,9 @@
  * Decides whether a command may write to a file that its command line names.
  *
  * Completion or a slip easily puts the name of a story or a test after an option such as --report.
- * So an output replaces only an empty file, an earlier output of its kind, or a file that is named
- * after its format, such as a .html file for a page. It never replaces an input of the command.
- * Devices and pipes are always allowed. Backups have a rule of their own (raftnode/former.c).
+ * So an output replaces only an empty file, or an earlier output of its kind, which it recognises
+ * by its contents and never by its name. It never replaces an input of the command. Devices and
+ * pipes are always allowed. Backups have a rule of their own (raftnode/former.c).
  */
 #ifndef RAFTCTL_OUTPUT_FILE_H
 #define RAFTCTL_OUTPUT_FILE_H

@@ -10,6 +10,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/file.h"
+#include "base/text.h"
 #include "comms/endpoint.h"
 #include "export/export.h"
 #include "spec/founders.h"
@@ -112,6 +114,45 @@ static void warn_of_leftover_units(const struct export_plan *plan, const struct 
     }
 }
 
+static bool begins_with(const struct export_plan *plan, const char *name, const char *beginning)
+{
+    char path[PATH_MAX];
+    char text[1024] = "";
+    snprintf(path, sizeof path, "%s/%s", plan->folder, name);
+    (void)raft_file_read(path, text, sizeof text); /* A file that cannot be read matches nothing. */
+    return beginning[0] != '\0' && raft_text_starts_with(text, beginning);
+}
+
+static void refuse_foreign(const struct export_plan *plan, const char *name)
+{
+    fatal(plan->call, EXIT_REFUSED, "%s/%s exists, but export has not written it; move it away",
+          plan->folder, name);
+}
+
+/* The other names were taken by the first export. These may have been free until now. */
+static void check_new_files(const struct export_plan *plan, const struct export_format *format,
+                            const struct raft_spec *former)
+{
+    const struct raft_spec *spec = &plan->spec;
+    if (has_file(plan, "token") && !begins_with(plan, "token", former->http_token) &&
+        !begins_with(plan, "token", spec->http_token)) {
+        refuse_foreign(plan, "token");
+    }
+
+    for (uint32_t i = 0; format == &export_systemd && i < spec->nodes_count; i++) {
+        raft_id id = spec->nodes[i].id;
+        char unit[sizeof spec->name + 32];
+        char beginning[64];
+        snprintf(unit, sizeof unit, "%s-n%u.service", spec->name, id);
+        snprintf(beginning, sizeof beginning, "[Unit]\nDescription=Node n%u of the Raft", id);
+
+        bool is_new = raft_spec_find(former, id) == nullptr;
+        if (is_new && has_file(plan, unit) && !begins_with(plan, unit, beginning)) {
+            refuse_foreign(plan, unit);
+        }
+    }
+}
+
 void export_continue(struct export_plan *plan, const struct export_format *format)
 {
     static struct raft_spec former; /* large */
@@ -147,6 +188,7 @@ void export_continue(struct export_plan *plan, const struct export_format *forma
     }
 
     export_keep_token(plan, &former);
+    check_new_files(plan, format, &former);
 
     /* The nodes must recognize their stores and each other, so the identity stays. */
     spec->cluster = former.cluster;

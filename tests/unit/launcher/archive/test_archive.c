@@ -241,6 +241,30 @@ static void damage_costs_only_the_frames_that_it_hits(void **state)
     assert_int_equal(read_run(previous()).gaps, 1);
 }
 
+static void a_run_in_a_newer_format_is_recognized(void **state)
+{
+    struct raft_archive_buffer later = {.data = nullptr};
+    char path[PATH_MAX];
+    (void)state;
+    emit_and_store(1);
+    assert_true(raft_archive_write(writer, true));
+    const struct raft_archive_source source = previous();
+    assert_false(raft_archive_is_newer(&source));
+
+    raft_archive_encode(&later, (struct raft_archive_frame){.kind = RAFT_ARCHIVE_FRAME_HEAD},
+                        &(struct raft_archive_head){RAFT_ARCHIVE_VERSION + 1});
+    (void)measure(path);
+    int fd = open(path, O_WRONLY | O_CLOEXEC);
+    assert_int_equal(write(fd, later.data, later.bytes), later.bytes);
+    assert_true(raft_archive_is_newer(&source));
+
+    /* Without its checksum, the version proves nothing. */
+    assert_int_equal(pwrite(fd, "\xc1", 1, (off_t)later.bytes - 1), 1);
+    assert_false(raft_archive_is_newer(&source));
+    assert_int_equal(close(fd), 0);
+    free(later.data);
+}
+
 static void at_the_limit_routine_events_go_first(void **state)
 {
     char path[PATH_MAX];
@@ -376,6 +400,7 @@ int main(void)
         TEST(a_successor_goes_on_after_a_torn_frame),
         TEST(what_the_rings_lose_while_writes_fail_is_one_gap),
         TEST(damage_costs_only_the_frames_that_it_hits),
+        TEST(a_run_in_a_newer_format_is_recognized),
         TEST(at_the_limit_routine_events_go_first),
         TEST(repeated_pre_votes_do_not_push_out_a_command),
         TEST(the_commit_index_is_flat_while_only_a_stale_leader_writes),
