@@ -51,6 +51,7 @@ cluster_home() {
   export RAFTCTL_HOME
   CLUSTER_HOME=$RAFTCTL_HOME
   export RAFTCTL_TEST_WARNINGS=$RAFTCTL_HOME/.test-warnings
+  : > "$RAFTCTL_TEST_WARNINGS.ledger" || return 1
   export RAFTCTL_TEST_SCOPE=home # An allowance covers the whole home, unless a test begins a scope in it.
   _raftctl_pass_on_scopes
   # No test gets a port of a cluster that another test has stopped.

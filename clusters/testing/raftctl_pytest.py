@@ -46,6 +46,7 @@ class Cluster:
         # With an owner, the clusters stop even if pytest is killed.
         self.env.update(RAFTCTL_HOME=str(home), RAFTCTL_OWNER=str(os.getpid()),
                         RAFTCTL_TEST_WARNINGS=str(home / ".test-warnings"), RAFTCTL_TEST_SCOPE="0")
+        (home / ".test-warnings.ledger").touch()
         # No test gets a port of a cluster that another test has stopped.
         self.env.setdefault("RAFTCTL_PORT_COUNTER", str(ports))
         if timeout := self.env.get("RAFTCTL_TEST_TIMEOUT"):

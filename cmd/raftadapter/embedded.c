@@ -437,20 +437,13 @@ static void end_program(void)
     }
 }
 
-/* A shell or a JVM reports its death by a signal as an exit with 128 + that signal. */
-static bool has_ended_by(int number)
-{
-    return wrapper.signal == number || wrapper.code == 128 + number;
-}
-
 static bool has_stopped_on_request(void)
 {
     if (!wrapper.is_stopping && !wrapper.is_signalled) {
         return false;
     }
 
-    return (wrapper.signal == 0 && wrapper.code == 0) || has_ended_by(SIGTERM) ||
-           has_ended_by(SIGINT);
+    return raft_exit_is_clean_stop(wrapper.code, wrapper.signal);
 }
 
 /* Returns the exit code for the end of the program, or dies by its signal. */

@@ -50,3 +50,20 @@ void adapter_publish_end(enum raft_shm_exit reason, const char *text)
     adapter_end_program();
     _exit(exit_code);
 }
+
+void adapter_end_after_stop(void)
+{
+    int code;
+    int signal;
+    if (!raft_program_has_ended(adapter.lines.program, &code, &signal) ||
+        raft_exit_is_clean_stop(code, signal)) {
+        adapter_end_program();
+        return;
+    }
+
+    /* A supervisor that has adopted this process reads the exit code from the table. */
+    char text[RAFT_SHM_TEXT];
+    raft_adapter_explain_end(adapter_errors(), code, signal, text, sizeof text);
+    adapter_publish_end((enum raft_shm_exit)raft_exit_after_program(code, signal), text);
+    adapter_end(RAFT_SHM_EXIT_PROGRAM);
+}

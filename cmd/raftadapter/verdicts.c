@@ -29,6 +29,7 @@
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
 static bool is_published[RAFT_PROGRAM_RULE_COUNT];
+static raft_term published_terms[RAFT_PROGRAM_RULE_COUNT]; /* of the last verdict of each */
 static bool has_compared; /* an applied command was compared with that of another node */
 static char first_append[2 * LINE_BYTES]; /* as text; of the last term that this node has led */
 
@@ -87,11 +88,12 @@ static void add_cause_if_nothing_stored(struct raft_note_verdict *note)
     }
 }
 
-/* Only the first verdict of each rule is published. After an edit by hand, a correct program can
- * break a rule, so there is no verdict. */
-static bool may_publish(enum raft_program_rule rule)
+/* Only the first verdict of each rule in a term is published. After an edit by hand, a correct
+ * program can break a rule, so there is no verdict. */
+static bool may_publish(const struct raft_program_verdict *verdict)
 {
-    return !is_published[rule] && !raft_shm_is_edited(adapter.shm);
+    bool is_new = !is_published[verdict->rule] || verdict->term > published_terms[verdict->rule];
+    return is_new && !raft_shm_is_edited(adapter.shm);
 }
 
 /* Writes a verdict as an event, and its note unless the check has one. Frees the note. */
@@ -100,6 +102,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
 {
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
     is_published[verdict->rule] = true;
+    published_terms[verdict->rule] = verdict->term;
 
     struct raft_note_verdict earlier =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, check);
@@ -127,7 +130,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
 static void publish(const struct raft_program_verdict *verdict, raft_id node, const char *text,
                     const char *other)
 {
-    if (!may_publish(verdict->rule)) {
+    if (!may_publish(verdict)) {
         return;
     }
 
@@ -144,7 +147,7 @@ static void publish(const struct raft_program_verdict *verdict, raft_id node, co
 void adapter_tell_proof(const struct adapter_proof *proof)
 {
     const struct raft_program_verdict verdict = {.rule = proof->rule, .term = proof->term};
-    if (!may_publish(verdict.rule)) {
+    if (!may_publish(&verdict)) {
         return;
     }
 

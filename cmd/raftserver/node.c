@@ -209,9 +209,9 @@ static void stop_program(void)
     }
 
     raft_relay_close(&server.relay);
-    adapter_end_program();
     (void)access_poll();
     raft_door_close(&server.door);
+    adapter_end_after_stop();
 }
 
 static struct raft_node *create(void *context, const struct raft_node_options *options,

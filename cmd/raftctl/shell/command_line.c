@@ -11,6 +11,7 @@
 #include "command/arguments.h"
 #include "command/ignored_options.h"
 #include "command/judging.h"
+#include "command/test_warnings.h"
 #include "help/cmd_help.h"
 #include "output/print.h"
 #include "project/cluster_file.h"
@@ -62,6 +63,7 @@ int command_line_run(struct call *call, int argc, char **argv)
         test_home_note_use(TEST_USE_DATA);
     }
 
+    test_create_ledger();
     judging_begin(call, argc, argv);
     return call->command->run(call);
 }

@@ -38,7 +38,8 @@ static struct raft_json *find_last_results(const struct raft_ledger *ledger)
     return positions;
 }
 
-static void collect_findings(const struct raft_ledger *ledger, struct raft_ledger_verdict *verdict)
+static void collect_findings(const struct raft_ledger *ledger, enum raft_ledger_moment moment,
+                             struct raft_ledger_verdict *verdict)
 {
     struct raft_json *last_results = find_last_results(ledger);
     struct raft_json *closed = raft_json_object(); /* by key: whether its entry is closed so far */
@@ -55,7 +56,8 @@ static void collect_findings(const struct raft_ledger *ledger, struct raft_ledge
             continue;
         }
 
-        if (is_opening && raft_json_integer(last_results, line->key, -1) < (int64_t)i) {
+        bool stays_open = is_opening && raft_json_integer(last_results, line->key, -1) < (int64_t)i;
+        if (stays_open && moment == RAFT_LEDGER_AT_END) {
             add_finding(verdict, line, RAFT_LEDGER_UNKNOWN);
         }
         if (!is_opening && !raft_json_bool(closed, line->key, false)) {
@@ -120,11 +122,12 @@ static void allow_once(const struct raft_ledger_line *allow, struct raft_ledger_
     }
 }
 
-struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger)
+struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger,
+                                             enum raft_ledger_moment moment)
 {
     struct raft_ledger_verdict verdict = {.result = ledger->is_incomplete ? RAFT_LEDGER_UNKNOWN
                                                                           : RAFT_LEDGER_PASSED};
-    collect_findings(ledger, &verdict);
+    collect_findings(ledger, moment, &verdict);
 
     for (size_t i = 0; i < ledger->count; i++) {
         if (ledger->lines[i].mark == RAFT_LEDGER_ALLOW) {

@@ -31,8 +31,14 @@ struct raft_ledger_verdict {
     struct raft_ledger_finding *findings; /* in their order; they point into the ledger */
 };
 
+enum raft_ledger_moment {
+    RAFT_LEDGER_SO_FAR, /* The work goes on, so open entries are left out. */
+    RAFT_LEDGER_AT_END
+};
+
 /* The caller frees the findings. */
-struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger);
+struct raft_ledger_verdict raft_ledger_judge(const struct raft_ledger *ledger,
+                                             enum raft_ledger_moment moment);
 
 /* Returns whether a result fails a test unless it is allowed. */
 static inline bool raft_ledger_is_problem(enum raft_ledger_mark result)

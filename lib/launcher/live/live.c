@@ -454,6 +454,11 @@ void raft_live_found(struct raft_live *live, enum raft_live_check check, const c
     live->results[check].state = RAFT_LIVE_BROKEN;
 }
 
+void raft_live_clear(struct raft_live *live, enum raft_live_check check)
+{
+    live->results[check] = (struct raft_live_result){.state = RAFT_LIVE_OK};
+}
+
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why)
 {
     (void)snprintf(live->unchecked_reasons[check], sizeof live->unchecked_reasons[check], "%s",

@@ -114,6 +114,8 @@ struct raft_live_applied {
 void raft_live_apply(struct raft_live *live, const struct raft_live_applied *applied);
 /* Marks a check as broken, for a finding of another process. Replaces an earlier failure's text. */
 void raft_live_found(struct raft_live *live, enum raft_live_check check, const char *text);
+/* Forgets the failure of a check, so that its next one shows. */
+void raft_live_clear(struct raft_live *live, enum raft_live_check check);
 /* An adapter cannot make its part of this check, for this reason; nullptr = it can. */
 void raft_live_set_unchecked(struct raft_live *live, enum raft_live_check check, const char *why);
 /* Says that the digests do not cover the app's state. A pass of that check then shows this text,

@@ -70,8 +70,13 @@ static bool has_died_of_kill(const struct raft_child *child)
 void raft_child_check_late_end(struct raft_child *child)
 {
     bool is_clean = child->exit_code == RAFT_EXIT_CLEAN_END;
-    child->is_program_killed = child->exit_code == RAFT_EXIT_KILLED;
-    if (is_clean || child->is_program_killed) {
+    int signal = child->exit_code - RAFT_EXIT_CRASHED;
+    child->crash_signal = raft_is_crash_signal(signal) ? signal : 0;
+
+    /* A program sends SIGABRT to itself, often after a failed system call. */
+    child->is_program_killed =
+        child->exit_code == RAFT_EXIT_KILLED || (child->crash_signal != 0 && signal != SIGABRT);
+    if (is_clean || child->is_program_killed || child->crash_signal != 0) {
         child->exit_code = RAFT_SHM_EXIT_PROGRAM;
     }
 
@@ -128,7 +133,10 @@ static bool is_explained_by_disk(const struct raft_supervisor *supervisor,
 enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervisor,
                                           const struct raft_child *child)
 {
-    if (raft_child_is_end_wanted(child)) {
+    /* A runtime may answer the signal of a crash with another one, as the JVM does. */
+    bool has_crashed = (child->crash_signal != 0 || raft_is_crash_signal(child->exit_signal)) &&
+                       !raft_is_crash_signal(child->sent_signal);
+    if (raft_child_is_end_wanted(child) && !has_crashed) {
         return has_died_of_kill(child) ? RAFT_SHM_DOWN_BY_KILL : RAFT_SHM_DOWN_ASKED;
     }
     if (is_explained_by_disk(supervisor, child)) {
@@ -136,9 +144,9 @@ enum raft_shm_down raft_child_explain_end(const struct raft_supervisor *supervis
     }
 
     /* An adapter reports a stop only after a signal, which it has passed on to its program. */
-    bool is_killed = child->exit_signal != 0 || child->is_program_killed ||
+    bool is_killed = has_crashed || child->exit_signal != 0 || child->is_program_killed ||
                      child->exit_code == RAFT_SHM_EXIT_STOP;
-    bool is_our_signal = child->killed_us != 0 || child->is_killed_by_break;
+    bool is_our_signal = !has_crashed && (child->killed_us != 0 || child->is_killed_by_break);
     if (is_killed && !is_our_signal && raft_spec_runs_program(&supervisor->spec)) {
         return RAFT_SHM_DOWN_BY_SIGNAL;
     }

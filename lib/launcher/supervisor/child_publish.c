@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "shm/event_fields.h"
+#include "supervisor/audit.h"
 #include "supervisor/children.h"
 
 void raft_child_publish(struct raft_supervisor *supervisor, const struct raft_child *child)
@@ -66,5 +67,9 @@ void raft_child_report(struct raft_supervisor *supervisor, const struct raft_chi
         event.data.process_was = RAFT_SHM_PROCESS_PAUSED;
     }
 
+    /* Whoever has seen the exit must find it in the ledger. */
+    if (child->state == RAFT_SHM_PROCESS_DOWN) {
+        raft_audit_exit(supervisor, child, &event, text);
+    }
     raft_supervisor_report(supervisor, &event, "%s%s", is_watcher ? "watcher: " : "", text);
 }

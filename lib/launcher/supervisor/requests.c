@@ -16,6 +16,7 @@
 #include "control/control.h"
 #include "shm/clients.h"
 #include "shm/limits.h"
+#include "supervisor/audit.h"
 #include "supervisor/children.h"
 #include "supervisor/commands.h"
 #include "supervisor/members.h"
@@ -31,6 +32,19 @@ enum {
 
 static raft_request_handler answer_ping, answer_record, answer_why, begin_nodes, begin_down;
 
+static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
+                                      struct raft_client_request *request,
+                                      const struct raft_json *json)
+{
+    (void)json;
+    if (!raft_audit_inspect(supervisor)) {
+        return raft_control_fail(request->verb, EXIT_FALSE,
+                                 "the record of the test lacks the start of cluster %s",
+                                 supervisor->spec.name);
+    }
+    return answer_ping(supervisor, request, json);
+}
+
 static const struct verb {
     const char *name;
     raft_request_handler *begin;
@@ -39,6 +53,7 @@ static const struct verb {
 } verbs[] = {
     {"ping", answer_ping, RAFT_GOAL_NONE, 0},
     {"record", answer_record, RAFT_GOAL_NONE, 0},
+    {"audit", answer_audit, RAFT_GOAL_NONE, 0},
     {"why", answer_why, RAFT_GOAL_UP, 0},
     {"start", begin_nodes, RAFT_GOAL_UP, 0},
     {"stop", begin_nodes, RAFT_GOAL_DOWN, 0},

@@ -17,6 +17,7 @@
 #include "base/process.h"
 #include "base/text.h"
 #include "control/control.h"
+#include "supervisor/audit.h"
 #include "supervisor/children.h"
 #include "supervisor/helper.h"
 #include "supervisor/members.h"
@@ -73,6 +74,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
 
     char marker[PATH_MAX]; /* exists until the first node was ready once */
     raft_paths_node_new(&supervisor.paths, supervisor.spec.nodes[0].id, marker, sizeof marker);
+    raft_audit_begin(&supervisor);
     raft_supervisor_adopt(&supervisor);
     if (supervisor.is_successor) {
         report_cluster(&supervisor, "supervisor started: it replaces an earlier one");
@@ -130,6 +132,7 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
 
     raft_supervisor_follow_rename(&supervisor);
     raft_supervisor_await_tracers(&supervisor);
+    raft_audit_end(&supervisor);
     raft_supervisor_record_stop(&supervisor.run_record);
     raft_supervisor_clean_up(&supervisor);
     answer_down(&supervisor);
@@ -402,5 +405,6 @@ static void run_loop(struct raft_supervisor *supervisor)
         raft_writers_poll(supervisor);
         raft_requests_answer(supervisor);
         raft_supervisor_record_poll(&supervisor->run_record);
+        raft_audit_follow(supervisor);
     }
 }

@@ -338,15 +338,8 @@ static uint32_t check_contradictions(struct raft_live *live, const struct raft_s
     return failed;
 }
 
-/* Reads the nodes before the events, because the table keeps only their newest marks. */
-void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm)
+void raft_view_checks_learn_kind(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
-    uint64_t lost = checks->cursor.lost;
-    uint64_t last_seq = raft_shm_seq(shm);
-    bool is_first_read = !checks->is_reading;
-    /* A leader's log is compared with what nodes have applied, also those in later slots. */
-    uint32_t passes = is_first_read ? 2 : 1;
-
     if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
         raft_live_set_connected(checks->live);
     }
@@ -356,7 +349,18 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     if (reads_traffic(shm)) {
         raft_live_demand_proofs(checks->live);
     }
+}
 
+/* Reads the nodes before the events, because the table keeps only their newest marks. */
+void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm)
+{
+    uint64_t lost = checks->cursor.lost;
+    uint64_t last_seq = raft_shm_seq(shm);
+    bool is_first_read = !checks->is_reading;
+    /* A leader's log is compared with what nodes have applied, also those in later slots. */
+    uint32_t passes = is_first_read ? 2 : 1;
+
+    raft_view_checks_learn_kind(checks, shm);
     if (is_first_read) {
         exchange_notes(checks, shm); /* They tell whether the nodes are programs. */
         load_passed_counts(checks->live, shm);

@@ -32,6 +32,9 @@ void raft_view_checks_finish(struct raft_view_checks *checks);
  * have, so the earlier terms must be forgotten. */
 bool raft_view_checks_may_repeat_terms(const struct raft_shm *shm);
 
+/* Tells the checks what they may conclude about this kind of node. A read does so itself. */
+void raft_view_checks_learn_kind(struct raft_view_checks *checks, const struct raft_shm *shm);
+
 /* Checks an event that comes before those of the cursor. */
 void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_shm_event *event);
 

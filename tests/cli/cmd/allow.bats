@@ -4,11 +4,13 @@
 # bats file_tags=cmd
 load ../cli.bash
 
-setup() { cluster_home; }
+setup() {
+  cluster_home
+  export RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR/failures
+}
 teardown() { cluster_down; }
 
 @test "allow excuses only the problems that it names" {
-  export RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR/failures
   mistake='raftctl put colour blue; raftctl load --rte 50 || true'
   run -11 raftctl test 1 -- sh -c "raftctl allow crash violation unused; $mistake"
   run -0 raftctl test 1 -- sh -c "raftctl allow warning; $mistake"
@@ -16,7 +18,6 @@ teardown() { cluster_down; }
 }
 
 @test "under raftctl test, allow excuses one later crash, and allow --always excuses all" {
-  export RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR/failures
   # shellcheck disable=SC2016
   crash='ulimit -c 0; raftctl put colour blue; crash() { kill -ABRT "$(raftctl status $1 -o pid)"; raftctl wait down $1; }'
   run -20 raftctl test 3 -- sh -ec "$crash; crash n1; raftctl allow crash; crash n2; crash n3"
@@ -25,7 +26,6 @@ teardown() { cluster_down; }
 }
 
 @test "a check that is killed before its verdict fails the test, but not one that timeout ends" {
-  export RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR/failures
   # shellcheck disable=SC2016
   check='raftctl put colour blue; raftctl wait "term>99" & until grep -q "wait" "$RAFTCTL_TEST_WARNINGS.ledger"; do :; done'
   run -11 raftctl test 1 -- sh -c "$check; kill -KILL \$!; wait"

@@ -65,7 +65,7 @@ send_and_close() {
 }
 
 # Takes a step at the bounds of a test that shares the cluster with others.
-review() { RAFTCTL_TEST_WARNINGS=$PWD/warnings RAFTCTL_TEST_SCOPE=1 raftctl review "$@"; }
+review() { RAFTCTL_TEST_SCOPE=1 raftctl review "$@"; }
 
 count_refusals() { raftctl events | grep -c 'refused data of an unknown user'; }
 
@@ -217,7 +217,7 @@ keeps_out() {
   send_and_close "$door" lost
   until raftctl events | grep 'refused data of an unknown user'; do poll_pause; done
   run -1 grep lost received
-  RAFTCTL_TEST_WARNINGS=$PWD/warnings run ! raftctl review end --start="$PWD" --title=unknown
+  run ! raftctl review end --start="$PWD" --title=unknown
   assert_output --regexp "warning: cluster .* port $port .* unknown user"
 }
 
@@ -226,7 +226,7 @@ keeps_out() {
   up_echo
   door=$(find_door)
   review enter
-  RAFTCTL_TEST_WARNINGS=$PWD/warnings RAFTCTL_TEST_SCOPE=1 raftctl allow warning
+  RAFTCTL_TEST_SCOPE=1 raftctl allow warning
   send_and_close "$door" lost
   send_and_close "$door" lost
   until (($(count_refusals) > 0)); do poll_pause; done

@@ -34,6 +34,14 @@ bool test_is_running(void)
     return find_path("", path);
 }
 
+void test_create_ledger(void)
+{
+    char path[PATH_MAX];
+    if (find_path(RAFT_LEDGER_SUFFIX, path)) {
+        (void)mknod(path, S_IFREG | 0666, 0); /* The review finds a run that is not in it. */
+    }
+}
+
 struct raft_ledger test_read_ledger(void)
 {
     char path[PATH_MAX];

@@ -29,6 +29,9 @@ enum test_result {
 /* Returns whether this command is part of a test. */
 bool test_is_running(void);
 
+/* Creates the ledger, which tells a supervisor that its home is that of a test. */
+void test_create_ledger(void);
+
 /* Reads the test's ledger, which the caller finishes. It is incomplete if a write of this process
  * has failed. */
 struct raft_ledger test_read_ledger(void);

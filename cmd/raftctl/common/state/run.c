@@ -4,7 +4,6 @@
  */
 #include "state/run.h"
 
-#include <signal.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -115,32 +114,4 @@ void run_check_past(const struct raft_archive_source *source, const struct raft_
 
     checks->cursor = raft_archive_cursor(archive);
     raft_archive_close(&archive);
-}
-
-bool run_is_crash(const struct raft_shm_event *event)
-{
-    if (event->type != RAFT_SHM_EVENT_PROCESS || event->process.state != RAFT_SHM_PROCESS_DOWN) {
-        return false;
-    }
-
-    /* The supervisor has refused this start, as it does until a restored node is up. */
-    if (event->process.pid == 0) {
-        return false;
-    }
-
-    if (event->data.down == RAFT_SHM_DOWN_BY_DISK || event->data.down == RAFT_SHM_DOWN_BY_KILL) {
-        return false;
-    }
-    if (event->data.down == RAFT_SHM_DOWN_BY_SIGNAL) {
-        return true;
-    }
-
-    /* Commands and breakpoints send these signals, and so do users to a built-in node. */
-    uint64_t signal = event->process.exit_signal;
-    if (signal != 0) {
-        return signal != SIGKILL && signal != SIGTERM && signal != SIGINT;
-    }
-
-    return event->data.down == RAFT_SHM_DOWN_UNASKED && event->process.exit_code > 0 &&
-           event->process.exit_code != RAFT_SHM_EXIT_REMOVED;
 }

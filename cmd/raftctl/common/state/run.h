@@ -25,10 +25,6 @@ void run_warn(const struct call *call, const struct raft_archive_gap *gap);
 void run_check_past(const struct raft_archive_source *source, const struct raft_view *view,
                     struct raft_view_checks *checks);
 
-/* Returns whether the event is the exit of a node that has crashed: neither a command nor an
- * injected fault has ended it. */
-bool run_is_crash(const struct raft_shm_event *event);
-
 /* Describes the program and the timing of a run. */
 struct raft_summary run_summary(const struct call *call, const struct raft_archive_source *source);
 

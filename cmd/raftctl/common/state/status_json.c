@@ -17,6 +17,7 @@
 #include "shm/timers.h"
 #include "state/run.h"
 #include "state/status_table.h"
+#include "view/crash.h"
 #include "view/fields.h"
 
 void status_json_add_link(struct raft_json *to, const struct raft_link *shape, uint32_t zeros)
@@ -268,7 +269,7 @@ static void add_event_data(struct raft_json *json, const struct raft_shm_event *
         }
     } else if (event->type == RAFT_SHM_EVENT_PROCESS &&
                event->process.state == RAFT_SHM_PROCESS_DOWN) {
-        raft_json_add_bool(json, "crashed", run_is_crash(event));
+        raft_json_add_bool(json, "crashed", raft_view_is_crash(event));
     } else if (event->type == RAFT_SHM_EVENT_FREEZE && data->change != 0) {
         add_side(json, "nodes", &data->nodes, 0);
     } else if (data->change == RAFT_SHM_CHANGE_HIT) {

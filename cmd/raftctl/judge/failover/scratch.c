@@ -52,6 +52,8 @@ int scratch_start(const struct call *call, const struct raft_spec *variant,
         must(clusters_call(call, name, &scratch->call));
     } while (access(paths->data, F_OK) == 0);
 
+    review_skip(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
+
     /* The guard starts before the cluster has any file, so that it can remove all of them after
      * kill -9. */
     unset_defaults_of_up();
@@ -89,7 +91,6 @@ int scratch_remove(struct scratch *scratch, struct script_child *child)
         return EXIT_DONE;
     }
 
-    review_skip(&scratch->call); /* The benchmark reports the verdicts of its clusters. */
     call_close(&scratch->call);
     child->guard = &scratch->guard;
     child->signal = 0; /* Else the next signal would kill the command. */

@@ -116,7 +116,7 @@ int finish_test(const struct call *call, const struct test_end *end)
 
     /* The status of a cluster is worth saving only while it runs. */
     bool is_reviewed = visit_clusters(call, record_problems, end) == EXIT_DONE;
-    bool is_kept = end->has_failed || !is_reviewed || verdict_judge(nullptr) != EXIT_DONE;
+    bool is_kept = end->has_failed || !is_reviewed || verdict_fails(RAFT_LEDGER_SO_FAR);
     if (is_kept) {
         finish_keep(call, end);
     }
@@ -126,7 +126,7 @@ int finish_test(const struct call *call, const struct test_end *end)
     if (end->jobs != nullptr && !leftovers_check(end->out)) {
         code = EXIT_FALSE;
     }
-    if (!is_kept && (code != EXIT_DONE || verdict_judge(nullptr) != EXIT_DONE)) {
+    if (!is_kept && (code != EXIT_DONE || verdict_fails(RAFT_LEDGER_AT_END))) {
         finish_keep(call, end);
     }
 

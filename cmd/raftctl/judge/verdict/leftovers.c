@@ -208,7 +208,7 @@ static bool is_failure_of(struct test_job job, const char *key)
 static void record_failed_checks(struct test_jobs jobs)
 {
     struct raft_ledger ledger = test_read_ledger();
-    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger);
+    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger, RAFT_LEDGER_SO_FAR);
     for (size_t i = 0; i < verdict.count; i++) {
         const struct raft_ledger_line *line = verdict.findings[i].line;
         for (int k = 0; k < jobs.count && line->mark == RAFT_LEDGER_TOLD; k++) {

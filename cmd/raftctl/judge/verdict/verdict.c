@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "command/judging.h"
-#include "ledger/judge.h"
 
 /* The gravest kind comes first. */
 static const struct problem_kind {
@@ -127,10 +126,10 @@ static void print_verdict(const struct raft_ledger *ledger,
     }
 }
 
-int verdict_judge(FILE *out)
+static int judge(enum raft_ledger_moment moment, FILE *out)
 {
     struct raft_ledger ledger = test_read_ledger();
-    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger);
+    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger, moment);
     if (out != nullptr) {
         print_verdict(&ledger, &verdict, out);
     }
@@ -138,4 +137,14 @@ int verdict_judge(FILE *out)
     free(verdict.findings);
     raft_ledger_finish(&ledger);
     return judging_exit_code(verdict.result);
+}
+
+bool verdict_fails(enum raft_ledger_moment moment)
+{
+    return judge(moment, nullptr) != EXIT_DONE;
+}
+
+int verdict_judge(FILE *out)
+{
+    return judge(RAFT_LEDGER_AT_END, out);
 }

@@ -10,6 +10,7 @@
 #define RAFTCTL_VERDICT_H
 
 #include "command/test_warnings.h"
+#include "ledger/judge.h"
 
 /* Returns whether `raftctl allow` accepts this word. */
 bool verdict_is_kind(const char *word);
@@ -24,8 +25,11 @@ bool verdict_has_scope(void);
 void verdict_begin_scope(void);
 void verdict_end_scope(void);
 
-/* Returns the exit code for the gravest problem that is not allowed. Unless `out` is nullptr,
- * prints all problems and notes, and then why the test fails. */
-int verdict_judge(FILE *out);
+/* Returns whether the test fails. Until its clusters and commands have ended, ask for SO_FAR. */
+bool verdict_fails(enum raft_ledger_moment moment);
+
+/* Prints all problems and notes, and then why the test fails. Returns the exit code for the gravest
+ * problem that is not allowed. Call it after everything has ended. */
+[[gnu::nonnull]] int verdict_judge(FILE *out);
 
 #endif

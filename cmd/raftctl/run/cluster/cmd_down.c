@@ -9,7 +9,6 @@
 #include "project/cluster_file.h"
 #include "project/clusters.h"
 #include "project/project.h"
-#include "review/review.h"
 #include "spec/processes.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
@@ -116,8 +115,6 @@ static int stop_cluster(struct call *call)
     if (code != EXIT_DONE) {
         return code;
     }
-
-    review_doubts(call);
 
     /* Without a readable table or the supervisor's socket, signals may have to do the work. */
     uint32_t grace = choose_grace(call);

@@ -10,7 +10,7 @@
 
 #include "base/file.h"
 #include "cluster/swap.h"
-#include "review/review.h"
+#include "command/mistakes.h"
 #include "spec/data_copy.h"
 #include "spec/recipe.h"
 #include "spec/running.h"
@@ -219,7 +219,7 @@ int remove_cluster(const struct call *call)
         return complain(call, exit_of(error), "%s", message);
     }
 
-    review_finished_runs(call);
+    mistakes_forgive_nodes(call);
 
     raft_running_find(&call->paths, &running);
     bool has_run_files = running.table[0] != 0 || raft_running_is_left(&call->paths);

@@ -1,126 +1,25 @@
 /* SPDX-License-Identifier: MIT */
-/* Reads the verdicts of the present run from its table, and those of finished runs from their
- * record. */
+/* Waits for the exits that are under way, and then lets the supervisor make its checks. */
 #include "review/review.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
-#include "archive/segments.h"
 #include "base/clock.h"
 #include "base/process.h"
 #include "command/mistakes.h"
 #include "command/test_warnings.h"
-#include "shm/event_text.h"
-#include "shm/run.h"
-#include "state/run.h"
+#include "supervisor/audit.h"
 #include "view/idle_faults.h"
 #include "view/usage.h"
 
-enum { REPORT_MS = 3000, RECHECK_NS = 10000000 };
-
-struct step_name {
-    char text[48];
-};
-
-static struct step_name name_skip(uint64_t run)
-{
-    struct step_name name;
-    raft_text_format(name.text, sizeof name.text, "skips-%" PRIu64, run);
-    return name;
-}
+enum { REPORT_MS = 3000, RECHECK_NS = 10000000, ANSWER_MS = 30000 };
 
 void review_skip(const struct call *call)
 {
-    if (call->shm != nullptr) {
-        (void)test_repeats(name_skip(raft_shm_run(call->shm)).text); /* It only takes a note. */
-    }
-}
-
-/* Returns true for the first call with a problem, which is the `number`th of its kind in a run. */
-static bool is_new(const struct call *call, uint64_t run, const char *kind, uint64_t number)
-{
-    char step[128];
-    raft_text_format(step, sizeof step, "%s-%s-%" PRIu64 "-%" PRIu64, kind, call->paths.name, run,
-                     number);
-    return !test_repeats(step);
-}
-
-static void review_result(const struct call *call, uint64_t run, enum raft_live_check check,
-                          const struct raft_live_result *result)
-{
-    if (result->state == RAFT_LIVE_BROKEN && is_new(call, run, "violation", check)) {
-        char text[RAFT_LEDGER_TEXT_BYTES];
-        raft_text_format(text, sizeof text, "cluster %s is UNSAFE: %s: %.*s", call->paths.name,
-                         raft_live_name(check), (int)strcspn(result->text, "\n"), result->text);
-        (void)test_write(&(struct raft_ledger_line){
-            .mark = RAFT_LEDGER_VIOLATION, .number = check, .text = text}); /* It has complained. */
-    }
-}
-
-static void review_events(const struct call *call, uint64_t run,
-                          const struct raft_archive_source *source)
-{
-    struct raft_archive *archive = raft_archive_open(source);
-    struct raft_archive_item item;
-    while (raft_archive_next(archive, &item)) {
-        if (item.kind == RAFT_ARCHIVE_EVENT && run_is_crash(&item.event) &&
-            is_new(call, run, "crash", item.event.seq)) {
-            char text[RAFT_SHM_SENTENCE];
-            raft_shm_event_text(&item.event, text, sizeof text);
-            test_close(nullptr, RAFT_LEDGER_CRASH, "n%u of cluster %s crashed: %s", item.event.node,
-                       call->paths.name, text);
-        }
-
-        if (item.kind == RAFT_ARCHIVE_EVENT &&
-            item.event.data.change == RAFT_SHM_CHANGE_UNKNOWN_USER &&
-            is_new(call, run, "refusal", item.event.seq)) {
-            char text[RAFT_SHM_SENTENCE];
-            raft_shm_event_text(&item.event, text, sizeof text);
-            test_record(TEST_WARNINGS,
-                        "raftctl: warning: cluster %s: %s; let the client wait for the response, "
-                        "or use up --http-open",
-                        call->paths.name, text);
-        }
-    }
-    raft_archive_close(&archive);
-}
-
-static void review_finished_run(const struct call *call, uint64_t run)
-{
-    if (test_has_taken(name_skip(run).text)) {
-        return;
-    }
-
-    const struct raft_archive_source source = {.data = call->paths.data, .run = run};
-    review_events(call, run, &source);
-
-    struct raft_archive_end *end = raft_archive_read_end(&source);
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        review_result(call, run, check, &end->checks[check].result);
-    }
-    free(end);
-}
-
-void review_finished_runs(const struct call *call)
-{
-    struct raft_archive_segments segments = {.count = 0};
-    if (!test_is_running()) {
-        return;
-    }
-
-    mistakes_forgive_nodes(call);
-
-    /* The segments of a run follow each other. A run that goes on has no stored verdict yet. */
-    raft_archive_list(call->paths.data, 0, &segments);
-    for (size_t i = 0; i < segments.count; i++) {
-        if (i == 0 || segments.list[i].run != segments.list[i - 1].run) {
-            review_finished_run(call, segments.list[i].run);
-        }
-    }
-    free(segments.list);
+    char key[RAFT_LEDGER_KEY_BYTES];
+    raft_text_format(key, sizeof key, RAFT_AUDIT_EXEMPT_KEY, call->paths.name);
+    test_close(key, RAFT_LEDGER_PASSED, "%s judges this cluster", call->command->name);
 }
 
 static void review_unused_breakpoint(const struct call *call, const struct raft_break *breakpoint)
@@ -158,58 +57,6 @@ void review_effects(const struct call *call)
     }
 }
 
-static void record_doubts(const struct call *call, const struct raft_view_checks *checks)
-{
-    uint64_t run = raft_shm_run(call->shm);
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (checks->doubts[check][0] != '\0' && is_new(call, run, "doubt", check)) {
-            test_record(TEST_WARNINGS, "raftctl: warning: cluster %s is in DOUBT: %s: %s",
-                        call->paths.name, raft_live_name(check), checks->doubts[check]);
-        }
-    }
-}
-
-void review_doubts(const struct call *call)
-{
-    /* Only a Raft that is observed from outside leaves doubts. */
-    if (!test_is_running() || call->shm == nullptr || raft_view_can(call->view, RAFT_CAN_REPORT) ||
-        test_has_taken(name_skip(raft_shm_run(call->shm)).text)) {
-        return;
-    }
-
-    struct raft_view_checks checks;
-    raft_view_checks_init(&checks);
-    raft_view_checks_read(&checks, call->shm);
-    record_doubts(call, &checks);
-    raft_view_checks_finish(&checks);
-}
-
-static void review_present_run(const struct call *call)
-{
-    /* The next refusal of data must become an event, even if there has just been one. */
-    char marker[PATH_MAX];
-    raft_paths_refused(&call->paths, marker, sizeof marker);
-    (void)unlink(marker);
-
-    uint64_t run = raft_shm_run(call->shm);
-    const struct raft_archive_source source = run_present(call);
-    review_events(call, run, &source);
-
-    struct raft_view_checks checks;
-    raft_view_checks_init(&checks);
-    run_check_past(&source, call->view, &checks);
-    raft_view_checks_read(&checks, call->shm);
-
-    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        struct raft_live_result result;
-        raft_live_result(checks.live, check, &result);
-        review_result(call, run, check, &result);
-    }
-
-    record_doubts(call, &checks);
-    raft_view_checks_finish(&checks);
-}
-
 /* Returns whether a node counts as up although its process or its program has ended. */
 static bool has_unreported_exit(const struct raft_view *view)
 {
@@ -240,12 +87,20 @@ static void await_exit_events(struct call *call)
 
 int review_cluster(struct call *call)
 {
-    review_finished_runs(call);
+    mistakes_forgive_nodes(call);
 
+    /* A run that has ended is in the ledger. One whose processes were killed is still open there.
+     */
     int code = call_open(call, true);
-    if (code == EXIT_DONE && call->shm != nullptr) {
-        await_exit_events(call);
-        review_present_run(call);
+    if (code != EXIT_DONE || call->shm == nullptr || !view_runs(call->view)) {
+        return code;
     }
-    return code;
+
+    /* The next refusal of data must become an event, even if there has just been one. */
+    char marker[PATH_MAX];
+    raft_paths_refused(&call->paths, marker, sizeof marker);
+    (void)unlink(marker);
+
+    await_exit_events(call);
+    return send_to_supervisor(call, request_new(call, "audit"), ANSWER_MS, &call->answer);
 }

@@ -1,0 +1,90 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: MIT
+# A test passes only on proof. `bin/soak verdicts` runs all the combinations of which the first test takes a sample.
+# bats file_tags=cmd,needs:pytest
+load ../cli.bash
+load ../helpers.bash
+
+results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
+
+# write_store: store.yaml is a server with probes, in which n2 leads the term of n1 while the file "rival" exists.
+write_store() {
+  mkdir data
+  printf '%s\n' "run: python3 $CHECKOUT/tests/programs/verdicts/store.py {id} {port} $PWD" \
+    "probe: {http: 'GET {port}/status', role: .role, term: .term}" > store.yaml
+}
+
+@test "no command hides a crash, a violation or a lost write from a test" {
+  mkdir path
+  ln -s "$(realpath "$RAFTCTL_BIN")" path/raftctl
+  as_user PATH="$PWD/path:$PATH" BATS="$BATS_ROOT/bin/bats" PLANTS='crash violation nothing' \
+    "$CHECKOUT/tests/programs/verdicts/matrix.py" 6 1
+}
+
+@test "a program that crashes while it is stopped fails a test, and another failing exit is a note" {
+  cat > node.py << 'END'
+import os, runpy, signal, sys
+fails, program = sys.argv.pop(1) == "fails", sys.argv.pop(1)
+signal.signal(signal.SIGTERM, lambda *_: os._exit(3) if fails else os.kill(os.getpid(), signal.SIGSEGV))
+runpy.run_path(program, run_name="__main__")
+END
+  write_tests my.bats << 'END'
+stdio() { cluster_up 1 -- python3 "$PWD/node.py" "$1" "$OWN/raft.py"; }
+server() { cluster_up 2 -- python3 "$PWD/node.py" "$1" "$OWN/socket_raft.py" {host}:{port} {peers}; raftctl wait healthy; }
+setup() { ulimit -c 0; }
+teardown() { cluster_down; }
+ATtest "server" { server crashes; raftctl stop n1; raftctl kill n2; raftctl events | grep 'signal 11'; touch seen; }
+ATtest "stdio" { stdio crashes; raftctl stop n1; }
+ATtest "end" { stdio crashes; }
+ATtest "term" { stdio crashes; raftctl kill -s TERM n1; }
+ATtest "asked" { stdio crashes; raftctl kill -s SEGV n1; }
+ATtest "fails" { server fails; raftctl stop n1; raftctl events | grep 'exit code 3'; }
+END
+  run -1 as_user OWN="$CHECKOUT/clusters/own" "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 server,not ok 2 stdio,not ok 3 end,not ok 4 term,ok 5 asked,ok 6 fails"
+  assert_equal "$(grep -c 'raftctl allow crash$' <<< "$output")" 4
+  assert [ -e seen ]
+  assert_line --partial 'note: the program of n1 failed while it shut down'
+}
+
+@test "a killed supervisor fails a test only if a node has vanished meanwhile" {
+  write_tests my.bats << 'END'
+setup() { cluster_up 3; node=$(node_pid n2); slay "$(supervisor_pid)"; }
+teardown() { cluster_down; }
+slay() { kill -KILL "$1"; until [[ $(ps -o state= "$1") != [RSD] ]]; do :; done; }
+ATtest "idle" { :; }
+ATtest "restarts" { raftctl restart n2; raftctl kill n3; }
+ATtest "vanishes" { slay "$node"; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "ok 1 idle,ok 2 restarts,not ok 3 vanishes"
+  assert_line --partial 'n2 of cluster default may have crashed'
+}
+
+@test "nothing excuses a record that could not be written" {
+  write_tests my.bats << 'END'
+setup() { cluster_up 1; raftctl allow crash violation warning; }
+teardown() { cluster_down; }
+ATtest "full" { (trap '' XFSZ; ulimit -f 0; raftctl load --rte 50 2>&1 || true) | cat; }
+ATtest "deleted" { rm "$RAFTCTL_TEST_WARNINGS.ledger"; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(results)" "not ok 1 full,not ok 2 deleted"
+  assert_line --partial 'its record could not be written'
+}
+
+@test "an allowed violation is judged again if it recurs in a later term, but not if it only persists" {
+  write_store
+  write_tests my.bats << 'END'
+setup_file() { cluster_up 2 -f store.yaml; }
+teardown_file() { cluster_down; }
+rivals() { rm -f claimed; echo "$1" > rival; until [ -e claimed ]; do sleep 0.05; done; }
+ATtest "allows" { raftctl allow violation; rivals 1; }
+ATtest "persists" { raftctl restart n2; rivals 1; }
+ATtest "recurs" { rivals 2; }
+END
+  run -1 as_user "$BATS_ROOT/bin/bats" --tap my.bats
+  assert_equal "$(grep -oP '^# \K(allowed: )?(?=cluster default is UNSAFE)|(?<=both lead )term \d$' <<< "$output" | head -n 3 | paste -sd' ')" \
+    'allowed:  term 1 term 2'
+  assert_equal "$(grep -c '^# cluster default is UNSAFE' <<< "$output")" 1
+}
