@@ -2,10 +2,14 @@
  *
  * check: judges the safety of a running cluster by what its nodes publish (view/checks.h).
  */
+#include <stdlib.h>
+
 #include "base/clock.h"
 #include "children/exit_watcher.h"
 #include "command/arguments.h"
+#include "command/judging.h"
 #include "data/history.h"
+#include "ledger/judge.h"
 #include "output/output_file.h"
 #include "state/check_results.h"
 #include "state/node_warnings.h"
@@ -101,15 +105,40 @@ static void report_down_nodes(const struct call *call, struct raft_json *list)
     }
 }
 
+/* Each check is an entry of a ledger. Returns the exit code of its verdict. */
+static int judge(const struct raft_view_checks *checks)
+{
+    static const enum raft_ledger_mark marks[] = {[RAFT_LIVE_UNCHECKED] = RAFT_LEDGER_NOTE,
+                                                  [RAFT_LIVE_OK] = RAFT_LEDGER_PASSED,
+                                                  [RAFT_LIVE_UNKNOWN] = RAFT_LEDGER_UNKNOWN,
+                                                  [RAFT_LIVE_BROKEN] = RAFT_LEDGER_VIOLATION};
+    struct raft_ledger ledger = {.count = 0};
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        struct raft_live_result result;
+        raft_live_result(checks->live, check, &result);
+        raft_ledger_add(&ledger, &(struct raft_ledger_line){.mark = marks[result.state]});
+    }
+
+    /* A pass needs at least one check that was made. */
+    if (check_worst(checks) == RAFT_LIVE_UNCHECKED) {
+        raft_ledger_add(&ledger, &(struct raft_ledger_line){.mark = RAFT_LEDGER_UNKNOWN});
+    }
+
+    struct raft_ledger_verdict verdict = raft_ledger_judge(&ledger, RAFT_LEDGER_AT_END);
+    free(verdict.findings);
+    raft_ledger_finish(&ledger);
+    return judging_exit_code(verdict.result);
+}
+
 /* Prints the result and returns the exit code. After a failed check it does --freeze and --save. */
 static int conclude(struct call *call, const struct raft_view_checks *checks)
 {
-    enum raft_live_state worst = check_worst(checks);
+    int code = judge(checks);
     const char *path = options_text(&call->options, "save", nullptr);
 
     if (call->json) {
         struct raft_json *json = new_object("raftctl.check/1", call->view->name);
-        raft_json_add_bool(json, "ok", worst == RAFT_LIVE_OK);
+        raft_json_add_bool(json, "ok", code == EXIT_DONE);
         raft_json_add(json, "checks", status_json_checks(checks));
         report_down_nodes(call, raft_json_add_array(json, "down"));
         node_warnings_add(call, nullptr, json);
@@ -117,7 +146,7 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
     } else {
         check_print(call, checks);
         check_print_doubts(checks);
-        if (worst == RAFT_LIVE_BROKEN) {
+        if (code == EXIT_VIOLATED) {
             printf("UNSAFE: ");
             check_print_broken(checks);
         }
@@ -127,15 +156,15 @@ static int conclude(struct call *call, const struct raft_view_checks *checks)
     }
 
     unsigned long long lost = checks->cursor.lost;
-    if (worst == RAFT_LIVE_OK && lost > 0) {
+    if (code == EXIT_DONE && lost > 0) {
         say(call,
             "%llu earlier %s overwritten, so this check did not read %s (check -f reads "
             "events as they happen)",
             lost, lost == 1 ? "event was" : "events were", lost == 1 ? "it" : "them");
     }
 
-    if (worst != RAFT_LIVE_BROKEN) {
-        return worst == RAFT_LIVE_OK ? EXIT_DONE : EXIT_INCONCLUSIVE;
+    if (code != EXIT_VIOLATED) {
+        return code;
     }
 
     /* The freeze comes before the evidence is saved, so that the state does not change
