@@ -306,7 +306,7 @@ keeps_out() {
   echo_recipe
   up_echo
   mkfifo ready
-  RAFTCTL_TEST_WARNINGS=$PWD/warnings "$RAFTCTL_BIN" proxy app --format '{port}' > ready 2> said 3>&- &
+  "$RAFTCTL_BIN" proxy app --format '{port}' > ready 2> said 3>&- &
   persistent=$!
   read -r port < ready
 
@@ -316,11 +316,11 @@ keeps_out() {
   send_and_close "$persistent" lost
   run -1 grep lost received
   send_and_close "$persistent" lost
-  assert_equal "$(grep -c 'warning: app: refused data' warnings)" 1
+  assert_equal "$(grep -c 'warning: app: refused data' "$RAFTCTL_TEST_WARNINGS")" 1
 
   review enter
   send_and_close "$persistent" lost
-  assert_equal "$(grep -c 'warning: app: refused data' warnings)" 2
+  assert_equal "$(grep -c 'warning: app: refused data' "$RAFTCTL_TEST_WARNINGS")" 2
 }
 
 @test "a cluster that starts under exec or test refuses other users, and stops with the command" {

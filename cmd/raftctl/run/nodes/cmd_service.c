@@ -398,7 +398,7 @@ static int change_nodes(struct call *call, const char *done, int signal)
     }
 
     bool has_stopped = call->command == &command_stop || call->command == &command_restart;
-    if (has_stopped && raft_shm_kind(call->shm) == RAFT_KIND_EMBEDDED) {
+    if (has_stopped) {
         note_failed_shutdowns(call, answer);
     }
 
