@@ -15,7 +15,11 @@ setup() {
 teardown() { rm -rf "$system"; }
 
 # imitate PROGRAM [SCRIPT]
-imitate() { printf '#!/bin/sh\n%s\n' "${2-}" | install /dev/stdin "$system/$1"; }
+imitate() {
+  rm -f "$system/$1" # It may be a link to the real program.
+  printf '#!/bin/sh\n%s\n' "${2-}" >"$system/$1"
+  chmod 755 "$system/$1"
+}
 
 # imitate_toolchain [GCC [CMAKE [NODE]]]
 imitate_toolchain() {
