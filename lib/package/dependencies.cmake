@@ -18,17 +18,19 @@ raft_find(EVENT libevent libevent_core)
 raft_find(JANSSON jansson jansson)
 raft_find(SODIUM libsodium libsodium)
 
-# The module has another name since version 6, and Debian 13 names a relative include folder in it.
-pkg_search_module(MSGPACK QUIET IMPORTED_TARGET msgpack-c msgpack)
-if(MSGPACK_FOUND)
-    set(raft_folders "")
-    foreach(raft_folder IN LISTS MSGPACK_INCLUDE_DIRS)
+# Only inline functions of msgpack-c are used, so nothing links it. Its library has another name in Debian 12 and 13, and
+# one package can thus serve both.
+if(PROJECT_NAME STREQUAL "raftctl")
+    pkg_search_module(MSGPACK QUIET msgpack-c msgpack)
+    if(NOT MSGPACK_FOUND)
+        list(APPEND raft_missing msgpack-c)
+    endif()
+
+    add_library(raft_msgpack INTERFACE)
+    foreach(raft_folder IN LISTS MSGPACK_INCLUDE_DIRS) # Debian 13 names a relative one.
         cmake_path(ABSOLUTE_PATH raft_folder BASE_DIRECTORY ${MSGPACK_PREFIX})
-        list(APPEND raft_folders ${raft_folder})
+        target_include_directories(raft_msgpack SYSTEM INTERFACE ${raft_folder})
     endforeach()
-    set_target_properties(PkgConfig::MSGPACK PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "${raft_folders}")
-else()
-    list(APPEND raft_missing msgpack-c)
 endif()
 
 # Not every system has an lmdb.pc; conda-forge has none.

@@ -133,5 +133,5 @@ set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "libraftctl, to embed a Raft node in
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_NAME libraftctl-dev)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEVELOPMENT_PACKAGE_DEPENDS "libevent-dev, libjansson-dev, liblmdb-dev, \
-lib${MSGPACK_MODULE_NAME}-dev, libsodium-dev, pkg-config, libraftctl-node2 (= ${PROJECT_VERSION})")
+libsodium-dev, pkg-config, libraftctl-node2 (= ${PROJECT_VERSION})")
 include(CPack)
