@@ -264,16 +264,6 @@ static void schedule_timer(struct raft_plan *plan, struct raft_plan_campaign *ca
     clocks->nodes[campaign->place] = step + 1;
 }
 
-static bool was_absent(const struct raft_candidacy *candidacy, raft_id id)
-{
-    for (uint32_t i = 0; i < candidacy->absent_count; i++) {
-        if (candidacy->absent[i].id == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void schedule_act(struct raft_plan *plan, const struct act *act, struct clocks *clocks)
 {
     struct raft_plan_message *message = act->message;
@@ -282,7 +272,8 @@ static void schedule_act(struct raft_plan *plan, const struct act *act, struct c
 
     if (act->is_arrival) {
         /* A node that was paused gets its messages only after what the others did meanwhile. */
-        bool has_slept = was_absent(&campaign->candidacy, plan->ids[message->to]);
+        bool has_slept =
+            raft_attendance_absence(&campaign->candidacy.attendance, plan->ids[message->to]) != nullptr;
         *clock = MAX(*clock, has_slept ? clocks->end : message->leaves + 1);
         message->ends = *clock - 1;
         return;
@@ -490,20 +481,28 @@ static void add_arrows(const struct raft_plan *plan, struct raft_script *script)
 
 /* -- the script -------------------------------------------------------------------------------- */
 
-static void measure(struct raft_script *script, const struct raft_election_record *record)
+const struct raft_failover *raft_election_failover(const struct raft_election_record *record)
 {
     const struct raft_failovers *failovers = &record->timeline->failovers;
-    const struct raft_failover *last =
-        failovers->count > 0 ? &failovers->list[failovers->count - 1] : nullptr;
+    for (size_t i = failovers->count; i > 0 && record->election.won != 0; i--) {
+        const struct raft_leadership *winner = &failovers->list[i - 1].new_leader;
+        if (winner->id == record->election.leader && winner->term == record->election.term) {
+            return &failovers->list[i - 1];
+        }
+    }
+    return nullptr;
+}
 
+static void measure(struct raft_script *script, const struct raft_election_record *record)
+{
+    const struct raft_failover *failover = raft_election_failover(record);
     script->is_open = record->election.won == 0;
     script->duration_us = record->election.took_ns / NS_PER_US;
-    if (last != nullptr && !script->is_open && last->new_leader.term == record->election.term &&
-        last->timing != RAFT_FAILOVER_UNTIMED) {
+    if (failover != nullptr && failover->timing != RAFT_FAILOVER_UNTIMED) {
         script->is_failover = true;
-        script->is_handover = last->cause == RAFT_FAILOVER_TRANSFER;
-        script->is_approximate = last->timing == RAFT_FAILOVER_APPROXIMATE;
-        script->duration_us = last->duration_us;
+        script->is_handover = failover->cause == RAFT_FAILOVER_TRANSFER;
+        script->is_approximate = failover->timing == RAFT_FAILOVER_APPROXIMATE;
+        script->duration_us = failover->duration_us;
     }
 }
 

@@ -54,6 +54,9 @@ struct raft_plan {
     uint32_t steps_count;
 };
 
+/* Returns the failover that the election has ended; nullptr = none. */
+const struct raft_failover *raft_election_failover(const struct raft_election_record *record);
+
 /* Adds the steps to the script, and finds the late answers. */
 void raft_election_plan_narrate(struct raft_plan *plan, const struct raft_election_record *record,
                                 struct raft_script *script);

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "narrator/election_plan.h"
 #include "narrator/reasons.h"
+#include "raft/config.h"
 
 #define TEXT        RAFT_SPEECH(story->step->text)
 #define OUTCOME     RAFT_SPEECH(story->step->result)
@@ -122,30 +123,41 @@ static void describe_actors(const struct story *story, struct raft_script_node n
     }
 }
 
-/* Sets who runs, as it was when a candidate asked. */
-static void take_absent(struct story *story, const struct raft_candidacy *candidacy)
+static bool is_voter(const struct story *story, const struct raft_attendance *attendance, uint32_t place)
 {
-    for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
-        struct actor *actor = &story->actors[place];
-        if (actor->role == DOWN || actor->role == PAUSED) {
-            actor->role = FOLLOWER;
-        }
+    if (attendance->members.count == 0) {
+        return raft_view_is_voter(&story->record->view->nodes[place]);
+    }
 
-        for (uint32_t i = 0; i < candidacy->absent_count; i++) {
-            if (candidacy->absent[i].id == story->plan->ids[place]) {
-                actor->role = candidacy->absent[i].is_paused ? PAUSED : DOWN;
-            }
+    uint32_t flags = raft_config_flags(&attendance->members, story->plan->ids[place]);
+    return (flags & (RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER)) != 0;
+}
+
+/* Sets who runs and who votes. Returns the nodes that run again. */
+static uint32_t take_attendance(struct story *story, const struct raft_attendance *attendance)
+{
+    uint32_t returned = 0;
+    for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
+        const struct raft_absent *absence = raft_attendance_absence(attendance, story->plan->ids[place]);
+        struct actor *actor = &story->actors[place];
+        bool was_absent = actor->role == DOWN || actor->role == PAUSED;
+
+        if (absence != nullptr) {
+            actor->role = absence->is_paused ? PAUSED : DOWN;
+        } else if (was_absent || actor->role == FOLLOWER || actor->role == LEARNER) {
+            actor->role = is_voter(story, attendance, place) ? FOLLOWER : LEARNER;
+            returned |= was_absent ? 1U << place : 0;
         }
     }
+    return returned;
 }
 
 /* -- the first step ---------------------------------------------------------------------------- */
 
 static bool was_cut_off(const struct story *story)
 {
-    const struct raft_failovers *failovers = &story->record->timeline->failovers;
     return story->script->is_failover &&
-           failovers->list[failovers->count - 1].cause == RAFT_FAILOVER_CUT_OFF;
+           raft_election_failover(story->record)->cause == RAFT_FAILOVER_CUT_OFF;
 }
 
 static void tell_loss(struct story *story, const struct raft_elected *former, struct actor *actor)
@@ -175,14 +187,15 @@ static void tell_beginning(struct story *story)
     struct actor *former = &removed;
 
     for (uint32_t place = 0; place < plan->nodes_count; place++) {
-        const struct raft_view_node *node = &story->record->view->nodes[place];
-        story->actors[place].role = raft_view_is_voter(node) ? FOLLOWER : LEARNER;
-        if (node->id == first->former.id) {
+        if (plan->ids[place] == first->former.id) {
             former = &story->actors[place];
         }
     }
 
-    take_absent(story, first);
+    /* The step tells of the leader's end, which may be long before the first campaign. */
+    bool has_ended = first->former.ending.kind != RAFT_ENDING_NONE;
+    const struct raft_attendance *attendance = has_ended ? &first->former.attendance : &first->attendance;
+    (void)take_attendance(story, attendance);
     *former = (struct actor){.role = LEADER, .term = first->former.term};
     describe_actors(story, story->step->before);
 
@@ -192,7 +205,7 @@ static void tell_beginning(struct story *story)
         tell_loss(story, &first->former, former);
     }
 
-    take_absent(story, first);
+    (void)take_attendance(story, attendance);
     describe_actors(story, story->step->after);
 }
 
@@ -223,6 +236,7 @@ static void tell_timers(struct story *story)
     const struct raft_plan *plan = story->plan;
     const struct raft_candidacy *last = nullptr;
     uint32_t expired = 0;
+    uint32_t returned = 0;
     bool are_timeouts = true;
 
     for (size_t i = 0; i < plan->campaigns_count; i++) {
@@ -231,7 +245,7 @@ static void tell_timers(struct story *story)
             last = &campaign->candidacy;
             expired |= 1U << campaign->place;
             are_timeouts &= last->trigger.kind == RAFT_TRIGGER_TIMEOUT;
-            take_absent(story, last);
+            returned |= take_attendance(story, &last->attendance);
             story->actors[campaign->place].role = TIMED_OUT;
             story->actors[campaign->place].campaign = campaign;
         }
@@ -246,6 +260,10 @@ static void tell_timers(struct story *story)
         if (actor->chosen != nullptr && actor->chosen->candidacy.term < last->term) {
             actor->chosen = nullptr;
         }
+    }
+
+    if (returned != 0) {
+        SAY("%s %s again.", name_nodes(story, returned).text, is_one(returned) ? "runs" : "run");
     }
 
     if (is_one(expired)) {
@@ -630,13 +648,23 @@ static void tell_failure(struct story *story)
 
 /* -- the last step ----------------------------------------------------------------------------- */
 
-/* Nobody has won so far. */
+/* No candidate of the replay has won so far. */
 static void tell_open_end(struct story *story)
 {
     struct raft_round round;
     char text[RAFT_SCRIPT_TEXT];
     raft_elections_round(story->record->elections, story->step->term, story->record->view->voters,
                          &round);
+
+    /* A node that has missed a term may campaign in it long after it was won. */
+    for (uint32_t i = 0; i < round.count; i++) {
+        if (round.list[i]->is_elected) {
+            SAY("n%u won term %" PRIu64 " earlier.", round.list[i]->id, round.term);
+            RESULT("A term has at most one leader, so the next one needs a higher term.");
+            return;
+        }
+    }
+
     raft_reasons_round(story->record->elections, &round, text, sizeof text);
     SAY("%s", text);
     RESULT("Nobody has won so far.");

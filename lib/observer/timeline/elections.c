@@ -57,6 +57,26 @@ bool raft_elections_leads(const struct raft_elections *elections, raft_id id)
            (elections->leader.id == id && is_open(&elections->leader.ending));
 }
 
+/* A server that has not shown its voters need not count all nodes. */
+static void fill_attendance(const struct raft_reading *reading, raft_id id, struct raft_attendance *attendance)
+{
+    *attendance = (struct raft_attendance){.absent_count = 0};
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        const struct raft_reading_node *node = &reading->nodes[i];
+        if (!raft_reading_runs(&node->state)) {
+            attendance->absent[attendance->absent_count++] = (struct raft_absent){
+                .id = node->id, .is_paused = node->state.process == RAFT_SHM_PROCESS_PAUSED};
+        }
+    }
+
+    const struct raft_reading_node *own = raft_reading_find(reading, id);
+    if (own != nullptr && own->members.count > 0 && !own->has_other_voters) {
+        attendance->members = own->members;
+    } else if (!reading->is_inferred) {
+        attendance->members = reading->members;
+    }
+}
+
 /* Ends or pauses the last candidacy of a node, or its time as a leader. With RAFT_ENDING_NONE, a
  * paused one goes on. */
 static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t time,
@@ -76,6 +96,7 @@ static void end_or_pause(struct raft_elections *elections, raft_id id, uint64_t 
         /* Once the leader is gone, the next timeout is the first without a leader. */
         elections->has_timeout &= ending->kind == RAFT_ENDING_NONE;
         elections->leader.ending = *ending;
+        fill_attendance(&elections->reading, id, &elections->leader.attendance);
     }
 }
 
@@ -385,18 +406,6 @@ static void take_given_answer(struct raft_elections *elections, const struct raf
 
 /* -- events -------------------------------------------------------------------------------------*/
 
-static void list_absent(const struct raft_reading *reading, struct raft_candidacy *candidacy)
-{
-    candidacy->absent_count = 0;
-    for (uint32_t i = 0; i < reading->nodes_count; i++) {
-        const struct raft_reading_node *node = &reading->nodes[i];
-        if (!raft_reading_runs(&node->state)) {
-            candidacy->absent[candidacy->absent_count++] = (struct raft_absent){
-                .id = node->id, .is_paused = node->state.process == RAFT_SHM_PROCESS_PAUSED};
-        }
-    }
-}
-
 static void take_request(struct raft_elections *elections, const struct raft_shm_event *event,
                          uint64_t time)
 {
@@ -418,7 +427,7 @@ static void take_request(struct raft_elections *elections, const struct raft_shm
 
     own->has_requested_votes |= !is_pre;
     store_answer(own, &self);
-    list_absent(&elections->reading, own);
+    fill_attendance(&elections->reading, own->id, &own->attendance);
 }
 
 static void take_timeout(struct raft_elections *elections, const struct raft_shm_event *event,

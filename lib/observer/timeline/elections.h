@@ -77,11 +77,25 @@ struct raft_ending {
     char text[RAFT_SHM_TEXT]; /* of the event: "killed by signal 9"; "" = not known */
 };
 
+/* The nodes that did not run at one moment, and the members, as the reading had them. */
+struct raft_attendance {
+    uint32_t absent_count;
+    struct raft_absent {
+        raft_id id;
+        bool is_paused; /* else it was down */
+    } absent[RAFT_NODES_MAX];
+    struct raft_config members; /* count 0 = not known */
+};
+
+/* Returns nullptr if the node ran. */
+const struct raft_absent *raft_attendance_absence(const struct raft_attendance *attendance, raft_id id);
+
 /* The node that became leader last. */
 struct raft_elected {
     raft_id id; /* 0 = none was seen */
     raft_term term;
     struct raft_ending ending;
+    struct raft_attendance attendance; /* at that ending */
 };
 
 enum { RAFT_ELECTIONS_ANSWERS = 2 * RAFT_NODES_MAX };
@@ -110,11 +124,7 @@ struct raft_candidacy {
                          vote does not count if it removes itself from the members */
     uint32_t answers_count;
     struct raft_answered answers[RAFT_ELECTIONS_ANSWERS];
-    uint32_t absent_count;
-    struct raft_absent {
-        raft_id id;
-        bool is_paused;       /* else it was down */
-    } absent[RAFT_NODES_MAX]; /* the nodes that did not run when it last asked */
+    struct raft_attendance attendance; /* when it last asked */
 };
 
 struct raft_elections {

@@ -6,6 +6,16 @@
 
 #include <sys/param.h>
 
+const struct raft_absent *raft_attendance_absence(const struct raft_attendance *attendance, raft_id id)
+{
+    for (uint32_t i = 0; i < attendance->absent_count; i++) {
+        if (attendance->absent[i].id == id) {
+            return &attendance->absent[i];
+        }
+    }
+    return nullptr;
+}
+
 /* GRANTED: the voter gave its vote. COUNTED: the vote has also reached the candidate. The voter's
  * record (its present state) names its only vote of the term, even if no event has shown it. So the
  * record overrides each answer except COUNTED, which says more. */

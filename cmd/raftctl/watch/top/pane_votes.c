@@ -36,7 +36,7 @@ static void write_sentence(struct top_flow *flow, uint8_t style, const char *tex
 
 static bool awaits_answers(const struct raft_round *round, const struct raft_candidacy *candidacy)
 {
-    uint32_t settled = candidacy->absent_count;
+    uint32_t settled = candidacy->attendance.absent_count;
     for (uint32_t i = 0; i < candidacy->answers_count; i++) {
         if (!candidacy->answers[i].is_pre && candidacy->answers[i].has_arrived) {
             settled++;

@@ -10,8 +10,10 @@
 
 #include "base/text.h"
 #include "narrator/reasons.h"
+#include "raft/config.h"
 
 enum { CELL_BYTES = 48, VOTERS_MAX = 2 * RAFT_NODES_MAX };
+enum { ANY_VOTER = RAFT_MEMBER_VOTER | RAFT_MEMBER_OLD_VOTER };
 
 /* From the longest to the shortest. */
 enum wording { WORDING_FULL, WORDING_SHORT, WORDING_TERSE, WORDING_WORD, WORDING_SIGN, WORDINGS };
@@ -148,10 +150,14 @@ static enum ballot classify_grant(const struct vote_grid *grid,
 static enum ballot classify_silence(const struct top_model *model,
                                     const struct raft_candidacy *candidacy, raft_id voter)
 {
-    for (uint32_t i = 0; i < candidacy->absent_count; i++) {
-        if (candidacy->absent[i].id == voter) {
-            return candidacy->absent[i].is_paused ? BALLOT_PAUSED : BALLOT_DOWN;
-        }
+    const struct raft_attendance *attendance = &candidacy->attendance;
+    const struct raft_absent *absence = raft_attendance_absence(attendance, voter);
+    if (absence != nullptr) {
+        return absence->is_paused ? BALLOT_PAUSED : BALLOT_DOWN;
+    }
+    if (attendance->members.count > 0) {
+        bool was_asked = (raft_config_flags(&attendance->members, voter) & ANY_VOTER) != 0;
+        return was_asked ? BALLOT_SILENT : BALLOT_NOT_ASKED;
     }
 
     /* After a change of the members, today's voters need not have been asked. */
@@ -259,18 +265,21 @@ static void add_voter(struct vote_grid *grid, raft_id id)
     }
 }
 
-/* Lists today's voters, and every other node that has answered. */
+/* Lists the voters of that time, or else today's, and every other node that has answered. */
 static void list_voters(struct vote_grid *grid)
 {
-    const struct raft_view *view = &grid->model->view;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (raft_view_is_voter(&view->nodes[i])) {
-            add_voter(grid, view->nodes[i].id);
-        }
-    }
-
     for (uint32_t i = 0; i < grid->round->count; i++) {
         const struct raft_candidacy *candidacy = grid->round->list[i];
+        const struct raft_config *members = &candidacy->attendance.members;
+        if (members->count == 0) {
+            members = &grid->model->view.config;
+        }
+
+        for (uint32_t m = 0; m < members->count; m++) {
+            if ((members->members[m].flags & ANY_VOTER) != 0) {
+                add_voter(grid, members->members[m].id);
+            }
+        }
         for (uint32_t a = 0; a < candidacy->answers_count; a++) {
             add_voter(grid, candidacy->answers[a].voter);
         }

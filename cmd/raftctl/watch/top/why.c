@@ -75,10 +75,14 @@ static void name_conflict(const struct raft_view *view, const struct raft_confli
     bool is_one = conflict->count == 1;
     snprintf(entries, sizeof entries, is_one ? "Entry %" PRIu64 : "Entries %" PRIu64 "-%" PRIu64,
              conflict->first, conflict->first + conflict->count - 1);
+
+    /* In Figure 8 of the Raft paper the leader dies first, and such an entry wins. */
     raft_text_append(why->more, sizeof why->more,
-                     "%s of %s conflict%s with the leader's log, and will be removed. ", entries,
+                     "%s of %s conflict%s with the leader's log. n%u replaces %s if its appends "
+                     "arrive. ",
+                     entries,
                      raft_text_nodes(ids, view->nodes_count, places, RAFT_NODES_SENTENCE).text,
-                     is_one ? "s" : "");
+                     is_one ? "s" : "", view->leader, is_one ? "it" : "them");
 }
 
 static void name_conflicts(const struct top_model *model, struct top_why *why)

@@ -509,6 +509,51 @@ static void a_voter_that_wakes_after_the_win_changes_nothing(void **state)
     }
 }
 
+static void set_process(raft_id id, enum raft_shm_process state)
+{
+    tf_event(
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_PROCESS, .node = id, .process.state = state},
+        5, "process");
+}
+
+static void the_first_step_shows_who_was_down_when_the_leader_resigned(void **state)
+{
+    (void)state;
+    static const raft_id dead[] = {2, 4, 5};
+    tf_begin(5);
+    tf_history();
+    flows_count = 0;
+    for (size_t i = 0; i < 3; i++) {
+        set_process(dead[i], RAFT_SHM_PROCESS_DOWN);
+    }
+    trace(3, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_QUORUM, 0);
+    for (size_t i = 0; i < 3; i++) {
+        set_process(dead[i], RAFT_SHM_PROCESS_UP);
+    }
+    pass_pre_vote();
+    win(8);
+
+    for (size_t i = 0; i < 3; i++) {
+        assert_string_equal(script->steps[0].after[dead[i] - 1].status, "down");
+        assert_string_equal(script->steps[1].after[dead[i] - 1].status, "follower");
+    }
+    assert_int_equal(count_steps("n2, n4 and n5 run again"), 1);
+}
+
+/* n5 has missed term 7, which n3 has won. */
+static void a_campaign_in_a_won_term_names_its_winner(void **state)
+{
+    (void)state;
+    begin(5);
+    time_out(5, 7, VOTE);
+    count(answer(find_last(5, 1), false), 1);
+    load();
+
+    const struct raft_script_step *last = &script->steps[script->steps_count - 1];
+    assert_non_null(strstr(last->text, "n3 won term 7"));
+    assert_null(strstr(last->result, "Nobody"));
+}
+
 static void every_size_is_drawn_within_its_pane(void **state)
 {
     (void)state;
@@ -550,6 +595,8 @@ int main(void)
         cmocka_unit_test(keys_enlarge_the_pane_step_and_end),
         cmocka_unit_test(a_frozen_cluster_shows_its_held_messages_on_request),
         cmocka_unit_test(a_voter_that_wakes_after_the_win_changes_nothing),
+        cmocka_unit_test(the_first_step_shows_who_was_down_when_the_leader_resigned),
+        cmocka_unit_test(a_campaign_in_a_won_term_names_its_winner),
         cmocka_unit_test(every_size_is_drawn_within_its_pane),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
