@@ -225,6 +225,37 @@ static bool shows_win(const struct raft_plan *plan)
     return winner->is_elected && has_votes && missing == 0;
 }
 
+/* The pre-votes of one campaign are worth their steps. Those of several only delay the votes. */
+static void hide_passed_pre_votes(struct raft_plan *plan)
+{
+    uint32_t *kinds = raft_calloc(plan->campaigns_count, sizeof *kinds);
+    enum { PRE_VOTES = 1, VOTES = 2 };
+    size_t voting = 0;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->kind != RAFT_PLAN_REQUEST) {
+            continue;
+        }
+
+        if (!message->is_pre && (kinds[message->campaign] & VOTES) == 0) {
+            voting++;
+        }
+        kinds[message->campaign] |= message->is_pre ? PRE_VOTES : VOTES;
+    }
+
+    size_t kept = 0;
+    for (size_t i = 0; i < plan->messages_count; i++) {
+        const struct raft_plan_message *message = &plan->messages[i];
+        if (message->is_pre && voting > 1 && kinds[message->campaign] == (PRE_VOTES | VOTES)) {
+            plan->campaigns[message->campaign].hides_pre_vote = true;
+        } else {
+            plan->messages[kept++] = *message;
+        }
+    }
+    plan->messages_count = kept;
+    free(kinds);
+}
+
 /* -- ordering them ----------------------------------------------------------------------------- */
 
 /* The sending or the arrival of a message. */
@@ -272,8 +303,8 @@ static void schedule_act(struct raft_plan *plan, const struct act *act, struct c
 
     if (act->is_arrival) {
         /* A node that was paused gets its messages only after what the others did meanwhile. */
-        bool has_slept =
-            raft_attendance_absence(&campaign->candidacy.attendance, plan->ids[message->to]) != nullptr;
+        bool has_slept = raft_elections_absence(&campaign->candidacy.attendance,
+                                                plan->ids[message->to]) != nullptr;
         *clock = MAX(*clock, has_slept ? clocks->end : message->leaves + 1);
         message->ends = *clock - 1;
         return;
@@ -534,6 +565,7 @@ void raft_election_narrate(struct raft_script *script, const struct raft_electio
     }
 
     if (find_winner(&plan, record)) {
+        hide_passed_pre_votes(&plan);
         schedule(&plan);
         measure(script, record);
         raft_election_plan_narrate(&plan, record, script);

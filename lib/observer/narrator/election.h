@@ -4,8 +4,9 @@
  * voted for whom. Each step between them is about one candidate, or about timers that expire.
  *
  * The messages are those of timeline/election_flows.h. Of repeated requests and answers only one is
- * kept, and of a node's repeated pre-votes for one term only the last attempt. Whether a vote was
- * counted is what the candidate has reported (timeline/elections.h).
+ * kept, and of a node's repeated pre-votes for one term only the last attempt. Where several
+ * campaigns ask for votes, the pre-votes that they have passed are only mentioned. Whether a vote
+ * was counted is what the candidate has reported (timeline/elections.h).
  */
 #ifndef RAFT_NARRATOR_ELECTION_H
 #define RAFT_NARRATOR_ELECTION_H

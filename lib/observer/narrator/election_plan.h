@@ -36,6 +36,7 @@ struct raft_plan_campaign {
     uint32_t place;
     uint32_t voters;     /* 0 = unknown */
     uint32_t timer_step; /* in which it begins */
+    bool hides_pre_vote; /* it has passed, and its messages are left out */
     uint8_t tone;        /* tells it from its rivals */
 };
 

@@ -123,7 +123,8 @@ static void describe_actors(const struct story *story, struct raft_script_node n
     }
 }
 
-static bool is_voter(const struct story *story, const struct raft_attendance *attendance, uint32_t place)
+static bool is_voter(const struct story *story, const struct raft_attendance *attendance,
+                     uint32_t place)
 {
     if (attendance->members.count == 0) {
         return raft_view_is_voter(&story->record->view->nodes[place]);
@@ -138,7 +139,8 @@ static uint32_t take_attendance(struct story *story, const struct raft_attendanc
 {
     uint32_t returned = 0;
     for (uint32_t place = 0; place < story->plan->nodes_count; place++) {
-        const struct raft_absent *absence = raft_attendance_absence(attendance, story->plan->ids[place]);
+        const struct raft_absent *absence =
+            raft_elections_absence(attendance, story->plan->ids[place]);
         struct actor *actor = &story->actors[place];
         bool was_absent = actor->role == DOWN || actor->role == PAUSED;
 
@@ -194,7 +196,8 @@ static void tell_beginning(struct story *story)
 
     /* The step tells of the leader's end, which may be long before the first campaign. */
     bool has_ended = first->former.ending.kind != RAFT_ENDING_NONE;
-    const struct raft_attendance *attendance = has_ended ? &first->former.attendance : &first->attendance;
+    const struct raft_attendance *attendance =
+        has_ended ? &first->former.attendance : &first->attendance;
     (void)take_attendance(story, attendance);
     *former = (struct actor){.role = LEADER, .term = first->former.term};
     describe_actors(story, story->step->before);
@@ -237,6 +240,7 @@ static void tell_timers(struct story *story)
     const struct raft_candidacy *last = nullptr;
     uint32_t expired = 0;
     uint32_t returned = 0;
+    uint32_t passed = 0;
     bool are_timeouts = true;
 
     for (size_t i = 0; i < plan->campaigns_count; i++) {
@@ -244,6 +248,7 @@ static void tell_timers(struct story *story)
         if (campaign->timer_step == story->number) {
             last = &campaign->candidacy;
             expired |= 1U << campaign->place;
+            passed |= campaign->hides_pre_vote ? 1U << campaign->place : 0;
             are_timeouts &= last->trigger.kind == RAFT_TRIGGER_TIMEOUT;
             returned |= take_attendance(story, &last->attendance);
             story->actors[campaign->place].role = TIMED_OUT;
@@ -272,6 +277,11 @@ static void tell_timers(struct story *story)
         SAY("The election timers of %s expire.", name_nodes(story, expired).text);
     } else {
         SAY("%s campaign at the same time.", name_nodes(story, expired).text);
+    }
+
+    if (passed != 0) {
+        RESULT("%s %s a majority of pre-votes, which are not drawn.",
+               name_nodes(story, passed).text, is_one(passed) ? "gets" : "each get");
     }
 }
 

@@ -17,6 +17,25 @@ void raft_script_free(struct raft_script *script)
     memset(script, 0, sizeof *script);
 }
 
+void raft_script_copy(struct raft_script *script, const struct raft_script *original)
+{
+    raft_script_free(script);
+    *script = *original;
+    script->steps = nullptr;
+    script->arrows = nullptr;
+    script->steps_count = 0;
+    script->steps_room = 0;
+    script->arrows_count = 0;
+    script->arrows_room = 0;
+
+    for (uint32_t i = 0; i < original->steps_count; i++) {
+        *raft_script_add_step(script) = original->steps[i];
+    }
+    for (size_t i = 0; i < original->arrows_count; i++) {
+        raft_script_add_arrow(script, &original->arrows[i]);
+    }
+}
+
 void raft_script_begin(struct raft_script *script, const struct raft_view *view)
 {
     raft_script_free(script);

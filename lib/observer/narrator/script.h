@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT
  *
- * A script: an election, a write or the repair of a log, as steps that a person can follow. The
+ * A script: an election, a write, a repair or a change of members, as steps to follow. The
  * dashboard draws the steps, and `put --trace` prints them.
  *
  * Each of these takes a few milliseconds, so a script ignores the recorded times. It keeps causes
  * before their effects, and has an arrow only for a recorded message, or for the request and the
- * reply of the caller's own client. election.h, write.h and repair.h make the scripts, without I/O.
+ * reply of the caller's own client. The other headers here make the scripts, without I/O.
  * A "place" is an index into `ids`, and a mask has one bit for each place.
  */
 #ifndef RAFT_NARRATOR_SCRIPT_H
@@ -18,6 +18,7 @@ enum raft_script_kind {
     RAFT_SCRIPT_ELECTION,
     RAFT_SCRIPT_WRITE,
     RAFT_SCRIPT_REPAIR,
+    RAFT_SCRIPT_MEMBERS,
     RAFT_SCRIPT_KINDS
 };
 
@@ -96,9 +97,10 @@ struct raft_script_step {
     bool is_before_term;                            /* no candidate has begun that term yet */
     struct raft_script_node before[RAFT_NODES_MAX]; /* while the messages travel */
     struct raft_script_node after[RAFT_NODES_MAX];
-    char text[RAFT_SCRIPT_TEXT];   /* what the nodes do */
-    char result[RAFT_SCRIPT_TEXT]; /* what follows when the messages have arrived */
-    uint32_t leader;               /* of a repair: places */
+    struct raft_script_node tallies[2]; /* of a change of members: its majorities; "" = none */
+    char text[RAFT_SCRIPT_TEXT];        /* what the nodes do */
+    char result[RAFT_SCRIPT_TEXT];      /* what follows when the messages have arrived */
+    uint32_t leader;                    /* of a repair: places */
     uint32_t follower;
     struct raft_script_logs logs;
 };
@@ -122,6 +124,7 @@ struct raft_script {
 };
 
 void raft_script_free(struct raft_script *script); /* leaves it empty */
+void raft_script_copy(struct raft_script *script, const struct raft_script *original);
 
 /* -- for the makers of scripts ----------------------------------------------------------------- */
 

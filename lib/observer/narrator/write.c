@@ -265,19 +265,19 @@ static struct count_text name_count(const struct write *write, uint64_t mask)
     return name;
 }
 
-/* Shows the count at the leader, and says what it means. */
+/* Shows the count at the leader, and says what it means. The picture may have more copies. */
 static void tell_count(const struct write *write, struct raft_script_step *step)
 {
     const struct count_text name = name_count(write, write->stored);
     const char *count = name.text;
-    step->after[write->place] = raft_script_status(LEADING, "stored %s", count);
+    step->after[write->place] = raft_script_status(LEADING, "counts %s", count);
     if (has_majority(write)) {
-        raft_say(RESULT, "The entry is stored on %s: a majority.", count);
+        raft_say(RESULT, "n%u knows of copies on %s: a majority.", write->leader, count);
     } else if (knows_majority(write->view)) {
-        raft_say(RESULT, "The entry is stored on %s, and a commit needs %u.", count,
-                 write->view->quorum);
+        raft_say(RESULT, "So far n%u knows of copies on %s, and a commit needs %u.", write->leader,
+                 count, write->view->quorum);
     } else {
-        raft_say(RESULT, "The entry is stored on %s.", count);
+        raft_say(RESULT, "So far n%u knows of copies on %s.", write->leader, count);
     }
 }
 
@@ -626,12 +626,9 @@ static void tell_wait(struct write *write)
     if (has_majority(write)) {
         raft_say(TEXT, "A majority has entry %" PRIu64 ", but no commit or reply was seen.",
                  write->index);
-    } else if (write->unheard != 0) {
+    } else {
         raft_say(TEXT, "n%u has not committed entry %" PRIu64 ": it knows of copies on %s.",
                  write->leader, write->index, name_count(write, write->stored).text);
-    } else {
-        raft_say(TEXT, "Entry %" PRIu64 " is not committed: it is stored on %s.", write->index,
-                 name_count(write, write->stored).text);
     }
     if (awaited != 0 && !has_majority(write)) {
         raft_say(RESULT, "It");

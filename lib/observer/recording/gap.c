@@ -99,9 +99,12 @@ void raft_recording_resume(struct raft_recording *recording, const struct raft_a
     recording->hit = 0;
     load_faults(recording, state);
 
-    /* The scene takes only roles from the reading, and these do not depend on cuts. */
+    struct raft_cuts cuts = {.ids = {0}};
+    if (state->faults_count > 0) { /* Each has the cuts of all. */
+        raft_cuts_of_event(&state->faults[0], &cuts);
+    }
     raft_reading_gap(&recording->reading);
-    raft_reading_resume(&recording->reading, view, &(struct raft_cuts){.ids = {0}});
+    raft_reading_resume(&recording->reading, view, &cuts);
 
     for (uint32_t i = 0; i < recording->present.count; i++) {
         load_node(recording, &recording->infos[i], raft_view_find(view, recording->infos[i].id));

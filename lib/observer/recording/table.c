@@ -16,6 +16,7 @@
 #include "base/array.h"
 #include "base/assert.h"
 #include "recording/internal.h"
+#include "recording/moments.h"
 #include "shm/event_fields.h"
 
 enum { PENDING_EVENTS = 4096 }; /* More are moved to the recording at the next stored state. */
@@ -60,6 +61,9 @@ static void add_event(struct raft_recording_table *table, const struct raft_shm_
 
     /* A failure comes first, so that its step can include the act that has broken the rule. */
     raft_recording_failures(table, (struct raft_recording_moment){event->time, event->real, event});
+    if (table->moments != nullptr) {
+        raft_moments_event(table->moments, table->recording, event);
+    }
     raft_recording_event(table->recording, event, event->real);
 }
 
@@ -68,6 +72,9 @@ static void add_record(struct raft_recording_table *table, const struct raft_shm
     resume_if_paused(table, record->node, record->real);
     raft_recording_failures(table,
                             (struct raft_recording_moment){record->time, record->real, nullptr});
+    if (table->moments != nullptr) {
+        raft_moments_record(table->moments, table->recording, record);
+    }
     raft_recording_ring_record(table->recording, record);
 }
 
@@ -93,6 +100,10 @@ static void move_pending(struct raft_recording_table *table, const struct raft_v
         } else {
             break;
         }
+    }
+
+    if (table->moments != nullptr) {
+        raft_moments_update(table->moments, table->recording);
     }
 
     table->events_count -= event;
@@ -142,6 +153,9 @@ static void resume_after_gap(struct raft_recording_table *table,
     }
     raft_flows_drop(&table->messages, earlier);
 
+    if (table->moments != nullptr) {
+        raft_moments_gap(table->moments);
+    }
     raft_recording_resume(table->recording, item->state, item->real);
     table->resumed = item->state->view.now;
     table->is_in_gap = false;

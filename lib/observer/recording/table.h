@@ -21,6 +21,7 @@ struct raft_recording_table {
     struct raft_shm_event *events; /* not yet in the recording */
     struct raft_flows_reader messages;
     const struct raft_view_checks *checks; /* whose failures become steps; nullptr = none */
+    struct raft_moments *moments;          /* that are collected on the way; nullptr = none */
     bool has_step[RAFT_LIVE_COUNT];        /* the failure of this check is recorded */
 };
 

@@ -58,7 +58,8 @@ bool raft_elections_leads(const struct raft_elections *elections, raft_id id)
 }
 
 /* A server that has not shown its voters need not count all nodes. */
-static void fill_attendance(const struct raft_reading *reading, raft_id id, struct raft_attendance *attendance)
+static void fill_attendance(const struct raft_reading *reading, raft_id id,
+                            struct raft_attendance *attendance)
 {
     *attendance = (struct raft_attendance){.absent_count = 0};
     for (uint32_t i = 0; i < reading->nodes_count; i++) {

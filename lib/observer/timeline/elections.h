@@ -88,7 +88,8 @@ struct raft_attendance {
 };
 
 /* Returns nullptr if the node ran. */
-const struct raft_absent *raft_attendance_absence(const struct raft_attendance *attendance, raft_id id);
+const struct raft_absent *raft_elections_absence(const struct raft_attendance *attendance,
+                                                 raft_id id);
 
 /* The node that became leader last. */
 struct raft_elected {

@@ -6,7 +6,8 @@
 
 #include <sys/param.h>
 
-const struct raft_absent *raft_attendance_absence(const struct raft_attendance *attendance, raft_id id)
+const struct raft_absent *raft_elections_absence(const struct raft_attendance *attendance,
+                                                 raft_id id)
 {
     for (uint32_t i = 0; i < attendance->absent_count; i++) {
         if (attendance->absent[i].id == id) {

@@ -57,7 +57,7 @@ show_last_step() {
   "$raftctl" partition isolate "$old"
   screen_keys w
   show_last_step 'Replay of a write that waits'
-  screen_until 'stored 1 of 3'
+  screen_until 'counts 1 of 3'
   screen_until ' cut off '
   screen_keys Escape
 
@@ -94,4 +94,58 @@ show_last_step() {
     run "$raftctl" $command --timeout 0.2
     [[ $status != 0 && $output == *'rate 0.001'* ]]
   done
+}
+
+@test "[ goes back to a write that could not commit, and a key that acts only returns" {
+  "$raftctl" up 3 -d --paper
+  "$raftctl" rate 0.02 # A stalled machine causes no election.
+  "$raftctl" wait leader converged --timeout 60
+  old=$("$raftctl" status leader -o id)
+  "$raftctl" partition isolate "$old"
+  screen_open 120 40 "$quoted top"
+  screen_until 'V Now'
+  screen_keys w
+  screen_until "$old .*t[0-9]+□"
+  "$raftctl" rate 1
+  "$raftctl" wait leader "leader!=$old" --timeout 60
+  "$raftctl" heal --all
+  "$raftctl" wait converged --timeout 60
+
+  # The first moment is known, but not the number of elections after it.
+  screen_keys -N 100 '['
+  screen_until ' 1 of [0-9]+ '
+  for ((place = 2; place < 100; place++)); do
+    screen_keys ']'
+    screen_until " $place of [0-9]+ +Esc"
+    if screen_show | grep -q "$old appends a write"; then
+      break
+    fi
+  done
+  screen_until 's ago '
+  screen_until "$old .*t[0-9]+□"
+  screen_until 'Replay of a write that waits.* step 1 of'
+
+  screen_keys K
+  screen_until 'back in the present'
+  screen_until_not 's ago '
+  [[ $("$raftctl" status -o process | grep -cx up) == 3 ]]
+}
+
+@test "a change of members is replayed with the old and the new majority" {
+  "$raftctl" up 3 -d
+  "$raftctl" rate 0.1
+  screen_open 120 40 "$quoted top"
+  screen_until 'V Now'
+  "$raftctl" member replace "$("$raftctl" status followers -o id | head -n 1)" --timeout 60
+  screen_until 'Replay of a change of members'
+
+  screen_keys '['
+  screen_until 'n4 becomes a voter.* is removed'
+  screen_until 'change of members.* step 1 of'
+  screen_keys '>'
+  screen_until 'old: needs 2 of 3.*new: needs 2 of 3'
+  screen_until 'old only'
+  screen_until 'new only'
+  screen_keys '>'
+  screen_until 'old: has [23] of 3.*new: has [23] of 3'
 }

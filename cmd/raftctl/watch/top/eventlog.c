@@ -346,6 +346,11 @@ static bool lists_routine(const struct top_eventlog *log)
     return log->filter.text[0] != '\0' && !log->filter.is_inverted;
 }
 
+static bool is_listed(const struct top_eventlog *log, const struct top_event *event)
+{
+    return event->is_match && (log->known_until == 0 || event->real <= log->known_until);
+}
+
 /* A position in the list: for each ring, the number of newer events. */
 struct cursor {
     uint64_t back[TOP_EVENT_KINDS];
@@ -360,7 +365,7 @@ static const struct top_event *find_older(const struct top_eventlog *log, struct
 
     for (enum top_event_kind kind = 0; kind < kinds; kind++) {
         const struct top_event *event = find_back(log, kind, cursor->back[kind]);
-        while (event != nullptr && !event->is_match) {
+        while (event != nullptr && !is_listed(log, event)) {
             event = find_back(log, kind, ++cursor->back[kind]);
         }
 

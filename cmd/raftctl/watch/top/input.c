@@ -248,13 +248,14 @@ static void choose_election(struct top_model *model, bool is_later, struct top_r
         return;
     }
 
+    const struct top_model *shown = top_past_shown(model);
     raft_term term = model->shown_term == 0
-                         ? top_model_newest_election(model)
-                         : find_election(&model->elections, model->shown_term, is_later);
+                         ? top_model_newest_election(shown)
+                         : find_election(&shown->elections, model->shown_term, is_later);
     const char *notice = "";
     if (term != 0) {
         model->shown_term = term;
-        model->replay.state = TOP_REPLAY_ENDED;
+        top_past_replay(model)->state = TOP_REPLAY_ENDED;
         model->mode = TOP_MODE_NODES;
         keep_only_enlarged(model, TOP_PANE_VOTES);
     } else if (model->shown_term == 0) {
@@ -292,6 +293,11 @@ static const char *explain_missing_replay(const struct top_model *model)
     if (model->view.nodes_count > TOP_RING_NODES_MAX) {
         return "no replay: the ring has no room for so many nodes (e: the votes)";
     }
+    if (model->past.moment != nullptr) {
+        return model->past.moment->kind == RAFT_MOMENT_FAULT
+                   ? "a fault has no replay (]: the next moment)"
+                   : "no replay: the messages of this moment are not recorded";
+    }
     if (model->replay.kind == RAFT_SCRIPT_WRITE) {
         return "no replay: the recorded messages do not show the last write";
     }
@@ -301,34 +307,53 @@ static const char *explain_missing_replay(const struct top_model *model)
 /* Plays the replay or one of its steps. If messages are held, `a` shows those instead. */
 static void open_replay(struct top_model *model, uint32_t key)
 {
-    struct top_replay *replay = &model->replay;
-    if (model->shown_term != 0) {
+    struct top_replay *replay = top_past_replay(model);
+    if (model->shown_term != 0 && model->past.number == 0) {
         replay->kind = RAFT_SCRIPT_ELECTION;
     }
 
-    bool has_held = model->details.held_count > 0 && model->shown_term == 0;
+    const struct top_model *shown = top_past_shown(model);
+    bool has_held = shown->details.held_count > 0 && model->shown_term == 0;
     bool wants_present =
-        top_model_is_frozen(model) && !model->simulated && (has_held || !top_replay_exists(model));
+        top_model_is_frozen(shown) && !model->simulated && (has_held || !top_replay_exists(shown));
     if (key == 'a' && wants_present) {
         replay->state = TOP_REPLAY_ENDED;
         (void)reveal_ring(model, TOP_SHOWS_PRESENT); /* It sets the notice. */
         return;
     }
 
-    if (!top_replay_exists(model)) {
-        snprintf(model->notice, sizeof model->notice, "%s", explain_missing_replay(model));
+    if (!top_replay_exists(shown)) {
+        snprintf(model->notice, sizeof model->notice, "%s", explain_missing_replay(shown));
         return;
     }
 
+    /* A replay that waits out of sight first appears with the step at which it waits. */
+    bool waits_unseen = model->past.number != 0 && replay->state == TOP_REPLAY_STEPPING &&
+                        !top_replay_is_open(model);
     if (key == 'a') {
         top_replay_start(replay);
-    } else {
+    } else if (!waits_unseen) {
         top_replay_step(replay, key == '>');
     }
 
     if (!reveal_ring(model, TOP_SHOWS_REPLAY)) {
         replay->state = TOP_REPLAY_ENDED;
     }
+}
+
+static void choose_moment(struct top_model *model, bool is_later)
+{
+    const char *notice = "";
+    if (model->simulated) {
+        notice = "a simulation itself goes back in time: press , or E";
+    } else if (top_past_move(model, is_later)) {
+        model->replay.state = TOP_REPLAY_ENDED;
+    } else if (is_later) {
+        notice = "this is the present ([: an earlier moment)";
+    } else {
+        notice = "no earlier moment is recorded";
+    }
+    snprintf(model->notice, sizeof model->notice, "%s", notice);
 }
 
 /* %n in a command stands for the selected node. */
@@ -384,6 +409,9 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
         return;
     case TOP_ACT_ELECTION:
         choose_election(model, key->key == 'e', request);
+        return;
+    case TOP_ACT_MOMENT:
+        choose_moment(model, key->key == ']');
         return;
     case TOP_ACT_REPLAY:
         open_replay(model, key->key);
@@ -474,6 +502,30 @@ static void say_key_is_unused(struct top_model *model, uint32_t key, const char 
     }
 }
 
+/* Returns to the present for the keys that need it. Returns true if the key does nothing else. */
+static bool press_past(struct top_model *model, uint32_t key, const struct top_key *row)
+{
+    bool acts = row != nullptr && row->changes;
+    bool shows_present = row != nullptr && (row->act == TOP_ACT_INSPECT ||
+                                            row->act == TOP_ACT_LOGS || row->act == TOP_ACT_HELD);
+    if (key != TOP_KEY_ESCAPE && !acts && !shows_present) {
+        return false;
+    }
+
+    top_past_leave(model);
+    model->enlarged = TOP_PANE_NODES;
+    model->replay.state = TOP_REPLAY_ENDED;
+
+    /* The user has chosen the key for a cluster that may look different by now. */
+    if (acts) {
+        char letter[2];
+        snprintf(model->notice, sizeof model->notice,
+                 "back in the present; press %s again to act on the cluster",
+                 top_key_label(row->key, letter));
+    }
+    return !shows_present;
+}
+
 static void press_nodes(struct top_model *model, uint32_t key, struct top_request *request)
 {
     const struct top_key *row = top_key_find(key);
@@ -483,6 +535,10 @@ static void press_nodes(struct top_model *model, uint32_t key, struct top_reques
 
     if (row && model->prompt.state != TOP_RUN_RUNNING) { /* Hides the last command's result. */
         model->prompt.state = TOP_RUN_NONE;
+    }
+
+    if (model->past.number != 0 && press_past(model, key, row)) {
+        return;
     }
 
     if (key == TOP_KEY_ESCAPE) {

@@ -42,6 +42,7 @@ enum top_act {
     TOP_ACT_MORE,
     TOP_ACT_PANE,     /* enlarge, hide or show it */
     TOP_ACT_ELECTION, /* the next or the previous one */
+    TOP_ACT_MOMENT,   /* the previous or the next one */
     TOP_ACT_REPLAY,   /* play it, or step through it */
     TOP_ACT_LOGS,
     TOP_ACT_FILTER,

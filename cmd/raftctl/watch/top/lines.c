@@ -8,6 +8,8 @@
 #include <sys/param.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
+#include "base/units.h"
 #include "command/command.h"
 #include "top/edit.h"
 #include "top/keys.h"
@@ -124,6 +126,10 @@ static void cover_name(struct summary *summary, int room)
 static void add_modes(const struct top_model *model, int sides_width, struct summary *summary)
 {
     const struct raft_view *view = &model->view;
+    if (model->past.moment != nullptr) {
+        add_piece(summary, RANK_ALARM, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %s ago ",
+                  raft_duration_show(model->past.age_ns / NS_PER_US, RAFT_DURATION_UPTIME).text);
+    }
     if (view->frozen) {
         add_piece(summary, RANK_MODE, TOP_CYAN | TOP_BOLD | TOP_REVERSE, " FROZEN ");
     }
@@ -240,6 +246,9 @@ static int measure_sides(const struct top_model *model, int columns, bool has_ti
     if (model->view.rate != 0 && model->view.rate != REAL_RATE_PPM) {
         room -= (int)strlen("  speed 0.1x");
     }
+    if (model->past.moment != nullptr) {
+        room -= (int)strlen("   1m05s ago ");
+    }
     if (model->follows_paper) {
         room -= (int)strlen("  paper");
     }
@@ -250,10 +259,12 @@ void top_line_summary(const struct top_model *model, struct top_frame *frame)
 {
     enum { STATE_WIDTH = 60, NAME_MIN = 8 }; /* The name gets what is left. */
     char clock[32];
-    char failover[48];
-    char outage[48];
-    write_failover(model, failover, sizeof failover);
-    write_outage(model, outage, sizeof outage);
+    char failover[48] = "";
+    char outage[48] = "";
+    if (model->past.moment == nullptr) {
+        write_failover(model, failover, sizeof failover);
+        write_outage(model, outage, sizeof outage);
+    }
 
     struct summary summary = {.count = 0};
     struct top_pen pen = top_pen_at(frame, 1, 0);
@@ -445,10 +456,10 @@ struct hint {
 static const struct hint *choose_hints(const struct top_model *model)
 {
     static const struct hint running[] = {
-        {'K', "kill leader"}, {'s', "start"},  {'a', "replay"}, {'W', "load"},   {'e', "votes"},
-        {'i', "isolate"},     {'H', "heal"},   {'-', "slower"}, {'+', "faster"}, {'X', "kill"},
-        {'f', "freeze"},      {'m', "more"},   {'w', "write"},  {'p', "pause"},  {'u', "undo"},
-        {':', "command"},     {'G', "scenes"}, {0, nullptr}};
+        {'K', "kill leader"}, {'s', "start"},   {'a', "replay"}, {'W', "load"},   {'e', "votes"},
+        {'[', "back"},        {'i', "isolate"}, {'H', "heal"},   {'-', "slower"}, {'+', "faster"},
+        {'X', "kill"},        {'f', "freeze"},  {'m', "more"},   {'w', "write"},  {'p', "pause"},
+        {'u', "undo"},        {':', "command"}, {'G', "scenes"}, {0, nullptr}};
     static const struct hint slow[] = {
         {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
         {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
@@ -465,8 +476,14 @@ static const struct hint *choose_hints(const struct top_model *model)
         {TOP_KEY_TAB, "nodes"},     {0, nullptr}};
     static const struct hint watched[] = {
         {'W', "load"}, {'w', "write"}, {'m', "more"}, {':', "command"}, {0, nullptr}};
-    static const struct hint stopped[] = {{':', "command"}, {'e', "votes"}, {0, nullptr}};
+    static const struct hint stopped[] = {
+        {':', "command"}, {'e', "votes"}, {'[', "back"}, {0, nullptr}};
+    static const struct hint past[] = {{'[', "earlier"}, {']', "later"}, {'>', "step"},
+                                       {'<', "back"},    {'e', "votes"}, {0, nullptr}};
 
+    if (model->past.moment != nullptr) {
+        return past;
+    }
     if (model->gone) {
         return stopped;
     }
@@ -518,6 +535,9 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
     if (key->act == TOP_ACT_REPLAY) {
         return !top_replay_exists(model) && !top_model_is_frozen(model);
     }
+    if (key->act == TOP_ACT_MOMENT) {
+        return model->past.moments.count == 0;
+    }
     if (key->act == TOP_ACT_SCENE) {
         return !top_scenes_are_offered(model);
     }
@@ -551,7 +571,12 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
 
     char tagged[TOP_COMMAND_BYTES];
     bool has_tags = !is_held && !model->gone && top_model_targets(model, tagged, sizeof tagged);
-    if (has_tags) {
+    if (model->past.moment != nullptr) {
+        top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " %zu of %zu ",
+                       model->past.place + 1, model->past.moments.count);
+        pen.x++;
+        draw_hint(&pen, TOP_KEY_ESCAPE, "present");
+    } else if (has_tags) {
         top_pen_format(&pen, TOP_YELLOW | TOP_BOLD | TOP_REVERSE, " keys act on %s ", tagged);
         pen.x++;
         draw_hint(&pen, TOP_KEY_ESCAPE, "untag");

@@ -17,6 +17,7 @@
 #include "state/followed_table.h"
 #include "top/actions.h"
 #include "top/fetcher.h"
+#include "top/recorder.h"
 #include "top/replay/loader.h"
 #include "top/tap.h"
 #include "top/timers.h"
@@ -43,6 +44,7 @@ struct top_live {
     bool was_frozen;  /* at a read since the last start in `clients` */
     struct top_tap tap;
     struct top_loader loader;
+    struct top_recorder recorder;
     struct raft_view_checks checks;
 };
 
@@ -66,6 +68,7 @@ static void begin_run(struct top_live *live, struct top_model *model)
     raft_view_checks_init(&live->checks);
     top_tap_close(&live->tap);
     top_loader_forget(&live->loader);
+    top_recorder_close(&live->recorder);
     top_fetcher_destroy(&live->fetcher);
     live->fetcher = top_fetcher_create(live->table.paths);
 
@@ -225,6 +228,7 @@ static void read_cluster(void *context, const struct top_needs *needs, struct to
     }
 
     if (needs->replay) {
+        top_recorder_read(&live->recorder, &live->table, model);
         top_loader_read(&live->loader, live->table.shm, model);
     }
 
@@ -426,6 +430,7 @@ void top_live_close(struct top_live **live)
     top_fetcher_destroy(&closed->fetcher);
     top_tap_close(&closed->tap);
     top_loader_forget(&closed->loader);
+    top_recorder_close(&closed->recorder);
     followed_table_close(&closed->table);
     raft_view_checks_finish(&closed->checks);
     free(closed);

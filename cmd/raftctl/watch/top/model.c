@@ -53,6 +53,7 @@ static void track_freeze(struct top_model *model, bool is_frozen, uint64_t real)
     } else if (!is_frozen && model->frozen_since != 0) {
         if (real > model->frozen_since) {
             model->frozen_total += real - model->frozen_since;
+            top_past_add_freeze(&model->past, model->frozen_since, real);
         }
         model->frozen_since = 0;
     }
@@ -212,6 +213,7 @@ void top_model_forget(struct top_model *model)
     raft_timeline_free(&model->timeline);
     raft_elections_free(&model->elections);
     top_replay_free(&model->replay);
+    top_past_free(&model->past);
     memset(&model->rates, 0, sizeof model->rates);
     top_eventlog_finish(&model->log);
     memset(model->stopped_seq, 0, sizeof model->stopped_seq);

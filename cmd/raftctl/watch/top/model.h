@@ -19,6 +19,7 @@
 #include "top/eventlog.h"
 #include "top/pane_table.h"
 #include "top/paper.h"
+#include "top/past.h"
 #include "top/rates.h"
 #include "top/replay/present.h"
 #include "top/replay/replay.h"
@@ -123,6 +124,7 @@ struct top_model {
     enum top_pane enlarged; /* TOP_PANE_NODES = none */
     bool is_hidden[TOP_PANE_COUNT];
     struct top_paper paper;
+    struct top_past past;
     struct top_replay replay;
     struct top_held_ring held_ring;
     uint32_t scene; /* whose steps are shown (scenes.h), from 1; 0 = none */

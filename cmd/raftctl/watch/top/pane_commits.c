@@ -13,6 +13,9 @@ enum { LOWEST_BLOCK = 0x2581, LEVELS = 8 }; /* of one row */
 
 static bool knows_rate(const struct top_model *model)
 {
+    if (model->past.moment != nullptr) {
+        return !model->past.lacks_rates && model->rates.column != 0;
+    }
     return !model->simulated && (model->view.unknown & RAFT_KNOWN_COMMIT) == 0;
 }
 
@@ -73,14 +76,16 @@ void top_pane_commits(const struct top_model *model, struct top_frame *frame,
 
     top_pane_border(frame, box, "Commits per second", false);
     if (!knows_rate(model)) {
-        top_pen_text(&pen, TOP_DIM, "The commit index is not known.");
+        top_pen_text(&pen, TOP_DIM,
+                     model->past.moment != nullptr ? "The rate of that time is not known."
+                                                   : "The commit index is not known.");
         return;
     }
 
     if (top < TOP_LOAD_RATE_MIN) {
         top = TOP_LOAD_RATE_MIN;
-        top_pane_note(frame, box, true,
-                      model->readonly || model->has_load ? "" : "W starts a load");
+        bool can_load = !model->readonly && !model->has_load && model->past.moment == nullptr;
+        top_pane_note(frame, box, true, can_load ? "W starts a load" : "");
     }
 
     char scale[32];

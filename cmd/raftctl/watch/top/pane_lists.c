@@ -245,6 +245,11 @@ void top_pane_messages(const struct top_model *model, struct top_frame *frame,
         top_pen_text(&pen, TOP_DIM, "T enlarges the events.");
     }
 
+    if (model->past.moment != nullptr) {
+        struct top_pen pen = top_pane_row(frame, box, 0);
+        top_pen_text(&pen, TOP_DIM, "Only the replay shows the messages of that time.");
+    }
+
     uint32_t place = top_pane_messages_first(model, box);
     for (int row = 0; row < box->rows - TOP_BORDER_ROWS && place < details->held_count; row++) {
         struct top_pen pen = top_pane_row(frame, box, row);

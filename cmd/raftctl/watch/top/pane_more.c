@@ -73,14 +73,17 @@ static const char *describe_marks(const struct raft_view *view)
     return view->topology.count > 0 ? "normal delays in ms" : "";
 }
 
-static void draw_link(const struct raft_view *view, raft_id from, raft_id to, int width,
+static void draw_link(const struct top_model *model, raft_id from, raft_id to, int width,
                       struct top_pen *pen)
 {
+    const struct raft_view *view = &model->view;
     struct raft_link link;
     if (from == to) {
         top_pen_field(pen, TOP_PLAIN, "", width);
     } else if (raft_faults_is_cut(&view->faults, view->now, from, to)) {
         top_pen_field(pen, TOP_RED | TOP_BOLD, "X", width);
+    } else if (model->past.moment != nullptr && model->past.moment->after.has_bad_links) {
+        top_pen_field(pen, TOP_DIM, "-", width); /* It is not recorded which links were bad. */
     } else if (raft_faults_link(&view->faults, view->now, from, to, &link)) { /* slow or lossy */
         top_pen_field(pen, TOP_YELLOW | TOP_BOLD, "~", width);
     } else if (raft_view_link(view, from, to, &link)) {
@@ -114,7 +117,7 @@ void top_pane_links(const struct top_model *model, struct top_frame *frame,
         top_pen_format(&titles, TOP_DIM, "n%-*u", width - 1, view->nodes[from].id);
         top_pen_format(&pen, TOP_PLAIN, "from n%-*u", key_width + ID_WIDTH, view->nodes[from].id);
         for (uint32_t to = 0; to < view->nodes_count; to++) {
-            draw_link(view, view->nodes[from].id, view->nodes[to].id, width, &pen);
+            draw_link(model, view->nodes[from].id, view->nodes[to].id, width, &pen);
         }
     }
 }

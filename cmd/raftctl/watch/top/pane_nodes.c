@@ -441,9 +441,12 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
         draw_clients(model, &pen);
     }
 
-    pen = top_pane_row(frame, box, row);
-    draw_rate(model, &pen);
-    note_longest_outage(model, frame, box);
+    /* These two sum up the whole run. */
+    if (model->past.moment == nullptr) {
+        pen = top_pane_row(frame, box, row);
+        draw_rate(model, &pen);
+        note_longest_outage(model, frame, box);
+    }
 }
 
 void top_pane_node_lines(const struct top_model *model, struct top_frame *frame,

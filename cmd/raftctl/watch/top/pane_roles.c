@@ -47,6 +47,12 @@ enum raft_timeline_state top_pane_role_at(const struct top_model *model, raft_id
         return RAFT_TIMELINE_UNKNOWN;
     }
 
+    /* The timeline keeps only the last of the states that a node has had during one freeze. */
+    const struct raft_view_node *then = raft_view_find(&model->view, id);
+    if (age == 0 && model->past.moment != nullptr && then != nullptr) {
+        return raft_timeline_state(then);
+    }
+
     uint64_t from = age == 0 ? model->timeline.end : (column - age) * length;
     uint64_t to = from + length;
 
@@ -179,7 +185,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     raft_text_append(title, sizeof title, "%s", raft_duration_show(us, RAFT_DURATION_WHOLE).text);
 
     top_pane_border(frame, box, title, false);
-    top_pane_note(frame, box, false, "now");
+    top_pane_note(frame, box, false, model->past.moment != nullptr ? "then" : "now");
 
     struct shown shown = {0, 0};
     int row = 0;

@@ -226,8 +226,9 @@ static uint32_t press_mouse(struct top *top)
 static void scroll_events(struct top *top, int pages)
 {
     struct top_layout layout;
-    top_layout_make(&top->model, top->frame.width, top->frame.height, &layout);
-    int count = top_pane_events_count(&top->model, &layout.boxes[TOP_PANE_EVENTS]);
+    const struct top_model *shown = top_past_shown(&top->model);
+    top_layout_make(shown, top->frame.width, top->frame.height, &layout);
+    int count = top_pane_events_count(shown, &layout.boxes[TOP_PANE_EVENTS]);
     if (count > 0) {
         top_eventlog_scroll(&top->model.log, count, pages);
     }
@@ -276,6 +277,11 @@ static void press_key(struct top *top, uint32_t key)
 
     if ((key == TOP_KEY_PAGE_UP || key == TOP_KEY_PAGE_DOWN) && !top_model_has_page(&top->model)) {
         scroll_events(top, key == TOP_KEY_PAGE_UP ? 1 : -1);
+    }
+
+    /* The newest moment may be younger than the last frame. */
+    if (key == '[' && top->live) {
+        top->source.read(top->source.context, &top->needs, &top->model);
     }
 
     top_input(&top->model, key, &request);
@@ -418,7 +424,7 @@ static void draw(struct top *top)
 /* Lets the time of a visible replay pass. Returns true if its picture has changed. */
 static bool play_replay(struct top *top, uint64_t now_ms)
 {
-    struct top_replay *replay = &top->model.replay;
+    struct top_replay *replay = top_past_replay(&top->model);
     struct top_held_ring *held = &top->model.held_ring;
     enum top_replay_content content = TOP_SHOWS_NO_RING;
     if (held->travel_ms > 0 || top_replay_is_running(replay)) {

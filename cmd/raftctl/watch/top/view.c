@@ -183,6 +183,7 @@ static void draw_page(const struct top_model *model, struct top_frame *frame, co
 void top_view_draw(const struct top_model *model, struct top_frame *frame, int width, int height)
 {
     char title[TOP_TITLE_BYTES];
+    model = top_past_shown(model);
     top_frame_reset(frame, width, height);
     if (model->mode == TOP_MODE_HELP && (model->is_searching || model->search.length > 0)) {
         raft_text_format(title, sizeof title, "Search the help: /%s%s", model->search.text,
@@ -214,13 +215,15 @@ void top_view_needs(const struct top_model *model, int width, int height, struct
     struct top_layout layout;
     top_layout_make(model, width, height, &layout);
     needs->held = top_model_is_frozen(model);
-    needs->messages = !needs->held && layout.boxes[TOP_PANE_MESSAGES].rows > 0;
+    needs->messages =
+        !needs->held && model->past.number == 0 && layout.boxes[TOP_PANE_MESSAGES].rows > 0;
     needs->usage =
         model->mode == TOP_MODE_INSPECT || layout.boxes[TOP_PANE_NODES].width >= TOP_USAGE_WIDTH;
 }
 
 void top_view_copy(const struct top_model *model, struct top_frame *frame, char *text, size_t bytes)
 {
+    model = top_past_shown(model);
     const struct top_held *held = top_model_held(model);
     struct top_layout layout;
     top_layout_make(model, frame->width, frame->height, &layout);

@@ -151,7 +151,7 @@ static enum ballot classify_silence(const struct top_model *model,
                                     const struct raft_candidacy *candidacy, raft_id voter)
 {
     const struct raft_attendance *attendance = &candidacy->attendance;
-    const struct raft_absent *absence = raft_attendance_absence(attendance, voter);
+    const struct raft_absent *absence = raft_elections_absence(attendance, voter);
     if (absence != nullptr) {
         return absence->is_paused ? BALLOT_PAUSED : BALLOT_DOWN;
     }

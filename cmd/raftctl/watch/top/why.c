@@ -15,6 +15,12 @@
 #include "top/log_scale.h"
 #include "view/fields.h"
 
+/* Otherwise the logs were read at different times. */
+static bool has_logs_of_one_moment(const struct top_model *model)
+{
+    return model->view.frozen || model->past.moment != nullptr;
+}
+
 static void set_text(struct top_why *why, uint8_t colour, const char *text, const char *more)
 {
     why->style = colour | TOP_BOLD;
@@ -47,8 +53,8 @@ static bool add_node(const struct top_model *model, const struct raft_view_node 
         scene_node->role = RAFT_SCENE_FOLLOWER;
     }
 
-    for (uint32_t i = 0; i < runs->count && model->view.frozen && log->state == TOP_LOG_CURRENT;
-         i++) {
+    for (uint32_t i = 0;
+         i < runs->count && has_logs_of_one_moment(model) && log->state == TOP_LOG_CURRENT; i++) {
         const struct raft_run *run = &runs->list[i];
         raft_scene_append(scene_node, run->first, run->term,
                           raft_runs_end(runs, i) - run->first + 1);
@@ -125,7 +131,7 @@ static void name_stale(const struct raft_view *view, struct top_why *why)
 static void name_former_leader(const struct top_model *model, struct top_why *why)
 {
     const struct raft_failover *last = raft_failovers_present(&model->timeline.failovers);
-    if (last == nullptr || last->cause != RAFT_FAILOVER_CUT_OFF) {
+    if (last == nullptr || last->cause != RAFT_FAILOVER_CUT_OFF || model->past.moment != nullptr) {
         return;
     }
 
@@ -235,9 +241,7 @@ static void explain_leader(const struct top_model *model, struct top_why *why)
         is_scene_complete &= add_node(model, &view->nodes[i], &scene);
     }
 
-    /* Copies of an entry are counted only in a frozen cluster. Otherwise the logs were read at
-     * different moments. */
-    if (is_scene_complete && view->frozen) {
+    if (is_scene_complete && has_logs_of_one_moment(model)) {
         raft_scene_explain(&scene, &sentence);
     }
     bool explains_logs = sentence.text[0] != '\0';
@@ -375,10 +379,39 @@ static bool is_side_note(const struct raft_view *view, const struct raft_reason 
     return reason->kind == RAFT_REASON_FROZEN;
 }
 
+/* Says what has happened, and then what the state was. The timers of the past are not known. */
+static void explain_moment(const struct top_model *model, struct top_why *why)
+{
+    const struct raft_view *view = &model->view;
+    struct top_why state = {.text = ""};
+    struct raft_reason reason;
+
+    if (raft_reasons_view(view, &reason) && !is_side_note(view, &reason)) {
+        explain_reason(model, &reason, &state);
+    } else if (view->leader != 0) {
+        explain_leader(model, &state);
+    } else if ((view->unknown & RAFT_KNOWN_LEADER) == 0) {
+        set_text(&state, TOP_PLAIN, "There is no leader.", "");
+    }
+
+    why->style = TOP_YELLOW | TOP_BOLD;
+    raft_moment_describe(model->past.moment, why->text, sizeof why->text);
+
+    /* Most moments name their leader themselves. */
+    bool names_leader = model->past.moment->kind != RAFT_MOMENT_FAULT && state.style == TOP_BOLD;
+    raft_text_format(why->more, sizeof why->more, "%s %s",
+                     names_leader && view->leader != 0 ? "" : state.text, state.more);
+}
+
 void top_why_find(const struct top_model *model, struct top_why *why)
 {
     const struct raft_view *view = &model->view;
     *why = (struct top_why){.text = ""};
+
+    if (model->past.moment != nullptr) {
+        explain_moment(model, why);
+        return;
+    }
 
     if (model->is_deleted) {
         set_text(why, TOP_RED, "The cluster was deleted.",

@@ -157,7 +157,8 @@ static void the_first_timer_is_that_of_a_voter_that_runs(void **state)
     expect(RAFT_REASON_TIMEOUT, "n2 starts an election in 200 ms.");
     view.frozen = true;
     nodes[3].node.election_deadline = NOW - 1;
-    elections.leader = (struct raft_elected){1, 2, {.kind = RAFT_ENDING_PAUSED}};
+    elections.leader =
+        (struct raft_elected){.id = 1, .term = 2, .ending = {.kind = RAFT_ENDING_PAUSED}};
     expect(RAFT_REASON_TIMEOUT,
            "n4 starts an election in 0 ms. n1 led term 2 until it was paused.");
     elections.leader.ending =
@@ -309,7 +310,8 @@ static void a_candidate_is_described_by_its_present_round(void **state)
     trace(2, RAFT_TRACE_VOTE_DENIED, 5, 3);
     expect(RAFT_REASON_VOTES, "; 1 response pending.");
     nodes[1].process = RAFT_SHM_PROCESS_DOWN;
-    elections.leader = (struct raft_elected){1, 2, {.kind = RAFT_ENDING_PROCESS}};
+    elections.leader =
+        (struct raft_elected){.id = 1, .term = 2, .ending = {.kind = RAFT_ENDING_PROCESS}};
     expect(RAFT_REASON_TIMEOUT, "n1 led term 2 until it went down.");
     nodes[1].process = RAFT_SHM_PROCESS_UP;
     trace(2, RAFT_TRACE_STEPPED_DOWN, 0, RAFT_STEP_DOWN_TERM);

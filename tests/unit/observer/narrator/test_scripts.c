@@ -197,7 +197,7 @@ static void a_write_that_cannot_commit_names_whom_it_waits_for(void **state)
     answer(2, true, 7);
     (void)raft_write_narrate(&script, &watch, &view, (struct raft_write_reply){.node = 0});
     assert_true(script.is_open);
-    EXPECT("not committed", "2 of 5", "1 more answer", "n3 and n4 (down); n5 (paused)");
+    EXPECT("not committed entry 7", "2 of 5", "1 more answer", "n3 and n4 (down); n5 (paused)");
     assert_null(strstr(render(), "ok]"));
 
     /* With a second entry, it is not known which one is this write. */

@@ -51,23 +51,34 @@ static void keep_flow(void *context, const struct raft_message_flow *flow)
     flows->has_pending |= flow->is_unknown;
 }
 
+enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
+                                   const struct raft_view *view,
+                                   const struct raft_timeline_election *election,
+                                   struct raft_script *script)
+{
+    struct flow_list flows = {.count = 0};
+    const struct raft_flows_source source = {shm, &model->view, keep_flow, &flows};
+    bool is_complete = raft_election_flows_read(election, &source);
+
+    if (is_complete) {
+        const struct raft_election_record record = {
+            *election, view, &model->timeline, &model->elections, flows.count, flows.list};
+        raft_election_narrate(script, &record);
+    }
+
+    free(flows.list);
+    if (!is_complete) {
+        return TOP_LOADED_NOTHING;
+    }
+    return flows.has_pending || !flows.has_append ? TOP_LOADED_PART : TOP_LOADED_ALL;
+}
+
 /* Returns true if a later read may find more. */
 static bool read_script(const struct top_loader *loader, const struct raft_shm *shm,
                         struct top_model *model)
 {
-    struct flow_list flows = {.count = 0};
-    const struct raft_flows_source source = {shm, &model->view, keep_flow, &flows};
-    bool is_complete = raft_election_flows_read(&loader->election, &source);
-
-    if (is_complete) {
-        const struct raft_election_record record = {loader->election, &model->view,
-                                                    &model->timeline, &model->elections,
-                                                    flows.count,      flows.list};
-        raft_election_narrate(&model->replay.scripts[RAFT_SCRIPT_ELECTION], &record);
-    }
-
-    free(flows.list);
-    return is_complete && (flows.has_pending || !flows.has_append);
+    return top_loader_narrate(shm, model, &model->view, &loader->election,
+                              &model->replay.scripts[RAFT_SCRIPT_ELECTION]) == TOP_LOADED_PART;
 }
 
 /* Returns a number that changes with each step of a frozen cluster. */
@@ -169,6 +180,7 @@ void top_loader_watch(struct top_loader *loader, const struct raft_paths *paths,
      * election that is playing takes precedence over a write. */
     loader->must_play[RAFT_SCRIPT_WRITE] = false;
     loader->must_play[RAFT_SCRIPT_REPAIR] = false;
+    loader->must_play[RAFT_SCRIPT_MEMBERS] = false;
     bool plays_election =
         model->replay.kind == RAFT_SCRIPT_ELECTION && model->replay.state == TOP_REPLAY_PLAYING;
     if (kind == RAFT_SCRIPT_REPAIR || !plays_election) {
@@ -289,6 +301,30 @@ static void read_repair(struct top_loader *loader, struct top_model *model)
     }
 }
 
+/* -- changes of members ------------------------------------------------------------------------ */
+
+static void read_members(struct top_loader *loader, struct top_model *model)
+{
+    const struct raft_moments *moments = &model->past.moments;
+    for (size_t i = raft_moments_find(moments, loader->members + 1); i < moments->count; i++) {
+        const struct raft_past_moment *moment = moments->list[i];
+
+        /* A write may yet turn out to be the first entry of a change. */
+        bool is_change = moment->kind == RAFT_MOMENT_MEMBERS && raft_moment_is_finished(moment);
+        if (moment == moments->open && !is_change) {
+            return;
+        }
+
+        loader->members = moment->number;
+        if (is_change && loader->has_looked) {
+            struct raft_script script = {.steps_count = 0};
+            raft_moment_narrate(moment, &model->view, &script);
+            replace_script(&model->replay, RAFT_SCRIPT_MEMBERS, &script);
+            loader->must_play[RAFT_SCRIPT_MEMBERS] = script.steps_count > 0;
+        }
+    }
+}
+
 /* -- what plays -------------------------------------------------------------------------------- */
 
 static void play_next(struct top_loader *loader, struct top_model *model)
@@ -326,6 +362,7 @@ void top_loader_read(struct top_loader *loader, const struct raft_shm *shm, stru
     }
     loader->was_frozen = is_frozen;
 
+    read_members(loader, model);
     read_election(loader, shm, model);
     if (is_watching(&loader->write)) {
         read_write(loader, model);
@@ -334,7 +371,7 @@ void top_loader_read(struct top_loader *loader, const struct raft_shm *shm, stru
         read_repair(loader, model);
     }
 
-    if (!is_frozen) {
+    if (!is_frozen && model->past.number == 0) {
         play_next(loader, model);
     }
 }

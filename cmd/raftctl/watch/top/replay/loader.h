@@ -7,6 +7,7 @@
  * frozen cluster nothing plays by itself, and an election is read before it is won.
  *
  * A write or a repair is watched from the key that causes it, and that key ends older replays. A
+ * change of members plays once it is complete, whoever has asked for it. A
  * new election interrupts any replay, and the others wait for the end of the one that is on the
  * screen.
  */
@@ -38,6 +39,7 @@ struct top_loader {
     uint64_t activity;                      /* of a frozen cluster, at the last read */
     uint32_t reads;                         /* of that election */
     uint64_t read_at; /* raft_shm_wall() from which the next read is due; 0 = there is none */
+    uint64_t members; /* number of the last moment that was looked at for a change of members */
     struct top_watch write;
     struct top_watch repair;
 };
@@ -45,6 +47,15 @@ struct top_loader {
 /* Call it after the model has got the new events and logs. */
 void top_loader_read(struct top_loader *loader, const struct raft_shm *shm,
                      struct top_model *model);
+
+enum top_loaded { TOP_LOADED_NOTHING, TOP_LOADED_PART, TOP_LOADED_ALL };
+
+/* Replaces a script by that of an election, unless the rings have lost some of its messages. PART:
+ * a later read may find more. `view` has the nodes to draw. */
+enum top_loaded top_loader_narrate(const struct raft_shm *shm, const struct top_model *model,
+                                   const struct raft_view *view,
+                                   const struct raft_timeline_election *election,
+                                   struct raft_script *script);
 
 bool top_loader_is_due(const struct top_loader *loader, const struct raft_shm *shm);
 

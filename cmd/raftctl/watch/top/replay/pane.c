@@ -88,6 +88,7 @@ enum top_replay_content top_replay_content(const struct top_model *model)
     }
 
     struct top_layout layout;
+    model = top_past_shown(model);
     top_layout_make(model, model->screen_width, model->screen_height, &layout);
     return choose_content(model, &layout.boxes[TOP_PANE_VOTES]);
 }
@@ -172,6 +173,8 @@ static void draw_title(const struct top_model *model, struct top_frame *frame,
         snprintf(text, sizeof text, "Replay of a write%s", script->is_open ? " that waits" : "");
     } else if (model->replay.kind == RAFT_SCRIPT_REPAIR) {
         snprintf(text, sizeof text, "Replay of a repair");
+    } else if (model->replay.kind == RAFT_SCRIPT_MEMBERS) {
+        snprintf(text, sizeof text, "Replay of a change of members");
     } else if (script->is_open) {
         snprintf(text, sizeof text, "Votes: replay of the election so far");
     } else {
@@ -219,7 +222,8 @@ static void draw_present(const struct top_model *model, struct top_frame *frame,
                         &ring);
 
     bool has_held = is_frozen && model->details.held_count > 0;
-    top_pane_border(frame, box, has_held ? "Now, with the held messages" : "Now", false);
+    const char *title = model->past.moment != nullptr ? "Then" : "Now";
+    top_pane_border(frame, box, has_held ? "Now, with the held messages" : title, false);
     if (has_held && (model->details.held_more > 0 || ring.arrows_count == TOP_RING_ARROWS_MAX)) {
         top_pane_note(frame, box, false, "not all are drawn");
     } else if (top_replay_exists(model) && !has_held) {
@@ -282,7 +286,9 @@ static void draw_replay(const struct top_model *model, struct top_frame *frame,
     if (script->is_incomplete) {
         draw_footer(frame, box, "some messages were not recorded", legend);
     } else {
-        draw_footer(frame, box, legend, "a: again  < >: step  Esc: end");
+        draw_footer(frame, box, legend,
+                    model->past.moment != nullptr ? "a: play  < >: step"
+                                                  : "a: again  < >: step  Esc: end");
     }
 }
 

@@ -169,10 +169,16 @@ void top_picture_draw(const struct top_replay *replay, struct top_pen pen, int r
     }
 
     if (step->term != 0) {
-        struct top_pen corner = pen;
-        top_pen_format(&corner, TOP_BOLD, "%sterm %" PRIu64, step->is_before_term ? "before " : "",
+        struct top_pen title = pen;
+        top_pen_format(&title, TOP_BOLD, "%sterm %" PRIu64, step->is_before_term ? "before " : "",
                        step->term);
     }
+
+    /* The two majorities take the upper corners, which the ring leaves free. */
+    struct top_pen corner = pen;
+    top_pen_text(&corner, top_ring_style(step->tallies[0].status_tone), step->tallies[0].status);
+    corner.x = pen.end - (int)strlen(step->tallies[1].status);
+    top_pen_text(&corner, top_ring_style(step->tallies[1].status_tone), step->tallies[1].status);
 
     for (uint32_t place = 0; place < script->nodes_count; place++) {
         ring.nodes[ring.nodes_count++] = convert_node(script, nodes, place);

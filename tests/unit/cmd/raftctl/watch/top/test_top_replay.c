@@ -247,9 +247,9 @@ static void each_step_shows_one_candidate(void **state)
     time_out(1, 9, VOTE);
     win(9);
 
-    /* n1 is at place 0, and n5 at place 4. */
-    assert_string_equal(script->steps[4].result, "With 3 of 5 pre-votes, n1 may begin term 8.");
-    assert_string_equal(script->steps[5].result, "With 3 of 5 pre-votes, n5 may begin term 8.");
+    /* The pre-votes that both have passed get no steps. */
+    assert_non_null(strstr(script->steps[1].result, "n1 and n5 each get a majority of pre-votes"));
+    assert_non_null(strstr(script->steps[2].text, "begins an election"));
     for (size_t i = 1; i < script->arrows_count; i++) {
         const struct raft_script_arrow *one = &script->arrows[i - 1];
         const struct raft_script_arrow *other = &script->arrows[i];

@@ -1,0 +1,588 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Decides which events and records of the rings begin a moment, and which belong to the open one.
+ * Both are "items". Each item is seen before the recording has it, so the scene is the one before.
+ */
+#include "recording/moments.h"
+
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/array.h"
+#include "base/assert.h"
+#include "base/units.h"
+#include "raft/config.h"
+#include "recording/internal.h"
+#include "shm/event_fields.h"
+#include "shm/event_text.h"
+
+enum { MOMENTS_MAX = 512, RECORDS_MAX = 1024 };
+enum { SERIES_GAP_MS = 200 }; /* A write that follows another one sooner is part of a series. */
+enum { COMMAND_MS = 1000 };   /* in which one command has done the same to all its nodes */
+
+struct item {
+    struct raft_moments *moments;
+    struct raft_recording *recording;
+    uint64_t real;
+    raft_time time;
+};
+
+/* -- the list ---------------------------------------------------------------------------------- */
+
+static void free_moment(struct raft_past_moment *moment)
+{
+    free(moment->before.nodes);
+    free(moment->after.nodes);
+    free(moment->records.list);
+    raft_script_free(&moment->script);
+    free(moment);
+}
+
+void raft_moments_free(struct raft_moments *moments)
+{
+    for (size_t i = 0; i < moments->count; i++) {
+        free_moment(moments->list[i]);
+    }
+    free((void *)moments->list);
+    memset(moments, 0, sizeof *moments);
+}
+
+size_t raft_moments_find(const struct raft_moments *moments, uint64_t number)
+{
+    size_t place = moments->count;
+    while (place > 0 && moments->list[place - 1]->number >= number) {
+        place--;
+    }
+    return place;
+}
+
+/* A slow load must not push out the faults and elections, nor these the newest writes. */
+static void forget_one(struct raft_moments *moments)
+{
+    size_t place = 0;
+    for (size_t i = moments->count - moments->count / 4; i-- > 0;) {
+        enum raft_moment_kind kind = moments->list[i]->kind;
+        if (kind == RAFT_MOMENT_WRITE || kind == RAFT_MOMENT_REPAIR) {
+            place = i;
+        }
+    }
+
+    free_moment(moments->list[place]);
+    moments->count--;
+    memmove((void *)&moments->list[place], (void *)&moments->list[place + 1],
+            (moments->count - place) * sizeof(struct raft_past_moment *));
+    moments->has_forgotten = true;
+}
+
+/* The open moment takes in the item. */
+static void extend(const struct item *item)
+{
+    struct raft_moment_state *after = &item->moments->open->after;
+    after->real = MAX(after->real, item->real);
+    after->time = MAX(after->time, item->time);
+    item->moments->is_outdated = true;
+}
+
+static struct raft_past_moment *begin_moment(const struct item *item, enum raft_moment_kind kind)
+{
+    struct raft_moments *moments = item->moments;
+    if (moments->count == MOMENTS_MAX) {
+        forget_one(moments);
+    }
+
+    struct raft_past_moment *moment = raft_calloc(1, sizeof *moment);
+    moment->kind = kind;
+    moment->number = ++moments->last_number;
+    moment->begin = item->real;
+    moment->begin_time = item->time;
+    raft_moments_capture(moments, item->recording, &moment->before);
+
+    moments->list = (struct raft_past_moment **)raft_array_reserve(
+        (void *)moments->list, &moments->room, moments->count + 1,
+        sizeof(struct raft_past_moment *));
+    moments->list[moments->count++] = moment;
+    moments->open = moment;
+    moments->has_command = false;
+    extend(item);
+    return moment;
+}
+
+static bool is_open(const struct raft_moments *moments, enum raft_moment_kind kind)
+{
+    return moments->open != nullptr && moments->open->kind == kind;
+}
+
+static void add_subject(struct raft_past_moment *moment, raft_id id)
+{
+    uint32_t place = 0;
+    while (place < moment->subjects_count && moment->subjects[place] < id) {
+        place++;
+    }
+
+    bool is_listed = place < moment->subjects_count && moment->subjects[place] == id;
+    if (!is_listed && moment->subjects_count < RAFT_NODES_MAX) {
+        memmove(&moment->subjects[place + 1], &moment->subjects[place],
+                (moment->subjects_count++ - place) * sizeof id);
+        moment->subjects[place] = id;
+    }
+}
+
+/* The item is a consequence of whatever the open moment is about, unless that is a fault: its state
+ * is the one before the cluster has reacted. */
+static void take_consequence(const struct item *item)
+{
+    if (is_open(item->moments, RAFT_MOMENT_FAULT)) {
+        item->moments->open = nullptr;
+    } else if (item->moments->open != nullptr) {
+        extend(item);
+    }
+}
+
+void raft_moments_update(struct raft_moments *moments, struct raft_recording *recording)
+{
+    if (moments->is_outdated) {
+        raft_moments_capture(moments, recording, &moments->open->after);
+        moments->is_outdated = false;
+    }
+}
+
+void raft_moments_gap(struct raft_moments *moments)
+{
+    moments->open = nullptr;
+}
+
+/* Notes whom the leader could reach since the last item. No record shows a repeated heartbeat. */
+static void begin_item(const struct item *item)
+{
+    const struct raft_scene *scene = &item->recording->present;
+    const struct raft_scene_node *leader = raft_scene_leader(scene);
+    raft_moments_update(item->moments, item->recording);
+    if (leader == nullptr) {
+        return;
+    }
+
+    item->moments->last_leader = leader->id;
+    for (const struct raft_scene_node *node = scene->nodes; node < scene->nodes + scene->count;
+         node++) {
+        struct raft_moments_node *tracked = raft_moments_track(item->moments, node->id);
+        if (raft_scene_runs(node) && node->term <= leader->term &&
+            !raft_cuts_has(&item->recording->reading.cuts, leader->id, node->id)) {
+            tracked->contact = item->time;
+        } else {
+            tracked->missed = (struct raft_last){leader->log.last, leader->term};
+        }
+    }
+}
+
+/* -- faults ------------------------------------------------------------------------------------ */
+
+static struct raft_past_moment *take_fault(const struct item *item, enum raft_moment_act act)
+{
+    struct raft_moments *moments = item->moments;
+    bool is_same_command = is_open(moments, RAFT_MOMENT_FAULT) && moments->open->act == act &&
+                           !moments->has_command &&
+                           item->real < moments->open->begin + (uint64_t)COMMAND_MS * NS_PER_MS;
+    if (is_same_command) {
+        moments->open->others++;
+        extend(item);
+    } else {
+        begin_moment(item, RAFT_MOMENT_FAULT)->act = act;
+    }
+    return moments->open;
+}
+
+static void take_told_fault(const struct item *item, const struct raft_shm_event *event)
+{
+    /* The event that follows tells what has replaced the fault. */
+    if (event->data.change == RAFT_SHM_CHANGE_REPLACED) {
+        return;
+    }
+
+    struct raft_past_moment *moment = take_fault(item, RAFT_MOMENT_OTHER);
+    if (moment->others > 0) {
+        return;
+    }
+
+    raft_shm_event_text(event, moment->text, sizeof moment->text);
+    if (event->type == RAFT_SHM_EVENT_EDIT) {
+        add_subject(moment, event->node);
+    }
+}
+
+/* A node may report its log before the supervisor reports that it is up, or after that. */
+static void take_start(const struct item *item, raft_id id)
+{
+    struct raft_moments_node *tracked = raft_moments_track(item->moments, id);
+    if (!tracked->has_start) {
+        tracked->has_start = true;
+        add_subject(take_fault(item, RAFT_MOMENT_STARTED), id);
+    } else if (item->moments->open != nullptr) {
+        extend(item);
+    }
+}
+
+static void take_exit(const struct item *item, const struct raft_shm_event *event)
+{
+    struct raft_moments_node *tracked = raft_moments_track(item->moments, event->node);
+    const struct raft_scene_node *node = raft_scene_find(&item->recording->present, event->node);
+    if (node == nullptr || node->role == RAFT_SCENE_DOWN) {
+        return;
+    }
+
+    tracked->has_start = false;
+    tracked->exit =
+        (struct raft_moment_exit){.real = event->real,
+                                  .code = (int32_t)event->process.exit_code,
+                                  .signal = (int32_t)event->process.exit_signal,
+                                  .was_asked = event->data.down == RAFT_SHM_DOWN_ASKED ||
+                                               event->data.down == RAFT_SHM_DOWN_BY_KILL};
+
+    /* The end of a removed node is no fault. */
+    if (!node->votes && !node->learns) {
+        take_consequence(item);
+        return;
+    }
+
+    bool is_killed = event->process.exit_signal == SIGKILL;
+    add_subject(take_fault(item, is_killed ? RAFT_MOMENT_KILLED : RAFT_MOMENT_ENDED), event->node);
+}
+
+static void take_process(const struct item *item, const struct raft_shm_event *event)
+{
+    if (event->data.change == RAFT_SHM_CHANGE_WATCHER) {
+        return;
+    }
+
+    if (raft_shm_has_ended(event)) {
+        take_exit(item, event);
+    } else if (event->process.state == RAFT_SHM_PROCESS_PAUSED) {
+        add_subject(take_fault(item, RAFT_MOMENT_PAUSED), event->node);
+    } else if (event->process.state != RAFT_SHM_PROCESS_UP) {
+        return;
+    } else if (event->data.process_was == RAFT_SHM_PROCESS_PAUSED) {
+        add_subject(take_fault(item, RAFT_MOMENT_RESUMED), event->node);
+    } else {
+        take_start(item, event->node);
+    }
+}
+
+/* -- elections --------------------------------------------------------------------------------- */
+
+static bool has_candidate(const struct raft_reading *reading)
+{
+    bool is_found = false;
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        is_found |= raft_reading_is_candidate(&reading->nodes[i].state);
+    }
+    return is_found;
+}
+
+/* Returns the moment of the election that goes on, which may begin with this item. */
+static struct raft_past_moment *take_campaign(const struct item *item, raft_id id)
+{
+    struct raft_moments *moments = item->moments;
+    if (is_open(moments, RAFT_MOMENT_ELECTION) && moments->open->election.won == 0 &&
+        has_candidate(&item->recording->reading)) {
+        extend(item);
+    } else {
+        begin_moment(item, RAFT_MOMENT_ELECTION)->election.begin = item->real;
+    }
+
+    add_subject(moments->open, id);
+    return moments->open;
+}
+
+/* A node follows another leader, or none. No write causes that. */
+static void take_following(const struct item *item)
+{
+    if (is_open(item->moments, RAFT_MOMENT_WRITE)) {
+        item->moments->open = nullptr;
+    }
+    take_consequence(item);
+}
+
+static void take_role(const struct item *item, const struct raft_shm_event *event)
+{
+    if (event->role.to == RAFT_ROLE_FOLLOWER) {
+        take_following(item);
+        return;
+    }
+
+    struct raft_past_moment *moment = take_campaign(item, event->node);
+    if (event->role.to == RAFT_ROLE_LEADER) {
+        moment->election.won = event->real;
+        moment->election.took_ns = (moment->after.time - moment->begin_time) * NS_PER_US;
+        moment->election.leader = event->node;
+        moment->election.term = event->role.term;
+    }
+}
+
+/* -- members ----------------------------------------------------------------------------------- */
+
+static void take_adoption(const struct item *item, const struct raft_shm_event *event,
+                          const struct raft_scene_node *leader)
+{
+    struct raft_moments *moments = item->moments;
+    struct raft_past_moment *moment = moments->open;
+    moments->has_config_traces = true;
+
+    /* The entry may be recorded before the event that tells what it is. */
+    bool is_own_entry = is_open(moments, RAFT_MOMENT_WRITE) && moment->index == event->trace.index;
+    bool goes_on = is_open(moments, RAFT_MOMENT_MEMBERS) && !raft_moment_is_finished(moment) &&
+                   moment->change.count < RAFT_MEMBERSHIP_STAGES;
+    if (!is_own_entry && !goes_on) {
+        moment = begin_moment(item, RAFT_MOMENT_MEMBERS);
+    }
+
+    moment->kind = RAFT_MOMENT_MEMBERS;
+    moment->leader = leader->id;
+    moment->term = leader->term;
+    moment->change.former = moment->before.members;
+    moment->change.stages[moment->change.count++] = (struct raft_membership_stage){
+        .index = event->trace.index, .config = raft_shm_members_of(event)};
+    extend(item);
+}
+
+static void take_trace(const struct item *item, const struct raft_shm_event *event)
+{
+    struct raft_past_moment *open = item->moments->open;
+    const struct raft_scene_node *node = raft_scene_find(&item->recording->present, event->node);
+    bool leads = node != nullptr && node->role == RAFT_SCENE_LEADER;
+
+    switch (event->trace.code) {
+    case RAFT_TRACE_ELECTION_STARTED:
+    case RAFT_TRACE_WON:
+        (void)take_campaign(item, event->node);
+        break;
+    case RAFT_TRACE_CONFIG_ADOPTED:
+        if (leads && event->trace.index > 0 && event->data.members.count > 0) {
+            take_adoption(item, event, node);
+        }
+        break;
+    case RAFT_TRACE_CONFIG_COMMITTED:
+        if (is_open(item->moments, RAFT_MOMENT_MEMBERS) && event->node == open->leader) {
+            open->change.commit = event->trace.index;
+            extend(item);
+        }
+        break;
+    case RAFT_TRACE_VOTE_GRANTED:
+    case RAFT_TRACE_VOTE_RECEIVED:
+    case RAFT_TRACE_PRE_VOTE_STARTED:
+    case RAFT_TRACE_TERM_SEEN:
+        /* A node that is cut off goes on asking during all other moments. */
+        if (is_open(item->moments, RAFT_MOMENT_ELECTION) &&
+            (event->trace.code != RAFT_TRACE_PRE_VOTE_STARTED || node == nullptr ||
+             !node->is_pre)) {
+            extend(item);
+        }
+        break;
+    default:
+        break;
+    }
+}
+
+void raft_moments_event(struct raft_moments *moments, struct raft_recording *recording,
+                        const struct raft_shm_event *event)
+{
+    const struct item item = {moments, recording, event->real, event->time};
+    begin_item(&item);
+
+    if (event->type == RAFT_SHM_EVENT_COMMAND) {
+        moments->has_command = true;
+    } else if (event->type == RAFT_SHM_EVENT_PROCESS) {
+        take_process(&item, event);
+    } else if (event->type == RAFT_SHM_EVENT_FAULT || event->type == RAFT_SHM_EVENT_EDIT) {
+        take_told_fault(&item, event);
+    } else if (event->type == RAFT_SHM_EVENT_ROLE) {
+        take_role(&item, event);
+    } else if (event->type == RAFT_SHM_EVENT_LEADER) {
+        take_following(&item);
+    } else if (event->type == RAFT_SHM_EVENT_TRACE) {
+        take_trace(&item, event);
+    } else if (event->data.change == RAFT_SHM_CHANGE_MEMBER && !moments->has_config_traces) {
+        struct raft_past_moment *moment = begin_moment(&item, RAFT_MOMENT_MEMBERS);
+        add_subject(moment, event->node);
+        raft_shm_event_text(event, moment->text, sizeof moment->text);
+    }
+
+    moments->seq = MAX(moments->seq, event->seq);
+}
+
+/* -- writes and repairs ------------------------------------------------------------------------ */
+
+static bool is_unfinished(const struct raft_moments *moments)
+{
+    return moments->open != nullptr && !raft_moment_is_finished(moments->open);
+}
+
+static void take_write(const struct item *item, const struct raft_scene_node *leader,
+                       const struct raft_shm_log_change *change)
+{
+    struct raft_moments *moments = item->moments;
+    bool is_alone = item->real > moments->last_write + (uint64_t)SERIES_GAP_MS * NS_PER_MS &&
+                    change->first == change->last && !change->is_late && !leader->is_late;
+    moments->last_write = item->real;
+
+    /* A load goes on during a repair or a change of members, which appends entries itself. */
+    if (is_unfinished(moments) && (!is_alone || is_open(moments, RAFT_MOMENT_MEMBERS))) {
+        extend(item);
+        return;
+    }
+
+    if (!is_alone) {
+        moments->open = nullptr;
+        return;
+    }
+
+    struct raft_past_moment *moment = begin_moment(item, RAFT_MOMENT_WRITE);
+    moment->leader = leader->id;
+    moment->term = change->term;
+    moment->index = change->last;
+}
+
+static void take_log(const struct item *item, const struct raft_scene_node *node,
+                     const struct raft_shm_log_change *change)
+{
+    const struct raft_past_moment *open = item->moments->open;
+    bool appends = node->role == RAFT_SCENE_LEADER && change->last >= change->first;
+    bool is_noop = change->term != raft_terms_last(&node->log) && change->first == change->last;
+    bool is_config = is_open(item->moments, RAFT_MOMENT_MEMBERS) && open->change.count > 0 &&
+                     change->last <= open->change.stages[open->change.count - 1].index;
+
+    if (appends && !is_noop && !is_config) {
+        take_write(item, node, change);
+    } else {
+        take_consequence(item);
+    }
+}
+
+static bool has_other_entry(const struct raft_terms *log, raft_index index, raft_term term)
+{
+    raft_term own = index <= log->last ? raft_terms_at(log, index) : 0;
+    return own != 0 && term != 0 && own != term;
+}
+
+/* Does this message of a leader find a follower that has missed entries, or has other ones? */
+static bool needs_repair(const struct item *item, const struct raft_scene_node *follower,
+                         const struct raft_scene_node *leader, const struct raft_message *message)
+{
+    const struct raft_append *append = &message->append;
+    const struct raft_terms *log = &follower->log;
+    if (message->type == RAFT_MESSAGE_SNAPSHOT) {
+        return true;
+    }
+
+    if (append->prev_index > log->last ||
+        has_other_entry(log, append->prev_index, append->prev_term)) {
+        return true;
+    }
+    if (append->count == 0) {
+        return false;
+    }
+
+    raft_index first = append->prev_index + 1;
+    if (has_other_entry(log, first, raft_terms_at(&leader->log, first))) {
+        return true;
+    }
+
+    const struct raft_last missed = raft_moments_track(item->moments, follower->id)->missed;
+    return append->prev_index + append->count > log->last && missed.term == message->term &&
+           missed.index > log->last;
+}
+
+static void take_arrival(const struct item *item, const struct raft_scene_node *node,
+                         const struct raft_message *message)
+{
+    struct raft_moments *moments = item->moments;
+    const struct raft_scene_node *leader =
+        raft_scene_find(&item->recording->present, message->from);
+    if (message->type != RAFT_MESSAGE_APPEND && message->type != RAFT_MESSAGE_SNAPSHOT) {
+        return;
+    }
+    if (leader == nullptr || message->term < node->term) {
+        return;
+    }
+
+    bool is_repaired = !node->is_late && !item->recording->infers_logs &&
+                       needs_repair(item, node, leader, message);
+    raft_moments_track(moments, node->id)->missed.index = 0;
+
+    /* A new member catches up as a part of its change. */
+    if (!is_repaired || (is_open(moments, RAFT_MOMENT_MEMBERS) && is_unfinished(moments))) {
+        return;
+    }
+
+    if (!is_open(moments, RAFT_MOMENT_REPAIR)) {
+        struct raft_past_moment *moment = begin_moment(item, RAFT_MOMENT_REPAIR);
+        moment->leader = leader->id;
+        moment->term = message->term;
+        moment->index = leader->log.last;
+    }
+    add_subject(moments->open, node->id);
+    extend(item);
+}
+
+/* The ring has lost records of this node, so its log is unknown in the moments since then. */
+static void doubt_log(struct raft_moments *moments, raft_id id, uint64_t since)
+{
+    for (size_t i = moments->count; i > 0 && moments->list[i - 1]->after.real > since; i--) {
+        struct raft_past_moment *moment = moments->list[i - 1];
+        struct raft_moment_node *node =
+            (struct raft_moment_node *)raft_moment_node(&moment->after, id);
+        moment->lacks_records = true;
+        if (node != nullptr) {
+            node->unknown |= RAFT_KNOWN_LOG | RAFT_KNOWN_COMMIT;
+            node->log.last = MIN(node->log.last, node->commit);
+        }
+    }
+}
+
+static void keep_record(struct raft_past_moment *moment, const struct raft_shm_message *record)
+{
+    struct raft_flows_reader *records = &moment->records;
+    if (moment->kind == RAFT_MOMENT_FAULT || moment->kind == RAFT_MOMENT_ELECTION) {
+        return;
+    }
+
+    if (records->count == RECORDS_MAX) {
+        moment->lacks_records |= !raft_moment_is_finished(moment);
+        return;
+    }
+
+    moment->lacks_records |= record->kind == RAFT_SHM_LOG && record->change.is_late;
+    records->list =
+        raft_array_reserve(records->list, &records->room, records->count + 1, sizeof *record);
+    records->list[records->count++] = *record;
+}
+
+void raft_moments_record(struct raft_moments *moments, struct raft_recording *recording,
+                         const struct raft_shm_message *record)
+{
+    const struct item item = {moments, recording, record->real, record->time};
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, record->node);
+    begin_item(&item);
+    if (node == nullptr) {
+        return;
+    }
+
+    struct raft_moments_node *tracked = raft_moments_track(moments, node->id);
+    bool follows_last = record->number <= raft_recording_info(recording, node->id)->record + 1;
+    if (!follows_last) {
+        doubt_log(moments, node->id, tracked->last_record);
+    }
+    tracked->last_record = record->real;
+
+    if (record->kind == RAFT_SHM_LOADED) {
+        take_start(&item, node->id);
+    } else if (record->kind == RAFT_SHM_LOG) {
+        take_log(&item, node, &record->change);
+    } else if (record->kind == RAFT_SHM_RECEIVED && follows_last) {
+        take_arrival(&item, node, &record->message);
+    }
+
+    if (moments->open != nullptr) {
+        keep_record(moments->open, record);
+    }
+}
