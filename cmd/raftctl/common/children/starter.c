@@ -340,9 +340,9 @@ void starter_serve_outside(int starter)
         _exit(0);
     }
 
-    raft_file_close(&unused);
     raft_file_close(&requester);
     if (child > 0) {
+        close(unused);
         (void)TEMP_FAILURE_RETRY(waitpid(child, nullptr, 0));
     }
 }
