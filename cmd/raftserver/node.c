@@ -274,6 +274,10 @@ static void poll_parts(struct raft_node *node)
                     (raft_relay_poll(server.relay) & RAFT_RELAY_CALLER_READY) != 0 ||
                     adapter_is_frozen();
 
+    if (has_work) {
+        wire_forget_probed();
+    }
+
     if (has_work && adapter.lines.program != nullptr && server_read_output(text, sizeof text)) {
         if (!is_terminated) {
             enum raft_shm_exit reason =
@@ -359,12 +363,17 @@ static void hide_lower_commit(struct raft_node_status *status)
     }
 }
 
+struct raft_node_status server_unknown_status(void)
+{
+    return (struct raft_node_status){
+        .core = {.id = adapter.common.id, .config = adapter.common.options.config},
+        .unknown = RAFT_KNOWN_ALL};
+}
+
 static void read_status(const struct raft_node *node, struct raft_node_status *status)
 {
     (void)node;
-    *status = (struct raft_node_status){
-        .core = {.id = adapter.common.id, .config = adapter.common.options.config},
-        .unknown = RAFT_KNOWN_ALL};
+    *status = server_unknown_status();
 
     if (probes.recipe.reads_traffic) {
         traffic_status(status);
@@ -375,7 +384,9 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
         return;
     }
 
-    probes_status(status);
+    if (!wire_recall_probed(status)) {
+        probes_status(status);
+    }
     hide_lower_commit(status);
     wire_status(status);
     split_hide_state(status);

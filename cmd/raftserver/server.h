@@ -49,6 +49,8 @@ void server_tell_change(struct raft_shm_event event, const char *text);
 void server_wait(int ms);
 /* Logs what the program has printed. Returns whether it has ended or must end; `why` says how. */
 [[nodiscard]] bool server_read_output(char *why, size_t why_bytes);
+/* Returns a status in which only the id and the members are set. */
+struct raft_node_status server_unknown_status(void);
 /* Waits until a frozen program has processed its input. Has no effect on one that runs. */
 void server_rest(void);
 

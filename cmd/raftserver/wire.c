@@ -38,6 +38,7 @@
  * LATE_MS. A higher term cannot be old: HIGHER_TERM_MS only lets earlier messages arrive. */
 enum { LATE_MS = 250, HIGHER_TERM_MS = 50 };
 enum { SILENT_HEARTBEATS = 3 }; /* etcd's election timeout spans at least five */
+enum { PROBED_MS = 50 };        /* how long the passing of time may leave `probed` unchanged */
 enum { LOOK_MS = 200 };         /* between two looks for the marker; each verdict looks too */
 
 struct wire_link {
@@ -62,6 +63,8 @@ static struct {
     uint64_t looked_ms;  /* when a poll last looked for the marker */
     raft_index commit;   /* the highest one that was shown while messages gave the facts */
     uint32_t unknown;    /* the fields that messages did not show (raft/known.h), or 0 */
+    struct raft_node_status probed; /* as the probes showed it at `probed_ms` */
+    uint64_t probed_ms;             /* 0 = it is outdated */
 } wire;
 
 /* Returns the path of a file that stops the rules of all nodes, also after a restart. */
@@ -480,17 +483,47 @@ static void check_silence(uint64_t now)
     }
 }
 
+void wire_forget_probed(void)
+{
+    wire.probed_ms = 0;
+}
+
+bool wire_recall_probed(struct raft_node_status *status)
+{
+    bool is_current = probes.has_wire_facts && wire.probed_ms != 0;
+    if (is_current) {
+        *status = wire.probed;
+    }
+    return is_current;
+}
+
+/* Most turns only carry a message, and need not interpret the texts of the probes again. */
+static void refresh_probed(uint64_t now)
+{
+    if (wire.probed_ms != 0 && now < wire.probed_ms + PROBED_MS) {
+        return;
+    }
+
+    wire.probed = server_unknown_status();
+    probes_status(&wire.probed);
+    wire.probed_ms = now;
+
+    if (split_find_cause() != nullptr) {
+        stop_rules("its nodes belong to different clusters");
+    }
+}
+
 /* Corrects role and term from the probes: no message shows that a leader steps down, and a node
  * without connections sends none. */
 void wire_poll(void)
 {
-    struct raft_node_status probed = {.unknown = 0};
+    const struct raft_node_status *probed = &wire.probed;
     if (!probes.has_wire_facts) { /* It never becomes true again. */
         return;
     }
 
     uint64_t now = raft_clock_ms();
-    probes_status(&probed);
+    refresh_probed(now);
     check_silence(now);
 
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
@@ -498,15 +531,11 @@ void wire_poll(void)
         (void)check_rules_apply();
     }
 
-    if (split_find_cause() != nullptr) {
-        stop_rules("its nodes belong to different clusters");
-    }
-
     bool is_read =
-        probes.has_wire_facts && (probed.unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
+        probes.has_wire_facts && (probed->unknown & (RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM)) == 0;
     struct raft_facts *facts = adapter.common.facts;
     /* raft_etcd_follow() returns whether both sources agree. With `true`, the probe overrules. */
-    if (!is_read || raft_etcd_follow(facts, probed.core.role, probed.core.term, false)) {
+    if (!is_read || raft_etcd_follow(facts, probed->core.role, probed->core.term, false)) {
         wire.differs_ms = 0;
         return;
     }
@@ -515,10 +544,10 @@ void wire_poll(void)
         wire.differs_ms = now;
     }
 
-    uint64_t sure_ms = wire.differs_ms + overrule_delay_ms(&probed);
+    uint64_t sure_ms = wire.differs_ms + overrule_delay_ms(probed);
     if (now < sure_ms) {
         raft_probe_wake(probes.asker, (uint32_t)(sure_ms - now));
-    } else if (raft_etcd_follow(facts, probed.core.role, probed.core.term, true)) {
+    } else if (raft_etcd_follow(facts, probed->core.role, probed->core.term, true)) {
         wire.differs_ms = 0;
     }
 }

@@ -28,6 +28,11 @@ void wire_receive(const struct raft_packet *packet);
 void wire_explain(const struct raft_node *node, struct raft_packet *packet);
 uint32_t wire_tail(const struct raft_node *node, raft_index first, raft_index last,
                    struct raft_entry *entries, uint32_t entries_max);
+/* Call it before the probes can change. The next wire_poll() reads them again. */
+void wire_forget_probed(void);
+/* Sets the status as probes_status() would. False: the probes may have changed since wire_poll().
+ */
+[[nodiscard]] bool wire_recall_probed(struct raft_node_status *status);
 /* The status has the fields of the probes. Replaces them by those that messages show. */
 void wire_status(struct raft_node_status *status);
 

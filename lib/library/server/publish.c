@@ -210,7 +210,7 @@ static void note_commit(void *context, raft_index commit, raft_index applied)
     struct raft_server_publisher *publisher = context;
     (void)applied;
     publisher->record.commit = commit;
-    publisher->is_dirty = true;
+    publisher->has_progress = true;
 }
 
 /* A program reports no substates, so no event refreshes the record when its log grows. */
@@ -218,7 +218,7 @@ static void note_appended(void *context, const struct raft_entry *entry)
 {
     struct raft_server_publisher *publisher = context;
     (void)entry;
-    publisher->is_dirty |= !raft_is_native(publisher->record.unknown);
+    publisher->has_progress |= !raft_is_native(publisher->record.unknown);
 }
 
 /* Written before the vote or acknowledgement leaves the node: a process that recovers this node
@@ -230,7 +230,7 @@ static void note_promise(void *context, raft_term term, raft_id vote, raft_index
     bool is_behind_promise = term == record->promised_term && acked < record->promised_index;
 
     /* A program's log is known only from messages. Refreshes the record now if it lags behind. */
-    publisher->is_dirty |= !raft_is_native(record->unknown) && acked > record->last;
+    publisher->has_progress |= !raft_is_native(record->unknown) && acked > record->last;
 
     record->promised_term = term;
     record->promised_vote = vote;
@@ -560,8 +560,25 @@ static bool must_write_record(const struct raft_server_publisher *publisher, raf
     return raft_node_deadline(publisher->node) > now + IDLE_US;
 }
 
-void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
+/* A socket server under load has a turn for each message. Publishing its progress each time would
+ * slow it down, so after a burst that is done once in REFRESH_US of real time. */
+static bool must_save_time(struct raft_server_publisher *publisher)
 {
+    if (publisher->is_dirty || raft_is_native(publisher->record.unknown)) {
+        return false;
+    }
+
+    bool is_busy = !raft_server_take_quota(&publisher->progress_used_until, raft_clock_ns() / 1000,
+                                           ROUTINE_BURST, REFRESH_US);
+    return is_busy && raft_kinds[raft_shm_kind(publisher->shm)].is_server &&
+           !raft_shm_is_gated(publisher->shm, publisher->slot);
+}
+
+static void publish_record(struct raft_server_publisher *publisher, raft_time now)
+{
+    publisher->is_dirty |= publisher->has_progress;
+    publisher->has_progress = false;
+
     if (must_write_record(publisher, now)) {
         fill_record(publisher, now);
         report_cause(publisher, now);
@@ -574,6 +591,15 @@ void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
         publisher->is_late = false;
     } else {
         publisher->is_late = raft_node_deadline(publisher->node) != publisher->record.timer;
+    }
+}
+
+void raft_server_publish(struct raft_server_publisher *publisher, raft_time now)
+{
+    if (must_save_time(publisher)) {
+        publisher->is_late = true;
+    } else {
+        publish_record(publisher, now);
     }
 
     if (publisher->wake_pending) {

@@ -38,7 +38,11 @@ struct kept_message { /* A message in the ring. An id or reply_to of -1 means th
     raft_term term;
     enum raft_message_type type;
     bool is_granted; /* of a reply to a request for a vote */
-    char text[TEXT_BYTES];
+    bool is_decoded; /* it has no line, and gets a text only if it is quoted */
+    union {
+        char line[TEXT_BYTES];
+        struct raft_message shown; /* without its entries */
+    };
 };
 
 struct raft_adapter_proofs {
@@ -89,51 +93,80 @@ static void note_append(struct raft_adapter *adapter, const struct raft_program_
     reach->index = MAX(reach->index, end);
 }
 
-void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
-                           struct raft_span line)
+/* Returns the text of a message, which may be in `room`. */
+static const char *find_text(const struct kept_message *kept, char room[TEXT_BYTES])
+{
+    if (!kept->is_decoded) {
+        return kept->line;
+    }
+
+    const struct raft_message *shown = &kept->shown;
+    char content[RAFT_GATE_TEXT];
+    raft_gate_message_text(shown, content, sizeof content);
+    raft_text_format(room, TEXT_BYTES, "n%u to n%u, %s %llu: %s", shown->from, shown->to,
+                     raft_message_type_name(shown->type), (unsigned long long)shown->id, content);
+    return room;
+}
+
+static bool has_same_text(const struct kept_message *one, const struct kept_message *other)
+{
+    char rooms[2][TEXT_BYTES];
+    return strcmp(find_text(one, rooms[0]), find_text(other, rooms[1])) == 0;
+}
+
+/* Adds a message to the ring. The caller sets its line, or what it shows. */
+static struct kept_message *keep(struct raft_adapter *adapter,
+                                 const struct raft_program_message *message)
 {
     struct raft_adapter_proofs *proofs = adapter->proofs;
     const struct raft_message *meaning = &message->meaning;
-    if (message->dest[0] == 'c' || message->src[0] == 'c') {
-        return; /* from or to a client */
-    }
-
     struct kept_message *kept = &proofs->ring[proofs->count++ % RING];
-    *kept = (struct kept_message){
-        .from = message->from,
-        .to = message->to,
-        .id = message->id,
-        .reply_to = message->reply_to,
-        .term = meaning->term,
-        .type = meaning->type,
-        .is_granted = meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted,
-    };
-    copy_line(line, kept->text);
+    kept->from = message->from;
+    kept->to = message->to;
+    kept->id = message->id;
+    kept->reply_to = message->reply_to;
+    kept->term = meaning->term;
+    kept->type = meaning->type;
+    kept->is_granted = meaning->type == RAFT_MESSAGE_VOTE_REPLY && meaning->vote_reply.granted;
 
     if (meaning->type == RAFT_MESSAGE_APPEND) {
         note_append(adapter, message);
     }
 
     adapter->has_snapshot |= meaning->type == RAFT_MESSAGE_SNAPSHOT;
+    return kept;
+}
+
+void raft_adapter_remember(struct raft_adapter *adapter, const struct raft_program_message *message,
+                           struct raft_span line)
+{
+    if (message->dest[0] == 'c' || message->src[0] == 'c') {
+        return; /* from or to a client */
+    }
+
+    struct kept_message *kept = keep(adapter, message);
+    kept->is_decoded = false;
+    copy_line(line, kept->line);
     raft_adapter_note_unread(adapter, message);
 }
 
 void raft_adapter_remember_decoded(struct raft_adapter *adapter,
                                    const struct raft_program_message *message)
 {
-    struct raft_program_message proof = *message;
-    const struct raft_message shown = raft_program_shown(&proof);
-    char line[2 * RAFT_GATE_TEXT];
-    if (shown.type == 0) {
+    if (message->meaning.type == 0) {
         return;
     }
 
-    int at = snprintf(line, sizeof line, "n%u to n%u, %s %llu: ", shown.from, shown.to,
-                      raft_message_type_name(shown.type), (unsigned long long)shown.id);
-    raft_gate_message_text(&shown, line + at, RAFT_GATE_TEXT);
-
+    struct raft_program_message proof = *message;
     proof.missing = 0; /* No field of a heartbeat is unread. */
-    raft_adapter_remember(adapter, &proof, (struct raft_span){line, strlen(line)});
+
+    struct kept_message *kept = keep(adapter, &proof);
+    kept->is_decoded = true;
+    kept->shown = raft_program_shown(message);
+    if (kept->type == RAFT_MESSAGE_APPEND) {
+        kept->shown.append.entries = nullptr;
+    }
+    raft_adapter_note_unread(adapter, &proof);
 }
 
 /* -- verdicts ---------------------------------------------------------------------------------- */
@@ -195,7 +228,7 @@ static void mark_proof(const struct raft_adapter_proofs *proofs, struct raft_pro
         const struct kept_message *kept = &proofs->ring[i % RING];
 
         /* The id is used again, so later answers belong to another request. */
-        if (answers > 0 && is_request_of(kept, proof) && strcmp(kept->text, request->text) != 0) {
+        if (answers > 0 && is_request_of(kept, proof) && !has_same_text(kept, request)) {
             return;
         }
 
@@ -397,9 +430,10 @@ static void add_shown(const struct raft_adapter_proofs *proofs, const bool is_sh
                       struct raft_json *messages)
 {
     for (uint64_t i = find_oldest(proofs); i < proofs->count; i++) {
+        char room[TEXT_BYTES];
         char safe[4 * TEXT_BYTES];
         if (is_shown[i % RING]) {
-            quote(proofs->ring[i % RING].text, safe, sizeof safe);
+            quote(find_text(&proofs->ring[i % RING], room), safe, sizeof safe);
             raft_json_add_string(messages, nullptr, safe);
         }
     }
@@ -490,6 +524,8 @@ struct raft_note_verdict raft_adapter_describe(const struct raft_adapter *adapte
 void raft_adapter_newest(const struct raft_adapter *adapter, char *text, size_t bytes)
 {
     const struct raft_adapter_proofs *proofs = adapter->proofs;
-    const char *line = proofs->count > 0 ? proofs->ring[(proofs->count - 1) % RING].text : "";
+    char room[TEXT_BYTES];
+    const char *line =
+        proofs->count > 0 ? find_text(&proofs->ring[(proofs->count - 1) % RING], room) : "";
     quote(line, text, bytes);
 }

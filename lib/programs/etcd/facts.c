@@ -38,20 +38,48 @@ static bool is_reply_to(const struct raft_etcd_message *message,
            reply->index == (reply->ok ? request->last.index : request->prev.index);
 }
 
+static struct raft_program_request *find_at(const struct raft_program_requests *requests,
+                                            uint64_t number)
+{
+    return &requests->list[number % RAFT_PROGRAM_REQUESTS];
+}
+
+/* Advances `settled` to the oldest request that a reply with an index could still prefer. */
+static void skip_settled(struct raft_program_requests *requests, uint64_t oldest)
+{
+    requests->settled = MAX(requests->settled, oldest);
+    for (; requests->settled < requests->count; requests->settled++) {
+        const struct raft_program_request *request = find_at(requests, requests->settled);
+        if (request->type == RAFT_MESSAGE_APPEND && request->missing == 0 &&
+            !request->is_answered) {
+            return;
+        }
+    }
+}
+
 /* Searches the received requests, newest first. A reply with an index gets the oldest unanswered
  * append that matches, because that one has the entries. Otherwise the newest match wins. */
 void raft_etcd_find_request(struct raft_facts *facts, struct raft_etcd_message *message)
 {
-    const struct raft_program_peer *peer = raft_facts_peer(facts, message->common.to);
-    uint64_t count = peer != nullptr ? peer->received.count : 0;
-    struct raft_program_request *found = nullptr;
-    bool has_index = message->common.meaning.append_reply.index != 0;
+    enum raft_message_type type = message->common.meaning.type;
+    struct raft_program_peer *peer = raft_facts_peer(facts, message->common.to);
+    if (peer == nullptr || (type != RAFT_MESSAGE_APPEND_REPLY && type != RAFT_MESSAGE_VOTE_REPLY)) {
+        return;
+    }
 
-    for (uint64_t i = 1; i <= count && i <= RAFT_PROGRAM_REQUESTS; i++) {
-        struct raft_program_request *request =
-            &peer->received.list[(count - i) % RAFT_PROGRAM_REQUESTS];
-        bool is_better = found == nullptr || (!request->is_answered && has_index);
-        if (is_better && is_reply_to(message, request)) {
+    struct raft_program_requests *requests = &peer->received;
+    uint64_t oldest = requests->count - MIN(requests->count, (uint64_t)RAFT_PROGRAM_REQUESTS);
+    bool has_index = message->common.meaning.append_reply.index != 0;
+    skip_settled(requests, oldest);
+
+    struct raft_program_request *found = nullptr;
+    for (uint64_t end = requests->count; end > oldest; end--) {
+        if (found != nullptr && (!has_index || end <= requests->settled)) {
+            break;
+        }
+
+        struct raft_program_request *request = find_at(requests, end - 1);
+        if ((found == nullptr || !request->is_answered) && is_reply_to(message, request)) {
             found = request;
         }
     }

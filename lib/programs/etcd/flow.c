@@ -17,11 +17,11 @@
  * because its chunks were rewritten: then flow->is_broken is set too, and nothing passes.
  */
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/reader.h"
 #include "base/text.h"
@@ -40,6 +40,7 @@ enum { MESSAGE_APPEND = 3, TLS_HANDSHAKE = 0x16 };
 #define TOO_LONG       "a message has 1.5 MiB or more"
 
 static const struct raft_span none;
+static const struct raft_span line_end = {"\r\n", 2};
 
 static size_t stop_decoding(struct raft_etcd_flow *flow, const char *problem)
 {
@@ -65,33 +66,47 @@ static void emit_message(struct raft_etcd_flow *flow, struct raft_span bytes,
     raft_program_message_finish(&message.common);
 }
 
+/* Returns the end of the digits. snprintf() would take longer than decoding the message. */
+static uint8_t *put_hexadecimal(uint8_t *to, size_t number)
+{
+    size_t digits = 1;
+    while (digits < 2 * sizeof number && number >> 4 * digits != 0) {
+        digits++;
+    }
+
+    while (digits-- > 0) {
+        *to++ = (uint8_t)"0123456789abcdef"[number >> 4 * digits & 15];
+    }
+    return to;
+}
+
 /* Emits a message of a stream as one HTTP chunk. The chunk has the byte LONG_APPEND ("\2", only in
  * the stream of appends), 8 bytes of length, and the message. */
 static void emit_chunk(struct raft_etcd_flow *flow, struct raft_span buffer)
 {
-    struct raft_buffer chunk = {0};
-    uint8_t head[32];
-    const char *form = flow->has_appends ? "\2" : "";
-    size_t bytes = (size_t)snprintf((char *)head, sizeof head, "%zx\r\n%s",
-                                    strlen(form) + 8 + buffer.bytes, form);
-    raft_bytes_put(head + bytes, buffer.bytes, 8);
+    size_t form_bytes = flow->has_appends ? 1 : 0;
+    size_t size = form_bytes + 8 + buffer.bytes;
+    uint8_t *chunk = raft_malloc(2 * sizeof size + size + 4);
 
-    raft_buffer_add(&chunk, head, bytes + 8);
-    raft_buffer_add(&chunk, buffer.data, buffer.bytes);
-    raft_buffer_add(&chunk, "\r\n", 2);
+    uint8_t *at = raft_bytes_put_span(put_hexadecimal(chunk, size), line_end);
+    at = raft_bytes_put_span(at, (struct raft_span){"\2", form_bytes});
+    uint8_t *message = raft_bytes_put(at, buffer.bytes, 8);
+    at = raft_bytes_put_span(raft_bytes_put_span(message, buffer), line_end);
 
-    emit_message(flow, (struct raft_span){chunk.data, chunk.bytes},
-                 (struct raft_span){chunk.data + bytes + 8, buffer.bytes});
-    free(chunk.data);
+    emit_message(flow, (struct raft_span){chunk, (size_t)(at - chunk)},
+                 (struct raft_span){message, buffer.bytes});
+    free(chunk);
 }
 
 /* Adds the key of a field of a protocol buffer, and a number as a varint. */
 static void add_field(struct raft_buffer *buffer, uint8_t key, uint64_t value)
 {
-    raft_buffer_add(buffer, &key, 1);
+    uint8_t field[11] = {key};
+    size_t bytes = 1;
     do {
-        raft_buffer_add(buffer, &(uint8_t){(value & 127) | (value > 127 ? 128 : 0)}, 1);
+        field[bytes++] = (uint8_t)((value & 127) | (value > 127 ? 128 : 0));
     } while ((value >>= 7) != 0);
+    raft_buffer_add(buffer, field, bytes);
 }
 
 /* A short append has the number of entries, each with its length, and the commit index. It follows

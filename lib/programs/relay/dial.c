@@ -36,7 +36,7 @@ static void note_events(struct raft_relay *relay, struct raft_relay_watch *watch
 {
     struct stream_socket *end = (struct stream_socket *)watch;
     (void)relay;
-    end->is_readable = true;
+    end->is_readable |= (events & ~(uint32_t)EPOLLOUT) != 0;
     end->is_hung_up |= (events & (EPOLLRDHUP | EPOLLHUP)) != 0;
     end->must_drain |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR | EPOLLPRI)) != 0;
 }

@@ -34,7 +34,8 @@ struct raft_program_request {
 struct raft_program_requests {
     struct raft_program_request *list; /* RAFT_PROGRAM_REQUESTS, or nullptr */
     uint64_t count;                    /* that were added */
-    int64_t newest;                    /* the highest id */
+    uint64_t settled; /* for etcd: so many are answered, or have no entry to accept */
+    int64_t newest;   /* the highest id */
 };
 
 /* Adds a request without its entries; it replaces the oldest one in a full list. A duplicate of an
