@@ -369,6 +369,19 @@ static void forgive_term(struct raft_traffic_state *state, const struct raft_pro
     }
 }
 
+/* Returns the fields that stay known although the node sends this message. A refusal with the term
+ * 0 hides whether the node has taken a new term. Like after one without a term, its next message
+ * corrects the role. But a leader may have stepped down, and must not be shown any longer. */
+static uint32_t find_kept_fields(const struct raft_facts *facts,
+                                 const struct raft_traffic_message *sent, bool is_reply)
+{
+    bool is_refusal = is_reply && !sent->is_yes && sent->meaning.term == 0;
+    if (!is_refusal || facts->role == RAFT_ROLE_LEADER) {
+        return 0;
+    }
+    return facts->known & (RAFT_KNOWN_ROLE | RAFT_KNOWN_SUBSTATE);
+}
+
 /* Gives the facts a message without what it says about the log. */
 static void tell_facts(struct raft_traffic_state *state, const struct raft_traffic_message *message,
                        const struct raft_traffic_request *request, raft_time now)
@@ -415,7 +428,10 @@ static void tell_facts(struct raft_traffic_state *state, const struct raft_traff
         }
 
         facts->rules.hides_prev = !message->is_vague;
+        uint32_t kept = find_kept_fields(facts, message, is_reply);
         raft_facts_sent(facts, &common, now);
+        facts->known |= kept;
+
         forgive_term(state, &common);
         note_own_term(state, message, request);
     } else {

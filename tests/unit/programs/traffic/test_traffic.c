@@ -430,6 +430,24 @@ static void a_term_of_0_may_be_an_unused_field(void **state)
     }
 }
 
+static void a_refusal_with_term_0_hides_only_the_term(void **state)
+{
+    static const char refusal[] = "{\"term\":0,\"granted\":false}";
+    (void)state;
+    begin("", nullptr);
+    call(1, "RequestVote", TERM(7), nullptr);
+    call(1, "RequestVote", TERM(8), refusal);
+    assert_string_equal(describe(), "- C ");
+    call(1, "RequestVote", TERM(9), nullptr);
+    assert_string_equal(describe(), "- C9 ");
+
+    /* A leader may have stepped down. */
+    call(1, "Heartbeat", TERM(9), nullptr);
+    assert_string_equal(describe(), "- L9 ");
+    call(1, "RequestVote", TERM(10), refusal);
+    assert_string_equal(describe(), "- - ");
+}
+
 static void leaders_may_change_within_a_term(void **state)
 {
     static const char unused[] = "{\"term\":0,\"granted\":false}";
@@ -628,6 +646,7 @@ int main(void)
         cmocka_unit_test(a_node_that_keeps_a_lower_term_shows_it),
         cmocka_unit_test(a_message_below_the_lower_term_is_late),
         cmocka_unit_test(a_term_of_0_may_be_an_unused_field),
+        cmocka_unit_test(a_refusal_with_term_0_hides_only_the_term),
         cmocka_unit_test(leaders_may_change_within_a_term),
         cmocka_unit_test(a_node_that_may_have_changed_unseen_is_unknown),
         cmocka_unit_test(an_unread_append_may_end_an_election),
