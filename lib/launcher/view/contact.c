@@ -16,6 +16,9 @@
  */
 #include "view/contact.h"
 
+#include <stdlib.h>
+
+#include "base/assert.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,11 +100,25 @@ void raft_view_judge_quorum(struct raft_view *view)
                             (raft_view_knows_voters(view) || view->leader != 0);
 }
 
+void raft_view_cuts(const struct raft_view *view, raft_time now, struct raft_cuts *cuts)
+{
+    if (view->missed_faults == 0) {
+        raft_cuts_of_faults(&view->faults, now, cuts);
+        return;
+    }
+
+    struct raft_faults *effective = raft_malloc(sizeof *effective);
+    *effective = view->faults;
+    effective->used &= ~view->missed_faults;
+    raft_cuts_of_faults(effective, now, cuts);
+    free(effective);
+}
+
 void raft_view_reach(const struct raft_view *view, struct raft_reach *reach)
 {
     reach->members = view->config;
     reach->able = 0;
-    raft_cuts_of_faults(&view->faults, view->now, &reach->cuts);
+    raft_view_cuts(view, view->now, &reach->cuts);
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];

@@ -89,8 +89,9 @@ struct raft_view {
     uint32_t nodes_count;
     struct raft_view_node nodes[RAFT_NODES_MAX]; /* ascending by id */
     struct raft_faults faults;                   /* expired ones left out */
-    struct raft_topology topology;               /* the normal links */
-    struct raft_fault_clients clients;           /* that `exec` has named */
+    uint64_t missed_faults; /* bits of faults.shaping, such as a loss, that some traffic escapes */
+    struct raft_topology topology;     /* the normal links */
+    struct raft_fault_clients clients; /* that `exec` has named */
     uint64_t rate; /* speed of the cluster's clock in parts per million of real time */
     struct raft_breaks breaks;
     uint64_t hits[RAFT_BREAKS_MAX]; /* of each breakpoint, skipped ones too */
@@ -146,6 +147,9 @@ bool raft_view_would_have_quorum(const struct raft_view *view, const struct raft
 
 /* Fills the members, the cuts, and which voters can answer at present. */
 void raft_view_reach(const struct raft_view *view, struct raft_reach *reach);
+
+/* Finds the links that deliver nothing at this time. A loss that misses TCP does not count. */
+void raft_view_cuts(const struct raft_view *view, raft_time now, struct raft_cuts *cuts);
 
 /* Would the cuts keep this node from a majority, even if all nodes ran? */
 bool raft_view_is_cut_off(const struct raft_view *view, raft_id id);

@@ -93,6 +93,35 @@ END
   until run -1 raftctl trace --election && [[ $output == *'cannot decode'* ]]; do poll_pause; done
 }
 
+@test "servers: a loss that misses the TCP between nodes cuts off no leader" {
+  require_pidfd_getfd
+  cat > beat.py << 'END'
+import socket, sys, time
+listener = socket.create_server(("127.0.0.1", int(sys.argv[2])))
+print("is leader" if sys.argv[1] == "1" else "is follower", flush=True)
+while sys.argv[1] != "1":
+    listener.accept()[0].recv(1)
+while True:
+    for port in sys.argv[3].split(","):
+        with socket.socket() as peer:
+            if peer.connect_ex(("127.0.0.1", int(port))) == 0:
+                peer.send(b"!")
+    time.sleep(0.05)
+END
+  printf '%s\n' "run: python3 -S '$PWD/beat.py' {id} {port} {peers}" "each: '{port}'" 'udp: true' \
+    "probe: {file: log, role: 'is (leader|follower)'}" > beat.yaml
+  raftctl up 3 -d -f beat.yaml
+  raftctl allow warning # The loss does not fully apply.
+  raftctl link n1 loss=100%
+  raftctl wait event 'no effect on the TCP' --after 0 -t 60
+  run raftctl status
+  assert_output --partial 'leader n1'
+
+  raftctl partition isolate n1
+  run raftctl status
+  assert_output --partial 'stale leader'
+}
+
 @test "servers: bytes wait at a frozen node, and pass step by step" {
   up_chatter
   require_pidfd_getfd

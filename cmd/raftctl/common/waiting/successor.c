@@ -151,7 +151,7 @@ static bool may_elect(const struct watch *watch)
     const struct raft_view *view = watch->call->view;
     struct raft_reach reach;
     raft_view_reach(view, &reach);
-    raft_cuts_of_faults(&view->faults, UINT64_MAX, &reach.cuts);
+    raft_view_cuts(view, UINT64_MAX, &reach.cuts);
 
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];

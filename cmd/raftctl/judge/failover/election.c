@@ -5,7 +5,7 @@
 void failover_election_begin(struct failover_election *election, const struct raft_view *view)
 {
     struct raft_cuts cuts;
-    raft_cuts_of_faults(&view->faults, view->now, &cuts);
+    raft_view_cuts(view, view->now, &cuts);
     raft_reading_begin(&election->reading, view);
     raft_reading_resume(&election->reading, view, &cuts);
     (void)raft_succession_resume(&election->succession, &election->reading,
