@@ -62,7 +62,8 @@ await_text() {
 
   # The doubt fails a test, even after its run has ended.
   raftctl down
-  RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR run -11 raftctl review end
+  RAFTCTL_TEST_ARTIFACTS=$BATS_TEST_TMPDIR run raftctl review end
+  assert_failure 11
   assert_line --partial 'warning: cluster default is in DOUBT'
 }
 

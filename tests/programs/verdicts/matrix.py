@@ -133,7 +133,7 @@ class Case:
             + f"    subprocess.run({self.before!r}, shell=True, check=True, env={name}.env)\n"
             + (f"    {name}.start(*{self.chaos.split()!r})\n" if self.chaos else "")
             + f"    subprocess.run({self.after!r}, shell=True, check=True, env={name}.env)\n")
-        return [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", f"--basetemp={work}/pytest"]
+        return ["/usr/bin/python3", "-m", "pytest", "-q", "-p", "no:cacheprovider", f"--basetemp={work}/pytest"]
 
     def write_test(self, _):
         if self.is_shared:
