@@ -176,27 +176,29 @@ static bool is_other_stopping(void)
     return false;
 }
 
-/* Returns whether this node leads. A leader first waits until the other stopping nodes have ended,
- * because etcd would wait 7 s for one of them to take over. */
-static bool await_others_if_leader(const struct raft_node *node)
+static bool is_leading(const struct raft_node *node)
 {
     struct raft_node_status status;
+    raft_node_status(node, &status);
+    return adapter.lines.program != nullptr && status.core.role == RAFT_ROLE_LEADER;
+}
+
+/* A leader waits until the other stopping nodes have ended, because etcd would wait 7 s for one of
+ * them to take over. */
+static void await_others(void)
+{
     uint64_t began = raft_clock_ms();
     uint64_t seen = began; /* when another node was last seen stopping */
-    raft_node_status(node, &status);
-    bool leads = adapter.lines.program != nullptr && status.core.role == RAFT_ROLE_LEADER;
 
     /* The wait ends NOTICE_MS after another node was last seen stopping, or when that has taken
      * RAFT_HANDOVER_MS. */
-    while (leads && raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
+    while (raft_clock_ms() < seen + NOTICE_MS && seen < began + RAFT_HANDOVER_MS) {
         if (is_other_stopping()) {
             seen = raft_clock_ms();
         }
         server_wait(CHECK_MS);
         (void)lines_fill(&adapter.lines); /* only for the log */
     }
-
-    return leads;
 }
 
 /* The relay goes on meanwhile, so that a leader can hand over. The supervisor limits the time. */
@@ -249,10 +251,14 @@ static void destroy(struct raft_node *node)
         raft_relay_set_gate(server.relay, nullptr);
     }
 
-    (void)await_others_if_leader(node); /* The program is stopped in any role. */
+    /* The observers of the traffic are freed already, and the relay goes on during the wait. */
+    bool leads = is_leading(node);
+    traffic_stop();
+    if (leads) {
+        await_others();
+    }
 
     wire_stop();
-    traffic_stop();
     probes_close();
     raft_comms_stop(adapter.common.comms);
 
@@ -396,10 +402,11 @@ static void read_status(const struct raft_node *node, struct raft_node_status *s
  * and gets SIGTERM first. */
 static bool terminate(struct raft_node *node)
 {
-    if (is_terminated || !wire_is_used() || !await_others_if_leader(node)) {
+    if (is_terminated || !wire_is_used() || !is_leading(node)) {
         return false;
     }
 
+    await_others();
     raft_program_terminate(adapter.lines.program, adapter_read_shown());
     is_terminated = true;
     return true;
