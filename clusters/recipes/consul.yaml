@@ -11,11 +11,14 @@ files: {c.json: '{"disable_update_check": true, "retry_interval": "1s", "autopil
 client: http://{host}:{port2}
 tuning: 'unless you override it, the recipe sets raft_multiplier to 1 instead of 5, which shortens the timeouts of Consul'
 election_timeout_ms: 1000
-probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats.raft.term, commit: .Stats.raft.commit_index, leader: .Stats.consul.leader_addr, self: .Config.NodeID, voters: 'Suffrage:Voter ID:(\S+)', learners: 'Suffrage:Nonvoter ID:(\S+)'}
+probe: {http: 'GET {port2}/v1/agent/self', role: .Stats.raft.state, term: .Stats.raft.term, commit: .Stats.raft.commit_index, leader: .Stats.consul.leader_addr, self: .Config.NodeID, version: .Config.Version, voters: 'Suffrage:Voter ID:(\S+)', learners: 'Suffrage:Nonvoter ID:(\S+)'}
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{value}', ok: '^true$'}
 get: {http: 'GET {port2}/v1/kv/{key}?raw&consistent', value: '(?s)\A(.*)', missing: '404'}
 reads: linearizable
 fixed: -node -node-id -data-dir -datacenter -bind -advertise -server-port -http-port -serf-lan-port
+# Consul 1.16 and later do not start if this file is over a week old. Consul 1.7 rejects server_rejoin_age_max.
+discard: data/server_metadata.json
+step_env: CONSUL_HTTP_TOKEN CONSUL_HTTP_TOKEN_FILE
 backup: {command: 'consul snapshot save -stale -http-addr http://{host}:{port2} {file}'}
 restore: {command: 'consul snapshot restore -http-addr http://{host}:{port2} {file}'}
 sync_at_up: true

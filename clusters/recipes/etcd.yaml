@@ -7,13 +7,15 @@ election_timeout_ms: 1000
 env: {ETCD_ELECTION_TIMEOUT: '{election_timeout_ms}', ETCD_HEARTBEAT_INTERVAL: '{heartbeat_ms}'}
 wire: etcd
 probe: [{file: log, role: '(?:INFO: |"msg":")\w+ became (?:pre-)?(\w+) at', term: '(?:INFO: |"msg":")\w+ became \S+ at term (\d+)'},
-  {http: 'POST {port2}/v3/maintenance/status', body: '{}', cluster: .header.cluster_id, self: .header.member_id, leader: .leader, commit: .raftIndex, unhealthy: 'alarm:\w+'},
+  {http: 'POST {port2}/v3/maintenance/status', body: '{}', cluster: .header.cluster_id, self: .header.member_id, leader: .leader, commit: .raftIndex, version: .version, unhealthy: 'alarm:\w+'},
   {http: 'POST {port2}/v3/cluster/member/list', body: '{}', voters: '"peerURLs":\["([^"]+)(?![^}]*"isLearner": ?true)', learners: '"peerURLs":\["([^"]+)(?=[^}]*"isLearner": ?true)'}]
 put: {http: 'POST {port2}/v3/kv/put', body: '{"key":"{key64}","value":"{value64}"}', ok: .header.revision, refused: not supported for learner}
 get: {http: 'POST {port2}/v3/kv/range', body: '{"key":"{key64}"}', value: '"version":"\d+"(?:, ?"value":"([^"]*)|()(?:\}|, ?"lease"))', base64: true, missing: '^\{"header":\{[^}]*\}\}$'}
 reads: linearizable
 fixed: --name --data-dir --wal-dir --config-file --initial-cluster --initial-cluster-token --initial-advertise-peer-urls
   --listen-peer-urls --advertise-client-urls --listen-client-urls
+once: --force-new-cluster
+step_env: ETCDCTL_USER ETCDCTL_PASSWORD ETCD_DATA_DIR ETCD_WAL_DIR
 backup: {command: 'env ETCDCTL_API=3 ETCDCTL_ENDPOINTS=http://{host}:{port2} etcdctl snapshot save {file}'}
 # etcdutl exists since 3.5, and etcdctl has lost its restore in 3.6.
 restore:
@@ -35,6 +37,8 @@ cas:
   missing: '"response_range":\{"header":\{[^}]*\}\}'
 transfer: {http: 'POST {port2}/v3/maintenance/transfer-leadership', body: '{"targetID":"{to.self}"}', ok: '^\{(?:\}|"header")'}
 add_args: --initial-cluster-state existing
+# A leader may still consider a member unreachable while its followers know better.
+forwards_changes: true
 # etcd refuses most changes until its members have been connected for 5 s.
 add: {http: 'POST {port2}/v3/cluster/member/add', body: '{"peerURLs":["http://{member.host}:{member.port}"],"isLearner":true}',
   ok: .member.ID, refused: 'unhealthy cluster|not enough started|no leader|URLs already exists', error: 'too many learner[^"]*'}

@@ -21,6 +21,7 @@ probe: {tcp: '{port}', until: maxWireVersion, numbers: little-endian, term: '(?s
   send: "{hex:3f000000 01000000 00000000 dd070000 00000000 00 2a000000 10}replSetGetStatus{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0\
     {hex:34000000 02000000 00000000 dd070000 00000000 00 1f000000 10}hello{hex:00 01000000 02}$db{hex:00 06000000}admin\0\0"}
 roles: {isWritablePrimary: leader, secondary: follower}
+step_env: MONGODB_WRITE_CONCERN PYTHON* VIRTUAL_ENV
 put: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}", "{value}"]', ok: .stored, refused: .refused, error: .error}
 get: {session: 'python3 {folder}/client.py {host}:{port}', send: '["{key}"]', value: .value, missing: .missing, refused: .refused, error: .error}
 reads: linearizable

@@ -15,7 +15,7 @@ notice: 'the roles shown are those of the stream kv, which holds the data on at 
 each: nats://{host}:{port}
 client: nats://{host}:{port2}
 election_timeout_ms: 4000
-probe: [{http: 'GET {port3}/varz', self: .server_name}, {http: 'GET {port3}/jsz?streams=1', leader: '(?|"meta_cluster"()|"name": "kv",[^{}]*"cluster": \{[^][{}]*?"leader": "([^"]+)")', voters: '"name": "kv",[^{}]*"cluster": \{[^][{}]*?"leader": "([^"]+)"(?=[^]}]*"replicas")(?![^]]*"name": "\1",\s*"current")|\G(?!\A)[^]]*?"name": "(?:Server name )?([^" ]+)[^"]*",\s*"current"'}]
+probe: [{http: 'GET {port3}/varz', self: .server_name, version: .version}, {http: 'GET {port3}/jsz?streams=1', leader: '(?|"meta_cluster"()|"name": "kv",[^{}]*"cluster": \{[^][{}]*?"leader": "([^"]+)")', voters: '"name": "kv",[^{}]*"cluster": \{[^][{}]*?"leader": "([^"]+)"(?=[^]}]*"replicas")(?![^]]*"name": "\1",\s*"current")|\G(?!\A)[^]]*?"name": "(?:Server name )?([^" ]+)[^"]*",\s*"current"'}]
 put: {tcp: '{port2}', send: "CONNECT {\"headers\":true,\"no_responders\":true}\r\nSUB r.{random} 1\r\nPUB kv.{key} r.{random} {bytes}\r\n{body}\r\n", until: '^H?MSG r\..*\n.*\n',
   body: '{value}', ok: '"seq": ?[1-9]', refused: '^NATS/1.0 503'}
 get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} {key} 1\r\nPUB $JS.API.STREAM.MSG.GET.kv r.{random} {bytes}\r\n{body}\r\n", until: '^MSG r\..*\n.*\n',

@@ -30,7 +30,7 @@ election_timeout_ms: 1000
 # Only the log shows the end of that wait, at which the leader enables its evaluation broker.
 # After a restart, Nomad reports the commit index 0 until it learns the real one, so that value counts as unknown.
 probe:
-  - {http: 'GET {port2}/v1/agent/self', term: .stats.raft.term, commit: '"commit_index":"([1-9]\d*)"'}
+  - {http: 'GET {port2}/v1/agent/self', term: .stats.raft.term, version: .member.Tags.build, commit: '"commit_index":"([1-9]\d*)"'}
   - {file: log, role: 'nomad\.raft: entering (follower|candidate) state|nomad: eval (broker) status modified: paused=false|nomad: cluster leadership (lost)'}
 roles: {broker: leader, lost: follower}
 # Variables cannot be written until the first leader has created its key.

@@ -2,9 +2,11 @@
 #   export VAULT_ADDR=$(raftctl port n1) VAULT_TOKEN=$(raftctl port n1 --format '{setup.token}'); vault kv get kv/KEY
 # Reads can be stale: the active node answers from its own state, even just after a pause in which it was deposed.
 # Variables such as VAULT_SEAL_TYPE or VAULT_RAFT_PATH would lead to another host or to the data of another Vault.
+# The program vault may be OpenBao, which prefers its own BAO_ variables.
 run: vault server -config c.hcl
 package: micromamba create -n vault -c conda-forge vault && micromamba activate vault
-ignore_env: VAULT_
+ignore_env: VAULT_ BAO_
+step_env: ''
 each: 'retry_join { leader_api_addr = "http://{host}:{port2}" }'
 join: "\n"
 files:
@@ -43,6 +45,7 @@ probe:
   - {http: 'GET {port2}/v1/sys/leader', leader: .leader_address, commit: .raft_committed_index, applied: .raft_applied_index, unhealthy: 'Vault is sealed'}
   - {http: 'GET {port2}/v1/sys/storage/raft/configuration', voters: '"node_id":"(\w+)"[^{}]*"voter":true',
     learners: '"node_id":"(\w+)"[^{}]*"voter":false'}
+  - {http: 'GET {port2}/v1/sys/seal-status', version: .version}
 all_vote: true
 put: {http: 'PUT {port2}/v1/kv/{key}', body: '{"value": "{value}"}', ok: '204', refused: '307'}
 get: {http: 'GET {port2}/v1/kv/{key}', value: .data.value, missing: '^\{"errors":\[\]\}'}

@@ -24,6 +24,7 @@
 #include "disk/power.h"
 #include "lines.h"
 #include "node/drain.h"
+#include "notes/program.h"
 #include "process/family.h"
 #include "server/wrapper.h"
 #include "service.h"
@@ -193,8 +194,12 @@ static enum raft_error run_command(const struct node_options *options, struct pa
 {
     static struct raft_recipe recipe; /* large */
     const struct raft_spec *spec = &parts->spec;
-    const struct raft_recipe_words words = {
-        .recipe = &recipe, .spec = spec, .node = parts->self, .folder = options->data};
+    const struct raft_note_command note = raft_note_command_read(parts->shm, parts->self->slot);
+    const struct raft_recipe_words words = {.recipe = &recipe,
+                                            .spec = spec,
+                                            .node = parts->self,
+                                            .folder = options->data,
+                                            .once = note.once};
     char *command = nullptr;
 
     enum raft_error error =

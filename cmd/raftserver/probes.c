@@ -54,7 +54,8 @@ static struct probe_input inputs[RAFT_RECIPE_STEPS_MAX];
 static uint64_t start_ms;
 static uint64_t noted_ms; /* when the note was last written; 0 makes it due at once */
 static struct raft_note_ports unanswered;
-static char ailment[RAFT_SHM_CAUSE_TEXT]; /* what the rule `unhealthy` finds; "" = nothing */
+static char ailment[RAFT_SHM_CAUSE_TEXT];     /* what the rule `unhealthy` finds; "" = nothing */
+static char version[RAFT_NOTE_VERSION_BYTES]; /* as published; "" = unknown */
 static raft_time led_until; /* of the last answer with a role, if the node led then; else 0 */
 static bool has_noted_setup;
 static bool has_noted_after_start; /* the note says that its steps have succeeded */
@@ -371,6 +372,7 @@ void probes_write_note(void)
     watch_leaders(&note);
     describe_trouble(note.trouble);
     memcpy(note.ailment, ailment, sizeof ailment);
+    memcpy(note.version, version, sizeof version);
 
     raft_note_probed_write(adapter.shm, adapter.slot, &note);
     (void)raft_shm_ring(adapter.shm); /* Wakes `raftctl config`, or the next note does. */
@@ -540,6 +542,18 @@ static void update_ailment(void)
                        reason != nullptr ? text : "it no longer reports that it is unhealthy");
 }
 
+/* Makes the note due if the version has changed. */
+static void update_version(void)
+{
+    const char *shown = raft_probe_read_version(reading);
+    char text[sizeof version] = "";
+    raft_text_escape((struct raft_span){shown, strlen(shown)}, text, sizeof text);
+    if (strcmp(text, version) != 0) {
+        memcpy(version, text, sizeof version);
+        noted_ms = 0;
+    }
+}
+
 /* After an early answer (probes.h), makes its probe wait for the answer to a new request of the
  * cluster probe; an open one does not count. Counts these answers, and makes that probe due. */
 static void wait_for_confirmation(uint32_t answered, bool is_early)
@@ -634,6 +648,8 @@ void probes_poll(void)
 
         raft_probe_wake(probes.asker, (uint32_t)(run->due_ms - now));
     }
+
+    update_version();
 
     /* `wait healthy` waits for this news. */
     if (!has_noted_after_start && !awaits_after_start()) {

@@ -104,6 +104,10 @@ struct raft_config voters_list_members(void);
 bool voters_are_stored(void);
 /* Whether no node is known to have joined, left or lost its vote. */
 bool voters_are_founders(void);
+/* Compares the server's list with these members. Without the rule `voters`, they count as its own.
+ */
+enum voters_match { VOTERS_UNSEEN, VOTERS_SAME, VOTERS_OTHER };
+enum voters_match voters_compare(const struct raft_config *members);
 void voters_add_to_note(struct raft_note_probed *note);
 /* Returns why the voters that the server shows give no quorum; nullptr = they do, or it shows none.
  */

@@ -23,6 +23,7 @@ struct server {
         *relay;             /* nullptr: the server runs elsewhere, or its calls cannot be watched */
     struct raft_door *door; /* nullptr: its ports admit every user */
     int ready;              /* epoll: readable when the program or a probe needs work */
+    bool has_once;          /* the program has got arguments that apply to one start only */
     bool is_removed;        /* the program has ended because it is no member */
 };
 extern struct server server;

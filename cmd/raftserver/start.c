@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "notes/program.h"
 #include "probes.h"
 #include "process/family.h"
 #include "process/sockets.h"
@@ -280,12 +281,15 @@ static enum raft_error run_program(struct parts *parts, const struct raft_recipe
 
 enum raft_error start_server(const struct node_options *options, struct parts *parts)
 {
+    adapter_prepare(options, parts, &server_kind);
+    const struct raft_note_command command = raft_note_command_read(adapter.shm, adapter.slot);
     const struct raft_recipe_words words = {.recipe = &probes.recipe,
                                             .spec = &parts->spec,
                                             .node = parts->self,
-                                            .folder = options->data};
+                                            .folder = options->data,
+                                            .once = command.once};
 
-    adapter_prepare(options, parts, &server_kind);
+    server.has_once = command.once[0] != 0;
     server.parts = parts;
     server.ready = epoll_create1(EPOLL_CLOEXEC);
     ASSERT(server.ready >= 0);

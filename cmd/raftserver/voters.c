@@ -132,6 +132,22 @@ bool voters_are_founders(void)
     return spec->nodes_count == spec->founders_count;
 }
 
+enum voters_match voters_compare(const struct raft_config *members)
+{
+    const struct raft_probe_source *source = find_voters_probe();
+    if (source == nullptr) {
+        return VOTERS_SAME;
+    }
+
+    if (source->voters.count == 0 || source->voters.may_be_nodes) {
+        return VOTERS_UNSEEN;
+    }
+
+    bool is_same =
+        !has_outside_voters(source) && raft_config_equals(&source->voters.members, members);
+    return is_same ? VOTERS_SAME : VOTERS_OTHER;
+}
+
 void voters_add_to_note(struct raft_note_probed *note)
 {
     const struct raft_probe_source *source = find_voters_probe();

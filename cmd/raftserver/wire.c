@@ -65,7 +65,15 @@ static struct {
     uint32_t unknown;    /* the fields that messages did not show (raft/known.h), or 0 */
     struct raft_node_status probed; /* as the probes showed it at `probed_ms` */
     uint64_t probed_ms;             /* 0 = it is outdated */
+    bool knows_voters;              /* etcd has listed the nodes as its voters */
 } wire;
+
+/* The first verdict that has counted a majority before that. etcd lists its voters only after an
+ * election, and a node that raftctl runs may be none of them. */
+static struct {
+    struct raft_program_verdict verdict;
+    char text[RAFT_SHM_DETAIL]; /* "" = there is none */
+} deferred;
 
 /* Returns the path of a file that stops the rules of all nodes, also after a restart. */
 static const char *marker_path(void)
@@ -147,14 +155,42 @@ static bool check_rules_apply(void)
     return probes.has_wire_facts;
 }
 
+static bool counts_majority(enum raft_program_rule rule)
+{
+    return rule == RAFT_PROGRAM_RULE_MAJORITY || rule == RAFT_PROGRAM_RULE_COMMIT_MAJORITY ||
+           rule == RAFT_PROGRAM_RULE_COMMIT_TERM;
+}
+
 static void tell_broken(void *context, const struct raft_program_verdict *verdict, const char *text)
 {
+    if (counts_majority(verdict->rule) && !wire.knows_voters) {
+        if (deferred.text[0] == 0) {
+            deferred.verdict = *verdict;
+            raft_text_format(deferred.text, sizeof deferred.text, "%s", text);
+        }
+        return;
+    }
+
     if (check_rules_apply()) {
         adapter_tell_broken(context, verdict, text);
     }
 
     if (verdict->rule == RAFT_PROGRAM_RULE_TERM_KEPT) { /* The facts cannot lower their term. */
         stop_rules("a node has forgotten its term");
+    }
+}
+
+static void confirm_voters(void)
+{
+    enum voters_match match = voters_compare(&adapter.common.options.config);
+    if (match == VOTERS_OTHER) {
+        stop_rules("its voters differ from the nodes");
+    } else if (match == VOTERS_SAME) {
+        wire.knows_voters = true;
+    }
+
+    if (wire.knows_voters && deferred.text[0] != 0) {
+        tell_broken(nullptr, &deferred.verdict, deferred.text);
     }
 }
 
@@ -432,6 +468,10 @@ void wire_start(void)
         stop_rules("the folder of a node was changed");
     }
 
+    if (server.has_once) {
+        stop_rules("a node was started with arguments that may rewrite its log");
+    }
+
     if (check_rules_apply()) {
         const struct raft_program_promise promised = adapter_read_promise();
         raft_facts_restart(adapter.common.facts, &promised, adapter.common.now);
@@ -441,6 +481,10 @@ void wire_start(void)
 
 void wire_stop(void)
 {
+    if (deferred.text[0] != 0 && !wire.knows_voters) {
+        stop_rules("a majority was in doubt, and its voters were never listed");
+    }
+
     wire.is_running = false;
 }
 
@@ -529,6 +573,10 @@ void wire_poll(void)
     if (now >= wire.looked_ms + LOOK_MS || adapter_is_frozen()) {
         wire.looked_ms = now;
         (void)check_rules_apply();
+    }
+
+    if (!wire.knows_voters) {
+        confirm_voters();
     }
 
     bool is_read =

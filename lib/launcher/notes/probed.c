@@ -34,6 +34,8 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_probed, listed_ms, "listed_ms"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, has_outside_voters, "outside_voters"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, is_removal_final, "removal_is_final"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, is_survivor, "survivor"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_probed, version, "version"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_probed, led, "led")},
     {RAFT_NOTE_KEY(raft_note_probed, from_ms, "from_ms")},
     {RAFT_NOTE_KEY(raft_note_probed, until_ms, "until_ms")},

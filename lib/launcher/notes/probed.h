@@ -14,6 +14,7 @@ enum {
     RAFT_NOTE_PROBES_MAX = 6,
     RAFT_NOTE_RULES_MAX = 14,
     RAFT_NOTE_PORTS_MAX = 16,
+    RAFT_NOTE_VERSION_BYTES = 48,
     RAFT_NOTE_VALUE_BYTES = 400 /* JSON turns a byte that is not UTF-8 into three. */
 };
 
@@ -49,6 +50,7 @@ struct raft_note_probed {
     char other_leader[RAFT_NOTE_VALUE_BYTES]; /* a leader's name that fits no node */
     char cause[RAFT_SHM_CAUSE_TEXT];          /* why the node does not work */
     char trouble[RAFT_SHM_CAUSE_TEXT];        /* why a probe gives no role */
+    char version[RAFT_NOTE_VERSION_BYTES];    /* of the server, as printable text */
     char ailment[RAFT_SHM_CAUSE_TEXT];        /* why the server calls itself unhealthy */
 
     /* The cluster time of its last answer, if it led then and the next one is overdue; else 0. */
@@ -84,6 +86,7 @@ struct raft_note_probed {
     uint64_t listed_ms;        /* raft_clock_ms() when the request for it began */
     bool has_outside_voters;   /* it has voters that match no node */
     bool is_removal_final;     /* the recipe has the field `removed` */
+    bool is_survivor; /* it has founded the cluster anew with this list (cmd/raftserver/split.c) */
 
     /* The last period in which a connected node led (cmd/raftserver/watch.c). */
     raft_term led;

@@ -12,6 +12,7 @@ static const struct raft_note_key clock_keys[] = {
 static const struct raft_note_key command_keys[] = {
     {RAFT_NOTE_KEY(raft_note_command, program, "program")},
     {RAFT_NOTE_KEY(raft_note_command, arguments, "arguments")},
+    {RAFT_NOTE_KEY(raft_note_command, once, "once"), .is_optional = true},
     {.name = nullptr}};
 
 static const struct raft_note_key campaign_keys[] = {{"term", .type = RAFT_NOTE_64},

@@ -24,6 +24,7 @@ struct raft_note_clock raft_note_clock_read(const struct raft_shm *shm, uint32_t
 struct raft_note_command {
     char program[PATH_MAX]; /* without symbolic links; "" = unknown */
     char arguments[1024];   /* the node's own */
+    char once[512];         /* those of them that apply to this start only */
 };
 void raft_note_command_write(const struct raft_shm *shm, uint32_t slot,
                              const struct raft_note_command *note);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Composes the command line of a node, finds its program, and guards the fixed flags. */
+/* Composes the command line of a node, finds its program, and guards the recipe's flags. */
 #include "spec/command.h"
 
 #include <errno.h>
@@ -167,25 +167,37 @@ const char *raft_command_find_problem(const struct raft_spec *spec,
 
 /* -- fixed flags --------------------------------------------------------------------------------*/
 
-/* Returns the last value of a flag: "" if it has none, and nullptr if the command lacks the flag.
- * As in Go's flag package, the number of dashes does not matter. */
-static const char *find_value(const struct raft_words *command, const char *flag)
+/* As in Go's flag package, the number of dashes does not matter. */
+static bool is_flag(const char *word, const char *flag)
 {
     const char *name = flag + strspn(flag, "-");
+    const char *given = word + strspn(word, "-");
+    size_t bytes = strcspn(given, "=");
+    return given > word && bytes == strlen(name) && strncmp(given, name, bytes) == 0;
+}
+
+/* Returns whether the word after the flag at this index is its value. */
+static bool has_separate_value(const struct raft_words *command, size_t index)
+{
+    return strchr(command->words[index], '=') == nullptr && index + 1 < command->count &&
+           command->words[index + 1][0] != '-';
+}
+
+/* Returns the last value of a flag: "" if it has none, and nullptr if the command lacks the flag.
+ */
+static const char *find_value(const struct raft_words *command, const char *flag)
+{
     const char *value = nullptr;
     for (size_t i = 1; i < command->count; i++) {
-        const char *word = command->words[i];
-        size_t dashes = strspn(word, "-");
-        if (dashes == 0 || !raft_text_starts_with(word + dashes, name)) {
+        if (!is_flag(command->words[i], flag)) {
             continue;
         }
 
-        const char *end = word + dashes + strlen(name);
-        if (*end == '=') {
-            value = end + 1;
-        } else if (*end == 0) {
-            bool has_value = i + 1 < command->count && command->words[i + 1][0] != '-';
-            value = has_value ? command->words[i + 1] : "";
+        const char *equals = strchr(command->words[i], '=');
+        if (equals != nullptr) {
+            value = equals + 1;
+        } else {
+            value = has_separate_value(command, i) ? command->words[i + 1] : "";
         }
     }
     return value;
@@ -284,6 +296,85 @@ enum raft_error raft_command_check_change(const struct raft_spec *former,
                                   "the recipe marks %s as fixed, because the data of n%u depends "
                                   "on it; keep that argument as it is",
                                   flag.name, node->id);
+        }
+    }
+    return RAFT_OK;
+}
+
+/* -- flags for one start ------------------------------------------------------------------------*/
+
+static void read_once_flags(const struct raft_spec *spec, char flags[RAFT_RECIPE_RULE_BYTES])
+{
+    /* Each reader of cluster.json gets here, and most recipes need not be parsed. */
+    flags[0] = 0;
+    if (strstr(spec->recipe, "\"once\"") == nullptr) {
+        return;
+    }
+
+    char why[WHY_BYTES];
+    struct raft_recipe *recipe = raft_malloc(sizeof *recipe);
+    if (raft_recipe_read(spec, "recipe", recipe, why, sizeof why) == RAFT_OK) {
+        memcpy(flags, recipe->once, sizeof recipe->once);
+    }
+    free(recipe);
+}
+
+static bool is_any_flag(const char *word, const struct raft_words *flags)
+{
+    for (size_t i = 0; i < flags->count; i++) {
+        if (is_flag(word, flags->words[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SPEC_OWN_BYTES],
+                            char once[RAFT_SPEC_OWN_BYTES])
+{
+    static const struct raft_words_rules rules = {.is_folded = true};
+    char list[RAFT_RECIPE_RULE_BYTES];
+    char why[WHY_BYTES];
+    struct raft_words flags;
+    struct raft_words words;
+    read_once_flags(spec, list);
+
+    /* A line that cannot be split is refused when it is run. */
+    (void)raft_words_split(list, &rules, &flags, why, sizeof why);
+    (void)raft_words_split(arguments, &(struct raft_words_rules){0}, &words, why, sizeof why);
+
+    char lasting[RAFT_SPEC_OWN_BYTES] = "";
+    bool is_value = false; /* of a flag for one start */
+    once[0] = 0;
+    for (size_t i = 0; i < words.count; i++) {
+        bool is_once = is_any_flag(words.words[i], &flags);
+        (void)raft_spec_program_append(is_once || is_value ? once : lasting, RAFT_SPEC_OWN_BYTES,
+                                       words.words[i]); /* The whole line has fitted. */
+        is_value = is_once && has_separate_value(&words, i);
+    }
+
+    if (once[0] != 0) {
+        memcpy(arguments, lasting, sizeof lasting);
+    }
+
+    raft_words_finish(&flags);
+    raft_words_finish(&words);
+}
+
+enum raft_error raft_command_check_once(const struct raft_spec *spec, char *message,
+                                        size_t message_bytes)
+{
+    char flags[RAFT_RECIPE_RULE_BYTES];
+    read_once_flags(spec, flags);
+
+    for (uint32_t i = 0; flags[0] != 0 && i < spec->nodes_count; i++) {
+        const struct raft_command_line command = raft_command_of(spec, &spec->nodes[i]);
+        struct raft_fixed_flag flag = find_flag(flags, command.line, "", is_change);
+        if (flag.name[0] != 0) {
+            return raft_text_fail(message, message_bytes, RAFT_INVALID,
+                                  "%s applies to one start only, so n%u cannot keep it; omit it, "
+                                  "and run: raftctl restart n%u -- %s",
+                                  flag.name, spec->nodes[i].id, spec->nodes[i].id, flag.name);
         }
     }
     return RAFT_OK;

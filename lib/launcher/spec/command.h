@@ -5,6 +5,8 @@
  *
  * A recipe's `fixed` lists the flags on which a server's stored data depends, such as its data
  * directory. No change of a command line may give one of them another value.
+ *
+ * Its `once` lists the flags that apply to one start only. No stored command line has one.
  */
 #ifndef RAFT_SPEC_COMMAND_H
 #define RAFT_SPEC_COMMAND_H
@@ -66,5 +68,13 @@ struct raft_fixed_flag raft_command_find_conflict(const char *fixed, const char 
 enum raft_error raft_command_check_change(const struct raft_spec *former,
                                           const struct raft_spec *wanted, char *message,
                                           size_t message_bytes);
+
+/* Moves the flags of the recipe's `once`, with their values, from a line of arguments to `once`. */
+void raft_command_take_once(const struct raft_spec *spec, char arguments[RAFT_SPEC_OWN_BYTES],
+                            char once[RAFT_SPEC_OWN_BYTES]);
+
+/* Refuses a cluster in which any node's command has such a flag. */
+enum raft_error raft_command_check_once(const struct raft_spec *spec, char *message,
+                                        size_t message_bytes);
 
 #endif

@@ -362,7 +362,9 @@ static const struct raft_fields_row rows[] = {
     RAFT_RECIPE_MEMBER_STEPS(X)
 #undef X
         {"auto_join", RAFT_FIELD_BOOL, RECIPE(auto_join),
-         .about = "Set to true if a new server joins by itself, without an add step."},
+         .about = "Set to true if a new server joins by itself, before any add step."},
+    {"forwards_changes", RAFT_FIELD_BOOL, RECIPE(forwards_changes),
+     .about = "Set to true if a follower passes a change of the members on to the leader."},
     {"add_args", TEXT((raft_recipe, add_args)), .wanted = "a string of 1 to 1023 bytes" QUOTES,
      .about = "Further arguments for the nodes that member add creates."},
     {"removed", TEXT((raft_recipe, removed)), .wanted = "a regular expression of 1 to 255 bytes",
@@ -384,12 +386,20 @@ static const struct raft_fields_row rows[] = {
      .about = "Environment variables for the server."},
     {"fixed", TEXT((raft_recipe, fixed)), .wanted = "flags, such as '--name --data-dir'",
      .about = "The server's flags that no command may change, separated by spaces."},
+    {"once", TEXT((raft_recipe, once)), .wanted = "flags, such as --force-new-cluster",
+     .about = "The server's flags that apply to one start only, separated by spaces."},
+    {"discard", RAFT_FIELD_TEXT, .is_fine = is_inside_folder, RECIPE(discard),
+     .wanted = "a file name of at most 255 bytes that does not contain .. or start with /",
+     .about = "A file in the node's directory that is deleted before each start."},
     {"backup", .take = take_tool, .shape = &backup_shape,
      .about = "The step that saves a node's data in {file}."},
     {"restore", .take = take_tool, .shape = &restore_shape,
      .about = "The step that replaces the data with that in {file}."},
     {"ignore_env", TEXT((raft_recipe, ignore_env)), .wanted = "name prefixes, such as VAULT_",
      .about = "Environment variables with these prefixes are not passed to the server."},
+    {"step_env", RAFT_FIELD_TEXT, .is_fine = is_any_text, RECIPE(step_env),
+     .wanted = "names of variables, such as CONSUL_HTTP_TOKEN",
+     .about = "The only environment variables, besides the basic ones, that steps get."},
     {"headers", .take = take_headers, .shape = &raft_recipe_pairs_shape,
      .about = "The headers of every http and grpc step."},
     {"tls", .take = take_tls, .shape = &tls_shape,
@@ -442,6 +452,7 @@ enum raft_error raft_recipe_read(const struct raft_spec *spec, const char *file,
         recipe->owner_only = !spec->is_embedded && recipe->package[0] != '\0';
     }
 
+    recipe->has_step_env = error == RAFT_OK && raft_tree_find(root, "step_env") != nullptr;
     recipe->is_etcd = recipe->wire == RAFT_RECIPE_ETCD;
     recipe->taps_traffic =
         recipe->wire == RAFT_RECIPE_AUTO && raft_spec_runs_program(spec) && !spec->is_embedded;

@@ -62,6 +62,7 @@ enum { RAFT_RECIPE_LIST_MS = 60000 }; /* The list step may take so long. */
     X(CLUSTER, "cluster", "finds a value that only the nodes of this cluster share.")              \
     X(NEW_GROUP, "new_group", "matches the line with which the server creates its Raft group.")    \
     X(UNHEALTHY, "unhealthy", "finds the reason why the server calls itself unhealthy.")           \
+    X(VERSION, "version", "finds the version of the server's program.")                            \
     X(SELF, "self", "finds the node's own name, in the form that leader has.")
 #define RAFT_RECIPE_CLIENT_RULES(X)                                                                \
     X(OK, "ok", "matches if the request succeeded.")                                               \
@@ -192,12 +193,17 @@ struct raft_recipe {
     bool is_linearizable; /* reads: linearizable */
     bool is_hexadecimal;  /* radix: 16 */
     bool all_vote;
-    bool auto_join; /* a new server becomes a member without an add step */
+    bool auto_join;        /* a new server joins by itself, before any add step */
+    bool forwards_changes; /* a follower passes a step for members on to the leader */
     bool sync_at_up;
     bool owner_only;
     uint32_t max_nodes;  /* 0 = the server has no limit of its own */
     char ignore_env[64]; /* prefixes of the variables that the server does not get, with blanks */
-    char fixed[RAFT_RECIPE_TEXT_BYTES]; /* flags that must not change, with blanks */
+    char fixed[RAFT_RECIPE_TEXT_BYTES];    /* flags that must not change, with blanks */
+    char once[RAFT_RECIPE_RULE_BYTES];     /* flags that apply to one start only, with blanks */
+    char discard[RAFT_RECIPE_RULE_BYTES];  /* a file that is deleted before each start */
+    char step_env[RAFT_RECIPE_TEXT_BYTES]; /* patterns of variables, with blanks */
+    bool has_step_env;                     /* the programs of steps get only those variables */
     struct raft_recipe_tool backup, restore;
     uint32_t probes_count;
     struct raft_recipe_step probes[RAFT_RECIPE_STEPS_MAX];
@@ -322,6 +328,7 @@ struct raft_recipe_words {
     const char *to_self; /* its `self`; "" = unknown, nullptr = the step is only checked */
     struct raft_span key, value, old; /* of a client; old is what cas expects */
     const char *file;                 /* of `backup` and `restore`; nullptr = {file} is text */
+    const char *once;                 /* further arguments for this start; nullptr or "" = none */
     uint64_t request_number;          /* counts the requests, for {request_number} */
     /* These two are for a simulation, which has no shared folder and must repeat. */
     char (
@@ -350,7 +357,9 @@ raft_time raft_recipe_node_timeout(const struct raft_recipe_words *words);
 void raft_recipe_set_variables(const struct raft_recipe_words *words);
 /* Returns whether a server does not get this NAME=VALUE of the user's environment. */
 bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *variable);
-/* Returns whether that is because it may belong to the user's own etcd. */
+/* Returns whether the program of a step gets this NAME=VALUE. */
+bool raft_recipe_passes_to_step(const struct raft_recipe *recipe, const char *variable);
+/* Returns whether a variable is dropped because it may belong to the user's own etcd. */
 bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *variable);
 
 /* Replaces the words of a node in a text. The caller frees the result. */

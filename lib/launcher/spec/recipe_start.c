@@ -38,6 +38,12 @@ static bool write_file(const struct raft_recipe_words *words, uint32_t i, char p
     return is_written;
 }
 
+static bool discard_file(const struct raft_recipe_words *words, char path[PATH_MAX])
+{
+    raft_text_format(path, PATH_MAX, "%s/%s", words->folder, words->recipe->discard);
+    return unlink(path) == 0 || errno == ENOENT;
+}
+
 static bool uses_word(const struct raft_recipe_words *words, const char *word)
 {
     return strstr(raft_command_of(words->spec, words->node).line, word) != nullptr ||
@@ -84,6 +90,10 @@ enum raft_error raft_recipe_prepare(const struct raft_recipe_words *words, char 
     }
     if (!is_fine) {
         return raft_paths_fail("make", path, message, message_bytes);
+    }
+
+    if (words->recipe->discard[0] != 0 && !discard_file(words, path)) {
+        return raft_paths_fail("remove", path, message, message_bytes);
     }
 
     /* The links come last, so that no file of the recipe is written through one. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
-/* Decides which variables of the environment a server gets. */
+/* Decides which variables of the environment a server and its steps get. */
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,13 +16,10 @@ bool raft_recipe_is_of_other_etcd(const struct raft_recipe *recipe, const char *
     static const struct {
         const char *start;
         bool is_path;
-    } settings[] = {{"ETCD_DATA_DIR=", true},
-                    {"ETCD_WAL_DIR=", true},
-                    {"ETCD_CONFIG_FILE=", true},
-                    {"ETCD_LOG_OUTPUTS=", true},
-                    {"ETCD_DISCOVERY=", false},
-                    {"ETCD_DISCOVERY_SRV=", false},
-                    {"ETCD_DISCOVERY_ENDPOINTS=", false},
+    } settings[] = {{"ETCD_DATA_DIR=", true},           {"ETCD_WAL_DIR=", true},
+                    {"ETCD_CONFIG_FILE=", true},        {"ETCD_LOG_OUTPUTS=", true},
+                    {"ETCD_FORCE_NEW_CLUSTER=", false}, {"ETCD_DISCOVERY=", false},
+                    {"ETCD_DISCOVERY_SRV=", false},     {"ETCD_DISCOVERY_ENDPOINTS=", false},
                     {"ETCD_DISCOVERY_TOKEN=", false}};
 
     for (size_t i = 0; recipe->is_etcd && i < sizeof settings / sizeof settings[0]; i++) {
@@ -50,6 +48,38 @@ bool raft_recipe_drops_variable(const struct raft_recipe *recipe, const char *va
     }
 
     return raft_recipe_is_of_other_etcd(recipe, variable);
+}
+
+static bool is_listed(const char *patterns, const char *variable)
+{
+    char name[RAFT_RECIPE_RULE_BYTES];
+    raft_text_format(name, sizeof name, "%.*s", (int)strcspn(variable, "="), variable);
+
+    for (const char *at = patterns; *at != 0; at += strspn(at, " \n")) {
+        char pattern[RAFT_RECIPE_RULE_BYTES];
+        size_t bytes = strcspn(at, " \n");
+        raft_text_format(pattern, sizeof pattern, "%.*s", (int)bytes, at);
+        if (fnmatch(pattern, name, 0) == 0) {
+            return true;
+        }
+        at += bytes;
+    }
+    return false;
+}
+
+/* A client and its forks read many variables that name another server, and each release may add
+ * one. So `step_env` lists what passes, and not what is dropped. */
+bool raft_recipe_passes_to_step(const struct raft_recipe *recipe, const char *variable)
+{
+    /* These find a program and its libraries, also behind a version manager, and name no server. */
+    static const char basic[] = "PATH HOME USER LOGNAME LANG LC_* TZ TMPDIR LD_LIBRARY_PATH "
+                                "CONDA_PREFIX ASDF_* MISE_* PYENV_*";
+    if (raft_recipe_drops_variable(recipe, variable)) {
+        return false;
+    }
+
+    return !recipe->has_step_env || is_listed(basic, variable) ||
+           is_listed(recipe->step_env, variable);
 }
 
 /* Returns whether a command has a flag of Go's flag package, with one or two dashes. */

@@ -480,7 +480,12 @@ bool raft_recipe_command(const struct raft_recipe_words *words, struct raft_word
 {
     *command = (struct raft_words){.count = 0};
     struct expansion expansion = {.words = words};
-    const struct raft_command_line own = raft_command_of(words->spec, words->node);
+    struct raft_spec_node node = *words->node;
+    if (words->once != nullptr && words->once[0] != 0) {
+        raft_text_join(node.arguments, sizeof node.arguments, " ", "%s", words->once);
+    }
+
+    const struct raft_command_line own = raft_command_of(words->spec, &node);
     if (!expand_command(&expansion, own.line, command, message, message_bytes)) {
         return false;
     }

@@ -405,25 +405,6 @@ static enum raft_error give_ports_like_first(struct raft_spec *spec, char *messa
     return error;
 }
 
-/* After a finished upgrade, the cluster's own program may be too old to join. */
-static void inherit_program(const struct raft_spec *spec, struct raft_spec_node *node)
-{
-    const char *shared = nullptr;
-    for (uint32_t i = 0; i < spec->nodes_count; i++) {
-        const struct raft_spec_node *other = &spec->nodes[i];
-        if (other->member == RAFT_SPEC_GONE) {
-            continue;
-        }
-
-        if (shared != nullptr && strcmp(shared, other->program) != 0) {
-            return;
-        }
-        shared = other->program;
-    }
-
-    snprintf(node->program, sizeof node->program, "%s", shared != nullptr ? shared : "");
-}
-
 enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
                               struct raft_spec_sockets *sockets, char *message,
                               size_t message_bytes)
@@ -437,7 +418,6 @@ enum raft_error raft_spec_add(struct raft_spec *spec, raft_id *id,
 
     raft_spec_node_init(&node, spec->next_id, raft_spec_free_slot(spec));
     node.member = RAFT_SPEC_NEW;
-    inherit_program(spec, &node);
     if (choose_ports(spec, &node, true, sockets, message, message_bytes) != RAFT_OK) {
         snprintf(message, message_bytes, "no free port on 127.0.0.1 was found");
         return RAFT_LIMIT;

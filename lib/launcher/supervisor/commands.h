@@ -15,7 +15,15 @@ struct raft_json *raft_commands_change(struct raft_supervisor *supervisor,
                                        const struct raft_client_request *request,
                                        const struct raft_json *json);
 
-/* Writes the event of a node that has got a process, and notes which file it runs. */
+/* For a new member: sets the program and the arguments of `node`, from the request's "program" and
+ * "replaces". Returns nullptr or an error. */
+struct raft_json *raft_commands_inherit(const struct raft_supervisor *supervisor,
+                                        const struct raft_json *json, struct raft_spec_node *node);
+
+/* Notes what a node's next process runs. That process reads its arguments for one start there. */
+void raft_commands_note_start(struct raft_supervisor *supervisor, struct raft_child *child);
+
+/* Writes the event of a node that has got a process. */
 void raft_commands_report_start(struct raft_supervisor *supervisor, const struct raft_child *child);
 
 #endif

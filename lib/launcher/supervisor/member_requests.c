@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "control/control.h"
+#include "supervisor/commands.h"
 #include "supervisor/members.h"
 #include "supervisor/requests.h"
 
@@ -19,9 +20,16 @@ static struct raft_json *begin_add(struct raft_supervisor *supervisor,
                                    struct raft_client_request *request,
                                    const struct raft_json *json)
 {
+    struct raft_spec_node model = {.id = 0};
+    struct raft_json *error = raft_commands_inherit(supervisor, json, &model);
+    if (error != nullptr) {
+        return error;
+    }
+
     char message[PATH_MAX + 64];
     request->seq = raft_supervisor_report_command(supervisor, json);
-    if (raft_members_add(supervisor, &request->ids[0], message, sizeof message) != RAFT_OK) {
+    if (raft_members_add(supervisor, &model, &request->ids[0], message, sizeof message) !=
+        RAFT_OK) {
         return raft_control_error(EXIT_FALSE, "%s", message);
     }
 

@@ -102,12 +102,13 @@ static raft_id find_unused_id(const struct raft_supervisor *supervisor)
     }
 }
 
-/* Adds a node to cluster.json and starts it. With connected nullptr it is a raftnode, and *id gets
- * its id. Otherwise it is a watcher of that server, and the caller has set *id. */
+/* Adds a node to cluster.json and starts it. If the caller has set *id, it is a watcher of the
+ * model's server. Otherwise it runs the model's command, and *id gets its id. */
 static enum raft_error add_node(struct raft_supervisor *supervisor,
-                                const struct raft_spec_server *connected, raft_id *id,
-                                char *message, size_t message_bytes)
+                                const struct raft_spec_node *model, raft_id *id, char *message,
+                                size_t message_bytes)
 {
+    bool is_watcher = *id != 0;
     struct raft_spec spec = supervisor->spec;
     struct raft_spec_sockets sockets = {.count = 0};
 
@@ -126,15 +127,18 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
 
     /* raft_spec_add() gives out next_id. For a connected member it is set to that member's id,
      * which may be lower, so it is raised again afterwards. */
-    spec.next_id = connected != nullptr ? *id : find_unused_id(supervisor);
+    spec.next_id = is_watcher ? *id : find_unused_id(supervisor);
     enum raft_error error = raft_spec_add(&spec, id, &sockets, message, message_bytes);
     spec.next_id = MAX(spec.next_id, supervisor->spec.next_id);
 
-    if (error == RAFT_OK && connected != nullptr) {
-        spec.nodes[spec.nodes_count - 1].server = *connected;
+    struct raft_spec_node *node = &spec.nodes[spec.nodes_count - 1];
+    if (error == RAFT_OK && is_watcher) {
+        node->server = model->server;
         /* Ids must ascend, and a member on another host may have any. */
         qsort(spec.nodes, spec.nodes_count, sizeof spec.nodes[0], compare_ids);
     } else if (error == RAFT_OK) {
+        memcpy(node->program, model->program, sizeof node->program);
+        memcpy(node->arguments, model->arguments, sizeof node->arguments);
         error = raft_child_mark_new(supervisor, *id, message, message_bytes);
     }
 
@@ -170,10 +174,12 @@ static enum raft_error add_node(struct raft_supervisor *supervisor,
     return RAFT_OK;
 }
 
-enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
+enum raft_error raft_members_add(struct raft_supervisor *supervisor,
+                                 const struct raft_spec_node *model, raft_id *id, char *message,
                                  size_t message_bytes)
 {
-    return add_node(supervisor, nullptr, id, message, message_bytes);
+    *id = 0;
+    return add_node(supervisor, model, id, message, message_bytes);
 }
 
 /* Makes sure that the member http->id has a watcher. If it has none, starts one; a failure is
@@ -189,8 +195,9 @@ static void watch_host(struct raft_supervisor *supervisor, const struct raft_end
     char message[256];
     snprintf(server.host, sizeof server.host, "%s", http->host);
 
-    bool has_failed = node == nullptr && add_node(supervisor, &server, &(raft_id){http->id},
-                                                  message, sizeof message) != RAFT_OK;
+    bool has_failed =
+        node == nullptr && add_node(supervisor, &(struct raft_spec_node){.server = server},
+                                    &(raft_id){http->id}, message, sizeof message) != RAFT_OK;
     if (has_failed && is_config_new) {
         const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER};
         raft_supervisor_report(supervisor, &event, "cannot watch n%u: %s", http->id, message);

@@ -12,8 +12,10 @@
 
 #include "supervisor/supervisor_state.h"
 
-/* Makes a node with the next id, and starts it unless it awaits admission. It is no member yet. */
-enum raft_error raft_members_add(struct raft_supervisor *supervisor, raft_id *id, char *message,
+/* Makes a node with the next id, and starts it unless it awaits admission. It is no member yet. It
+ * gets the program and the arguments of `model`. */
+enum raft_error raft_members_add(struct raft_supervisor *supervisor,
+                                 const struct raft_spec_node *model, raft_id *id, char *message,
                                  size_t message_bytes);
 
 /* Marks a node as GONE: raft_members_poll() stops it and frees its slot. */

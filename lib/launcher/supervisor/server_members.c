@@ -16,6 +16,7 @@ struct testimony {
     uint32_t voters;         /* of cluster.json */
     uint32_t running_voters; /* those with a process */
     bool is_removal_final;
+    struct raft_config survivors; /* the list of a survivor; count 0 = there is none */
     uint32_t count;
     struct member_witness witnesses[RAFT_NODES_MAX];
 };
@@ -35,6 +36,10 @@ static void hear_voter(const struct raft_supervisor *supervisor, const struct ra
         note.process != raft_note_probed_process(child->incarnation) || note.listed.count == 0 ||
         !raft_child_read(supervisor, child, &record)) {
         return;
+    }
+
+    if (note.is_survivor) {
+        testimony->survivors = note.listed;
     }
 
     testimony->is_removal_final = note.is_removal_final;
@@ -81,6 +86,12 @@ static bool has_ended_as_removed(const struct raft_supervisor *supervisor,
            record.exit_reason == RAFT_SHM_EXIT_REMOVED;
 }
 
+static bool is_left_behind(const struct testimony *testimony, const struct raft_child *child)
+{
+    return testimony->survivors.count > 0 &&
+           raft_config_flags(&testimony->survivors, child->id) == 0 && child->process.pidfd < 0;
+}
+
 static bool is_awaited_as_learner(const struct raft_supervisor *supervisor, raft_id id)
 {
     for (uint32_t i = 0; i < RAFT_CONTROL_CLIENTS_MAX; i++) {
@@ -99,6 +110,10 @@ static enum raft_spec_member judge_node(const struct raft_supervisor *supervisor
 {
     enum raft_spec_member stored = raft_members_find(supervisor, child->id);
     if (stored == RAFT_SPEC_GONE || has_ended_as_removed(supervisor, testimony, child)) {
+        return RAFT_SPEC_GONE;
+    }
+
+    if (stored != RAFT_SPEC_NEW && is_left_behind(testimony, child)) {
         return RAFT_SPEC_GONE;
     }
 

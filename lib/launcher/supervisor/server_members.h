@@ -5,6 +5,8 @@
  * Such a list has no log index, may be old, and may come from a node that has formed a cluster of
  * its own. So no single list removes a node. Only a server whose recipe has the field `removed`
  * loses nodes in this way at all: any other may let a node join again.
+ *
+ * The exception is the list of a "survivor", which the user has started as a new cluster.
  */
 #ifndef RAFT_SUPERVISOR_SERVER_MEMBERS_H
 #define RAFT_SUPERVISOR_SERVER_MEMBERS_H

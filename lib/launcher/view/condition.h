@@ -5,6 +5,7 @@
  *   leader  leader=n3  leader!=n3  no-leader  new-leader  quorum  term>=7  commit>=N  commit+N
  *   converged  stable  healthy  healed  up|down|paused|frozen NODE  frozen  break  break=b1
  *   state NODE=follower  substate NODE=NAME  last NODE>=N  event REGEX  outage<2s  failovers=0
+ *   version=3.5.30
  *
  * They are joined by & | not (also as separate words); several arguments are joined by &. NODE is
  * any target; all its nodes must meet the condition. commit+N counts from the commit index at the

@@ -221,6 +221,20 @@ static void print_target(const struct raft_condition_term *term, const struct ra
     }
 }
 
+static void print_versions(const struct raft_condition_term *term, const struct raft_view *view,
+                           FILE *file)
+{
+    char text[RAFT_FIELD_TEXT_BYTES];
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        fprintf(file, "%s%s", i == 0 ? "" : ", ",
+                raft_fields_format("{id} {version}", view, &view->nodes[i], text));
+    }
+
+    if (term->is_unknown) {
+        fputs("; only a running server whose probe has a version rule shows one", file);
+    }
+}
+
 static void print_faults(const struct raft_view *view, FILE *file)
 {
     uint32_t count = 0;
@@ -448,6 +462,9 @@ void raft_condition_print_value(const struct raft_condition *condition,
         break;
     case RAFT_CONDITION_HEALTHY:
         print_health(view, file);
+        break;
+    case RAFT_CONDITION_VERSION:
+        print_versions(term, view, file);
         break;
     case RAFT_CONDITION_HEALED:
         print_faults(view, file);

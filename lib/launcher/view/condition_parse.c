@@ -26,6 +26,7 @@ enum follows {
     NODE_VALUE,
     NODE_NUMBER,
     BREAKPOINT,
+    TEXT,
     REGEX
 };
 
@@ -350,8 +351,9 @@ static bool is_node_next(const struct parser *parser)
 
     complete_comparison(&ahead, word, sizeof word);
 
-    /* Without a comparison, these two are names that a node may have. */
-    if (strcmp(word, "outage") == 0 || strcmp(word, "failovers") == 0) {
+    /* Without a comparison, these are names that a node may have. */
+    if (strcmp(word, "outage") == 0 || strcmp(word, "failovers") == 0 ||
+        strcmp(word, "version") == 0) {
         return true;
     }
 
@@ -443,6 +445,9 @@ static bool parse_term(struct parser *parser, struct raft_condition_term *term)
         return parse_leader(parser, term, rest);
     case NOTHING:
         return *rest == 0 || refuse(parser, "this condition takes no value:", term->text);
+    case TEXT:
+        return (rest[0] == '=' && rest[1] != 0 && rest[1] != '=') ||
+               refuse(parser, "expected a value such as version=3.5.30 in", term->text);
     case BREAKPOINT:
         return parse_break(parser, term, rest);
     case NODE_OR_NOTHING:

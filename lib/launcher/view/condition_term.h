@@ -48,6 +48,7 @@ enum {
     X(EVENT, "event", REGEX)                                                                       \
     X(OUTAGE, "outage", DURATION_COMPARISON)                                                       \
     X(FAILOVERS, "failovers", COMPARISON)                                                          \
+    X(VERSION, "version", TEXT)                                                                    \
     X(EXTENSION, " ", NOTHING) /* no word has this name */
 
 enum raft_condition_kind {
@@ -120,6 +121,12 @@ static inline bool raft_condition_can_infer(uint64_t substate)
            substate == RAFT_SUBSTATE_SYNCED || substate == RAFT_SUBSTATE_OUT_OF_SYNC ||
            substate == RAFT_SUBSTATE_PRE_VOTE || substate == RAFT_SUBSTATE_VOTING ||
            substate == RAFT_SUBSTATE_SENT_HEARTBEAT;
+}
+
+/* Returns the value of `version=3.5.30`. */
+static inline const char *raft_condition_version(const struct raft_condition_term *term)
+{
+    return term->text + sizeof "version=" - 1;
 }
 
 /* Returns the figure that a term compares; nullptr = it is not about the whole run. */

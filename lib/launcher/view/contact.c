@@ -445,17 +445,32 @@ static void explain_answer(const struct raft_note_probed *note, struct raft_view
     }
 }
 
-void raft_view_read_ailment(const struct raft_shm *shm, struct raft_view_node *node)
+void raft_view_read_self_report(const struct raft_shm *shm, struct raft_view_node *node)
 {
     struct raft_note_probed note;
-    if (node->cause.kind != RAFT_SHM_CAUSE_NONE || !raft_note_probed_read(shm, node->slot, &note)) {
+    if (!raft_note_probed_read(shm, node->slot, &note) ||
+        note.process != raft_note_probed_process(node->service.incarnation)) {
         return;
     }
 
-    bool is_current = note.process == raft_note_probed_process(node->service.incarnation);
-    if (is_current && note.ailment[0] != 0) {
+    raft_text_format(node->version, sizeof node->version, "%s", note.version);
+    if (node->cause.kind == RAFT_SHM_CAUSE_NONE && note.ailment[0] != 0) {
         set_cause(node, RAFT_SHM_CAUSE_TOLD, note.ailment);
     }
+}
+
+bool raft_view_has_mixed_versions(const struct raft_view *view)
+{
+    const char *first = "";
+    for (uint32_t i = 0; i < view->nodes_count; i++) {
+        const char *version = view->nodes[i].version;
+        if (first[0] == 0) {
+            first = version;
+        } else if (version[0] != 0 && strcmp(version, first) != 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node)

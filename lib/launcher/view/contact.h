@@ -40,7 +40,8 @@ const struct raft_view_node *raft_view_claimant(const struct raft_view *view);
 /* Completes `cause`, `needed` and `names_other` of a server from the note of its probes. */
 void raft_view_read_probe_note(const struct raft_shm *shm, struct raft_view_node *node);
 
-/* Gives a server that has no cause the reason why it calls itself unhealthy, if it does. */
-void raft_view_read_ailment(const struct raft_shm *shm, struct raft_view_node *node);
+/* Reads the version of a server. One that has no cause also gets the reason why it calls itself
+ * unhealthy, if it does. */
+void raft_view_read_self_report(const struct raft_shm *shm, struct raft_view_node *node);
 
 #endif

@@ -19,7 +19,7 @@
 
 static raft_field_function print_name, print_process, print_state, print_substate, print_log;
 static raft_field_function print_heartbeat, print_pid, print_endpoint, print_member;
-static raft_field_function print_transport, print_faults, print_held, print_cause;
+static raft_field_function print_transport, print_faults, print_held, print_cause, print_version;
 static raft_field_function print_uptime, print_cpu, print_memory, print_program_pid,
     add_program_pid;
 
@@ -63,6 +63,7 @@ static const struct raft_field fields[] = {
     {"parked", VALUE(BOOL, parked)},
     {"held", "held", COLUMN("HELD", FROZEN), .print = print_held, .add = raft_field_add_held},
     {"cause", "cause", COLUMN("CAUSE", WIDE), .print = print_cause},
+    {"version", "version", COLUMN("VERSION", MIXED), .print = print_version},
     {"uptime_ms", "uptime", COLUMN("UPTIME", ON_REQUEST), .print = print_uptime,
      .add = raft_field_add_uptime},
     {"cpu_ms", "cpu", COLUMN("CPU", ON_REQUEST), .print = print_cpu, .add = raft_field_add_cpu},
@@ -97,9 +98,10 @@ static const struct raft_field fields[] = {
 
 /* The columns of `status` from left to right, by their names for `-o`. */
 static const char *const columns[] = {
-    "id",     "name",   "process",   "state", "substate", "term", "vote",   "commit",     "applied",
-    "lag",    "log",    "heartbeat", "pid",   "udp",      "tcp",  "http",   "restarts",   "digest",
-    "member", "faults", "held",      "cause", "uptime",   "cpu",  "memory", "program_pid"};
+    "id",   "name",   "process", "version",  "state",  "substate",   "term",
+    "vote", "commit", "applied", "lag",      "log",    "heartbeat",  "pid",
+    "udp",  "tcp",    "http",    "restarts", "digest", "member",     "faults",
+    "held", "cause",  "uptime",  "cpu",      "memory", "program_pid"};
 
 enum { FIELDS_COUNT = sizeof fields / sizeof fields[0] };
 
@@ -396,6 +398,11 @@ static void print_cause(const struct raft_field_cell *cell)
     const char *failure = raft_view_is_down(cell->node) ? cell->node->service.failure : "";
     const char *text = cell->node->cause.text[0] != '\0' ? cell->node->cause.text : failure;
     raft_text_format(cell->text, cell->bytes, "%s", text[0] != '\0' ? text : "-"); /* marks a cut */
+}
+
+static void print_version(const struct raft_field_cell *cell)
+{
+    write_text(cell, "%s", cell->node->version[0] != 0 ? cell->node->version : "-");
 }
 
 /* Messages and other inputs that wait: "3", or "1024, 5 lost". */

@@ -29,6 +29,7 @@ enum raft_field_shown {
     RAFT_FIELD_ON_UDP, /* with -o wide, if the cluster uses this transport */
     RAFT_FIELD_ON_TCP,
     RAFT_FIELD_FROZEN,    /* while a node is frozen */
+    RAFT_FIELD_MIXED,     /* while the nodes run different versions */
     RAFT_FIELD_ON_REQUEST /* only with -o NAME */
 };
 

@@ -570,7 +570,7 @@ static void read_causes(const struct raft_shm *shm, struct raft_view *view)
         raft_shm_cause(shm, node->slot, &node->node, &node->cause);
         raft_view_read_probe_note(shm, node);
         if (raft_view_has_servers(view)) {
-            raft_view_read_ailment(shm, node);
+            raft_view_read_self_report(shm, node);
         }
 
         bool is_writing = node->disk.present != 0;

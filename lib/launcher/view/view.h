@@ -40,6 +40,7 @@ struct raft_view_node {
     bool parked;      /* it is frozen and stands between two inputs */
     uint32_t member;  /* flags of raft_member in the view's config; 0 = no member */
     uint32_t needed;  /* nodes that must follow it, if its voters are unknown; 0 = a majority */
+    char version[48]; /* that a server's present process has shown; "" = unknown */
     struct raft_shm_service service;
     struct raft_shm_node node;
     int64_t heartbeat_age_ms; /* cluster time since it heard a leader; -1 = unknown, or it leads */
@@ -174,6 +175,9 @@ bool raft_view_knows(const struct raft_view_node *node, uint32_t fields);
 
 /* Is the node up, and known to have this role in its present process? */
 bool raft_view_has_role(const struct raft_view_node *node, enum raft_role role);
+
+/* Are two nodes known to run different versions? */
+bool raft_view_has_mixed_versions(const struct raft_view *view);
 
 /* Does its state come from probes only, and not from its messages? */
 bool raft_view_is_polled(const struct raft_view_node *node);

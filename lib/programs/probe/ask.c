@@ -319,6 +319,11 @@ static void begin_transfer(struct raft_probe *probe, struct ask *ask,
     (void)curl_multi_add_handle(probe->multi, ask->easy); /* Else the request times out. */
 }
 
+static char *const *find_environment(const struct raft_probe_request *request)
+{
+    return request->environment != nullptr ? request->environment : environ;
+}
+
 static void begin_command(struct raft_probe *probe, struct ask *ask,
                           const struct raft_probe_request *request)
 {
@@ -326,7 +331,7 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
     int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     bool has_pipe = null >= 0 && pipe2(ends, O_CLOEXEC) == 0;
     const struct raft_program_options options = {.argv = request->argv,
-                                                 .environment = environ,
+                                                 .environment = find_environment(request),
                                                  .folder = request->folder,
                                                  .input = null,
                                                  .output = ends[1],
@@ -350,8 +355,9 @@ static void begin_command(struct raft_probe *probe, struct ask *ask,
 static void begin_session(struct raft_probe *probe, struct ask *ask,
                           const struct raft_probe_request *request)
 {
-    ask->session = raft_probe_session_acquire(&probe->idle_sessions, request->argv, request->folder,
-                                              ask->why, sizeof ask->why);
+    ask->session =
+        raft_probe_session_acquire(&probe->idle_sessions, request->argv, find_environment(request),
+                                   request->folder, ask->why, sizeof ask->why);
     if (ask->session == nullptr) {
         set_outcome(ask, ask->why, false);
         return;

@@ -38,10 +38,11 @@ struct raft_probe_request {
     bool is_json;                     /* the type of the body */
     bool is_write;                    /* it must not be repeated */
     const struct raft_probe_field
-        *until;         /* borrowed; ends an answer over TCP. nullptr = only EOF */
-    char *const *argv;  /* the answer is stdout and stderr of this command */
-    const char *folder; /* of the command */
-    bool is_session;    /* the command stays alive; the body and the answer are one line each */
+        *until;               /* borrowed; ends an answer over TCP. nullptr = only EOF */
+    char *const *argv;        /* the answer is stdout and stderr of this command */
+    const char *folder;       /* of the command */
+    char *const *environment; /* of the command; nullptr = that of this process */
+    bool is_session; /* the command stays alive; the body and the answer are one line each */
     struct raft_probe_rpc rpc; /* replaces the body over TCP; the host closes it */
     uint32_t timeout_ms;
     uint32_t node; /* the id of the server, by which a simulation routes the request */

@@ -5,12 +5,30 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/file.h"
 #include "probe/caller.h"
 
 static const char *choose(const char *text, const char *otherwise)
 {
     return text != nullptr && text[0] != 0 ? text : otherwise;
+}
+
+/* The caller frees the list, but not its texts. */
+static char **select_variables(const struct raft_recipe *recipe)
+{
+    size_t count = 0;
+    while (environ[count] != nullptr) {
+        count++;
+    }
+
+    char **selected = raft_calloc(count + 1, sizeof *selected);
+    for (size_t i = 0, kept = 0; i < count; i++) {
+        if (raft_recipe_passes_to_step(recipe, environ[i])) {
+            selected[kept++] = environ[i];
+        }
+    }
+    return selected;
 }
 
 static const char *send_request(struct raft_probe_caller *caller,
@@ -25,8 +43,13 @@ static const char *send_request(struct raft_probe_caller *caller,
     request->cert = choose(recipe->tls_cert, nullptr);
     request->key = choose(recipe->tls_key, nullptr);
 
+    bool is_limited = request->argv != nullptr && recipe->has_step_env;
+    char **environment = is_limited ? select_variables(recipe) : nullptr;
+    request->environment = environment;
+
     caller->words.request_number++;
     raft_probe_ask(caller->context, request);
+    free(environment);
     return nullptr;
 }
 

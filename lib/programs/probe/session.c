@@ -16,8 +16,8 @@
 enum { CHUNK_BYTES = 65536 }; /* the capacity of a pipe */
 
 /* Its stdin is a pipe, because a socket cannot be opened as /dev/stdin. */
-static bool start_program(struct raft_probe_session *session, char *const *argv, const char *folder,
-                          char *why, size_t why_bytes)
+static bool start_program(struct raft_probe_session *session, char *const *argv,
+                          char *const *environment, const char *folder, char *why, size_t why_bytes)
 {
     int input[2] = {-1, -1};
     int output[2] = {-1, -1};
@@ -31,7 +31,7 @@ static bool start_program(struct raft_probe_session *session, char *const *argv,
     }
 
     const struct raft_program_options options = {.argv = argv,
-                                                 .environment = environ,
+                                                 .environment = environment,
                                                  .folder = folder,
                                                  .input = input[0],
                                                  .output = output[1],
@@ -83,8 +83,9 @@ static struct raft_probe_session *take_idle(struct raft_probe_session **link,
 }
 
 struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session **idle,
-                                                      char *const *argv, const char *folder,
-                                                      char *why, size_t why_bytes)
+                                                      char *const *argv, char *const *environment,
+                                                      const char *folder, char *why,
+                                                      size_t why_bytes)
 {
     struct raft_buffer command = {0};
     ASSERT(argv[0] != nullptr);
@@ -100,7 +101,7 @@ struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session 
 
     session = raft_calloc(1, sizeof *session);
     session->command = command;
-    if (!start_program(session, argv, folder, why, why_bytes)) {
+    if (!start_program(session, argv, environment, folder, why, why_bytes)) {
         raft_probe_session_end(&session);
     }
     return session;

@@ -28,8 +28,9 @@ struct raft_probe_session {
 
 /* Removes an idle program with these arguments from the list, or starts one. nullptr: see `why`. */
 struct raft_probe_session *raft_probe_session_acquire(struct raft_probe_session **idle,
-                                                      char *const *argv, const char *folder,
-                                                      char *why, size_t why_bytes);
+                                                      char *const *argv, char *const *environment,
+                                                      const char *folder, char *why,
+                                                      size_t why_bytes);
 /* Puts it into the list, and sets *session to nullptr. */
 void raft_probe_session_release(struct raft_probe_session **idle,
                                 struct raft_probe_session **session);

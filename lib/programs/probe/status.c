@@ -533,7 +533,7 @@ bool raft_probe_has_state(const struct raft_probe_reading *reading, uint32_t ind
     struct raft_probe_source next = {.rules = reading->sources[index].rules};
     enum raft_role role = RAFT_ROLE_FOLLOWER;
     uint32_t found = read_values(reading->recipe, &next, text, false);
-    bool has_value = (found & ~(BIT(CLUSTER) | BIT(UNHEALTHY))) != 0;
+    bool has_value = (found & ~(BIT(CLUSTER) | BIT(UNHEALTHY) | BIT(VERSION))) != 0;
     bool has_role = has_value && read_role(reading->recipe, next.values[RAFT_RECIPE_ROLE], &role);
     return has_value && !(has_role && role == RAFT_ROLE_CANDIDATE);
 }
@@ -619,6 +619,19 @@ const char *raft_probe_read_ailment(const struct raft_probe_reading *reading)
         }
     }
     return nullptr;
+}
+
+const char *raft_probe_read_version(const struct raft_probe_reading *reading)
+{
+    uint32_t index = raft_probe_find(reading, RAFT_RECIPE_VERSION);
+    if (index == NO_PROBE) {
+        return "";
+    }
+
+    /* A server that runs elsewhere may be upgraded while it is silent. */
+    const struct raft_probe_source *source = &reading->sources[index];
+    bool may_be_old = source->has_failed && raft_spec_is_connected(reading->spec);
+    return may_be_old ? "" : source->values[RAFT_RECIPE_VERSION];
 }
 
 const char *raft_probe_other_leader(const struct raft_probe_reading *reading)

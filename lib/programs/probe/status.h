@@ -106,6 +106,9 @@ const char *raft_probe_other_leader(const struct raft_probe_reading *reading);
  * Silence is no recovery. */
 const char *raft_probe_read_ailment(const struct raft_probe_reading *reading);
 
+/* Returns the version that the server has shown last; "" = unknown. */
+const char *raft_probe_read_version(const struct raft_probe_reading *reading);
+
 /* Returns false unless the latest request of its probe has shown the applied index. */
 [[nodiscard]] bool raft_probe_read_applied(const struct raft_probe_reading *reading,
                                            raft_index *applied);

@@ -56,6 +56,27 @@ take_starts() { sort ran | paste -sd, && rm ran; }
   assert_equal "$(take_starts)" 'old --name n1'
 }
 
+@test "an argument for one start is never kept, and a discarded file is gone at each start" {
+  printf '%s\n' 'once: --anew --from' 'discard: last-seen' >> server.yaml
+  raftctl up 1 -d -f server.yaml
+  rm ran
+  raftctl restart n1 -- --from 7 --cache 1
+  assert_equal "$(take_starts)" 'old --name n1 --cache 1 --from 7'
+  run -5 raftctl start n1 -- --anew
+  raftctl restart n1 -- -anew=true
+  assert_equal "$(take_starts)" 'old --name n1 --cache 1 -anew=true'
+
+  folder=$(raftctl port n1 --format '{folder}')
+  raftctl down
+  touch "$folder/last-seen"
+  raftctl up -d
+  assert_equal "$(take_starts)" 'old --name n1 --cache 1'
+  assert [ ! -e "$folder/last-seen" ]
+
+  run -2 raftctl -c other up 1 -d -f - < <(sed '/^run/s/$/ --anew/' server.yaml)
+  assert_output --partial 'one start'
+}
+
 @test "inspect and the events name the file that a node runs, behind PATH and links" {
   mkdir bin && ln -s ../old bin/server
   PATH=$PWD/bin:$PATH raftctl up 2 -d -- server --name 'n{id}' --port '{port}'

@@ -45,7 +45,7 @@ done < /dev/stdin
 exec sleep 600
 END
   cat > steps.yaml << END
-probe: {session: sh $PWD/client.sh, send: state, role: '^\w+', cluster: '^'}
+probe: {session: sh $PWD/client.sh probe, send: state, role: '^\w+', cluster: '^'}
 put: {session: sh $PWD/client.sh, send: 'put {key} {value}', ok: '^stored', error: .error}
 get: {session: sh $PWD/client.sh, send: 'get {key}', value: '^value (.*)', error: .error}
 END
@@ -106,4 +106,29 @@ END
   run ! raftctl put a.b "$(printf %060000d 0)"
   assert_output --partial 'too long for a rule'
   assert_equal "$(raftctl get a.b)" flat
+}
+
+@test "with step_env, commands, sessions and backups get no other variable of the shell" {
+  cat > show << 'END'
+#!/bin/sh
+say() { echo "${KV_TOKEN-none} ${KV_ADDR-none} ${KV_USER_NAME-none}"; }
+case $1 in
+session) while read -r _; do say; done ;;
+command) echo "leader $(say)" ;;
+*) say > "$1" ;;
+esac
+END
+  chmod +x show
+  cat > recipe.yaml << END
+run: sh -c 'exec sleep 600' {port}
+step_env: KV_TOKEN KV_USER*
+probe: {command: $PWD/show command, role: '^(leader) secret none me'}
+get: {session: $PWD/show session, send: '{key}', value: '^(.+)'}
+backup: {command: '$PWD/show {file}'}
+END
+  export KV_TOKEN=secret KV_ADDR=elsewhere KV_USER_NAME=me
+  cluster_up 1 -f recipe.yaml
+  assert_equal "$(raftctl get a)" 'secret none me'
+  raftctl backup saved
+  assert_equal "$(< saved)" 'secret none me'
 }

@@ -141,6 +141,44 @@ await_change() {
   assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter'
 }
 
+@test "etcd: raftctl follows the survivor of --force-new-cluster, once no other voter runs" {
+  cluster_up 3 --like etcd
+  must_put colour blue
+  raftctl wait converged
+  raftctl kill n3
+  raftctl pause n2
+  raftctl kill n1
+  raftctl start n1 -- --force-new-cluster
+  until [[ $(raftctl status 2>&1) == *split*'n1: it leads a cluster of its own'* ]]; do poll_pause; done
+  assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter'
+
+  raftctl kill n2
+  raftctl wait leader=n1
+  assert_equal "$(raftctl get colour)" blue
+  raftctl member add
+  raftctl kill n1
+  raftctl start n1 # With the flag, it would drop n4.
+  raftctl wait healthy converged
+  assert_equal "$(etcd_members)" 'n1=false n4=false'
+  assert_equal "$(own_members)" 'n1=voter n4=voter'
+  run raftctl check
+  refute_output --partial UNSAFE
+}
+
+@test "etcd: a node that is not among its founders counts for no majority" {
+  cat > etcd << END
+#!/bin/bash
+# Removes n3 and n4 from the founders, and keeps these two idle.
+[[ \$2 == n[34] ]] && exec sleep 600
+exec $(type -P etcd) "\${@:1:3}" "\$(tr , '\n' <<< "\$4" | grep '^n[12]=' | paste -sd,)" "\${@:5}"
+END
+  chmod +x etcd
+  PATH=$PWD:$PATH raftctl up 4 -d --like etcd
+  raftctl wait event 'its voters differ from the nodes' --after 0
+  run raftctl check
+  refute_output --partial UNSAFE
+}
+
 # Starts three servers whose probe reads the file that has their name.
 up_with_files() {
   cat > recipe.yaml << END
@@ -188,4 +226,59 @@ show() { echo "{\"role\": \"$2\", \"voters\": [$3]}" > next && mv next "$1"; }
   echo perhaps > response
   run -7 raftctl member add -t 1.5
   assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter n5=new'
+}
+
+@test "a removal counts paused and cut-off voters as missing, and asks only the leader" {
+  up_with_files "remove: {command: 'sh -c \"echo n{id} >> $PWD/asked; echo later\"', ok: yes, refused: later}"
+  raftctl pause n2
+  run -5 raftctl member remove n3
+  raftctl resume n2
+  raftctl partition n2
+  run -5 raftctl member remove n3
+  assert [ ! -e asked ]
+
+  raftctl heal
+  "$RAFTCTL_BIN" member remove n3 -t 100 3>&- &
+  command=$!
+  until [[ -e asked && $(wc -l < asked) -ge 8 ]]; do poll_pause; done
+  slay "$command"
+  assert_equal "$(sort -u asked)" n1
+}
+
+@test "versions are shown, and a new node runs the program of its predecessor or of the leader" {
+  for version in 1.0 2.0 3.0; do
+    printf '#!/bin/sh\necho "version %s $2"\nexec python3 -S -m http.server -b 127.0.0.1 "$1"\n' $version > "v$version"
+    chmod +x "v$version"
+  done
+  cat > recipe.yaml << END
+run: ./v1.0 {port}
+probe: [{command: 'sh -c "grep -qx n{id} $PWD/leader && echo leader || echo follower; ls $PWD/voters"', role: '\A\w+', voters: '(?m)^n\d+$'},
+  {file: log, version: '^version (\S+)'}]
+add: {command: 'touch $PWD/voters/n{member.id}', ok: '^'}
+remove: {command: 'rm -f $PWD/voters/n{member.id}', ok: '^'}
+END
+  mkdir voters && touch voters/n{1,2,3} && echo n1 > leader
+  cluster_up 3 -f recipe.yaml
+  raftctl wait version=1.0
+  run -0 raftctl status
+  refute_output --partial VERSION
+
+  raftctl restart n1 --program ./v2.0 -- --of-leader
+  raftctl restart n2 --program ./v3.0 -- --lasting
+  raftctl wait not version=1.0 leader=n1
+  raftctl kill n2
+  raftctl member replace n2
+  raftctl member add
+  raftctl member add --program ./v3.0
+  raftctl logs n4 | grep 'version 3.0 --lasting'
+  raftctl logs n5 | grep 'version 2.0 *$'
+  until [[ $(raftctl status -o version | xargs) == '2.0 1.0 3.0 2.0 3.0' ]]; do poll_pause; done
+  raftctl status | grep VERSION
+  run -1 raftctl assert version=2.0
+  assert_output --partial 'n3 1.0'
+
+  raftctl restart all --program ./v3.0
+  raftctl wait version=3.0
+  raftctl kill n3 # Nothing shows what it would run.
+  run -11 raftctl assert version=3.0
 }

@@ -112,6 +112,7 @@ static bool is_shown(const struct raft_field *field, const struct raft_view *vie
                           [RAFT_FIELD_ON_UDP] = is_wide && !is_tcp,
                           [RAFT_FIELD_ON_TCP] = is_wide && is_tcp,
                           [RAFT_FIELD_FROZEN] = has_frozen,
+                          [RAFT_FIELD_MIXED] = raft_view_has_mixed_versions(view),
                           [RAFT_FIELD_ON_REQUEST] = false};
     return shown[field->shown];
 }

@@ -73,7 +73,7 @@ static char **make_environment(const struct call *call, const struct raft_recipe
 
     for (size_t i = 0, kept = 1; i < count; i++) {
         if (!raft_text_starts_with(environ[i], "PATH=") &&
-            !raft_recipe_drops_variable(words->recipe, environ[i])) {
+            raft_recipe_passes_to_step(words->recipe, environ[i])) {
             environment[kept++] = environ[i];
         }
     }

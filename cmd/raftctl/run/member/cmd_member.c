@@ -20,6 +20,7 @@
 #include "member/connected.h"
 #include "member/member_change.h"
 #include "member/member_server.h"
+#include "nodes/own_command.h"
 #include "raft/config.h"
 
 static void check_member(struct call *call);
@@ -29,6 +30,8 @@ static const struct option_row member_options[] = {
     FLAG_OPTION(0, "learner",
                 "with add: create a learner, which receives the log but does not vote"),
     FLAG_OPTION(0, "wipe", "with remove or replace: also delete the node's data"),
+    TEXT_OPTION(0, "program", "PATH", "files",
+                "with add or replace: run this program on the new node"),
     FLAG_OPTION(0, "force", "skip the quorum check and the check of a remote address"),
     TIMEOUT_OPTION("how long to wait for the change to commit (default: 60s)"),
     YES_OPTION,
@@ -60,6 +63,9 @@ const struct command command_member = {
                "For socket servers, all subcommands but `demote` run the recipe's steps, and\n"
                "`replace` removes the old node first. Repeat an interrupted change to finish it.\n"
                "\n"
+               "A new node runs the leader's program. A replacement runs the program and the\n"
+               "arguments of its predecessor.\n"
+               "\n"
                "The leader makes one change at a time. A change is refused with exit code 5 if\n"
                "it would leave no quorum, or if the node does not respond at the given address.\n"
                "After a timeout, exit codes 6 and 124 mean that the change was not made, and 7\n"
@@ -84,6 +90,7 @@ enum { TIMEOUT_MS = 60000, GRACE_MS = 15000 }; /* GRACE_MS: extra time for the s
 struct member_run {
     struct call *call;
     uint64_t deadline;
+    bool has_servers;         /* the nodes are socket servers */
     raft_id node;             /* of the second argument */
     struct raft_json *answer; /* has the seq of the change */
 };
@@ -106,6 +113,11 @@ static struct raft_json *make_add_request(const struct member_run *run)
     struct raft_json *request = make_request(run->call, "add", 0);
     if (run->node != 0) {
         raft_json_add_integer(request, "replaces", run->node);
+    }
+
+    char program[RAFT_SPEC_OWN_BYTES];
+    if (own_command_find_program(run->call, program)) {
+        raft_json_add_string(request, "program", program);
     }
     return request;
 }
@@ -161,38 +173,46 @@ static void undo_add(struct call *call, raft_id id)
     }
 }
 
-/* Starts a node and adds it as "learner", or as "joining": a learner that votes once it has caught
- * up. Removes it and its files if no leader accepts that. Returns its id, or ends the program. */
-static raft_id start_and_add(struct member_run *run, const char *as)
+/* Returns the node as cluster.json has it; nullptr = it has none. Valid until the next call. */
+static const struct raft_spec_node *find_stored(const struct call *call, raft_id id)
 {
-    struct call *call = run->call;
-    int code = send_step(run, make_add_request(run), &run->answer);
-    if (code == EXIT_SUPERVISOR_LOST) {
-        say(call, "if member ls shows a new node, finish the change with member promote, or undo "
-                  "it with member remove");
-    }
-    must(code);
-
-    raft_id id = (raft_id)raft_json_integer(run->answer, "id", 0);
-    struct member_change change = {
-        .call = call, .deadline = run->deadline, .count = 1, .goals = {{id, as}}};
-    code = member_change_run(&change);
-    if (code == EXIT_DONE) {
-        return id;
-    }
-
-    /* The new node is removed again only if no leader can have made it a member. */
-    if (change.is_taken) { /* A leader may have accepted it. */
-        say(call,
-            "n%u was started for this change and is still running; remove it with: raftctl member "
-            "remove n%u",
-            id, id);
-    } else {
-        undo_add(call, id);
-    }
-
-    end_program(code);
+    static struct raft_spec spec;
+    must(call_spec(call, &spec));
+    return raft_spec_find(&spec, id);
 }
+
+static struct member_change make_change(const struct member_run *run, raft_id id, const char *as)
+{
+    return (struct member_change){
+        .call = run->call, .deadline = run->deadline, .count = 1, .goals = {{id, as}}};
+}
+
+/* Asks the leader for a change, and waits until it is made. */
+static int apply(const struct member_run *run, struct member_change *change)
+{
+    return run->has_servers ? member_server_run(change) : member_change_run(change);
+}
+
+static void require_step(const struct member_run *run, enum raft_recipe_member_step step)
+{
+    if (run->has_servers) {
+        member_server_require(run->call, step);
+    }
+}
+
+/* Records the command, so that the supervisor follows the change of this node. */
+static void announce(struct member_run *run, raft_id id)
+{
+    must(send_step(run, make_request(run->call, "touch", id), &run->answer));
+}
+
+static void print_changed(const struct member_run *run, raft_id id, const char *what)
+{
+    struct raft_target target = {.count = 1, .ids = {id}};
+    print_change(run->call, run->answer, &target, "n%u %s", id, what);
+}
+
+/* -- add, promote and demote ------------------------------------------------------------------- */
 
 /* Names the nodes that an interrupted run of this command may have left: those that are no members
  * yet, and those with the flags `left_as`. They are not used again: a user may want them. */
@@ -209,37 +229,124 @@ static void warn_of_leftovers(const struct call *call, uint32_t left_as)
     }
 }
 
-static void print_changed(const struct member_run *run, raft_id id, const char *what)
+/* Returns the server that an interrupted command was adding; 0 = none. */
+static raft_id find_unfinished(const struct member_run *run)
 {
-    struct raft_target target = {.count = 1, .ids = {id}};
-    print_change(run->call, run->answer, &target, "n%u %s", id, what);
+    const struct raft_view *view = run->call->view;
+    for (uint32_t i = 0; run->has_servers && i < view->nodes_count; i++) {
+        raft_id id = view->nodes[i].id;
+        if (id != run->node && member_server_is_unfinished(run->call, id)) {
+            return id;
+        }
+    }
+    return 0;
+}
+
+/* An earlier command may have made the node with another program. */
+static void require_program(const struct call *call, raft_id id)
+{
+    char program[RAFT_SPEC_OWN_BYTES];
+    if (!own_command_find_program(call, program)) {
+        return;
+    }
+
+    const struct raft_spec_node *node = find_stored(call, id);
+    if (node != nullptr && strcmp(node->program, program) != 0) {
+        fatal(call, EXIT_REFUSED,
+              "n%u was created with another program; omit --program, or first run: raftctl member "
+              "remove n%u",
+              id, id);
+    }
+}
+
+/* Makes the node that is to become a "learner", or "joining": a learner that votes once it has
+ * caught up. cluster.json has it before the leader is told, so that a command can continue with it.
+ */
+static struct member_change begin_add(struct member_run *run, const char *as)
+{
+    struct call *call = run->call;
+    struct member_change change = make_change(run, find_unfinished(run), as);
+    raft_id *id = &change.goals[0].id;
+    if (*id != 0) {
+        require_program(call, *id);
+        announce(run, *id);
+        say(call, "continuing with n%u, which an earlier command began to add", *id);
+        change.is_taken = true;
+        return change;
+    }
+
+    if (!run->has_servers) {
+        warn_of_leftovers(call, strcmp(as, "learner") == 0 ? RAFT_MEMBER_LEARNER : 0);
+    }
+
+    int code = send_step(run, make_add_request(run), &run->answer);
+    if (code == EXIT_SUPERVISOR_LOST) {
+        say(call, "if member ls shows a new node, finish the change with member promote, or undo "
+                  "it with member remove");
+    }
+    must(code);
+
+    *id = (raft_id)raft_json_integer(run->answer, "id", 0);
+    require_program(call, *id);
+    return change;
+}
+
+/* As must(), for a step while a node is being added. That node is removed again only if no leader
+ * can have made it a member. */
+static void must_add(const struct member_run *run, const struct member_change *addition, int code)
+{
+    raft_id id = addition->goals[0].id;
+    if (code == EXIT_DONE) {
+        return;
+    }
+
+    if (!addition->is_taken) {
+        undo_add(run->call, id);
+    } else if (run->has_servers) {
+        say(run->call,
+            "to finish adding n%u, repeat this command; to give up, run: raftctl member remove n%u",
+            id, id);
+    } else {
+        say(run->call,
+            "n%u was started for this change and is still running; remove it with: raftctl member "
+            "remove n%u",
+            id, id);
+    }
+    end_program(code);
+}
+
+static void finish_add(struct member_run *run, struct member_change *addition, const char *want)
+{
+    must_add(run, addition, apply(run, addition));
+    must(await_state(run, addition->goals[0].id, want));
 }
 
 static void run_add(struct member_run *run)
 {
     bool is_learner = options_given(&run->call->options, "learner");
-    warn_of_leftovers(run->call, is_learner ? RAFT_MEMBER_LEARNER : 0);
-    raft_id id = start_and_add(run, is_learner ? "learner" : "joining");
-    must(await_state(run, id, is_learner ? "learner" : "voter"));
-    print_changed(run, id, is_learner ? "added as a learner" : "added as a voter");
+    require_step(run, RAFT_RECIPE_ADD);
+    if (is_learner) {
+        require_step(run, RAFT_RECIPE_PROMOTE);
+    }
+
+    struct member_change addition = begin_add(run, is_learner ? "learner" : "joining");
+    finish_add(run, &addition, is_learner ? "learner" : "voter");
+    print_changed(run, addition.goals[0].id,
+                  is_learner ? "added as a learner" : "added as a voter");
 }
 
-/* Records the command, so that the supervisor follows the change, and changes the node. Returns
- * false if there was nothing to change. */
-static bool change_node(struct member_run *run, const char *as)
+static void change_vote(struct member_run *run, const char *as, const char *want)
 {
-    struct member_change change = {
-        .call = run->call, .deadline = run->deadline, .count = 1, .goals = {{run->node, as}}};
-
-    must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
-    must(member_change_run(&change));
-    return !change.is_already;
+    struct member_change change = make_change(run, run->node, as);
+    announce(run, run->node);
+    must(apply(run, &change));
+    must(await_state(run, run->node, want));
 }
 
 static void run_promote(struct member_run *run)
 {
-    (void)change_node(run, "joining");
-    must(await_state(run, run->node, "voter"));
+    require_step(run, RAFT_RECIPE_PROMOTE);
+    change_vote(run, "joining", "voter");
     print_changed(run, run->node, "is a voter");
 }
 
@@ -250,15 +357,11 @@ static void run_demote(struct member_run *run)
         fatal(call, EXIT_FALSE, "n%u is not a member of cluster %s", run->node, call->paths.name);
     }
 
-    (void)change_node(run, "learner");
-    must(await_state(run, run->node, "learner"));
+    change_vote(run, "learner", "learner");
     print_changed(run, run->node, "is a learner");
 }
 
-static int wipe(struct call *call, raft_id id)
-{
-    return options_given(&call->options, "wipe") ? delete_files(call, id) : EXIT_DONE;
-}
+/* -- remove and replace ------------------------------------------------------------------------ */
 
 static void confirm_wipe(const struct member_run *run)
 {
@@ -267,15 +370,33 @@ static void confirm_wipe(const struct member_run *run)
     }
 }
 
-static void run_remove(struct member_run *run)
+/* Applies a change that removes run->node, and waits until that node is gone. */
+static int remove_node(struct member_run *run, struct member_change *change)
 {
-    confirm_wipe(run);
-    bool was_member = change_node(run, "none");
+    int code = apply(run, change);
+    if (code != EXIT_DONE) {
+        return code;
+    }
 
     /* The supervisor removes a member when it sees the committed change. A node that was no member
-     * causes no change, so its removal must be requested. */
-    must(was_member ? await_state(run, run->node, "gone") : remove_unconfigured(run, run->node));
-    must(wipe(run->call, run->node));
+     * causes no change, and a server's list may not prove one, so their removal is requested. */
+    bool is_seen = !run->has_servers && !change->is_already;
+    code = is_seen ? await_state(run, run->node, "gone") : remove_unconfigured(run, run->node);
+    if (code != EXIT_DONE || !options_given(&run->call->options, "wipe")) {
+        return code;
+    }
+
+    return delete_files(run->call, run->node);
+}
+
+static void run_remove(struct member_run *run)
+{
+    require_step(run, RAFT_RECIPE_REMOVE);
+    confirm_wipe(run);
+
+    struct member_change removal = make_change(run, run->node, "none");
+    announce(run, run->node);
+    must(remove_node(run, &removal));
     print_changed(run, run->node, "removed");
 }
 
@@ -289,196 +410,74 @@ static void must_replace(const struct member_run *run, raft_id added, int code)
     }
 }
 
-/* Waits until the new node has caught up, and gives it the old one's vote in one joint change. */
+/* The new node is a learner first, so it does not count for the quorum while it catches up. It then
+ * gets the old one's vote in one joint change. Returns its id. */
+static raft_id swap_jointly(struct member_run *run)
+{
+    struct member_change addition = begin_add(run, "learner");
+    raft_id added = addition.goals[0].id;
+    must_add(run, &addition, apply(run, &addition));
+
+    struct member_change swap = make_change(run, run->node, "none");
+    swap.goals[swap.count++] = (struct member_goal){added, "voter"};
+
+    must_replace(run, added, member_await_catch_up(run->call, added, run->deadline));
+    must_replace(run, added, remove_node(run, &swap));
+    must_replace(run, added, await_state(run, added, "voter"));
+    return added;
+}
+
+/* A server may refuse a new member while a voter is dead, so the old one is removed first, unless
+ * it is the only one. Returns the id of the new node. */
+static raft_id swap_in_turn(struct member_run *run)
+{
+    struct member_change addition = begin_add(run, "joining");
+    struct member_change removal = make_change(run, run->node, "none");
+    raft_id added = addition.goals[0].id;
+
+    const struct raft_view_node *old = raft_view_find(run->call->view, run->node);
+    if (old != nullptr && raft_view_is_voter(old) && run->call->view->voters == 1) {
+        finish_add(run, &addition, "voter");
+        must_replace(run, added, remove_node(run, &removal));
+        return added;
+    }
+
+    int code = remove_node(run, &removal);
+    addition.is_taken |= removal.is_taken || code == EXIT_DONE;
+    must_add(run, &addition, code);
+    finish_add(run, &addition, "voter");
+    return added;
+}
+
+static bool is_replaceable(const struct member_run *run)
+{
+    if (!run->has_servers) {
+        const struct raft_view_node *node = raft_view_find(run->call->view, run->node);
+        return node != nullptr && raft_view_is_voter(node);
+    }
+
+    /* An interrupted command may have removed the server already. */
+    const struct raft_spec_node *stored = find_stored(run->call, run->node);
+    if (stored == nullptr || stored->member == RAFT_SPEC_GONE) {
+        return find_unfinished(run) != 0;
+    }
+    return stored->member == RAFT_SPEC_VOTER;
+}
+
 static void run_replace(struct member_run *run)
 {
-    struct call *call = run->call;
-    raft_id old = run->node;
-    const struct raft_view_node *node = raft_view_find(call->view, old);
-    if (node == nullptr || !raft_view_is_voter(node)) {
-        fatal(call, EXIT_FALSE, "n%u is not a voter; use member remove and member add instead",
-              old);
-    }
-
-    confirm_wipe(run);
-    warn_of_leftovers(call, RAFT_MEMBER_LEARNER);
-
-    /* The new node is a learner first, so it does not count for the quorum while it catches up. */
-    raft_id added = start_and_add(run, "learner");
-    struct member_change swap = {.call = call,
-                                 .deadline = run->deadline,
-                                 .count = 2,
-                                 .goals = {{old, "none"}, {added, "voter"}}};
-
-    must_replace(run, added, member_await_catch_up(call, added, run->deadline));
-    must_replace(run, added, member_change_run(&swap));
-    must_replace(run, added, await_state(run, old, "gone"));
-    must_replace(run, added, wipe(call, old));
-    must_replace(run, added, await_state(run, added, "voter"));
-
-    char what[48];
-    snprintf(what, sizeof what, "replaces n%u", old);
-    print_changed(run, added, what);
-}
-
-/* -- socket servers ---------------------------------------------------------------------------- */
-
-static struct member_change make_change(const struct member_run *run, raft_id id, const char *as)
-{
-    return (struct member_change){
-        .call = run->call, .deadline = run->deadline, .count = 1, .goals = {{id, as}}};
-}
-
-static enum raft_spec_member find_stored(const struct call *call, raft_id id)
-{
-    static struct raft_spec spec;
-    must(call_spec(call, &spec));
-    const struct raft_spec_node *node = raft_spec_find(&spec, id);
-    return node != nullptr ? node->member : RAFT_SPEC_GONE;
-}
-
-static bool is_unfinished(const struct call *call, raft_id id)
-{
-    enum raft_spec_member member = find_stored(call, id);
-    return member == RAFT_SPEC_NEW || member == RAFT_SPEC_JOINING;
-}
-
-/* Returns the node that an interrupted command was adding; 0 = none. */
-static raft_id find_unfinished(const struct member_run *run)
-{
-    const struct raft_view *view = run->call->view;
-    for (uint32_t i = 0; i < view->nodes_count; i++) {
-        if (view->nodes[i].id != run->node && is_unfinished(run->call, view->nodes[i].id)) {
-            return view->nodes[i].id;
-        }
-    }
-    return 0;
-}
-
-/* Begins to add a node. cluster.json has it before the servers are told, so that the next command
- * can continue with it. */
-static struct member_change begin_server_add(struct member_run *run)
-{
-    raft_id id = find_unfinished(run);
-    must(send_step(run, id != 0 ? make_request(run->call, "touch", id) : make_add_request(run),
-                   &run->answer));
-
-    struct member_change change =
-        make_change(run, id != 0 ? id : (raft_id)raft_json_integer(run->answer, "id", 0), "voter");
-    if (id != 0) {
-        say(run->call, "continuing with n%u, which an earlier command began to add", id);
-        change.is_taken = true;
-    }
-    return change;
-}
-
-/* As must(), for a step while a node is being added. */
-static void must_add(const struct member_change *change, int code)
-{
-    raft_id id = change->goals[0].id;
-    if (code == EXIT_DONE) {
-        return;
-    }
-
-    if (change->is_taken) {
-        say(change->call,
-            "to finish adding n%u, repeat this command; to give up, run: raftctl member remove n%u",
-            id, id);
-    } else {
-        undo_add(change->call, id);
-    }
-    end_program(code);
-}
-
-static void finish_server_add(struct member_run *run, struct member_change *change, bool is_learner)
-{
-    must_add(change, member_server_admit(change));
-    if (!is_learner) {
-        must_add(change, member_server_promote(change));
-    }
-    must_add(change, await_state(run, change->goals[0].id, is_learner ? "learner" : "voter"));
-}
-
-static void run_server_add(struct member_run *run)
-{
-    bool is_learner = options_given(&run->call->options, "learner");
-    member_server_require(run->call, RAFT_RECIPE_ADD);
-    if (is_learner) {
-        member_server_require(run->call, RAFT_RECIPE_PROMOTE);
-    }
-
-    struct member_change change = begin_server_add(run);
-    finish_server_add(run, &change, is_learner);
-    print_changed(run, change.goals[0].id, is_learner ? "added as a learner" : "added as a voter");
-}
-
-static void run_server_promote(struct member_run *run)
-{
-    struct member_change change = make_change(run, run->node, "voter");
-    member_server_require(run->call, RAFT_RECIPE_PROMOTE);
-    must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
-
-    if (is_unfinished(run->call, run->node)) {
-        must(member_server_admit(&change));
-    }
-    must(member_server_promote(&change));
-    must(await_state(run, run->node, "voter"));
-    print_changed(run, run->node, "is a voter");
-}
-
-static int remove_server(struct member_run *run, struct member_change *removal)
-{
-    int code = member_server_remove(removal);
-    if (code == EXIT_DONE) {
-        code = remove_unconfigured(run, run->node);
-    }
-    return code == EXIT_DONE ? wipe(run->call, run->node) : code;
-}
-
-static void run_server_remove(struct member_run *run)
-{
-    struct member_change removal = make_change(run, run->node, "none");
-    member_server_require(run->call, RAFT_RECIPE_REMOVE);
-    confirm_wipe(run);
-
-    must(send_step(run, make_request(run->call, "touch", run->node), &run->answer));
-    must(remove_server(run, &removal));
-    print_changed(run, run->node, "removed");
-}
-
-/* A server may refuse a new member while a voter is dead, so the old one is removed first. */
-static void run_server_replace(struct member_run *run)
-{
-    struct call *call = run->call;
-    member_server_require(call, RAFT_RECIPE_REMOVE);
-    member_server_require(call, RAFT_RECIPE_ADD);
-
-    enum raft_spec_member stored = find_stored(call, run->node);
-    if (stored != RAFT_SPEC_VOTER && (stored != RAFT_SPEC_GONE || find_unfinished(run) == 0)) {
-        fatal(call, EXIT_FALSE, "n%u is not a voter; use member remove and member add instead",
+    require_step(run, RAFT_RECIPE_REMOVE);
+    require_step(run, RAFT_RECIPE_ADD);
+    if (!is_replaceable(run)) {
+        fatal(run->call, EXIT_FALSE, "n%u is not a voter; use member remove and member add instead",
               run->node);
     }
     confirm_wipe(run);
 
-    struct member_change removal = make_change(run, run->node, "none");
-    struct member_change addition = begin_server_add(run);
-    bool is_last_voter = stored == RAFT_SPEC_VOTER && call->view->voters == 1;
-    if (is_last_voter) {
-        finish_server_add(run, &addition, false);
-    }
-
-    int code = remove_server(run, &removal);
-    addition.is_taken |= removal.is_taken || code == EXIT_DONE;
-    if (is_last_voter) {
-        must_replace(run, addition.goals[0].id, code);
-    } else {
-        must_add(&addition, code);
-        finish_server_add(run, &addition, false);
-    }
-
+    raft_id added = run->has_servers ? swap_in_turn(run) : swap_jointly(run);
     char what[48];
     snprintf(what, sizeof what, "replaces n%u", run->node);
-    print_changed(run, addition.goals[0].id, what);
+    print_changed(run, added, what);
 }
 
 /* -- the subcommands --------------------------------------------------------------------------- */
@@ -487,19 +486,16 @@ static const struct local_verb {
     const char *name;
     bool takes_node;
     bool works_stopped;
+    bool needs_built_in; /* no step of a recipe can do it */
     const char *options; /* those that only some verbs take */
     void (*run)(struct member_run *run);
-    void (*run_servers)(struct member_run *run); /* nullptr = no step can do it */
 } verbs[] = {
-    {"ls", .works_stopped = true, .options = "", .run = run_list, .run_servers = run_list},
-    {"add", .options = "learner force", .run = run_add, .run_servers = run_server_add},
-    {"remove", .takes_node = true, .options = "wipe force", .run = run_remove,
-     .run_servers = run_server_remove},
-    {"promote", .takes_node = true, .options = "force", .run = run_promote,
-     .run_servers = run_server_promote},
-    {"demote", .takes_node = true, .options = "force", .run = run_demote},
-    {"replace", .takes_node = true, .options = "wipe force", .run = run_replace,
-     .run_servers = run_server_replace},
+    {"ls", .works_stopped = true, .options = "", .run = run_list},
+    {"add", .options = "learner program force", .run = run_add},
+    {"remove", .takes_node = true, .options = "wipe force", .run = run_remove},
+    {"promote", .takes_node = true, .options = "force", .run = run_promote},
+    {"demote", .takes_node = true, .needs_built_in = true, .options = "force", .run = run_demote},
+    {"replace", .takes_node = true, .options = "wipe program force", .run = run_replace},
     {"move", .takes_node = true, .options = "force", .run = nullptr}, /* on other hosts only */
 };
 
@@ -516,7 +512,7 @@ static const struct local_verb *find_verb(const char *name)
 /* Returns an option that is given, but belongs to other verbs; nullptr = none. */
 static const char *find_wrong_option(const struct call *call, const struct local_verb *verb)
 {
-    static const char *const names[] = {"learner", "wipe", "force"};
+    static const char *const names[] = {"learner", "wipe", "program", "force"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (options_given(&call->options, names[i]) && strstr(verb->options, names[i]) == nullptr) {
             return names[i];
@@ -550,10 +546,10 @@ static void check_local_arguments(const struct call *call, const struct local_ve
     }
 }
 
-static void run_server_verb(struct member_run *run, const struct local_verb *verb)
+static void begin_with_servers(const struct member_run *run, const struct local_verb *verb)
 {
     struct call *call = run->call;
-    if (verb->run_servers == nullptr) {
+    if (verb->needs_built_in) {
         fatal(call, EXIT_USAGE,
               "cluster %s runs socket servers, but member %s requires built-in nodes",
               call->paths.name, verb->name);
@@ -562,18 +558,21 @@ static void run_server_verb(struct member_run *run, const struct local_verb *ver
     if (!verb->works_stopped) {
         member_server_lock(call, run->deadline);
     }
+}
+
+static void read_node(struct member_run *run, const struct local_verb *verb)
+{
+    struct call *call = run->call;
 
     /* An interrupted command may have removed the node already. */
-    raft_id named = verb->takes_node ? raft_text_node(call->argv[1]) : 0;
+    raft_id named = raft_text_node(call->argv[1]);
     bool is_resumed = verb->run == run_replace && named != 0 &&
                       raft_view_find(call->view, named) == nullptr && find_unfinished(run) > named;
     if (is_resumed) {
         run->node = named;
-    } else if (verb->takes_node) {
+    } else {
         must(call_node(call, call->argv[1], &run->node));
     }
-
-    verb->run_servers(run);
 }
 
 static int run_local_verb(struct call *call, const struct local_verb *verb, uint64_t timeout)
@@ -585,15 +584,16 @@ static int run_local_verb(struct call *call, const struct local_verb *verb, uint
     }
 
     struct member_run run = {.call = call, .deadline = member_deadline(timeout)};
-    if (call->view != nullptr && raft_view_has_servers(call->view)) {
-        run_server_verb(&run, verb);
-    } else {
-        if (verb->takes_node) {
-            must(call_node(call, call->argv[1], &run.node));
-        }
-        verb->run(&run);
+    run.has_servers = call->view != nullptr && raft_view_has_servers(call->view);
+    if (run.has_servers) {
+        begin_with_servers(&run, verb);
     }
 
+    if (verb->takes_node) {
+        read_node(&run, verb);
+    }
+
+    verb->run(&run);
     raft_json_free(&run.answer);
     return EXIT_DONE;
 }
@@ -648,6 +648,9 @@ static int run_member(struct call *call)
 
     uint64_t timeout = options_number(&call->options, "timeout", TIMEOUT_MS);
     if (view_runs(call->view) && raft_view_is_connected(call->view)) {
+        if (options_given(&call->options, "program")) {
+            fatal(call, EXIT_USAGE, "--program requires nodes that raftctl starts itself");
+        }
         return connected_member(call, timeout); /* The nodes run on other hosts. */
     }
     return run_local_verb(call, verb, timeout);

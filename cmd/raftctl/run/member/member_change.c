@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "control/control.h"
 #include "raft/config.h"
+#include "shm/reach.h"
 #include "supervisor/spawn.h"
 
 /* The pause before a refused request is repeated, and the timeout for one node's answer. */
@@ -93,21 +94,25 @@ static bool find_voters(const struct member_change *change, struct raft_config *
     return differs;
 }
 
-static bool are_half_down(const struct raft_view *view, const struct raft_config *config)
+/* Whether the voters that are not down, paused or cut off are a majority of this configuration. */
+static bool could_elect(const struct raft_view *view, const struct raft_config *config)
 {
-    uint32_t down = 0;
+    struct raft_reach reach = {.members = *config};
+    raft_cuts_of_faults(&view->faults, view->now, &reach.cuts);
+
     for (uint32_t i = 0; i < view->nodes_count; i++) {
         const struct raft_view_node *node = &view->nodes[i];
-        if (raft_view_is_down(node) &&
-            (raft_config_flags(config, node->id) & RAFT_MEMBER_VOTER) != 0) {
-            down++;
+        bool is_missing =
+            raft_view_is_down(node) || node->process == RAFT_SHM_PROCESS_PAUSED || node->frozen;
+        if (!is_missing) {
+            raft_reach_enable(&reach, node->id);
         }
     }
-    return down > 0 && 2 * down >= raft_config_count(config, RAFT_MEMBER_VOTER);
+    return raft_reach_can_elect(&reach);
 }
 
-/* Without a leader no node would refuse the change. A leader checks the quorum itself, but it takes
- * a killed node for alive if it reads that node's last reply late. */
+/* Without a leader no node would refuse the change. Some servers do not check the quorum at all,
+ * and a built-in leader takes a killed node for alive if it reads that node's last reply late. */
 static bool leaves_no_quorum(const struct member_change *change)
 {
     const struct raft_view *view = change->call->view;
@@ -117,7 +122,7 @@ static bool leaves_no_quorum(const struct member_change *change)
     }
 
     if (view->leader != 0) {
-        return are_half_down(view, &after);
+        return raft_config_count(&after, RAFT_MEMBER_VOTER) > 0 && !could_elect(view, &after);
     }
     return !raft_view_would_have_quorum(view, &after);
 }

@@ -40,6 +40,7 @@ struct member_attempt {
     raft_id id;
     uint64_t since_ms;  /* a list that was requested earlier does not count */
     bool has_succeeded; /* a leader has confirmed the step */
+    bool needs_step;    /* the list proves nothing until the step has been sent */
     bool has_prepared;  /* the node has got the steps that precede its removal */
     uint32_t refusals;  /* in a row */
     uint32_t starts;    /* of the node's process */
@@ -68,6 +69,14 @@ void member_server_require(struct call *call, enum raft_recipe_member_step step)
     if (!has_step(call, step) && !(step == RAFT_RECIPE_ADD && read_recipe(call)->auto_join)) {
         server_steps_refuse_missing(call, raft_recipe_member_step_name(step));
     }
+}
+
+bool member_server_is_unfinished(const struct call *call, raft_id id)
+{
+    static struct raft_spec spec;
+    must(call_spec(call, &spec));
+    const struct raft_spec_node *node = raft_spec_find(&spec, id);
+    return node != nullptr && (node->member == RAFT_SPEC_NEW || node->member == RAFT_SPEC_JOINING);
 }
 
 void member_server_lock(struct call *call, uint64_t deadline)
@@ -137,11 +146,14 @@ static struct raft_recipe_order make_order(const struct member_attempt *attempt,
         .step = RAFT_RECIPE_ORDER_MEMBER, .to = attempt->id, .member_step = step};
 }
 
-/* After a refusal, the other voters get every second turn. A leader of etcd may still consider
- * a member unreachable, while its followers know better and forward the change. */
+/* If followers forward a change, they get every second turn after a refusal. */
 static raft_id choose_receiver(const struct member_attempt *attempt)
 {
     const struct raft_view *view = attempt->change->call->view;
+    if (!read_recipe(attempt->change->call)->forwards_changes) {
+        return view->leader;
+    }
+
     const struct raft_view_node *node = &view->nodes[attempt->refusals / 2 % view->nodes_count];
     bool is_fit = raft_view_is_voter(node) && node->id != attempt->id &&
                   raft_view_follows(raft_view_find(view, view->leader), node);
@@ -226,6 +238,7 @@ static int take_outcome(struct member_attempt *attempt, enum outcome outcome)
     struct member_change *change = attempt->change;
     const char *name = raft_recipe_member_step_name(attempt->step);
     change->is_taken |= outcome == STEP_DONE || outcome == STEP_UNKNOWN;
+    attempt->needs_step &= outcome == STEP_REFUSED;
     attempt->has_succeeded |= outcome == STEP_DONE || outcome == STEP_MISSING;
 
     /* A list may show a change before it is committed. If that fails, the leader steps down. */
@@ -315,7 +328,8 @@ static int advance(struct member_attempt *attempt, bool starts_node)
         return code;
     }
 
-    if (is_reached(attempt, &note)) {
+    attempt->needs_step &= raft_config_flags(&note.listed, attempt->id) == 0;
+    if (is_reached(attempt, &note) && !attempt->needs_step) {
         return starts_node ? await_following(attempt) : EXIT_DONE;
     }
 
@@ -338,6 +352,10 @@ static int reach(struct member_change *change, enum raft_recipe_member_step step
 {
     struct member_attempt attempt = {change, step, change->goals[0].id, .since_ms = raft_clock_ms(),
                                      .text = "the leader shows no list of its members"};
+
+    /* A server that joins by itself may be known to the others without being in the list. */
+    attempt.needs_step = step == RAFT_RECIPE_REMOVE && read_recipe(change->call)->auto_join;
+
     for (;;) {
         call_refresh(change->call);
         int code = advance(&attempt, starts_node);
@@ -355,10 +373,10 @@ static int reach(struct member_change *change, enum raft_recipe_member_step step
     }
 }
 
-int member_server_admit(struct member_change *change)
+static int admit(struct member_change *change)
 {
     /* A server that is told of a new member first may refuse the node until then. */
-    if (has_step(change->call, RAFT_RECIPE_ADD)) {
+    if (!read_recipe(change->call)->auto_join) {
         int code = reach(change, RAFT_RECIPE_ADD, false);
         if (code != EXIT_DONE) {
             return code;
@@ -369,12 +387,7 @@ int member_server_admit(struct member_change *change)
     return reach(change, RAFT_RECIPE_ADD, true);
 }
 
-int member_server_promote(struct member_change *change)
-{
-    return reach(change, RAFT_RECIPE_PROMOTE, change->is_taken);
-}
-
-int member_server_remove(struct member_change *change)
+static int remove_member(struct member_change *change)
 {
     struct call *call = change->call;
     const struct raft_view_node *node = raft_view_find(call->view, change->goals[0].id);
@@ -389,4 +402,19 @@ int member_server_remove(struct member_change *change)
 
     return member_change_keeps_quorum(change) ? reach(change, RAFT_RECIPE_REMOVE, false)
                                               : member_change_refuse_for_quorum(change);
+}
+
+int member_server_run(struct member_change *change)
+{
+    const struct member_goal *goal = &change->goals[0];
+    if (strcmp(goal->as, "none") == 0) {
+        return remove_member(change);
+    }
+
+    int code = member_server_is_unfinished(change->call, goal->id) ? admit(change) : EXIT_DONE;
+    if (code != EXIT_DONE || strcmp(goal->as, "learner") == 0) {
+        return code;
+    }
+
+    return reach(change, RAFT_RECIPE_PROMOTE, change->is_taken);
 }

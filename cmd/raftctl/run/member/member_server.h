@@ -17,13 +17,11 @@ void member_server_require(struct call *call, enum raft_recipe_member_step step)
 /* Waits until no other command changes the members, and keeps those out until this one ends. */
 void member_server_lock(struct call *call, uint64_t deadline);
 
-/* These take a change with one goal, and return the exit code as member_change_run() does. */
+/* Whether cluster.json has this node as one that a command has begun to add. */
+bool member_server_is_unfinished(const struct call *call, raft_id id);
 
-/* Makes the servers accept a new node, and starts it. It may be a learner afterwards. */
-int member_server_admit(struct member_change *change);
-/* Waits until a member votes, and promotes it if the recipe has that step. */
-int member_server_promote(struct member_change *change);
-/* Removes a node from the servers' list. The caller then removes it from the cluster. */
-int member_server_remove(struct member_change *change);
+/* As member_change_run(), for a change with one goal. A new node is started when the servers expect
+ * it. A removed one leaves only the servers' list, so the caller removes it from the cluster. */
+int member_server_run(struct member_change *change);
 
 #endif

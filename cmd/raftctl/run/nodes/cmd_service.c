@@ -137,7 +137,8 @@ const struct command command_restart = {
                "of their command. A socket server or an embedded node also takes each ARG, after\n"
                "the cluster's arguments. A node keeps both, even after `down`, until you give\n"
                "them again; a bare `--` clears its arguments. If the program is missing or an\n"
-               "ARG changes a flag that the recipe marks as `fixed`, no node is stopped.\n"
+               "ARG changes a flag that the recipe marks as `fixed`, no node is stopped. A flag\n"
+               "that it marks as `once`, such as etcd's `--force-new-cluster`, is not kept.\n"
                "\n"
                "Examples:\n"
                "  raftctl restart followers",

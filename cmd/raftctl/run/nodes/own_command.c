@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "nodes/own_command.h"
 
+#include <string.h>
+
 #include "spec/command.h"
 
 enum { ANSWER_MS = 10000 };
@@ -18,18 +20,32 @@ static void require_support(struct call *call)
     }
 }
 
+bool own_command_find_program(const struct call *call, char path[RAFT_SPEC_OWN_BYTES])
+{
+    const char *name = options_text(&call->options, "program", nullptr);
+    if (name == nullptr) {
+        return false;
+    }
+
+    struct raft_spec_node node = {.id = 0};
+    char message[PATH_MAX + 256];
+    if (raft_command_set_program(&node, name, ".", message, sizeof message) != RAFT_OK) {
+        fatal(call, EXIT_USAGE, "--program: %s", message);
+    }
+
+    memcpy(path, node.program, sizeof node.program);
+    return true;
+}
+
 void own_command_add(struct call *call, struct raft_json *request)
 {
     const struct options *options = &call->options;
-    const char *program = options_text(options, "program", nullptr);
     bool has_arguments = options->has_dashes && options->plain > 0;
     struct raft_spec_node node = {.id = 0};
     char message[PATH_MAX + 256];
 
-    if (program != nullptr) {
-        if (raft_command_set_program(&node, program, ".", message, sizeof message) != RAFT_OK) {
-            fatal(call, EXIT_USAGE, "--program: %s", message);
-        }
+    bool has_program = own_command_find_program(call, node.program);
+    if (has_program) {
         raft_json_add_string(request, "program", node.program);
     }
 
@@ -42,7 +58,7 @@ void own_command_add(struct call *call, struct raft_json *request)
         raft_json_add_string(request, "arguments", node.arguments);
     }
 
-    if (program != nullptr || has_arguments) {
+    if (has_program || has_arguments) {
         require_support(call);
     }
 }

@@ -14,4 +14,7 @@
 /* Adds to a request whichever of the two the call has. */
 void own_command_add(struct call *call, struct raft_json *request);
 
+/* Writes the absolute path of --program. False: the call lacks that option. */
+bool own_command_find_program(const struct call *call, char path[RAFT_SPEC_OWN_BYTES]);
+
 #endif

@@ -51,6 +51,7 @@ const struct command command_status = {
                "state, substate, term, vote, commit, applied, lag, log, heartbeat, pid, udp,\n"
                "tcp, http, restarts (after crashes), digest, member, faults, held and cause.\n"
                "A socket server has no udp, tcp or http; `raftctl port` prints its addresses.\n"
+               "Its `version` becomes a column while the nodes run different ones.\n"
                "\n"
                "The fields `uptime`, `cpu` (total CPU time) and `memory` (resident size) show\n"
                "what a node uses. raftctl runs a stdio node, socket server or embedded node\n"

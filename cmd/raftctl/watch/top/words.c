@@ -233,6 +233,10 @@ uint8_t top_words_note(const struct top_model *model, const struct raft_view_nod
         raft_text_append(note, sizeof note, COMMA "hears no leader");
     }
 
+    if (node->version[0] != '\0' && raft_view_has_mixed_versions(&model->view)) {
+        raft_text_append(note, sizeof note, COMMA "%s", node->version);
+    }
+
     /* Each part begins with a comma, also the first. */
     snprintf(text, bytes, "%s", note[0] != '\0' ? note + strlen(COMMA) : "");
     return style;

@@ -205,7 +205,8 @@ static void nothing_changes_while_the_file_cannot_be_written(void **state)
     raft_id id = 0;
     (void)state;
     shell("mkdir cluster.json.new");
-    assert_int_not_equal(raft_members_add(&supervisor, &id, message, 256), RAFT_OK);
+    assert_int_not_equal(
+        raft_members_add(&supervisor, &(struct raft_spec_node){0}, &id, message, 256), RAFT_OK);
     assert_int_not_equal(raft_members_remove(&supervisor, 7, message, 256), RAFT_OK);
     publish(7, (struct raft_shm_node){.edited = 1});
     raft_time_note_edits(&supervisor);
@@ -247,7 +248,8 @@ static void the_faults_of_the_file_are_made_once_and_hold_for_a_new_node(void **
     assert_int_equal(expect_event(RAFT_SHM_EVENT_FAULT, RAFT_SHM_CHANGE_MADE, 0).fault.id, 4);
     expect_no_event();
 
-    assert_int_equal(raft_members_add(&supervisor, &id, message, 256), RAFT_OK);
+    assert_int_equal(raft_members_add(&supervisor, &(struct raft_spec_node){0}, &id, message, 256),
+                     RAFT_OK);
     assert_int_equal(expect_event(RAFT_SHM_EVENT_CLUSTER, RAFT_SHM_CHANGE_EXTENDED, 9).fault.id, 3);
     expect_event(RAFT_SHM_EVENT_PROCESS, 0, 9);
     expect_stored("vvvvn", 0);

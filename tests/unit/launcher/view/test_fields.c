@@ -131,6 +131,7 @@ static void each_column_has_its_value(void **state)
     static const char *const rows[][2] = {{"id", "n2"},
                                           {"name", "beta"},
                                           {"process", "up"},
+                                          {"version", "-"},
                                           {"state", "candidate"},
                                           {"substate", "voting"},
                                           {"term", "20"},

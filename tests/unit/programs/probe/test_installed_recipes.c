@@ -295,9 +295,39 @@ static void nomad_has_no_commit_index_right_after_a_restart(void **state)
     expect_match(rule, "{\"stats\":{\"raft\":{\"commit_index\":\"0\"}}}", "(none)");
 }
 
+/* Each of these variables leads the server's client, or that of a fork, to another server. */
+static void the_steps_get_credentials_but_no_address(void **state)
+{
+    static const struct {
+        const char *recipe;
+        const char *dropped[4];
+        const char *passed;
+    } cases[] = {
+        {"etcd",
+         {"ETCDCTL_DISCOVERY_SRV=x", "ETCDCTL_CACERT=x", "ETCD_DATA_DIR=/x"},
+         "ETCDCTL_USER=x"},
+        {"consul", {"CONSUL_HTTP_SSL=1", "CONSUL_CACERT=x", "HTTP_PROXY=x"}, "CONSUL_HTTP_TOKEN=x"},
+        {"vault", {"BAO_ADDR=x", "BAO_TOKEN=x", "VAULT_AGENT_ADDR=x"}, "PATH=x"},
+        {"mongodb", {"BASH_ENV=x"}, "MONGODB_WRITE_CONCERN=1"},
+        {"zookeeper", {"CLASSPATH=x"}, "JAVA_HOME=x"}};
+    (void)state;
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char path[PATH_MAX];
+        (void)snprintf(path, sizeof path, CHECKOUT "/clusters/recipes/%s.yaml", cases[i].recipe);
+        load(path);
+
+        assert_true(raft_recipe_passes_to_step(&recipe, cases[i].passed));
+        for (const char *const *variable = cases[i].dropped; *variable != nullptr; variable++) {
+            assert_false(raft_recipe_passes_to_step(&recipe, *variable));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_steps_get_credentials_but_no_address),
         cmocka_unit_test(zookeeper_gives_the_whole_value_or_none),
         cmocka_unit_test(a_value_of_zookeeper_cannot_hide_its_key),
         cmocka_unit_test(the_leader_of_nats_is_that_of_the_stream_kv),
