@@ -8,8 +8,10 @@
 # Each request has its own reply subject: NATS sends a reply to all clients that subscribe to it.
 # get also uses its key as a queue name, so that raftctl rejects the wildcards * and >.
 # With no_responders, a put is rejected immediately while the stream has no leader.
-run: nats-server -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --no_advertise --routes {all}
+run: nats-server -c system.conf -js -sd data -n n{id} -a {host} -p {port2} -m {port3} --cluster_name raftctl --cluster nats://{host}:{port} --no_advertise --routes {all}
 package: apt-get install nats-server
+# Current versions remove a server only for the system account. Clients without a user still get the global account.
+files: {system.conf: 'accounts: {"$SYS": {users: [{user: system, password: "{gossip_key}"}]}}'}
 env: {GOMAXPROCS: '1'}
 notice: 'the roles shown are those of the stream kv, which holds the data on at most five nodes'
 each: nats://{host}:{port}
@@ -22,6 +24,16 @@ get: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} {key} 1\r\nPUB $JS.API
   body: '{"last_by_subj":"kv.{key}"}', value: '"seq":\d+,(?:"hdrs":"[^"]*",)?(?:"data":")?([\w+/=]*)', base64: true, missing: '"err_code":10037'}
 reads: stale
 fixed: -sd --store_dir -n --name --server_name --cluster_name --cluster -a --addr --net -p --port -m --http_port
+# A new server joins the metadata's group by itself, but gets a replica of kv only if the stream grows or lacks one.
+auto_join: true
+step_env: ''
+add: {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} 1\r\nPUB $JS.API.STREAM.UPDATE.kv r.{random} {bytes}\r\n{body}\r\n", until: '^MSG r\..*\n.*\n',
+  body: '{"name": "kv", "subjects": ["kv.>"], "num_replicas": {count}}', ok: '"created"', refused: '"code":503|no suitable peers|insufficient resources', error: '"description":"(maximum replicas[^"]*)'}
+# NATS 2.9 gives a removed server its replica again if that server still runs.
+lookup: {command: 'bash -c "(: < /dev/tcp/{member.host}/{member.port3}) 2> /dev/null && echo NATS must be stopped first, with: raftctl stop n{member.id} || echo stopped"',
+  value: ^stopped, error: ^NATS.*}
+remove: {tcp: '{port2}', send: "CONNECT {\"user\":\"system\",\"pass\":\"{gossip_key}\"}\r\nSUB r.{random} 1\r\nPUB $JS.API.SERVER.REMOVE r.{random} {bytes}\r\n{body}\r\n",
+  until: '^(?:MSG r\..*\n|-ERR).*\n', body: '{"peer": "n{member.id}"}', ok: '"success":true|"err_code":10044', refused: '"code":503', error: "^-ERR '([^']*)"}
 after_start:
   # Only the leader of the metadata answers this request. Without it, no client can create a stream.
   - {tcp: '{port2}', send: "CONNECT {}\r\nSUB r.{random} 1\r\nPUB $JS.API.STREAM.NAMES r.{random} 0\r\n\r\n", until: '^MSG r\..*\n.*\n', ok: '"total":[1-9]'}

@@ -46,6 +46,22 @@ check_chaos() {
   done
 }
 
+# For check_more: the value must survive a replacement, growing and shrinking, and then the loss of the last founder.
+check_members() {
+  "$raftctl" up 3 -d -t 180 --like "$name"
+  "$raftctl" wait healthy -t 60
+  "$raftctl" put colour green -t 60
+  "$raftctl" kill n3
+  "$raftctl" member replace n3 --wipe --yes
+  "$raftctl" member add
+  "$raftctl" stop n1
+  "$raftctl" member remove n1
+  "$raftctl" wait healthy converged -t 60
+  "$raftctl" kill n2
+  [[ $("$raftctl" get colour -t 60) == green ]] || fail "recipes: $name has lost a value while its members changed"
+  "$raftctl" down --wipe --yes
+}
+
 names=("$@")
 [[ ${#names[@]} -gt 0 ]] || mapfile -t names < <(basename -s .bash "$here"/*.bash)
 for name in "${names[@]}"; do

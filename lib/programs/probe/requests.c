@@ -272,6 +272,11 @@ static void take_get_answer(const struct step_request *request, struct raft_prob
 
 static void take_lookup_answer(const struct step_request *request, struct raft_probe_answer *answer)
 {
+    if (matches(request, RAFT_RECIPE_ERROR, answer)) {
+        reject_with_message(request, answer);
+        return;
+    }
+
     if (!answer->is_success || answer->text.has_hit_limit) {
         finish_with_answer(request, RAFT_REPLY_NO_LEADER, answer);
         return;

@@ -166,11 +166,12 @@ await_change() {
 }
 
 @test "etcd: a node that is not among its founders counts for no majority" {
+  real=$(type -P etcd)
   cat > etcd << END
 #!/bin/bash
 # Removes n3 and n4 from the founders, and keeps these two idle.
 [[ \$2 == n[34] ]] && exec sleep 600
-exec $(type -P etcd) "\${@:1:3}" "\$(tr , '\n' <<< "\$4" | grep '^n[12]=' | paste -sd,)" "\${@:5}"
+exec $real "\${@:1:3}" "\$(tr , '\n' <<< "\$4" | grep '^n[12]=' | paste -sd,)" "\${@:5}"
 END
   chmod +x etcd
   PATH=$PWD:$PATH raftctl up 4 -d --like etcd
@@ -226,6 +227,14 @@ show() { echo "{\"role\": \"$2\", \"voters\": [$3]}" > next && mv next "$1"; }
   echo perhaps > response
   run -7 raftctl member add -t 1.5
   assert_equal "$(own_members)" 'n1=voter n2=voter n3=voter n5=new'
+}
+
+@test "an error of lookup ends a removal" {
+  up_with_files "remove: {command: 'touch $PWD/asked', ok: '^'}
+lookup: {command: echo stop it first, value: ^stopped, error: '^stop it.*'}"
+  run -1 raftctl member remove n3
+  assert_output --partial 'stop it first'
+  assert [ ! -e asked ]
 }
 
 @test "a removal counts paused and cut-off voters as missing, and asks only the leader" {

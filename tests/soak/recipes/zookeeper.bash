@@ -15,6 +15,8 @@ find_missing() {
 write_steadily() { exec /usr/bin/python3 "$here/zookeeper.py" "$("$raftctl" port)"; }
 
 check_more() {
+  check_members
+
   # shellcheck disable=SC2016 # The command of the test expands the variable.
   "$raftctl" test -t 180 --like zookeeper -- sh -c '/usr/share/zookeeper/bin/zkCli.sh -server "$RAFTCTL_ADDRESSES" create /soak' ||
     fail "recipes: ZooKeeper's own client cannot write under raftctl test"
