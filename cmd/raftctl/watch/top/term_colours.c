@@ -45,8 +45,9 @@ static bool find_next_term(const struct top_model *model, const struct top_term_
     return next != 0;
 }
 
-/* A term has the colour that its number suggests, unless a neighbour has it: the next lower term of
- * all logs, or a term right before it in one of them. Red and yellow mean trouble. */
+/* A term has the colour that its number suggests, unless a neighbour has it: one of the three next
+ * lower terms of all logs, or a term right before it in one of them. So the four terms of Figure 8
+ * differ. Red and yellow mean trouble. */
 void top_term_colours_choose(const struct top_model *model, struct top_term_colours *colours)
 {
     enum { USUAL = 3 };
@@ -56,8 +57,8 @@ void top_term_colours_choose(const struct top_model *model, struct top_term_colo
     colours->count = 0;
 
     while (find_next_term(model, colours, &term, &taken)) {
-        if (colours->count > 0) {
-            taken |= 1U << colours->list[colours->count - 1].colour;
+        for (uint32_t back = 1; back <= USUAL && back <= colours->count; back++) {
+            taken |= 1U << colours->list[colours->count - back].colour;
         }
 
         uint8_t colour = palette[term % USUAL];

@@ -107,6 +107,7 @@ static void neighbouring_terms_never_share_a_colour(void **state)
         set_log(3, (struct raft_run[]){{1, 1}, {2, later}, {0}}, 2);
         tf_update();
         assert_int_not_equal(find_term_style(2, "t1"), find_term_style(2, label));
+        assert_int_not_equal(find_term_style(1, "t2"), find_term_style(2, label));
         assert_int_not_equal(find_term_style(1, "t3"), find_term_style(2, label));
         assert_int_not_equal(find_term_style(1, "t1"), find_term_style(1, "t2"));
         assert_int_equal(find_term_style(3, label), find_term_style(2, label));
