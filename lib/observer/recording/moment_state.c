@@ -113,6 +113,13 @@ static void capture_node(struct raft_moments *moments, struct raft_recording *re
     if (seen->term == 0 && !has_loaded) {
         node->unknown |= RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE;
     }
+
+    /* The scene keeps the state of a program's former process until the new one shows its own. */
+    bool has_shown_state = read != nullptr && read->has_shown_role;
+    if (!raft_scene_is_own(seen) && raft_scene_runs(seen) && !has_shown_state &&
+        seen->role == RAFT_SCENE_FOLLOWER && state.leader == 0) {
+        node->unknown |= RAFT_KNOWN_ROLE | RAFT_KNOWN_TERM | RAFT_KNOWN_VOTE;
+    }
     capture_log(recording, seen, node);
 }
 

@@ -121,6 +121,11 @@ static struct raft_watch recall_watch(const struct raft_past_moment *moment,
         watch.commit = leader->commit;
     }
 
+    /* The log of a program is not kept. */
+    if (moment->kind == RAFT_MOMENT_WRITE) {
+        watch.last = moment->index - 1;
+    }
+
     for (uint32_t i = 0; i < moment->subjects_count; i++) {
         const struct raft_view_node *node = raft_view_find(view, moment->subjects[i]);
         if (node != nullptr) {

@@ -114,6 +114,11 @@ static bool is_open(const struct raft_moments *moments, enum raft_moment_kind ki
     return moments->open != nullptr && moments->open->kind == kind;
 }
 
+static bool is_unfinished(const struct raft_moments *moments)
+{
+    return moments->open != nullptr && !raft_moment_is_finished(moments->open);
+}
+
 static void add_subject(struct raft_past_moment *moment, raft_id id)
 {
     uint32_t place = 0;
@@ -260,7 +265,10 @@ static void take_process(const struct item *item, const struct raft_shm_event *e
     } else if (event->process.state == RAFT_SHM_PROCESS_PAUSED) {
         add_subject(take_fault(item, RAFT_MOMENT_PAUSED), event->node);
     } else if (event->process.state != RAFT_SHM_PROCESS_UP) {
-        return;
+        /* A start or a stop gets its moment when it is done, and is no part of an earlier one. */
+        if (!is_open(item->moments, RAFT_MOMENT_FAULT) && !is_unfinished(item->moments)) {
+            item->moments->open = nullptr;
+        }
     } else if (event->data.process_was == RAFT_SHM_PROCESS_PAUSED) {
         add_subject(take_fault(item, RAFT_MOMENT_RESUMED), event->node);
     } else {
@@ -270,13 +278,26 @@ static void take_process(const struct item *item, const struct raft_shm_event *e
 
 /* -- elections --------------------------------------------------------------------------------- */
 
-static bool has_candidate(const struct raft_reading *reading)
+/* The reading learns of a candidate from its role, and the scene from its request. */
+static bool has_candidate(const struct raft_recording *recording)
 {
+    const struct raft_reading *reading = &recording->reading;
+    const struct raft_scene *scene = &recording->present;
     bool is_found = false;
+    for (uint32_t i = 0; i < scene->count; i++) {
+        is_found |= scene->nodes[i].role == RAFT_SCENE_CANDIDATE;
+    }
     for (uint32_t i = 0; i < reading->nodes_count; i++) {
         is_found |= raft_reading_is_candidate(&reading->nodes[i].state);
     }
     return is_found;
+}
+
+/* The event about a new leader's role follows the trace of its win. */
+static bool is_winner(const struct raft_recording *recording, raft_id id)
+{
+    const struct raft_scene_node *node = raft_scene_find(&recording->present, id);
+    return node != nullptr && node->role == RAFT_SCENE_LEADER;
 }
 
 /* Returns the moment of the election that goes on, which may begin with this item. */
@@ -284,7 +305,7 @@ static struct raft_past_moment *take_campaign(const struct item *item, raft_id i
 {
     struct raft_moments *moments = item->moments;
     if (is_open(moments, RAFT_MOMENT_ELECTION) && moments->open->election.won == 0 &&
-        has_candidate(&item->recording->reading)) {
+        (has_candidate(item->recording) || is_winner(item->recording, id))) {
         extend(item);
     } else {
         begin_moment(item, RAFT_MOMENT_ELECTION)->election.begin = item->real;
@@ -411,11 +432,6 @@ void raft_moments_event(struct raft_moments *moments, struct raft_recording *rec
 }
 
 /* -- writes and repairs ------------------------------------------------------------------------ */
-
-static bool is_unfinished(const struct raft_moments *moments)
-{
-    return moments->open != nullptr && !raft_moment_is_finished(moments->open);
-}
 
 static void take_write(const struct item *item, const struct raft_scene_node *leader,
                        const struct raft_shm_log_change *change)
