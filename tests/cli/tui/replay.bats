@@ -149,3 +149,8 @@ show_last_step() {
   screen_keys '>'
   screen_until 'old: has [23] of 3.*new: has [23] of 3'
 }
+
+# `bin/soak moments` plays longer sequences on more nodes.
+@test "the moments of a short random sequence agree with status and log" {
+  RAFTCTL_BIN=$raftctl "$BATS_TEST_DIRNAME/../../soak/systems/moments" "$BATS_TEST_TMPDIR/tmux" 1 3
+}
