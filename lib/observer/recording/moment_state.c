@@ -101,6 +101,7 @@ static void capture_node(struct raft_moments *moments, struct raft_recording *re
                                       .vote = seen->vote,
                                       .leader = state.leader,
                                       .contact = tracked->contact,
+                                      .majority = tracked->majority,
                                       .exit = tracked->exit};
     if (seen->role == RAFT_SCENE_DOWN) {
         node->process = RAFT_SHM_PROCESS_DOWN;
@@ -220,10 +221,11 @@ static void show_node(const struct raft_moment_state *state, const struct raft_m
                                      .config = state->members};
     show_role(past->role, record);
 
+    /* The view asks only when a majority was last heard, so that time stands for each peer. */
     for (uint32_t i = 0; i < state->count && record->role == RAFT_ROLE_LEADER; i++) {
-        if (state->nodes[i].id != past->id && state->nodes[i].term == past->term) {
+        if (state->nodes[i].id != past->id) {
             record->peers[record->peers_count].id = state->nodes[i].id;
-            record->peers[record->peers_count++].heard = state->nodes[i].contact;
+            record->peers[record->peers_count++].heard = past->majority;
         }
     }
 }

@@ -158,6 +158,28 @@ void raft_moments_gap(struct raft_moments *moments)
     moments->open = nullptr;
 }
 
+/* A leader that was replaced counts as one until it has heard no majority for an election timeout.
+ */
+static void note_majority(const struct item *item, const struct raft_scene_node *leader)
+{
+    const struct raft_scene *scene = &item->recording->present;
+    const struct raft_reading *reading = &item->recording->reading;
+    const struct raft_reading_node *read = raft_reading_find(reading, leader->id);
+    struct raft_reach reach;
+    if (read == nullptr || !raft_reading_reach(reading, read, &reach)) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < scene->count; i++) {
+        if (raft_scene_runs(&scene->nodes[i]) && scene->nodes[i].term <= leader->term) {
+            raft_reach_enable(&reach, scene->nodes[i].id);
+        }
+    }
+    if (raft_reach_has_majority(&reach, leader->id)) {
+        raft_moments_track(item->moments, leader->id)->majority = item->time;
+    }
+}
+
 /* Notes whom the leader could reach since the last item. No record shows a repeated heartbeat. */
 static void begin_item(const struct item *item)
 {
@@ -171,6 +193,10 @@ static void begin_item(const struct item *item)
     item->moments->last_leader = leader->id;
     for (const struct raft_scene_node *node = scene->nodes; node < scene->nodes + scene->count;
          node++) {
+        if (node->role == RAFT_SCENE_LEADER) {
+            note_majority(item, node);
+        }
+
         struct raft_moments_node *tracked = raft_moments_track(item->moments, node->id);
         if (raft_scene_runs(node) && node->term <= leader->term &&
             !raft_cuts_has(&item->recording->reading.cuts, leader->id, node->id)) {

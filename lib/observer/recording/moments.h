@@ -53,7 +53,8 @@ struct raft_moment_node {
     raft_id vote;
     raft_id leader;
     raft_index commit;
-    raft_time contact; /* the last time at which nothing kept it from a leader; 0 = never */
+    raft_time contact;  /* the last time at which nothing kept it from a leader; 0 = never */
+    raft_time majority; /* the last time at which it led, and nothing kept a majority from it */
     struct raft_moment_exit exit;
     struct raft_runs log; /* If the log is unknown, it had at least this length. */
 };
@@ -114,6 +115,7 @@ struct raft_moments {
     struct raft_moments_node {
         raft_id id;
         raft_time contact;
+        raft_time majority;
         struct raft_last missed; /* a leader's last index and its term, while it did not reach it */
         uint64_t last_record;    /* raft_shm_wall() */
         bool has_start;          /* the start of its process has a moment already */
