@@ -113,7 +113,7 @@ show_last_step() {
 
   # The first moment is known, but not the number of elections after it.
   screen_keys -N 100 '['
-  screen_until ' 1 of [0-9]+ '
+  screen_until 'no earlier moment'
   for ((place = 2; place < 100; place++)); do
     screen_keys ']'
     screen_until " $place of [0-9]+ +Esc"
