@@ -148,6 +148,28 @@ void raft_live_forget_terms(struct raft_live *live)
     memset(live->terms, 0, sizeof live->terms);
 }
 
+void raft_live_begin_anew(struct raft_live *live, bool keeps_failures)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        struct raft_live_result *result = &live->results[check];
+        if (!keeps_failures || result->state != RAFT_LIVE_BROKEN) {
+            *result = (struct raft_live_result){.state = RAFT_LIVE_OK};
+        }
+    }
+
+    raft_live_forget_terms(live);
+    memset(live->entries, 0, sizeof live->entries);
+    memset(live->applied, 0, sizeof live->applied);
+    memset(live->agreeing, 0, sizeof live->agreeing);
+    memset(live->nodes, 0, sizeof live->nodes);
+    memset(live->missing_fields, 0, sizeof live->missing_fields);
+    memset(live->fields_before_restart, 0, sizeof live->fields_before_restart);
+    memset(live->awaits_promises, 0, sizeof live->awaits_promises);
+    live->divergence = (struct divergence){.index = 0};
+    live->has_node = false;
+    live->edited = 0;
+}
+
 void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_term term)
 {
     struct term_record *known = find_term(live, term);

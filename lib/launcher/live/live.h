@@ -95,6 +95,9 @@ void raft_live_allow_new_groups(struct raft_live *live);
 void raft_live_demand_proofs(struct raft_live *live);
 /* The cluster may be another one from now on: forgets who led and voted in each term. */
 void raft_live_forget_terms(struct raft_live *live);
+/* The data of the nodes was replaced: forgets all that they have reported. The checks that have
+ * failed stay broken if `keeps_failures` is set. */
+void raft_live_begin_anew(struct raft_live *live, bool keeps_failures);
 /* A node has told a candidate of its vote. */
 void raft_live_vote(struct raft_live *live, raft_id id, raft_id candidate, raft_term term);
 void raft_live_node(struct raft_live *live, const struct raft_live_node *node);

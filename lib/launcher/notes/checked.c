@@ -2,6 +2,8 @@
 /* Reads and writes the notes of checked.h. The reason for a check has the check's name as key. */
 #include "notes/checked.h"
 
+#include <string.h>
+
 #include "base/text.h"
 #include "notes/note_keys.h"
 
@@ -44,6 +46,18 @@ bool raft_note_checked_read(const struct raft_shm *shm, uint32_t slot,
         raft_json_free(&json);
     }
     return exists;
+}
+
+void raft_note_checked_forget_claims(const struct raft_shm *shm, uint32_t slot)
+{
+    struct raft_note_checked former;
+    if (!raft_note_checked_read(shm, slot, &former, nullptr)) {
+        return;
+    }
+
+    struct raft_note_checked note = {};
+    memcpy(note.doubts, former.doubts, sizeof note.doubts);
+    (void)raft_note_checked_write(shm, slot, &note, nullptr); /* It needs no more space. */
 }
 
 void raft_note_choose_group(const struct raft_shm *shm, const char *group, char *chosen,

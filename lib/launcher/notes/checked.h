@@ -38,6 +38,9 @@ struct raft_note_checked {
                                           struct raft_note_checked *note,
                                           struct raft_json **extension);
 
+/* Clears all but the doubts, because the node's data has been replaced. */
+void raft_note_checked_forget_claims(const struct raft_shm *shm, uint32_t slot);
+
 /* Servers may run several Raft groups, and all nodes show the first one that any node has seen.
  * Proposes a group, and returns the chosen one in `chosen`. */
 void raft_note_choose_group(const struct raft_shm *shm, const char *group, char *chosen,

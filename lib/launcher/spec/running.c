@@ -221,11 +221,39 @@ enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *
     return error;
 }
 
+/* Processes may remain without data/lock: a supervisor that is ending, or the keeper of a killed
+ * node (process/keeper.h). Waits for them. */
+static enum raft_error await_processes(const struct raft_paths *paths, bool awaits_supervisor,
+                                       char *message, size_t message_bytes)
+{
+    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
+    uint64_t deadline = raft_clock_ms() + END_MS;
+    for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
+        const struct raft_cluster_process *process = &list[left - 1];
+        if (process->id == 0 && !awaits_supervisor) {
+            continue;
+        }
+
+        int pidfd = raft_process_find((pid_t)process->pid, process->start_ticks);
+        struct pollfd ending = {.fd = pidfd, .events = POLLIN};
+        (void)poll(&ending, 1, pidfd >= 0 ? raft_clock_left_ms(deadline) : 0);
+        raft_file_close(&pidfd);
+    }
+
+    uint32_t count = raft_processes_find(paths, list);
+    for (uint32_t i = 0; i < count; i++) {
+        if (list[i].id != 0 || awaits_supervisor) {
+            return raft_text_fail(message, message_bytes, RAFT_BUSY,
+                                  "its process %u is still running", list[i].pid);
+        }
+    }
+    return raft_running_check_stores(paths, message, message_bytes);
+}
+
 enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, char *message,
                                      size_t message_bytes)
 {
     char path[PATH_MAX];
-    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
     raft_paths_lock(paths, path, sizeof path);
     if (is_shared_with_original(paths, path)) {
         (void)unlink(path); /* removes only this folder's hard link */
@@ -236,25 +264,24 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
         return error;
     }
 
-    /* Processes may remain without the lock: a supervisor that is ending, or the keeper of a killed
-     * node (process/keeper.h). Waits for them. */
-    uint64_t deadline = raft_clock_ms() + END_MS;
-    for (uint32_t left = raft_processes_find(paths, list); left > 0; left--) {
-        int pidfd = raft_process_find((pid_t)list[left - 1].pid, list[left - 1].start_ticks);
-        struct pollfd ending = {.fd = pidfd, .events = POLLIN};
-        (void)poll(&ending, 1, pidfd >= 0 ? raft_clock_left_ms(deadline) : 0);
-        raft_file_close(&pidfd);
-    }
-
-    error = raft_processes_find(paths, list) != 0
-                ? raft_text_fail(message, message_bytes, RAFT_BUSY,
-                                 "its process %u is still running", list[0].pid)
-                : raft_running_check_stores(paths, message, message_bytes);
-
+    error = await_processes(paths, true, message, message_bytes);
     if (error != RAFT_OK) {
         raft_file_close(lock);
     }
     return error;
+}
+
+enum raft_error raft_running_exclude_nodes(const struct raft_paths *paths, int *lock, char *message,
+                                           size_t message_bytes)
+{
+    struct raft_cluster_process list[RAFT_PROCESSES_MAX];
+    bool is_supervised = raft_processes_find(paths, list) > 0 && list[0].id == 0;
+    if (!is_supervised) {
+        return raft_running_exclude(paths, lock, message, message_bytes);
+    }
+
+    *lock = -1;
+    return await_processes(paths, false, message, message_bytes);
 }
 
 /* Does data/running name a living supervisor? The supervisor writes it when it is ready. */

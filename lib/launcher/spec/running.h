@@ -72,4 +72,8 @@ enum raft_error raft_running_check_stores(const struct raft_paths *paths, char *
 enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, char *message,
                                      size_t message_bytes);
 
+/* The same, but a supervisor may run. Then it only makes sure that no node does; *lock is -1. */
+enum raft_error raft_running_exclude_nodes(const struct raft_paths *paths, int *lock, char *message,
+                                           size_t message_bytes) RAFT_MUST_USE;
+
 #endif

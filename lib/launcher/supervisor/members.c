@@ -436,18 +436,17 @@ static enum raft_spec_member member_of(uint32_t flags)
     return (flags & RAFT_MEMBER_JOINING) != 0 ? RAFT_SPEC_JOINING : RAFT_SPEC_LEARNER;
 }
 
-void raft_members_report_begin(struct raft_supervisor *supervisor, const char *text)
+uint64_t raft_members_report(struct raft_supervisor *supervisor, struct raft_shm_event *event,
+                             const char *text)
 {
-    struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
-                                   .data.change = RAFT_SHM_CHANGE_BEGUN};
     struct raft_config config = {.count = 0};
     for (uint32_t i = 0; i < supervisor->spec.nodes_count; i++) {
         const struct raft_spec_node *node = &supervisor->spec.nodes[i];
         (void)raft_config_set(&config, node->id, member_flags[node->member]); /* All fit. */
     }
 
-    raft_shm_set_members(&event, &config);
-    raft_supervisor_report(supervisor, &event, "%s", text);
+    raft_shm_set_members(event, &config);
+    return raft_supervisor_report(supervisor, event, "%s", text);
 }
 
 /* Sets the members of `spec` from the newest committed configuration. False: none is newer. */

@@ -38,8 +38,9 @@ uint64_t raft_members_next(const struct raft_supervisor *supervisor, uint64_t no
 /* Makes all running nodes read the endpoints of the others from the table. */
 void raft_members_announce(const struct raft_supervisor *supervisor);
 
-/* Writes the first event of a run, which has the members of cluster.json. */
-void raft_members_report_begin(struct raft_supervisor *supervisor, const char *text);
+/* Adds the members of cluster.json to an event, and writes it. Returns its seq. */
+uint64_t raft_members_report(struct raft_supervisor *supervisor, struct raft_shm_event *event,
+                             const char *text);
 
 /* Copies the committed membership into cluster.json. If that fails, the next poll tries again. */
 void raft_members_copy(struct raft_supervisor *supervisor);

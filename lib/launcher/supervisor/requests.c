@@ -22,6 +22,7 @@
 #include "supervisor/members.h"
 #include "supervisor/ports.h"
 #include "supervisor/program.h"
+#include "supervisor/restore.h"
 #include "supervisor/supervisor_setup.h"
 
 enum {
@@ -30,7 +31,8 @@ enum {
     BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
-static raft_request_handler answer_ping, answer_record, answer_why, begin_nodes, begin_down;
+static raft_request_handler answer_ping, answer_record, answer_why, begin_nodes, begin_restore,
+    begin_down;
 
 static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
                                       struct raft_client_request *request,
@@ -61,6 +63,7 @@ static const struct verb {
     {"kill", begin_nodes, RAFT_GOAL_DOWN, SIGKILL},
     {"pause", begin_nodes, RAFT_GOAL_PAUSED, SIGSTOP},
     {"resume", begin_nodes, RAFT_GOAL_RESUMED, SIGCONT},
+    {"restore", begin_restore, RAFT_GOAL_DOWN, 0},
     {"down", begin_down, RAFT_GOAL_DOWN, 0},
     {"partition", raft_request_fault, RAFT_GOAL_NONE, 0},
     {"link", raft_request_fault, RAFT_GOAL_NONE, 0},
@@ -90,16 +93,24 @@ struct raft_json *raft_request_start(void *context, uint32_t client, const struc
         return raft_control_error(EXIT_USAGE, "unknown verb \"%.40s\"", name);
     }
 
-    bool needs_nodes = verb->begin == begin_nodes || verb->begin == raft_request_time ||
-                       verb->begin == raft_request_member;
+    bool needs_nodes = verb->begin == begin_nodes || verb->begin == begin_restore ||
+                       verb->begin == raft_request_time || verb->begin == raft_request_member;
     if (needs_nodes && supervisor->leaving) {
         return raft_control_fail(name, EXIT_FALSE, "cluster %s is shutting down",
                                  supervisor->spec.name);
     }
 
+    raft_supervisor_follow_rename(supervisor);
+
+    char why[PATH_MAX + 256];
+    bool may_start_node = strcmp(name, "start") == 0 || strcmp(name, "restart") == 0 ||
+                          verb->begin == raft_request_member;
+    if (may_start_node && !raft_supervisor_follow_restore(supervisor, why, sizeof why)) {
+        return raft_control_fail(name, EXIT_REFUSED, "%s", why);
+    }
+
     *request = (struct raft_client_request){
         .verb = verb->name, .goal = verb->goal, .signal = verb->signal};
-    raft_supervisor_follow_rename(supervisor);
 
     struct raft_json *answer = verb->begin(supervisor, request, json);
     if (answer != nullptr) {
@@ -333,6 +344,18 @@ static struct raft_json *begin_nodes(struct raft_supervisor *supervisor,
         request->deadline = raft_clock_ms() + wait_ms;
     }
     return nullptr;
+}
+
+static struct raft_json *begin_restore(struct raft_supervisor *supervisor,
+                                       struct raft_client_request *request,
+                                       const struct raft_json *json)
+{
+    char why[2 * RAFT_CHILD_TEXT];
+    if (!raft_program_fits(supervisor, supervisor->children[0].id, why, sizeof why)) {
+        return raft_control_error(EXIT_FALSE, "nothing was stopped: %s", why);
+    }
+
+    return begin_nodes(supervisor, request, json);
 }
 
 static struct raft_json *answer_ping(struct raft_supervisor *supervisor,

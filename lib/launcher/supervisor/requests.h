@@ -74,6 +74,9 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
 bool raft_time_awaits_parking(const struct raft_supervisor *supervisor,
                               const struct raft_child *child);
 
+/* Thaws a frozen cluster that has no process left. Otherwise a start would wait in vain. */
+void raft_time_end_freeze(struct raft_supervisor *supervisor);
+
 /* Marks the cluster as edited, in cluster.json and the table, if a user has changed a node. */
 void raft_time_note_edits(struct raft_supervisor *supervisor);
 

@@ -205,7 +205,8 @@ bool raft_store_is_lost(struct raft_supervisor *supervisor, struct raft_child *c
         return false;
     }
 
-    if (recovered != 0 && recovered == count.with_store) {
+    child->awaits_restore = recovered != 0 && recovered == count.with_store;
+    if (child->awaits_restore) {
         raft_text_format(child->failure, sizeof child->failure,
                          "it gets the restored data from n%u, which must start first", recovered);
     } else {

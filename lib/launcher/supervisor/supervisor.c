@@ -23,6 +23,7 @@
 #include "supervisor/members.h"
 #include "supervisor/missed_clients.h"
 #include "supervisor/requests.h"
+#include "supervisor/restore.h"
 #include "supervisor/supervisor_setup.h"
 #include "supervisor/waking.h"
 
@@ -35,7 +36,6 @@ enum {
 };
 
 static bool has_processes(const struct raft_supervisor *supervisor);
-static void end_freeze(struct raft_supervisor *supervisor);
 static void watch_owner(struct raft_supervisor *supervisor, bool is_new_run);
 static void run_loop(struct raft_supervisor *supervisor);
 static void answer_down(struct raft_supervisor *supervisor);
@@ -79,9 +79,16 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     if (supervisor.is_successor) {
         report_cluster(&supervisor, "supervisor started: it replaces an earlier one");
     } else {
-        raft_members_report_begin(&supervisor, access(marker, F_OK) == 0
-                                                   ? "supervisor started: cluster created"
-                                                   : "supervisor started: cluster resumed");
+        struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                       .data.change = RAFT_SHM_CHANGE_BEGUN};
+        raft_members_report(&supervisor, &event,
+                            access(marker, F_OK) == 0 ? "supervisor started: cluster created"
+                                                      : "supervisor started: cluster resumed");
+    }
+
+    bool may_start = raft_supervisor_follow_restore(&supervisor, message, sizeof message);
+    if (!may_start) {
+        report_cluster(&supervisor, message);
     }
 
     /* Each run begins with the faults of the cluster file. A successor inherits them. */
@@ -102,14 +109,14 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
     if (options->frozen) {
         (void)raft_shm_freeze(supervisor.shm); /* It may be frozen already. */
     } else if (!has_processes(&supervisor)) {
-        end_freeze(&supervisor);
+        raft_time_end_freeze(&supervisor);
     }
 
     if (has_processes(&supervisor)) {
         (void)raft_helper_ensure(&supervisor); /* A failure becomes an event. */
     }
 
-    for (uint32_t i = 0; options->start_all && i < supervisor.children_count; i++) {
+    for (uint32_t i = 0; options->start_all && may_start && i < supervisor.children_count; i++) {
         if (!raft_members_awaits_admission(&supervisor, supervisor.children[i].id)) {
             raft_child_start(&supervisor, &supervisor.children[i]);
         }
@@ -142,21 +149,6 @@ int raft_supervisor_run(const struct raft_supervisor_options *options)
 static bool is_any_frozen(const struct raft_shm *shm)
 {
     return raft_shm_is_frozen(shm) || raft_shm_frozen_slots(shm) != 0;
-}
-
-/* Thaws a frozen cluster that has no process left. Otherwise `up` would wait in vain. */
-static void end_freeze(struct raft_supervisor *supervisor)
-{
-    const struct raft_shm_event event = {
-        .type = RAFT_SHM_EVENT_FREEZE,
-        .freeze = {.former_slots = raft_shm_frozen_slots(supervisor->shm),
-                   .was_running = !raft_shm_is_frozen(supervisor->shm)}};
-
-    if (is_any_frozen(supervisor->shm)) {
-        raft_shm_freeze_slots(supervisor->shm, 0);
-        raft_shm_thaw(supervisor->shm);
-        raft_supervisor_report(supervisor, &event, "thawed: no node was left");
-    }
 }
 
 /* Answers the clients that wait in `down`. Call it when no process and no run file is left. */

@@ -278,6 +278,20 @@ struct raft_json *raft_time_finish(struct raft_supervisor *supervisor,
     return answer;
 }
 
+void raft_time_end_freeze(struct raft_supervisor *supervisor)
+{
+    const struct raft_shm_event event = {
+        .type = RAFT_SHM_EVENT_FREEZE,
+        .freeze = {.former_slots = raft_shm_frozen_slots(supervisor->shm),
+                   .was_running = !raft_shm_is_frozen(supervisor->shm)}};
+
+    if (!event.freeze.was_running || event.freeze.former_slots != 0) {
+        raft_shm_freeze_slots(supervisor->shm, 0);
+        raft_shm_thaw(supervisor->shm);
+        raft_supervisor_report(supervisor, &event, "thawed: no node was left");
+    }
+}
+
 /* -- edited nodes -------------------------------------------------------------------------------*/
 
 static void mark_edited(struct raft_supervisor *supervisor, raft_id id)

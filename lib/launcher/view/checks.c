@@ -16,6 +16,7 @@
 #include "shm/event_text.h"
 #include "shm/marks.h"
 #include "shm/node_notes.h"
+#include "shm/run.h"
 #include "view/traffic.h"
 
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
@@ -219,6 +220,14 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
     }
 }
 
+void raft_view_checks_store(const struct raft_shm *shm)
+{
+    struct raft_view_checks checks;
+    raft_view_checks_init(&checks);
+    raft_view_checks_read(&checks, shm);
+    raft_view_checks_finish(&checks);
+}
+
 void raft_view_checks_keep(const struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     struct raft_note_passed passed;
@@ -338,6 +347,42 @@ static uint32_t check_contradictions(struct raft_live *live, const struct raft_s
     return failed;
 }
 
+/* Passes the events up to the last restore to the checks, which then begin anew. */
+static void follow_restore(struct raft_view_checks *checks, const struct raft_shm *shm,
+                           uint64_t restored)
+{
+    if (restored > checks->restored) {
+        check_events(checks, shm, restored);
+    }
+
+    /* The event was lost. The supervisor has stored the failures that preceded it. */
+    if (restored > checks->restored) {
+        raft_live_begin_anew(checks->live, false);
+        checks->restored = restored;
+    }
+}
+
+/* A leader's log is compared with what nodes have applied, also those in later slots. So the first
+ * read needs two passes. */
+static void check_nodes(struct raft_view_checks *checks, const struct raft_shm *shm)
+{
+    uint32_t passes = checks->is_reading ? 1 : 2;
+    for (;;) {
+        uint64_t restored = raft_shm_restored(shm);
+        follow_restore(checks, shm, restored);
+        for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
+            check_node(checks->live, shm, i % RAFT_NODES_MAX);
+        }
+
+        if (raft_shm_restored(shm) == restored) {
+            return;
+        }
+
+        /* Records from before and after a restore may have been compared. */
+        raft_live_begin_anew(checks->live, false);
+    }
+}
+
 void raft_view_checks_learn_kind(struct raft_view_checks *checks, const struct raft_shm *shm)
 {
     if (raft_shm_kind(shm) == RAFT_KIND_CONNECTED) {
@@ -357,8 +402,6 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     uint64_t lost = checks->cursor.lost;
     uint64_t last_seq = raft_shm_seq(shm);
     bool is_first_read = !checks->is_reading;
-    /* A leader's log is compared with what nodes have applied, also those in later slots. */
-    uint32_t passes = is_first_read ? 2 : 1;
 
     raft_view_checks_learn_kind(checks, shm);
     if (is_first_read) {
@@ -366,9 +409,7 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
         load_passed_counts(checks->live, shm);
     }
 
-    for (uint32_t i = 0; i < passes * RAFT_NODES_MAX; i++) {
-        check_node(checks->live, shm, i % RAFT_NODES_MAX);
-    }
+    check_nodes(checks, shm);
     check_events(checks, shm, last_seq);
     uint32_t contradicted = check_contradictions(checks->live, shm);
 
@@ -393,6 +434,10 @@ void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_s
     struct raft_live *live = checks->live;
     if (event->data.change == RAFT_SHM_CHANGE_ANEW) {
         raft_live_forget_terms(live);
+    } else if (event->data.change == RAFT_SHM_CHANGE_RESTORED) {
+        /* An edit may explain a failure. Those that preceded the edit are stored. */
+        raft_live_begin_anew(live, event->restored.was_edited == 0);
+        checks->restored = event->seq;
     } else if (event->type == RAFT_SHM_EVENT_ROLE && event->role.to == RAFT_ROLE_LEADER) {
         raft_live_leader(live, event->node, event->role.term);
     } else if (event->type == RAFT_SHM_EVENT_PROGRAM && event->program.check_number > 0 &&

@@ -4,7 +4,8 @@
  * has to answer, and none is delayed.
  *
  * The first failure of each check is kept as a note (notes/verdict.h). So all readers give the same
- * verdict, until the cluster is stopped.
+ * verdict, until the cluster is stopped. After a restore, the nodes are compared only with what
+ * they have published since.
  */
 #ifndef RAFT_VIEW_CHECKS_H
 #define RAFT_VIEW_CHECKS_H
@@ -17,8 +18,9 @@
 
 struct raft_view_checks {
     struct raft_live *live;
-    struct raft_shm_cursor cursor;                      /* of the next event */
-    bool is_reading;                                    /* there was a first read */
+    struct raft_shm_cursor cursor; /* of the next event */
+    uint64_t restored; /* the seq of the restore at which the checks began anew; 0 = none */
+    bool is_reading;   /* there was a first read */
     struct raft_note_verdict verdicts[RAFT_LIVE_COUNT]; /* of the checks that have failed */
     /* A violation that a node has seen, why it is not proved, and how to settle it; "" = none. */
     char doubts[RAFT_LIVE_COUNT][512];
@@ -40,6 +42,9 @@ void raft_view_checks_event(struct raft_view_checks *checks, const struct raft_s
 
 /* Reads everything that was published since the last call. */
 void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_shm *shm);
+
+/* Stores the verdicts that follow from the table, before it loses the evidence. */
+void raft_view_checks_store(const struct raft_shm *shm);
 
 /* Writes a note for later readers, with the number of facts that each check has passed. */
 void raft_view_checks_keep(const struct raft_view_checks *checks, const struct raft_shm *shm);

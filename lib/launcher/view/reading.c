@@ -551,6 +551,19 @@ static void keep_states(struct raft_reading *reading)
     }
 }
 
+/* No node runs, and the terms and members of the restored data may be any. */
+static void take_restore(struct raft_reading *reading, const struct raft_shm_event *event)
+{
+    reading->members = raft_shm_members_of(event);
+    reading->term = 0;
+
+    for (uint32_t i = 0; i < reading->nodes_count; i++) {
+        struct raft_reading_node *node = &reading->nodes[i];
+        *node = (struct raft_reading_node){
+            .id = node->id, .state.process = RAFT_SHM_PROCESS_DOWN, .before = node->before};
+    }
+}
+
 void raft_reading_event(struct raft_reading *reading, const struct raft_shm_event *event)
 {
     uint32_t change = event->data.change;
@@ -568,6 +581,8 @@ void raft_reading_event(struct raft_reading *reading, const struct raft_shm_even
         take_suspend(reading, event);
     } else if (change == RAFT_SHM_CHANGE_BEGUN) {
         reading->members = raft_shm_members_of(event);
+    } else if (change == RAFT_SHM_CHANGE_RESTORED) {
+        take_restore(reading, event);
     }
 
     if (event->node != 0) {

@@ -225,6 +225,10 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     const struct raft_reading_state *leader = &step->leader->state;
     bool is_process = event->type == RAFT_SHM_EVENT_PROCESS;
 
+    if (succession->is_restoring) {
+        return RAFT_FAILOVER_RESTORE;
+    }
+
     /* Its true end is earlier, and has no event. */
     if (is_process && raft_shm_has_ended(event) && raft_shm_is_found_dead(event)) {
         return RAFT_FAILOVER_UNKNOWN;
@@ -371,6 +375,12 @@ static struct raft_failover find_whole_interruption(const struct raft_succession
 
     if (whole.cause == RAFT_FAILOVER_UNKNOWN) {
         whole.deposal = succession->deposal;
+    }
+
+    /* A restore stops all nodes, so a missing majority explains nothing more. */
+    if (whole.cause == RAFT_FAILOVER_RESTORE) {
+        whole.no_majority_us = 0;
+        whole.absence = (struct raft_absence){};
     }
     return whole;
 }
@@ -720,7 +730,7 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     return failover;
 }
 
-/* Returns whether the new leader has a predecessor. */
+/* Returns whether the change is a failover. */
 static bool change_leader(struct raft_succession *succession, struct step *step,
                           const struct raft_reading_node *winner)
 {
@@ -744,6 +754,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                                            .recovery = succession->recovery,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command,
+                                           .is_restoring = succession->is_restoring,
                                            .group_seq = succession->group_seq};
 
     /* The other candidates have lost this election, so their role does not show that they have left
@@ -755,7 +766,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
 
     step->leader = winner;
     watch_leader(succession, step);
-    return has_predecessor;
+    return has_predecessor && succession->last.cause != RAFT_FAILOVER_RESTORE;
 }
 
 static void note_hit(struct raft_succession *succession, struct raft_leadership leader)
@@ -793,6 +804,21 @@ static bool may_matter(const struct step *step)
            raft_reading_has_changed(node);
 }
 
+static void note_restore(struct raft_succession *succession, const struct raft_shm_event *event)
+{
+    if (event->data.change == RAFT_SHM_CHANGE_RESTORING) {
+        succession->is_restoring = true;
+    }
+
+    /* A restore that is interrupted has no event for its end. */
+    bool starts = event->type == RAFT_SHM_EVENT_PROCESS &&
+                  (event->process.state == RAFT_SHM_PROCESS_STARTING ||
+                   event->process.state == RAFT_SHM_PROCESS_UP);
+    if (starts) {
+        succession->is_restoring = false;
+    }
+}
+
 bool raft_succession_event(struct raft_succession *succession, const struct raft_reading *reading,
                            const struct raft_shm_event *event, uint64_t ns)
 {
@@ -802,11 +828,13 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
     succession->has_recovered = false;
 
     /* The terms of a new Raft group cannot be compared with those of a leader that was hit. */
-    if (event->data.change == RAFT_SHM_CHANGE_ANEW && !reading->is_connected) {
+    bool is_new_group = event->data.change == RAFT_SHM_CHANGE_ANEW && !reading->is_connected;
+    if (is_new_group || event->data.change == RAFT_SHM_CHANGE_RESTORED) {
         succession->hit = succession->at_command = (struct raft_leadership){.id = 0};
         succession->group_seq = event->seq;
     }
 
+    note_restore(succession, event);
     if (step.leader != nullptr && may_matter(&step)) {
         find_hit(succession, &step);
         watch_leader(succession, &step);

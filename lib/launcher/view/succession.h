@@ -35,7 +35,8 @@
     X(NO_QUORUM, "no_quorum", "lost quorum")                                                       \
     X(DISK, "disk", "stalled disk")                                                                \
     X(TRANSFER, "transfer", "handed over")                                                         \
-    X(SUSPEND, "suspend", "suspended")
+    X(SUSPEND, "suspend", "suspended")                                                             \
+    X(RESTORE, "restore", "restored") /* only of an outage: no failover has this cause */
 
 enum raft_failover_cause {
 #define X(name, text, words) RAFT_FAILOVER_##name,
@@ -132,6 +133,7 @@ struct raft_succession {
     struct raft_failover recovery; /* that one: its cause, timing and beginning */
     struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
+    bool is_restoring;                 /* the nodes are being stopped for a restore */
     uint64_t group_seq; /* of the event that has created the Raft group again; 0 = none has */
 };
 

@@ -23,6 +23,9 @@
  *   client {op: report, run, pause_us, first_us, last_us}: see supervisor/writers.h. The last two
  *       are the cluster times of a client's acknowledgements since its last report.
  *
+ * Supervisor: restore {nodes, timeout_ms, text} stops these nodes for supervisor/restore.h. A start
+ * with continues: true belongs to a command that has its event already.
+ *
  * Supervisor: member {op, ..}. In a frozen cluster, add and touch are refused with exit 5.
  *   add {text} -> id. Starts a node with the next id; removes it if it does not start.
  *   touch {id, text}: writes the command event, before the command changes the membership.

@@ -130,6 +130,8 @@ void raft_outage_describe_cause(const struct raft_outage *outage, char text[RAFT
 
     if (!cause->is_stall && cause->loss == RAFT_FAILOVER_SUSPEND) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "timers expired while the machine was suspended");
+    } else if (!cause->is_stall && cause->loss == RAFT_FAILOVER_RESTORE) {
+        raft_text_format(text, RAFT_OUTAGE_TEXT, "the cluster was stopped for a restore");
     } else if (cause->callback.node != 0) {
         raft_text_format(text, RAFT_OUTAGE_TEXT, "the %s callback blocked n%u for %llu ms",
                          cause->callback.name, cause->callback.node,

@@ -32,6 +32,65 @@ up_with_backup() {
   assert [ ! -e "$DATA" ]
 }
 
+@test "a restore is an event of the run: it is an outage, and what preceded it still counts" {
+  cluster_up 3
+  raftctl backup file
+  raftctl kill leader --wait
+  raftctl start all
+  supervisor=$(supervisor_pid)
+
+  raftctl restore file --yes
+  assert_equal "$(supervisor_pid)" "$supervisor"
+  run -1 raftctl assert failovers=0
+  run -0 raftctl timeline --json
+  assert_output --regexp '"cause": ?"restore"'
+  run -0 raftctl events
+  refute_output --partial 'did not start'
+  assert_equal "$(grep -c 'restore file' <<< "$output")" 1
+  raftctl check
+}
+
+@test "load continues after a restore, although the backup lacks its topic" {
+  cluster_up 1 --app queue
+  raftctl backup file
+  raftctl load > /dev/null 3>&- &
+  load=$!
+  raftctl wait commit+5
+
+  raftctl restore file --yes
+  raftctl wait commit+5
+  raftctl queue put load x
+  end_started $load
+}
+
+@test "a client's history begins anew at a restore" {
+  export RAFTCTL_HISTORY=$PWD/history
+  up_with_backup 1
+  RAFTCTL_HISTORY='' raftctl restore file --yes
+  assert_equal "$(raftctl get colour)" green
+  raftctl put colour red
+  raftctl check --history history
+
+  # A write after the restore still must not be lost.
+  printf '%s\n' '{"call":"a","verb":"get","key":"colour"}' '{"answer":"a","status":"not_found"}' >> history
+  run raftctl check --history history
+  assert_failure
+}
+
+@test "no node starts on half-restored data, and up completes the restore within the run" {
+  up_with_backup 3
+  supervisor=$(supervisor_pid)
+  raftctl stop all
+  mkdir "$DATA/restoring"
+  printf 1 > "$DATA/restoring/kept"
+  "${RAFTCTL_BIN%/*}/raftnode" --spec "$DATA/cluster.json" --id 1 --data "$DATA/restoring/n1" --recover file
+
+  run -5 raftctl start n2
+  raftctl up -d
+  assert_equal "$(supervisor_pid) $(raftctl get colour)" "$supervisor green"
+  raftctl check
+}
+
 @test "a restored node skips the search for its former cluster only if no other node has data" {
   up_with_backup 3
   raftctl restore file --yes

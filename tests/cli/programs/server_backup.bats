@@ -47,10 +47,8 @@ with_steps() {
   raftctl put colour red
   run -5 raftctl restore saved.db < /dev/null
   mkdir newer && cp "$(type -P true)" newer/etcd
-  PATH=$PWD/newer:$PATH run -5 raftctl restore saved.db --yes
-  assert_output --partial newer/etcd
 
-  previous=$(raftctl restore saved.db --yes -q)
+  previous=$(PATH=$PWD/newer:$PATH raftctl restore saved.db --yes -q)
   assert_equal "$(read_colour n1)" blue
   raftctl restore "$previous" --yes
   assert_equal "$(read_colour n1)" red

@@ -13,6 +13,7 @@
 #include "base/quote.h"
 #include "cluster/remove.h"
 #include "command/arguments.h"
+#include "data/history.h"
 #include "project/cluster_file.h"
 #include "project/project.h"
 #include "spec/data_copy.h"
@@ -38,7 +39,8 @@ const struct command command_restore = {
     .usage = "FILE|DIR",
     .details = "Restarts the cluster with the data in FILE (`-` for stdin), which `raftctl\n"
                "backup` has written. Writes that are not in the backup are lost. The cluster\n"
-               "keeps its present members and settings.\n"
+               "keeps its members, settings and faults, and the environment in which it runs.\n"
+               "The run continues, and `timeline` shows the restore as an outage.\n"
                "\n"
                "Instead of FILE, you can pass DIR, the data directory of a node. If DIR\n"
                "contains several such directories, `restore` uses the node with the most\n"
@@ -58,7 +60,6 @@ const struct command command_restore = {
                "That step may take 5 minutes, unless you pass `--timeout`.",
     .options = restore_options,
     .completes = "files",
-    .flags = COMMAND_ANY_VERSION,
     .args_min = 1,
     .args_max = 1,
     .check = check_files,
@@ -141,6 +142,40 @@ static void confirm(const struct call *call, const struct restore_source *source
                  call->paths.name, describe(source));
 }
 
+/* The supervisor stays, so the run continues, and the nodes will get the same environment again.
+ * Returns false if the cluster is not running. */
+static bool stop_nodes(struct call *call)
+{
+    /* The cluster may have started or stopped while this command waited. */
+    call_close(call);
+    must(call_open(call, true));
+    if (!view_runs(call->view)) {
+        return false;
+    }
+
+    struct raft_target all = {.count = call->view->nodes_count};
+    for (uint32_t i = 0; i < all.count; i++) {
+        all.ids[i] = call->view->nodes[i].id;
+    }
+
+    struct raft_json *request = request_new(call, "restore");
+    struct raft_json *answer = nullptr;
+    request_add_nodes(request, &all);
+    raft_json_add_count(request, "timeout_ms", GRACE_MS);
+    int code = send_to_supervisor(call, request, 2 * GRACE_MS, &answer);
+    raft_json_free(&answer);
+    if (code != EXIT_DONE) {
+        swap_abandon(call);
+        fatal(call, code,
+              "cannot stop the nodes for the restore; run raftctl -c %s down, start the cluster, "
+              "and try again",
+              call->paths.name);
+    }
+
+    call_refresh(call);
+    return true;
+}
+
 /* Starts the cluster as a plain `up` does, but without the defaults of the environment, which may
  * describe another cluster. Returns an exit code. */
 static int start_cluster(struct up *up)
@@ -155,7 +190,12 @@ static int start_cluster(struct up *up)
 
     uint64_t seq = 0;
     up->call = &start;
-    up_prepare_data(up);
+    if (up->runs) {
+        must(call_open(&start, false));
+    } else {
+        up_prepare_data(up);
+    }
+
     int code = up_start(up, &seq);
     if (code == EXIT_DONE) {
         code = up_explain_nodes(&start);
@@ -307,7 +347,7 @@ static int run_restore(struct call *call)
         (void)poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, -1);
     }
 
-    /* The lock keeps `up` and another restore out, until the new supervisor runs. */
+    /* The lock keeps `up` and another restore out, until the nodes start again. */
     up_lock_data(&up);
     swap_resume(call);
     if (raft_spec_has_servers(&spec)) {
@@ -317,22 +357,14 @@ static int run_restore(struct call *call)
     }
     say(call, "if this command is interrupted, run: raftctl -c %s up", call->paths.name);
 
-    /* The cluster may have started or stopped while this command waited. */
-    call_close(call);
-    must(call_open(call, true));
-    if (view_runs(call->view) && call->shm != nullptr) {
-        up.owner = raft_note_owner_read(call->shm);
-    }
-    if (view_runs(call->view) || call->shm != nullptr) {
-        must(down_end_processes(call, GRACE_MS));
-    }
-    call_close(call);
-
+    swap_hold(call, &swap);
+    up.runs = up.is_restore = stop_nodes(call);
     if (raft_spec_has_servers(&spec)) {
-        server_restore_commit(call, &spec);
+        server_restore_commit(call, &spec, &swap);
     } else {
-        swap_commit(call);
+        swap_commit(call, &swap);
     }
+    call_close(call);
 
     int code = start_cluster(&up);
     if (code != EXIT_DONE) {
@@ -340,7 +372,9 @@ static int run_restore(struct call *call)
         return code;
     }
 
+    raft_file_close(&up.lock);
     code = await_members(call, &spec);
+    history_note_restore(call);
     print_restore(call, &source, &swap);
     node_warnings_print(call, nullptr);
     return code;

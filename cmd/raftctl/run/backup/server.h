@@ -45,13 +45,14 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
 
 /* -- server_restore.c -- */
 
-/* Refuses a recipe without the steps, a source that cannot be read, and a changed program. */
+/* Refuses a recipe without the steps, a source that cannot be read, and a missing program. */
 void server_restore_check(const struct call *call, const struct raft_spec *spec);
 
-/* Does all that precedes the stop of the cluster. The caller holds the lock of `up`. */
+/* Does all that precedes the stop of the nodes. The caller holds the lock of `up`. */
 void server_restore_begin(struct call *call, const struct raft_spec *spec, struct swap *swap);
 
-/* Does the rest, while the cluster is stopped. */
-void server_restore_commit(const struct call *call, const struct raft_spec *spec);
+/* Does the rest, while the nodes are stopped. */
+void server_restore_commit(const struct call *call, const struct raft_spec *spec,
+                           struct swap *swap);
 
 #endif

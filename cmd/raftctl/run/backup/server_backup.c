@@ -155,7 +155,7 @@ static int run_step(const struct call *call, const struct raft_spec *spec, raft_
     char staged[PATH_MAX];
     char file[PATH_MAX];
     char folder[PATH_MAX];
-    raft_text_format(staged, sizeof staged, "%s/" RESTORE_STAGED, call->paths.data);
+    raft_text_format(staged, sizeof staged, "%s/" RAFT_RESTORE_STAGED, call->paths.data);
     raft_text_format(file, sizeof file, "%s/" SERVER_BACKUP_NAME, staged);
     raft_paths_node_data(&call->paths, id, folder, sizeof folder);
 

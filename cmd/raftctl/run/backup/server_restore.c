@@ -20,7 +20,7 @@ enum { MESSAGE_BYTES = PATH_MAX + 256, LEADER_TIMEOUTS = 20 };
 
 static struct backup_path find_staged(const struct call *call, const char *name)
 {
-    return backup_join(backup_join(call->paths.data, RESTORE_STAGED).text, name);
+    return backup_join(backup_join(call->paths.data, RAFT_RESTORE_STAGED).text, name);
 }
 
 [[noreturn]] static void give_up(const struct call *call, int code)
@@ -42,30 +42,26 @@ static bool is_directory(const char *path)
     return stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-/* The nodes start again with the PATH of this command, which need not be that of `up`. */
-static void refuse_other_program(const struct call *call, const struct raft_spec *spec,
-                                 const struct raft_spec_node *node)
+/* A running cluster starts its nodes with its own PATH, and a stopped one with that of this
+ * command. */
+static void refuse_missing_program(const struct call *call, const struct raft_spec *spec,
+                                   const struct raft_spec_node *node)
 {
+    if (view_runs(call->view) && call->shm != nullptr) {
+        const struct raft_note_command note = raft_note_command_read(call->shm, node->slot);
+        if (note.program[0] != 0 && access(note.program, X_OK) != 0) {
+            fatal(call, EXIT_REFUSED, "n%u could not start again: cannot run %s: %s", node->id,
+                  note.program, strerror(errno));
+        }
+        return;
+    }
+
     char folder[PATH_MAX];
     char program[PATH_MAX];
     char why[MESSAGE_BYTES];
     raft_paths_node_data(&call->paths, node->id, folder, sizeof folder);
     if (raft_command_find_program(spec, node, folder, program, why, sizeof why) != RAFT_OK) {
         fatal(call, EXIT_REFUSED, "n%u could not start again: %s", node->id, why);
-    }
-
-    const struct raft_view_node *shown =
-        call->shm != nullptr ? raft_view_find(call->view, node->id) : nullptr;
-    if (shown == nullptr || !raft_view_is_up(shown)) {
-        return;
-    }
-
-    const struct raft_note_command note = raft_note_command_read(call->shm, node->slot);
-    if (note.program[0] != 0 && strcmp(note.program, program) != 0) {
-        fatal(call, EXIT_REFUSED,
-              "n%u runs %s, but would start again with %s; use the PATH that up had, or choose "
-              "with: raftctl restart n%u --program PATH",
-              node->id, note.program, program, node->id);
     }
 }
 
@@ -78,7 +74,7 @@ void server_restore_check(const struct call *call, const struct raft_spec *spec)
 
     for (uint32_t i = 0; i < spec->nodes_count; i++) {
         if (spec->nodes[i].member != RAFT_SPEC_GONE) {
-            refuse_other_program(call, spec, &spec->nodes[i]);
+            refuse_missing_program(call, spec, &spec->nodes[i]);
         }
     }
 
@@ -327,11 +323,13 @@ static void restore_online(struct call *call, const struct raft_spec *spec, stru
         give_up(call, complain(call, EXIT_FALSE, "the members have changed"));
     }
 
+    swap_hold(call, swap);
     int code = server_run_step(call, &words, &recipe->restore);
-    swap_abandon(call);
+    (void)unlink(file.text); /* If it stays, the supervisor reports that. */
 
     /* A tool also fails if it loses its connection after the server has accepted the file. */
     if (code != EXIT_DONE) {
+        swap_abandon(call);
         fatal(call, code == EXIT_FALSE ? EXIT_REFUSED : EXIT_UNKNOWN,
               "the restore of %s was not confirmed; if the server has accepted the file anyway, "
               "you can go back with: raftctl -c %s restore %s",
@@ -350,7 +348,7 @@ void server_restore_begin(struct call *call, const struct raft_spec *spec, struc
     say(call, "the previous data will be kept in %s", swap->kept);
 }
 
-void server_restore_commit(const struct call *call, const struct raft_spec *spec)
+void server_restore_commit(const struct call *call, const struct raft_spec *spec, struct swap *swap)
 {
     static struct raft_spec present; /* large */
     must(call_spec(call, &present));
@@ -358,13 +356,10 @@ void server_restore_commit(const struct call *call, const struct raft_spec *spec
     if (!server_require_step(call, spec, "restore")->restore.is_offline) {
         present.edited = false;
         swap_write_spec(call, &present);
-        return;
-    }
-
-    if (!has_same_nodes(spec, &present)) {
+    } else if (!has_same_nodes(spec, &present)) {
         give_up(call, complain(call, EXIT_FALSE,
                                "the members have changed meanwhile; start the cluster with raftctl "
                                "up, and try again"));
     }
-    swap_commit(call);
+    swap_commit(call, swap);
 }

@@ -97,11 +97,12 @@ static uint32_t find_next_number(const struct call *call)
 
 void swap_prepare(const struct call *call, raft_id node, struct swap *swap)
 {
-    const struct backup_path staged = backup_join(call->paths.data, RESTORE_STAGED);
+    const struct backup_path staged = backup_join(call->paths.data, RAFT_RESTORE_STAGED);
     refuse_mount_points(call);
     swap_abandon(call);
 
     swap->node = node;
+    swap->lock = -1;
     swap->kept_number = find_next_number(call);
     format_kept(call, swap->kept_number, swap->kept);
     raft_text_format(swap->log, sizeof swap->log, "%s/n%u", staged.text, node);
@@ -163,7 +164,7 @@ void swap_check_space(const struct call *call, const struct swap *swap,
 
 void swap_abandon(const struct call *call)
 {
-    must(remove_directory(call, backup_join(call->paths.data, RESTORE_STAGED).text));
+    must(remove_directory(call, backup_join(call->paths.data, RAFT_RESTORE_STAGED).text));
 }
 
 [[noreturn]] static void fail_to_move(const struct call *call, const char *verb, const char *path)
@@ -308,7 +309,7 @@ static void clear_place(const struct call *call, const char *committed, const ch
  * "" if nothing was left to move. */
 static void complete(const struct call *call, char kept[PATH_MAX])
 {
-    const struct backup_path committed = backup_join(call->paths.data, RESTORE_COMMITTED);
+    const struct backup_path committed = backup_join(call->paths.data, RAFT_RESTORE_COMMITTED);
     char name[NAME_MAX + 1];
     kept[0] = 0;
 
@@ -317,20 +318,22 @@ static void complete(const struct call *call, char kept[PATH_MAX])
         move_data(call, committed.text, call->paths.data);
     }
 
-    /* Unlike a recursive removal, this cannot delete a log that was overlooked. */
-    (void)unlink(backup_join(committed.text, "kept").text); /* rmdir() fails if it stays. */
+    /* The supervisor uses rmdir(), which fails if anything stays, such as an overlooked log. */
+    (void)unlink(backup_join(committed.text, "kept").text);
     (void)unlink(backup_join(committed.text, RESTORE_SPEC).text);
-    if (rmdir(committed.text) != 0 && errno != ENOENT) {
-        fail_to_move(call, "delete", committed.text);
+    if (rename(committed.text, backup_join(call->paths.data, RAFT_RESTORE_DONE).text) != 0 &&
+        errno != ENOENT) {
+        fail_to_move(call, "move", committed.text);
     }
 }
 
-/* Keeps the cluster from starting until the result is closed. */
+/* Makes sure that no node runs. Unless a supervisor runs, keeps one from starting until the result
+ * is closed. */
 static int exclude_processes(const struct call *call)
 {
     char message[PATH_MAX + 64] = "";
     int lock = -1;
-    if (raft_running_exclude(&call->paths, &lock, message, sizeof message) != RAFT_OK) {
+    if (raft_running_exclude_nodes(&call->paths, &lock, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_REFUSED,
               "cannot replace the data of cluster %s: %s; stop it with raftctl -c %s down, and try "
               "again",
@@ -339,16 +342,28 @@ static int exclude_processes(const struct call *call)
     return lock;
 }
 
-void swap_commit(const struct call *call)
+void swap_hold(const struct call *call, struct swap *swap)
+{
+    if (swap->lock < 0) {
+        swap->lock = raft_restore_lock(&call->paths, RAFT_RESTORE_STAGED);
+    }
+
+    if (swap->lock < 0) {
+        fatal(call, exit_of_errno(errno), "cannot lock %s/" RAFT_RESTORE_STAGED ": %s",
+              call->paths.data, strerror(errno));
+    }
+}
+
+void swap_commit(const struct call *call, struct swap *swap)
 {
     const char *data = call->paths.data;
     int lock = exclude_processes(call);
 
-    if (rename(backup_join(data, RESTORE_STAGED).text, backup_join(data, RESTORE_COMMITTED).text) !=
-        0) {
+    if (rename(backup_join(data, RAFT_RESTORE_STAGED).text,
+               backup_join(data, RAFT_RESTORE_COMMITTED).text) != 0) {
         fatal(call, exit_of_errno(errno),
               "cannot move %s: %s; the data is unchanged, so start it with: raftctl -c %s up",
-              backup_join(data, RESTORE_STAGED).text, strerror(errno), call->paths.name);
+              backup_join(data, RAFT_RESTORE_STAGED).text, strerror(errno), call->paths.name);
     }
 
     if (!sync_directory(data)) {
@@ -358,11 +373,15 @@ void swap_commit(const struct call *call)
     char kept[PATH_MAX];
     complete(call, kept);
     raft_file_close(&lock);
+    raft_file_close(&swap->lock);
 }
 
 void swap_resume(const struct call *call)
 {
-    if (access(backup_join(call->paths.data, RESTORE_COMMITTED).text, F_OK) != 0) {
+    /* The restore may still be running, and then completes itself. */
+    int held = raft_restore_lock(&call->paths, RAFT_RESTORE_COMMITTED);
+    if (access(backup_join(call->paths.data, RAFT_RESTORE_COMMITTED).text, F_OK) != 0) {
+        raft_file_close(&held);
         return;
     }
 
@@ -370,6 +389,7 @@ void swap_resume(const struct call *call)
     int lock = exclude_processes(call);
     complete(call, kept);
     raft_file_close(&lock);
+    raft_file_close(&held);
 
     if (kept[0] != 0) {
         call_warn(call,

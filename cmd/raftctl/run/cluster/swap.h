@@ -4,20 +4,20 @@
  *
  * A restore has one commit point, so a crash leaves either the old data or the restored data:
  *   1. raftnode recovers the source into restoring.new/ in the cluster's directory.
- *   2. The cluster stops, and restoring.new/ is renamed to restoring/. This commits the restore.
+ *   2. The nodes stop, and restoring.new/ is renamed to restoring/. This commits the restore.
  *   3. The nodes' directories move to before-restore.N/, and the recovered one takes their place.
  * Step 3 can be repeated, and every command that uses the data completes it first. For a socket
- * server, step 1 makes a directory for every node (backup/server.h).
+ * server, step 1 makes a directory for every node (backup/server.h). spec/restoring.h tells how
+ * the supervisor learns of these steps.
  */
 #ifndef RAFTCTL_CLUSTER_SWAP_H
 #define RAFTCTL_CLUSTER_SWAP_H
 
 #include "command/command.h"
+#include "spec/restoring.h"
 
 /* Names in the cluster's directory. A number follows RESTORE_KEPT. */
-#define RESTORE_STAGED    "restoring.new"
-#define RESTORE_COMMITTED "restoring"
-#define RESTORE_KEPT      "before-restore."
+#define RESTORE_KEPT "before-restore."
 #define RESTORE_SPEC                                                                               \
     "cluster.json" /* for servers, also in those directories: whose data they have */
 
@@ -35,6 +35,7 @@ struct swap {
     char log[PATH_MAX];   /* where to recover it */
     char kept[PATH_MAX];  /* gets the present directories of the nodes */
     uint32_t kept_number; /* follows RESTORE_KEPT */
+    int lock;             /* of the staging directory, after swap_hold(); else -1 */
 };
 
 /* Makes an empty staging directory, and chooses the paths. The caller holds the lock of `up`. An
@@ -48,11 +49,14 @@ void swap_check_space(const struct call *call, const struct swap *swap,
 /* Deletes the staging directory, if there is one. */
 void swap_abandon(const struct call *call);
 
-/* Stores the description of the stopped cluster. An error is fatal. */
+/* Stores the description of a cluster whose nodes are stopped. An error is fatal. */
 void swap_write_spec(const struct call *call, const struct raft_spec *spec);
 
-/* Commits the restore of the stopped cluster, and moves the directories. An error is fatal. */
-void swap_commit(const struct call *call);
+/* Keeps the supervisor from starting a node until swap_commit(). An error is fatal. */
+void swap_hold(const struct call *call, struct swap *swap);
+
+/* Commits the restore once all nodes are stopped, and moves the directories. An error is fatal. */
+void swap_commit(const struct call *call, struct swap *swap);
 
 /* Completes a restore that was interrupted after its commit, if there is one, and says so. An error
  * is fatal. */

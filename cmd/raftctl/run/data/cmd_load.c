@@ -13,6 +13,7 @@
 #include "data/down_watcher.h"
 #include "data/witness.h"
 #include "data/workload.h"
+#include "shm/run.h"
 
 enum { RATE_DEFAULT = 100, RATE_MAX = 100000 };
 enum { ANSWER_MS = 2000, COMMAND_BYTES = 1024 };
@@ -72,7 +73,8 @@ static struct raft_client *_Atomic writing_client;
 static struct down_watcher *watcher;
 static struct witness *witness;
 static raft_id rescuer; /* the node that has acknowledged a copy of the last write; 0 = none */
-static struct raft_span own_command; /* see struct workload */
+static uint64_t written_restore = UINT64_MAX; /* raft_shm_restored() at the last successful write */
+static struct raft_span own_command;          /* see struct workload */
 
 /* Has the user ended the load, by a signal or by `down`? */
 static bool is_ended(void)
@@ -104,11 +106,13 @@ static const char *choose_key(const struct call *call)
     return raft_view_can(call->view, RAFT_CAN_STORE_TEXT) ? "load" : "1";
 }
 
-/* Sends write `number` and counts its result. Until one write has succeeded (has_written), it sends
- * write 1 again, because that one creates the topic of a queue. */
+/* Sends write `number` and counts its result. Until a write has succeeded on the present data, it
+ * sends write 1 again, because that one creates the topic of a queue. */
 static void write_entry(struct call *call, const struct asking *asking, uint64_t number,
-                        bool has_written, struct load_tally *tally)
+                        struct load_tally *tally)
 {
+    uint64_t restored = raft_shm_restored(call->shm);
+    bool has_written = written_restore == restored;
     char buffer[COMMAND_BYTES];
     char value[24];
     struct raft_client_answer answer;
@@ -146,6 +150,7 @@ static void write_entry(struct call *call, const struct asking *asking, uint64_t
     tally->longest_stall_us = MAX(tally->longest_stall_us, begun + duration_us - tally->stalled_us);
 
     if (answer.outcome == RAFT_CLIENT_OK) {
+        written_restore = restored;
         tally->written++;
         tally->stalled_us = 0;
     } else if (is_ended()) {
@@ -271,7 +276,7 @@ static struct load_tally write_entries(struct call *call, const struct asking *a
             break;
         }
 
-        write_entry(call, asking, ++number, sum.written + tally.written > 0, &tally);
+        write_entry(call, asking, ++number, &tally);
         bool has_stalled = next_us + US_PER_S < now; /* The missed requests are left out. */
         next_us = has_stalled ? now : next_us + period_us;
 

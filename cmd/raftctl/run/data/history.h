@@ -16,6 +16,9 @@
  * unknown. An answer of a bank has the "balance". An answer belongs to the last call with its name;
  * a call without an answer is unknown. Bytes that are no text are in "key_base64", "value_base64"
  * or "expected_base64".
+ *
+ * Any line may have "restored", which names the last restore of its cluster. The history of that
+ * cluster begins anew at the first line with each name. Such a line needs no call or answer.
  */
 #ifndef RAFTCTL_HISTORY_H
 #define RAFTCTL_HISTORY_H
@@ -36,6 +39,10 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
 /* Writes the line of the answer. */
 void history_end(const struct call *call, struct history_record *record,
                  const struct raft_client_answer *answer);
+
+/* Writes a line for the last restore, if RAFTCTL_HISTORY is set. Other clients may not know of it.
+ */
+void history_note_restore(const struct call *call);
 
 /* Judges a file and prints the result. Returns the exit code of `check --history`. */
 int history_judge(const struct call *call, const char *path);

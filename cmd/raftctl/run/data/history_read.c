@@ -238,6 +238,23 @@ static const char *read_answer(struct history *record, const struct raft_json *j
                     : "status must be ok, not_found, mismatch, refused, failed or unknown";
 }
 
+static void read_restore(struct history *record, const struct raft_json *json, const char *name)
+{
+    const char *cluster = raft_json_string(json, "cluster", nullptr);
+    const struct history_restore restore = {.name = hash_text(name),
+                                            .cluster = cluster != nullptr ? hash_text(cluster) : 0,
+                                            .line = record->line};
+    for (size_t i = 0; i < record->restores_count; i++) {
+        if (record->restores[i].name == restore.name) {
+            return;
+        }
+    }
+
+    record->restores = raft_array_reserve(record->restores, &record->restores_capacity,
+                                          record->restores_count + 1, sizeof restore);
+    record->restores[record->restores_count++] = restore;
+}
+
 /* Returns nullptr or what is wrong. */
 static const char *read_line(struct history *record, const char *text, char *message,
                              size_t message_bytes)
@@ -255,14 +272,19 @@ static const char *read_line(struct history *record, const char *text, char *mes
         return message;
     }
 
+    const char *restored = raft_json_string(json, "restored", nullptr);
+    if (restored != nullptr) {
+        read_restore(record, json, restored);
+    }
+
     const char *call = raft_json_string(json, "call", nullptr);
     const char *answer = raft_json_string(json, "answer", nullptr);
-    const char *wrong;
+    const char *wrong = nullptr;
     if (call != nullptr) {
         wrong = read_call(record, json, call);
     } else if (answer != nullptr) {
         wrong = read_answer(record, json, answer);
-    } else {
+    } else if (restored == nullptr) {
         wrong = "neither \"call\" nor \"answer\" is a string";
     }
 
@@ -347,6 +369,30 @@ static void add_clusters(const struct call *call, const char *path, struct histo
     }
 }
 
+/* A key is another object after each restore. An operation that spans one may have seen either. */
+static void split_at_restore(struct history *record, const struct history_restore *restore)
+{
+    for (uint32_t i = 0; i < record->count; i++) {
+        struct history_operation *operation = &record->operations[i];
+        struct raft_history_operation *facts = &operation->facts;
+        if (operation->cluster != restore->cluster && operation->cluster != 0 &&
+            restore->cluster != 0) {
+            continue;
+        }
+
+        if (facts->call >= restore->line) {
+            facts->object = raft_hash_u64(restore->name, facts->object);
+        } else if (facts->done >= restore->line) {
+            *facts = (struct raft_history_operation){.call = facts->call,
+                                                     .done = RAFT_HISTORY_NEVER,
+                                                     .object = facts->object,
+                                                     .action = facts->action,
+                                                     .argument = facts->argument,
+                                                     .expected = facts->expected};
+        }
+    }
+}
+
 void history_read(const struct call *call, const char *path, struct history *record)
 {
     char *text = nullptr;
@@ -372,6 +418,11 @@ void history_read(const struct call *call, const char *path, struct history *rec
     }
 
     add_clusters(call, path, record);
+    for (size_t i = 0; i < record->restores_count; i++) {
+        split_at_restore(record, &record->restores[i]);
+    }
+
+    free(record->restores);
     free(text);
     (void)fclose(file); /* It was only read. */
 }

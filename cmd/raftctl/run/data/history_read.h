@@ -21,11 +21,21 @@ struct history_operation {
     struct raft_history_operation facts;
 };
 
+/* The first line that names a restore. */
+struct history_restore {
+    uint64_t name;    /* a hash */
+    uint64_t cluster; /* as in an operation */
+    uint64_t line;
+};
+
 struct history {
     uint64_t line; /* the number of the last line that was read */
     uint32_t count;
     size_t capacity;
     struct history_operation *operations;
+    size_t restores_count;
+    size_t restores_capacity;
+    struct history_restore *restores; /* only while the file is read */
 };
 
 /* An error is fatal. The caller frees record->operations. */

@@ -3,15 +3,19 @@
  * Reads that may be stale are left out. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "app/apps.h"
+#include "base/file.h"
 #include "data/history.h"
 #include "output/output_file.h"
 #include "serializer/base64.h"
+#include "shm/run.h"
 #include "spec/recipe.h"
+#include "spec/restoring.h"
 #include "json/bytes.h"
 
 enum { SMALL_BYTES = 64 * 1024 }; /* Such values fit into a line with any escapes. */
@@ -106,6 +110,40 @@ static bool may_be_stale(const struct call *call, const struct asking *asking)
     return has_recipe && !recipe.is_linearizable && !recipe.has_rest; /* has_rest: a raftnode */
 }
 
+/* Names the last restore of this run. Returns false if there was none. */
+static bool add_restore(const struct call *call, struct raft_json *json)
+{
+    uint64_t restored = call->shm != nullptr ? raft_shm_restored(call->shm) : 0;
+    if (restored == 0) {
+        return false;
+    }
+
+    char name[48];
+    snprintf(name, sizeof name, "%" PRIx64 ".%" PRIu64, raft_shm_run(call->shm), restored);
+    raft_json_add_string(json, "restored", name);
+    raft_json_add_string(json, "cluster", call->view->name);
+    return true;
+}
+
+void history_note_restore(const struct call *call)
+{
+    const char *path = getenv("RAFTCTL_HISTORY");
+    struct history_record record = {.fd = -1};
+    struct raft_json *json = raft_json_object();
+
+    /* A file that does not exist has no earlier operations. */
+    if (path != nullptr && access(path, F_OK) == 0 && add_restore(call, json)) {
+        output_check_kind(call, path, OUTPUT_HISTORY);
+        record.fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
+        if (record.fd < 0 || !write_line(&record, &json)) {
+            say(call, "RAFTCTL_HISTORY: cannot record the restore: %s", strerror(errno));
+        }
+    }
+
+    raft_file_close(&record.fd);
+    raft_json_free(&json);
+}
+
 void history_begin(const struct call *call, const struct asking *asking, struct raft_span command,
                    struct history_record *record)
 {
@@ -121,6 +159,7 @@ void history_begin(const struct call *call, const struct asking *asking, struct 
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "call", record->name);
     raft_json_add_string(json, "cluster", call->view->name);
+    (void)add_restore(call, json);
 
     /* The bytes for an embedded app may only look like one of our commands. */
     bool is_known = raft_view_kind(call->view) != RAFT_KIND_EMBEDDED || ask_uses_service(call);
@@ -235,7 +274,14 @@ void history_end(const struct call *call, struct history_record *record,
 
     struct raft_json *json = raft_json_object();
     raft_json_add_string(json, "answer", record->name);
-    add_answer(call, json, record->command, answer);
+
+    /* A server that restores through its leader has other data before the restore is reported. */
+    if (raft_restore_state(&call->paths) != RAFT_RESTORE_NONE) {
+        raft_json_add_string(json, "status", "unknown");
+    } else {
+        add_answer(call, json, record->command, answer);
+    }
+    (void)add_restore(call, json);
 
     /* The request has been made, so this is no error. A call without a response counts as
      * unknown. */

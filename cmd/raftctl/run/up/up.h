@@ -26,6 +26,7 @@ struct up {
     char proto[PATH_MAX];                  /* of --proto, absolute; "" = not given */
     struct raft_owner owner;               /* of --owner */
     bool runs;                             /* the cluster ran when the command began */
+    bool is_restore;                       /* this command has stopped all nodes of that cluster */
     bool is_unstarted;                     /* it is new, or its first `up` has failed */
     int lock;                         /* of the data folder, until the supervisor runs; -1 = none */
     struct raft_spec_sockets sockets; /* new ports of the nodes, until the supervisor has them */

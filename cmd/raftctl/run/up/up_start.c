@@ -351,6 +351,7 @@ static void start_empty_nodes(struct call *call)
     if (empty.count > 0) {
         struct raft_json *request = request_new(call, "start");
         request_add_nodes(request, &empty);
+        raft_json_add_bool(request, "continues", true);
         raft_json_add_count(request, "timeout_ms", START_MS);
         (void)try_supervisor(call, request, START_MS + 1000); /* See up_explain_nodes(). */
         call_refresh(call);
@@ -375,8 +376,9 @@ static bool may_await_recovery(const struct call *call, const struct raft_target
 }
 
 /* Starts the nodes that are down in a cluster that runs. Returns the seq of the newest event. */
-static uint64_t start_missing(struct call *call)
+static uint64_t start_missing(const struct up *up)
 {
+    struct call *call = up->call;
     struct raft_target down = find_down(call);
     uint64_t seq = call->view->seq;
     if (down.count == 0) {
@@ -384,10 +386,13 @@ static uint64_t start_missing(struct call *call)
         return seq;
     }
 
-    say(call, "cluster %s is already running; starting %s, which %s down", call->paths.name,
-        names_of(&down).text, down.count == 1 ? "was" : "were");
+    if (!up->is_restore) {
+        say(call, "cluster %s is already running; starting %s, which %s down", call->paths.name,
+            names_of(&down).text, down.count == 1 ? "was" : "were");
+    }
 
     struct raft_json *request = request_new(call, "start");
+    raft_json_add_bool(request, "continues", up->is_restore);
     request_add_nodes(request, &down);
 
     /* A short --timeout limits the wait for a leader, but not the start of the nodes. */
@@ -483,7 +488,7 @@ static bool lacks_leader(const struct raft_view *view)
     return raft_view_reads_traffic(view) && view->leader == 0 && view->up > 1 && !view->frozen;
 }
 
-/* A `down` or a `restore` that was interrupted leaves a supervisor that still stops its nodes. That
+/* A `down` that was interrupted leaves a supervisor that still stops its nodes. That
  * can take their whole grace period, which is as long as one wait. */
 static void await_shutdown(struct call *call)
 {
@@ -511,7 +516,7 @@ int up_start(struct up *up, uint64_t *seq)
         if (wants_frozen && !call->view->frozen) {
             (void)must_send_to_supervisor(call, request_new(call, "freeze"), ANSWER_MS);
         }
-        *seq = start_missing(call);
+        *seq = start_missing(up);
     } else {
         up_start_supervisor(up, wants_frozen);
         *seq = call->view->seq;
@@ -520,7 +525,7 @@ int up_start(struct up *up, uint64_t *seq)
         }
     }
 
-    if (up->runs) {
+    if (up->runs && !up->is_restore) {
         lab_restart_old(call);
     }
 
@@ -550,7 +555,7 @@ int up_start(struct up *up, uint64_t *seq)
         start_empty_nodes(call);
     }
 
-    if (!up->runs) {
+    if (!up->runs || up->is_restore) {
         finish_cold_start(call);
     }
     return EXIT_DONE;

@@ -148,7 +148,9 @@ void report_list_event(struct report *report, const struct raft_shm_event *event
         add_hit(report, event, time);
     }
 
-    if (event->data.change == RAFT_SHM_CHANGE_ANEW) { /* It may be a new cluster from here on. */
+    /* It may be a new cluster from here on. */
+    if (event->data.change == RAFT_SHM_CHANGE_ANEW ||
+        event->data.change == RAFT_SHM_CHANGE_RESTORED) {
         report->anew = raft_array_reserve(report->anew, &report->anew_room, report->anew_count + 1,
                                           sizeof time);
         report->anew[report->anew_count++] = time;
