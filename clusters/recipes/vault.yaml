@@ -56,12 +56,15 @@ backup:
     sh -c 'VAULT_ADDR=$0 VAULT_TOKEN=$(cat "$1") vault operator raft snapshot save "$2"'
     http://{host}:{port2} {shared_folder}/token {file}
 # Vault responds before it restores. It has finished when a mark that the backup lacks is gone.
+# A backup with other keys must be forced on it, and seals it. It panics on an archive of Consul, which has no sealed sums.
 restore:
   command: >-
-    sh -c 'export VAULT_ADDR="$0" VAULT_TOKEN="$(cat "$1")"; mark=cubbyhole/restore-$$;
+    sh -c 'export VAULT_ADDR="$0" VAULT_TOKEN="$(cat "$1")"; mark=cubbyhole/restore-$$; force=;
+    tar tzf "$2" | grep -qx SHA256SUMS.sealed || { echo this is no backup of Vault; exit 1; };
+    test ! -e "$2.setup" || force=-force;
     vault write $mark at=1 > /dev/null || exit;
-    vault operator raft snapshot restore "$2" || { vault delete $mark > /dev/null 2>&1; exit 1; };
-    until vault read $mark 2>&1 | grep -q "^No value found"; do sleep 0.2; done'
+    vault operator raft snapshot restore $force "$2" || { vault delete $mark > /dev/null 2>&1; exit 1; };
+    until vault read $mark 2>&1 | grep -q -e "^No value found" -e "Vault is sealed"; do sleep 0.2; done'
     http://{host}:{port2} {shared_folder}/token {file}
 reads: stale
 auto_join: true

@@ -16,17 +16,17 @@ static int open_directory(const struct raft_paths *paths, const char *name)
     return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 }
 
-enum raft_restore_state raft_restore_state(const struct raft_paths *paths)
+enum raft_restoring_state raft_restoring_state(const struct raft_paths *paths)
 {
     /* They are in the order of the renames, so a directory that moves meanwhile is still found. */
     static const struct {
         const char *name;
-        enum raft_restore_state if_unlocked;
+        enum raft_restoring_state if_unlocked;
     } steps[] = {{RAFT_RESTORE_STAGED, RAFT_RESTORE_NONE},
                  {RAFT_RESTORE_COMMITTED, RAFT_RESTORE_INTERRUPTED},
                  {RAFT_RESTORE_DONE, RAFT_RESTORE_UNSTARTED}};
 
-    enum raft_restore_state state = RAFT_RESTORE_NONE;
+    enum raft_restoring_state state = RAFT_RESTORE_NONE;
     for (size_t i = 0; i < sizeof steps / sizeof steps[0] && state == RAFT_RESTORE_NONE; i++) {
         int fd = open_directory(paths, steps[i].name);
         if (fd < 0) {
@@ -40,7 +40,7 @@ enum raft_restore_state raft_restore_state(const struct raft_paths *paths)
     return state;
 }
 
-int raft_restore_lock(const struct raft_paths *paths, const char *name)
+int raft_restoring_lock(const struct raft_paths *paths, const char *name)
 {
     int fd = open_directory(paths, name);
     if (fd >= 0 && flock(fd, LOCK_EX) != 0) {

@@ -16,16 +16,16 @@
 #define RAFT_RESTORE_COMMITTED "restoring"
 #define RAFT_RESTORE_DONE      "restored"
 
-enum raft_restore_state {
+enum raft_restoring_state {
     RAFT_RESTORE_NONE,
     RAFT_RESTORE_RUNNING,     /* a command is replacing the data */
     RAFT_RESTORE_INTERRUPTED, /* that command has died after the commit */
     RAFT_RESTORE_UNSTARTED    /* no node has run on the restored data yet */
 };
 
-enum raft_restore_state raft_restore_state(const struct raft_paths *paths);
+enum raft_restoring_state raft_restoring_state(const struct raft_paths *paths);
 
 /* Waits for the lock of the directory with this name. Returns its descriptor, or -1 with errno. */
-int raft_restore_lock(const struct raft_paths *paths, const char *name);
+int raft_restoring_lock(const struct raft_paths *paths, const char *name);
 
 #endif

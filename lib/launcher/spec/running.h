@@ -73,7 +73,7 @@ enum raft_error raft_running_exclude(const struct raft_paths *paths, int *lock, 
                                      size_t message_bytes);
 
 /* The same, but a supervisor may run. Then it only makes sure that no node does; *lock is -1. */
-enum raft_error raft_running_exclude_nodes(const struct raft_paths *paths, int *lock, char *message,
-                                           size_t message_bytes) RAFT_MUST_USE;
+[[nodiscard]] enum raft_error raft_running_exclude_nodes(const struct raft_paths *paths, int *lock,
+                                                         char *message, size_t message_bytes);
 
 #endif

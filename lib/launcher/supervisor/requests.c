@@ -31,8 +31,8 @@ enum {
     BUILD_MS = 25000  /* how long a request waits for a user's program, whose start has no limit */
 };
 
-static raft_request_handler answer_ping, answer_record, answer_why, begin_nodes, begin_restore,
-    begin_down;
+static raft_request_handler answer_ping, answer_environment, answer_record, answer_why, begin_nodes,
+    begin_restore, begin_down;
 
 static struct raft_json *answer_audit(struct raft_supervisor *supervisor,
                                       struct raft_client_request *request,
@@ -56,6 +56,7 @@ static const struct verb {
     {"ping", answer_ping, RAFT_GOAL_NONE, 0},
     {"record", answer_record, RAFT_GOAL_NONE, 0},
     {"audit", answer_audit, RAFT_GOAL_NONE, 0},
+    {"environment", answer_environment, RAFT_GOAL_NONE, 0},
     {"why", answer_why, RAFT_GOAL_UP, 0},
     {"start", begin_nodes, RAFT_GOAL_UP, 0},
     {"stop", begin_nodes, RAFT_GOAL_DOWN, 0},
@@ -377,6 +378,17 @@ static struct raft_json *answer_record(struct raft_supervisor *supervisor,
 {
     (void)request;
     return raft_control_ok(raft_supervisor_report_command(supervisor, json));
+}
+
+static struct raft_json *answer_environment(struct raft_supervisor *supervisor,
+                                            struct raft_client_request *, const struct raft_json *)
+{
+    struct raft_json *answer = raft_control_ok(raft_shm_seq(supervisor->shm));
+    struct raft_json *variables = raft_json_add_array(answer, "variables");
+    for (char **variable = environ; variable != nullptr && *variable != nullptr; variable++) {
+        raft_json_add_string(variables, nullptr, *variable);
+    }
+    return answer;
 }
 
 static struct raft_json *begin_down(struct raft_supervisor *supervisor,

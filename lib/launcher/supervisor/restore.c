@@ -100,7 +100,7 @@ static bool take_over(struct raft_supervisor *supervisor, char *why, size_t why_
 bool raft_supervisor_follow_restore(struct raft_supervisor *supervisor, char *why, size_t why_bytes)
 {
     const char *name = supervisor->paths.name;
-    switch (raft_restore_state(&supervisor->paths)) {
+    switch (raft_restoring_state(&supervisor->paths)) {
     case RAFT_RESTORE_NONE:
         break;
     case RAFT_RESTORE_RUNNING:

@@ -25,6 +25,7 @@
  *
  * Supervisor: restore {nodes, timeout_ms, text} stops these nodes for supervisor/restore.h. A start
  * with continues: true belongs to a command that has its event already.
+ *   environment -> variables: the list of NAME=VALUE with which the nodes start.
  *
  * Supervisor: member {op, ..}. In a frozen cluster, add and touch are refused with exit 5.
  *   add {text} -> id. Starts a node with the next id; removes it if it does not start.

@@ -104,7 +104,7 @@ take_starts() { sort ran | paste -sd, && rm ran; }
   assert [ -e "$(raftctl port n1 --format '{folder}')/data" ]
 }
 
-@test "up waits for a cluster that is still going down, as after an interrupted restore" {
+@test "up waits for a cluster that is still going down, as after an interrupted down" {
   sed -i "2i trap '' TERM" old
   raftctl up 1 -d -f server.yaml
   env "${RAFTCTL_BIN:-raftctl}" down --timeout 2 3>&- &

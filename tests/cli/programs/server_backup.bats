@@ -125,3 +125,80 @@ with_steps() {
   raftctl up -d
   for node in n1 n2; do assert_equal "$(read_colour $node)" blue; done
 }
+
+# max_txn_ops N: fails unless etcd accepts a transaction of N writes.
+max_txn_ops() {
+  { echo && seq -f 'put k%g v' "$1" && echo && echo; } | ETCDCTL_API=3 etcdctl --endpoints "$(raftctl port)" txn
+}
+
+@test "a restore keeps the variables of up, and refuses data that the server would not find" {
+  ETCD_MAX_TXN_OPS=500 ETCD_DATA_DIR=mine cluster_up 1 --like etcd
+  raftctl put colour blue
+  raftctl backup saved.db
+  raftctl put colour red
+
+  previous=$(ETCD_DATA_DIR=other raftctl restore saved.db --yes -q)
+  assert_equal "$(read_colour n1)" blue
+  max_txn_ops 200
+  raftctl restore "$previous" --yes
+  assert_equal "$(read_colour n1)" red
+
+  # A stopped cluster starts with the variables of the shell.
+  raftctl down
+  previous=$(raftctl restore saved.db --yes -q)
+  pid=$(node_pid n1)
+  run -5 raftctl restore "$previous" --yes
+  assert_output --partial mine
+  assert_equal "$(node_pid n1)" "$pid"
+}
+
+@test "a learner of etcd is a learner after a restore" {
+  cluster_up 1 --like etcd
+  raftctl put colour blue
+  raftctl member add --learner
+  raftctl backup saved.db
+  raftctl restore saved.db --yes
+  run -0 env ETCDCTL_API=3 etcdctl --endpoints "$(raftctl port n1)" member list
+  assert_line --regexp ', n1, .*false$'
+  assert_line --regexp ', n2, .*true$'
+}
+
+@test "a server's restore refuses a device" {
+  cluster_up 1 --like etcd
+  ulimit -f 10000
+  run -5 raftctl restore /dev/zero --yes
+  run -5 raftctl restore - --yes < /dev/zero
+}
+
+@test "the values of setup are kept beside a backup, and restored with it" {
+  { cat "$recipe" && echo "setup: {command: 'mktemp -u secretXXXXXXXX', ok: secret, keep: {key: '(secret\w+)'}}"; } > server.yaml
+  read_key() { raftctl port n1 --format '{setup.key}'; }
+  cluster_up 1 -f server.yaml
+  first=$(read_key)
+  run -0 raftctl backup saved
+  assert_output --partial saved.setup
+  refute_output --partial "$first"
+  assert_equal "$(stat -c %a saved.setup)" 600
+  raftctl backup - > piped 2> said
+  grep -q lacks said
+  run -1 grep -q "$first" saved piped
+
+  raftctl down --wipe --yes
+  raftctl up 1 -d -f server.yaml
+  second=$(read_key)
+  raftctl put colour red
+  raftctl backup saved
+  grep -q "$first" saved.former.1.setup
+
+  previous=$(raftctl restore saved.former.1 --yes -q)
+  assert_equal "$(read_key)" "$first"
+  raftctl restore "$previous" --yes
+  assert_equal "$(read_key)" "$second"
+
+  cp saved.former.1.setup saved.setup
+  run -5 raftctl restore saved --yes
+  assert_output --partial 'another backup'
+  echo mine > notes.setup
+  run -5 raftctl backup notes
+  assert_equal "$(cat notes.setup)" mine
+}

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "backup/server.h"
+#include "backup/setup_file.h"
 #include "base/file.h"
 #include "command/arguments.h"
 #include "up/up.h"
@@ -42,8 +43,10 @@ const struct command command_backup = {
                "FILE, but says so and exits with 11.\n"
                "\n"
                "A socket server must be running, and its recipe needs a `backup` step. An\n"
-               "existing FILE is then always kept. Stdio nodes have no backup. For a deployed\n"
-               "cluster, see `raftctl help hosts`.",
+               "existing FILE is then always kept. Keys that the recipe's `setup` has made, such\n"
+               "as Vault's, go into FILE.setup, which `restore` needs in any other cluster.\n"
+               "\n"
+               "Stdio nodes have no backup. For a deployed cluster, see `raftctl help hosts`.",
     .options = backup_options,
     .completes = "files",
     .flags = COMMAND_ANY_VERSION,
@@ -141,9 +144,10 @@ static bool is_stdout(const char *file)
     return strcmp(file, "-") == 0 || (is_pipe && raft_file_is_same(file, "/proc/self/fd/1"));
 }
 
-static void print_backup(const struct call *call, raft_id source, bool is_complete)
+static void print_backup(const struct call *call, raft_id source, bool is_complete, bool has_setup)
 {
     const char *file = call->argv[0];
+    const struct backup_path setup = setup_file_path(file);
     if (call->json) {
         char node[16];
         snprintf(node, sizeof node, "n%u", source);
@@ -151,11 +155,23 @@ static void print_backup(const struct call *call, raft_id source, bool is_comple
         raft_json_add_string(json, "file", file);
         raft_json_add_string(json, "node", node);
         raft_json_add_bool(json, "complete", is_complete);
+        raft_json_add_string(json, "setup", has_setup ? setup.text : nullptr);
         print_object(json);
     } else if (!call->quiet && !is_stdout(file)) {
         printf("backed up cluster %s from n%u to ", call->paths.name, source);
         raft_text_print(stdout, file);
         putchar('\n');
+    }
+
+    if (has_setup && is_stdout(file)) {
+        call_warn(call,
+                  "this backup lacks the keys of cluster %s, so it is useless once that cluster is "
+                  "gone; to save them too, name a file",
+                  call->paths.name);
+    } else if (has_setup && !call->json && !call->quiet) {
+        printf("its keys are in ");
+        raft_text_print(stdout, setup.text);
+        printf("; keep that file secret, and with the backup\n");
     }
 }
 
@@ -182,7 +198,7 @@ static int back_up_server(struct call *call, const struct raft_spec *spec)
 
     const char *file = is_stdout(call->argv[0]) ? "-" : call->argv[0];
     const struct server_backup backup = server_backup_write(call, spec, file, &up.lock);
-    print_backup(call, backup.node, backup.is_complete);
+    print_backup(call, backup.node, backup.is_complete, backup.has_setup);
     if (!backup.is_complete) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "the backup may lack acknowledged writes, because n%u is not known to lead",
@@ -243,7 +259,7 @@ static int run_backup(struct call *call)
     }
 
     bool is_complete = has_all_writes(call, &survey);
-    print_backup(call, survey.newest.node, is_complete);
+    print_backup(call, survey.newest.node, is_complete, false);
     if (!is_complete) {
         return complain(call, EXIT_INCONCLUSIVE,
                         "the backup may lack acknowledged writes, because the data of %s is "

@@ -57,7 +57,8 @@ const struct command command_restore = {
                "\n"
                "For a socket server, the recipe's `restore` step verifies and restores FILE,\n"
                "whichever cluster it is from, and DIR must be one that `restore` has printed.\n"
-               "That step may take 5 minutes, unless you pass `--timeout`.",
+               "That step may take 5 minutes, unless you pass `--timeout`. If FILE.setup exists,\n"
+               "the cluster gets the keys in it.",
     .options = restore_options,
     .completes = "files",
     .args_min = 1,
@@ -219,6 +220,13 @@ static int await_members(struct call *call, const struct raft_spec *spec)
     }
 
     int code = call_open(call, false);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    if (raft_spec_has_servers(spec)) {
+        code = server_restore_learners(call, spec);
+    }
     if (code != EXIT_DONE) {
         return code;
     }

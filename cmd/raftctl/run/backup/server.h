@@ -23,19 +23,21 @@
 const struct raft_recipe *server_require_step(const struct call *call, const struct raft_spec *spec,
                                               const char *name);
 
-/* Runs the step in words->folder. Complains if it fails, and returns EXIT_FALSE, or EXIT_TIMEOUT if
- * it was killed. */
+/* Runs the step in words->folder, with those of these variables that a step may get. Complains if
+ * it fails, and returns EXIT_FALSE, or EXIT_TIMEOUT if it was killed. */
 int server_run_step(const struct call *call, const struct raft_recipe_words *words,
-                    const struct raft_recipe_tool *tool);
+                    const struct raft_recipe_tool *tool, char *const *variables);
 
-/* Copies the rest of a file. False: errno has the reason. */
-[[nodiscard]] bool server_copy_file(int from, int to);
+/* Copies the rest of a file, and returns its hash in *hash. False: errno has the reason, which is
+ * EDQUOT if the file has more than bytes_max. */
+[[nodiscard]] bool server_copy_file(int from, int to, uint64_t bytes_max, uint64_t *hash);
 
 /* -- server_backup.c -- */
 
 struct server_backup {
     raft_id node;
     bool is_complete; /* it is known to have every acknowledged write */
+    bool has_setup;   /* it needs values of `setup` (setup_file.h) */
 };
 
 /* Saves the data of the running cluster as `file`, or prints it if that is "-". The caller holds
@@ -54,5 +56,8 @@ void server_restore_begin(struct call *call, const struct raft_spec *spec, struc
 /* Does the rest, while the nodes are stopped. */
 void server_restore_commit(const struct call *call, const struct raft_spec *spec,
                            struct swap *swap);
+
+/* After the start: adds the learners again that `spec` had. Returns an exit code. */
+int server_restore_learners(struct call *call, const struct raft_spec *spec);
 
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "app/kv.h"
+#include "backup/setup_file.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "data/ask.h"
@@ -73,21 +74,15 @@ static raft_id find_newest(const struct raft_view *view)
     return newest != nullptr ? newest->id : 0;
 }
 
-/* raftctl cannot compare two backups of a server, so an existing file may be the only copy of its
- * data. With a link, the file has its usual name at every moment. */
-static bool keep_former(const struct call *call, const char *file)
+static bool is_taken(const char *path)
 {
     struct stat status;
-    if (lstat(file, &status) != 0 || status.st_size == 0) {
-        return true;
-    }
+    return lstat(path, &status) == 0;
+}
 
-    char kept[PATH_MAX + 32];
-    uint32_t number = 0;
-    do {
-        raft_text_format(kept, sizeof kept, "%s.former.%u", file, ++number);
-    } while (lstat(kept, &status) == 0);
-
+/* With a link, the file has its usual name at every moment. */
+static bool keep_as(const struct call *call, const char *file, const char *kept)
+{
     if (link(file, kept) != 0 && (errno == EEXIST || rename(file, kept) != 0)) {
         return false;
     }
@@ -96,9 +91,33 @@ static bool keep_former(const struct call *call, const char *file)
     return true;
 }
 
+/* raftctl cannot compare two backups of a server, so an existing file may be the only copy of its
+ * data, and its values the only key to it. */
+static bool keep_former(const struct call *call, const char *file)
+{
+    char kept[PATH_MAX + 32];
+    uint32_t number = 0;
+    do {
+        raft_text_format(kept, sizeof kept, "%s.former.%u", file, ++number);
+    } while (is_taken(kept) || is_taken(setup_file_path(kept).text));
+
+    struct stat status;
+    if (lstat(file, &status) == 0 && status.st_size > 0 && !keep_as(call, file, kept)) {
+        return false;
+    }
+
+    const struct backup_path setup = setup_file_path(file);
+    if (!setup_file_exists(setup.text)) {
+        return true;
+    }
+
+    return keep_as(call, setup.text, setup_file_path(kept).text) &&
+           (unlink(setup.text) == 0 || errno == ENOENT);
+}
+
 /* Gives the written file the name `part`, which has a template for mkstemp(). Where it can, the
  * file has no name until it is complete, so that nothing is left of an interrupted backup. */
-static bool write_part(int from, const char *directory, char *part)
+static bool write_part(int from, const char *directory, char *part, uint64_t *hash)
 {
     int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     bool is_unnamed = fd >= 0;
@@ -106,7 +125,7 @@ static bool write_part(int from, const char *directory, char *part)
         fd = mkstemp(part);
     }
 
-    bool is_written = fd >= 0 && server_copy_file(from, fd) && fsync(fd) == 0;
+    bool is_written = fd >= 0 && server_copy_file(from, fd, UINT64_MAX, hash) && fsync(fd) == 0;
     if (is_written && is_unnamed) {
         char path[32];
         raft_text_format(path, sizeof path, "/proc/self/fd/%d", fd);
@@ -118,8 +137,31 @@ static bool write_part(int from, const char *directory, char *part)
     return is_written;
 }
 
+/* The values precede their backup, so no backup ever lacks them. */
+static bool store_values(const struct call *call, const struct raft_recipe *recipe,
+                         const char *file, uint64_t hash)
+{
+    if (recipe->kept_count == 0) {
+        return true;
+    }
+
+    char *text = setup_file_format(call, recipe, hash);
+    int fd = open(setup_file_path(file).text, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    bool is_stored = fd >= 0 && dprintf(fd, "%s\n", text) > 0 && fsync(fd) == 0;
+    if (fd >= 0 && !is_stored) {
+        int error = errno;
+        (void)unlink(setup_file_path(file).text); /* The first error is reported. */
+        errno = error;
+    }
+
+    raft_file_close(&fd);
+    free(text);
+    return is_stored;
+}
+
 /* False: errno has the reason. */
-static bool store(const struct call *call, int from, const char *file)
+static bool store(const struct call *call, const struct raft_recipe *recipe, int from,
+                  const char *file)
 {
     char copy[PATH_MAX];
     char part[PATH_MAX + 16];
@@ -127,7 +169,9 @@ static bool store(const struct call *call, int from, const char *file)
     raft_text_format(part, sizeof part, "%s.part.XXXXXX", file);
     const char *directory = dirname(copy);
 
-    if (write_part(from, directory, part) && keep_former(call, file) && rename(part, file) == 0) {
+    uint64_t hash = 0;
+    if (write_part(from, directory, part, &hash) && keep_former(call, file) &&
+        store_values(call, recipe, file, hash) && rename(part, file) == 0) {
         return raft_directory_sync(directory) == RAFT_OK;
     }
 
@@ -137,7 +181,8 @@ static bool store(const struct call *call, int from, const char *file)
     return false;
 }
 
-static void refuse_target(const struct call *call, const char *file)
+static void refuse_target(const struct call *call, const struct raft_recipe *recipe,
+                          const char *file)
 {
     struct stat status;
     if (strcmp(file, "-") == 0 && isatty(STDOUT_FILENO) == 1) {
@@ -146,6 +191,15 @@ static void refuse_target(const struct call *call, const char *file)
 
     if (strcmp(file, "-") != 0 && stat(file, &status) == 0 && !S_ISREG(status.st_mode)) {
         fatal(call, EXIT_USAGE, "%s is not a regular file; name another one", file);
+    }
+
+    const struct backup_path setup = setup_file_path(file);
+    bool needs_setup = strcmp(file, "-") != 0 && recipe->kept_count > 0;
+    if (needs_setup && is_taken(setup.text) && !setup_file_exists(setup.text)) {
+        fatal(
+            call, EXIT_REFUSED,
+            "%s is in the way of the values that the backup needs; move it, or name another backup",
+            setup.text);
     }
 }
 
@@ -167,7 +221,7 @@ static int run_step(const struct call *call, const struct raft_spec *spec, raft_
     const struct raft_recipe *recipe = server_require_step(call, spec, "backup");
     const struct raft_recipe_words words = {recipe, spec, raft_spec_find(spec, id), folder,
                                             .file = file};
-    int code = words.node != nullptr ? server_run_step(call, &words, &recipe->backup)
+    int code = words.node != nullptr ? server_run_step(call, &words, &recipe->backup, environ)
                                      : complain(call, EXIT_FALSE, "the members have changed");
     int fd = open(file, O_RDONLY | O_CLOEXEC);
     swap_abandon(call);
@@ -186,7 +240,7 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
                                          const char *file, int *lock)
 {
     const struct raft_recipe *recipe = server_require_step(call, spec, "backup");
-    refuse_target(call, file);
+    refuse_target(call, recipe, file);
     must(call_open(call, false));
     if (call->view->frozen) {
         fatal(call, EXIT_REFUSED, "the cluster is frozen; run raftctl thaw first");
@@ -205,8 +259,9 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
         raft_file_close(lock);
     }
 
-    bool is_stored =
-        strcmp(file, "-") == 0 ? server_copy_file(fd, STDOUT_FILENO) : store(call, fd, file);
+    bool is_stored = strcmp(file, "-") == 0
+                         ? server_copy_file(fd, STDOUT_FILENO, UINT64_MAX, &(uint64_t){})
+                         : store(call, recipe, fd, file);
     if (!is_stored) {
         fatal(call, exit_of_errno(errno), "cannot write %s: %s", file, strerror(errno));
     }
@@ -215,5 +270,5 @@ struct server_backup server_backup_write(struct call *call, const struct raft_sp
     /* Without a read, only a leadership that has outlasted the step shows that none is missing. */
     call_refresh(call);
     bool is_complete = leader != 0 && (can_read(recipe) || call->view->leader == leader);
-    return (struct server_backup){node, is_complete};
+    return (struct server_backup){node, is_complete, recipe->kept_count > 0};
 }

@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/file.h"
+#include "base/hash.h"
 #include "member/server_steps.h"
 #include "notes/program.h"
 #include "process/process.h"
@@ -52,10 +53,11 @@ static bool find_program(const struct call *call, const struct raft_recipe_words
 }
 
 /* The first variable is PATH, and the caller frees it and the list. */
-static char **make_environment(const struct call *call, const struct raft_recipe_words *words)
+static char **make_environment(const struct call *call, const struct raft_recipe_words *words,
+                               char *const *variables)
 {
     size_t count = 0;
-    while (environ[count] != nullptr) {
+    while (variables[count] != nullptr) {
         count++;
     }
 
@@ -72,9 +74,9 @@ static char **make_environment(const struct call *call, const struct raft_recipe
     }
 
     for (size_t i = 0, kept = 1; i < count; i++) {
-        if (!raft_text_starts_with(environ[i], "PATH=") &&
-            raft_recipe_passes_to_step(words->recipe, environ[i])) {
-            environment[kept++] = environ[i];
+        if (!raft_text_starts_with(variables[i], "PATH=") &&
+            raft_recipe_passes_to_step(words->recipe, variables[i])) {
+            environment[kept++] = variables[i];
         }
     }
     return environment;
@@ -130,13 +132,14 @@ static int await_program(const struct call *call, struct raft_program *program, 
 }
 
 static int run_command(const struct call *call, const struct raft_recipe_words *words,
-                       const struct raft_words *command, const char *subject)
+                       const struct raft_words *command, char *const *variables,
+                       const char *subject)
 {
     /* env looks the program up in the new PATH, which execvpe() would not do. */
     char *argv[RAFT_WORDS_MAX + 2] = {"env"};
     memcpy(argv + 1, command->words, command->count * sizeof *argv);
 
-    char **environment = make_environment(call, words);
+    char **environment = make_environment(call, words, variables);
     int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
     int output = memfd_create("raftctl-step", MFD_CLOEXEC);
     ASSERT(input >= 0 && output >= 0);
@@ -162,7 +165,7 @@ static int run_command(const struct call *call, const struct raft_recipe_words *
 }
 
 int server_run_step(const struct call *call, const struct raft_recipe_words *words,
-                    const struct raft_recipe_tool *tool)
+                    const struct raft_recipe_tool *tool, char *const *variables)
 {
     char subject[64];
     raft_text_format(subject, sizeof subject, "the %s step for n%u",
@@ -171,18 +174,26 @@ int server_run_step(const struct call *call, const struct raft_recipe_words *wor
     char why[WHY_BYTES];
     struct raft_recipe_request request;
     int code = raft_recipe_request(words, &tool->step, &request, why, sizeof why) == RAFT_OK
-                   ? run_command(call, words, &request.command, subject)
+                   ? run_command(call, words, &request.command, variables, subject)
                    : complain(call, EXIT_FALSE, "%s: %s", subject, why);
 
     raft_recipe_request_finish(&request);
     return code;
 }
 
-bool server_copy_file(int from, int to)
+bool server_copy_file(int from, int to, uint64_t bytes_max, uint64_t *hash)
 {
     static char chunk[CHUNK_BYTES];
     ssize_t got;
+    *hash = RAFT_HASH_SEED;
     while ((got = read(from, chunk, sizeof chunk)) > 0) {
+        if ((uint64_t)got > bytes_max) {
+            errno = EDQUOT;
+            return false;
+        }
+
+        bytes_max -= (uint64_t)got;
+        *hash = raft_hash_bytes(*hash, chunk, (size_t)got);
         for (ssize_t done = 0, put; done < got; done += put) {
             put = write(to, chunk + done, (size_t)(got - done));
             if (put < 0) {

@@ -17,6 +17,7 @@
 
 #include "base/file.h"
 #include "cluster/remove.h"
+#include "spec/recipe.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
 
@@ -253,6 +254,31 @@ static void move_data(const struct call *call, const char *from, const char *to)
     }
 }
 
+/* Moves the files of one directory into another. `names` lists them, and may be missing. */
+static void move_values(const struct call *call, const char *names, const char *from,
+                        const char *to)
+{
+    DIR *directory = opendir(names);
+    if (directory == nullptr && errno == ENOENT) {
+        return;
+    }
+    if (directory == nullptr || (mkdir(to, 0700) != 0 && errno != EEXIST)) {
+        fail_to_move(call, "move the files of", from);
+    }
+
+    for (const char *name; (name = raft_file_next(&directory)) != nullptr;) {
+        const struct backup_path path = backup_join(from, name);
+        if (name[0] != '.' && rename(path.text, backup_join(to, name).text) != 0 &&
+            errno != ENOENT) {
+            fail_to_move(call, "move", path.text);
+        }
+    }
+
+    if (!sync_directory(to)) {
+        fail_to_move(call, "sync", to);
+    }
+}
+
 /* `recovered` names one of the staged directories. */
 static void move_previous_data(const struct call *call, const char *committed, const char *kept,
                                const char *recovered)
@@ -268,6 +294,9 @@ static void move_previous_data(const struct call *call, const char *committed, c
     } else {
         mark_empty_nodes(call, recovered);
     }
+    move_values(call, backup_join(committed, RESTORE_VALUES).text,
+                backup_join(data, RAFT_RECIPE_SHARED_FOLDER).text,
+                backup_join(kept, RESTORE_VALUES).text);
     move_data(call, data, kept);
 }
 
@@ -318,9 +347,14 @@ static void complete(const struct call *call, char kept[PATH_MAX])
         move_data(call, committed.text, call->paths.data);
     }
 
+    const struct backup_path values = backup_join(committed.text, RESTORE_VALUES);
+    move_values(call, values.text, values.text,
+                backup_join(call->paths.data, RAFT_RECIPE_SHARED_FOLDER).text);
+
     /* The supervisor uses rmdir(), which fails if anything stays, such as an overlooked log. */
     (void)unlink(backup_join(committed.text, "kept").text);
     (void)unlink(backup_join(committed.text, RESTORE_SPEC).text);
+    (void)rmdir(values.text);
     if (rename(committed.text, backup_join(call->paths.data, RAFT_RESTORE_DONE).text) != 0 &&
         errno != ENOENT) {
         fail_to_move(call, "move", committed.text);
@@ -345,7 +379,7 @@ static int exclude_processes(const struct call *call)
 void swap_hold(const struct call *call, struct swap *swap)
 {
     if (swap->lock < 0) {
-        swap->lock = raft_restore_lock(&call->paths, RAFT_RESTORE_STAGED);
+        swap->lock = raft_restoring_lock(&call->paths, RAFT_RESTORE_STAGED);
     }
 
     if (swap->lock < 0) {
@@ -379,7 +413,7 @@ void swap_commit(const struct call *call, struct swap *swap)
 void swap_resume(const struct call *call)
 {
     /* The restore may still be running, and then completes itself. */
-    int held = raft_restore_lock(&call->paths, RAFT_RESTORE_COMMITTED);
+    int held = raft_restoring_lock(&call->paths, RAFT_RESTORE_COMMITTED);
     if (access(backup_join(call->paths.data, RAFT_RESTORE_COMMITTED).text, F_OK) != 0) {
         raft_file_close(&held);
         return;

@@ -21,6 +21,8 @@
 #define RESTORE_SPEC                                                                               \
     "cluster.json" /* for servers, also in those directories: whose data they have */
 
+#define RESTORE_VALUES "values" /* likewise: what their `setup` has kept, one file for each */
+
 struct backup_path {
     char text[PATH_MAX];
 };

@@ -276,7 +276,7 @@ void history_end(const struct call *call, struct history_record *record,
     raft_json_add_string(json, "answer", record->name);
 
     /* A server that restores through its leader has other data before the restore is reported. */
-    if (raft_restore_state(&call->paths) != RAFT_RESTORE_NONE) {
+    if (raft_restoring_state(&call->paths) != RAFT_RESTORE_NONE) {
         raft_json_add_string(json, "status", "unknown");
     } else {
         add_answer(call, json, record->command, answer);

@@ -335,6 +335,17 @@ static void run_add(struct member_run *run)
                   is_learner ? "added as a learner" : "added as a voter");
 }
 
+int member_server_add_learner(struct call *call, raft_id id)
+{
+    struct member_run run = {
+        .call = call, .deadline = member_deadline(TIMEOUT_MS), .has_servers = true};
+    struct member_change change = make_change(&run, id, "learner");
+    member_server_lock(call, run.deadline);
+
+    int code = apply(&run, &change);
+    return code == EXIT_DONE ? await_state(&run, id, "learner") : code;
+}
+
 static void change_vote(struct member_run *run, const char *as, const char *want)
 {
     struct member_change change = make_change(run, run->node, as);

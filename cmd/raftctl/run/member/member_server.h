@@ -24,4 +24,7 @@ bool member_server_is_unfinished(const struct call *call, raft_id id);
  * it. A removed one leaves only the servers' list, so the caller removes it from the cluster. */
 int member_server_run(struct member_change *change);
 
+/* Adds a node of cluster.json that is no member yet as a learner (cmd_member.c). */
+int member_server_add_learner(struct call *call, raft_id id);
+
 #endif

@@ -16,6 +16,7 @@
 #include "shm/cause.h"
 #include "shm/marks.h"
 #include "shm/notes.h"
+#include "shm/run.h"
 #include "unit/files_fixture.h"
 #include "view/checks.h"
 
@@ -74,6 +75,35 @@ static void a_failure_stays_when_its_marks_are_gone(void **state)
                      "entry 5 of term 2 differs on n1 and n2");
         raft_shm_marks_clear(writer, 2, RAFT_SHM_MARK_ENTRY, 1);
     }
+}
+
+static void report_restore(void)
+{
+    const struct raft_shm_event event = {.type = RAFT_SHM_EVENT_CLUSTER,
+                                         .data.change = RAFT_SHM_CHANGE_RESTORED};
+    raft_shm_forget_data(writer);
+    raft_shm_set_restored(writer, raft_shm_event_write(writer, RAFT_SHM_RING_SUPERVISOR, &event));
+}
+
+static void a_restore_forgets_the_entries_but_no_failure(void **state)
+{
+    (void)state;
+    struct raft_view_checks follower;
+    raft_view_checks_init(&follower);
+    append(1, 7);
+    raft_view_checks_read(&follower, reader);
+
+    report_restore();
+    append(2, 8);
+    raft_view_checks_read(&follower, reader);
+    raft_view_checks_finish(&follower);
+    assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_OK, "");
+
+    append(1, 9);
+    raft_view_checks_store(reader);
+    report_restore();
+    assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_BROKEN,
+                 "entry 5 of term 2 differs on n1 and n2");
 }
 
 static void the_first_verdict_stays_until_an_adapter_has_messages(void **state)
@@ -386,6 +416,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {
         TEST(a_failure_stays_when_its_marks_are_gone),
+        TEST(a_restore_forgets_the_entries_but_no_failure),
         TEST(the_first_verdict_stays_until_an_adapter_has_messages),
         TEST(a_check_names_the_field_that_it_lacks),
         TEST(a_note_never_runs_into_the_next_one),
