@@ -233,7 +233,8 @@ static void take_event(struct raft_supervisor *supervisor, const struct raft_shm
         enter_refusal(supervisor, event);
     }
 
-    if (event->data.change == RAFT_SHM_CHANGE_ANEW) {
+    if (event->data.change == RAFT_SHM_CHANGE_ANEW ||
+        event->data.change == RAFT_SHM_CHANGE_RESTORED) {
         supervisor->audit->history = event->seq;
     }
 
