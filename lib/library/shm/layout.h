@@ -234,6 +234,9 @@ static inline uint64_t raft_shm_wall_store(const struct raft_shm *shm, uint64_t 
 /* The time that this clock shows at a moment of CLOCK_BOOTTIME. */
 raft_time raft_shm_clock_at(const struct raft_shm_clock *clock, uint64_t real);
 
+/* Clears the notes that describe the data of the nodes. */
+void raft_shm_notes_forget_data(const struct raft_shm *shm);
+
 /* Access the note CONTACTS (notes.h) as plain bytes, which read as 0 until they are written. */
 void raft_shm_client_room_write(const struct raft_shm *shm, uint32_t slot, size_t offset,
                                 const void *data, size_t bytes);

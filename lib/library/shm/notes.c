@@ -139,6 +139,29 @@ size_t raft_shm_note_read(const struct raft_shm *shm, enum raft_shm_note_kind ki
     return strlen(text);
 }
 
+/* Only notes that exist are overwritten, because the others take no space. */
+static void forget_notes(const struct raft_shm *shm, enum raft_shm_note_kind kind)
+{
+    char text[RAFT_SHM_NOTE_BYTES];
+    for (uint32_t i = 0; i < raft_shm_note_places[kind].count; i++) {
+        if (raft_shm_note_read(shm, kind, i, text) > 0) {
+            /* It fails if another kind of node uses these bytes, which must then stay. */
+            (void)raft_shm_note_write(shm, kind, i, "");
+        }
+    }
+}
+
+void raft_shm_notes_forget_data(const struct raft_shm *shm)
+{
+    static const enum raft_shm_note_kind kinds[] = {
+        RAFT_SHM_NOTE_GROUP,      RAFT_SHM_NOTE_APPLIED,    RAFT_SHM_NOTE_PROBED,
+        RAFT_SHM_NOTE_LEADERSHIP, RAFT_SHM_NOTE_ADVICE,     RAFT_SHM_NOTE_SPACE,
+        RAFT_SHM_NOTE_UNVERIFIED, RAFT_SHM_NOTE_NO_SNAPSHOT};
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        forget_notes(shm, kinds[i]);
+    }
+}
+
 /* Version 0.7 keeps a short note at the start of the room. */
 static off_t find_client_room(uint32_t slot)
 {
