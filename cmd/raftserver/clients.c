@@ -9,14 +9,18 @@
 #include "base/assert.h"
 #include "probes.h"
 #include "raft/known.h"
+#include "server.h"
+#include "spec/recipe_order.h"
 
 enum { REQUESTS_MAX = 1024, TEXT_BYTES = RAFT_PROBE_TEXT_BYTES };
 
 struct kv_request {
-    bool is_open;        /* It waits for the server. */
-    bool is_stale;       /* a read that a follower may answer */
-    bool is_sent;        /* to the server */
-    bool is_read;        /* a get */
+    bool is_open;  /* It waits for the server. */
+    bool is_stale; /* a read that a follower may answer */
+    bool is_sent;  /* to the server */
+    bool is_read;  /* a get */
+    bool is_transfer;
+    raft_id successor;   /* of a transfer; 0 = the server chooses it */
     raft_node_done done; /* of a client over HTTP; nullptr = one that sends packets */
     void *context;
     struct raft_packet reply; /* its seq is 0 if a copy of the request may run again */
@@ -135,6 +139,20 @@ static void on_cluster_after(void *context, struct raft_probe_answer *answer)
     free((void *)result.data);
 }
 
+/* The server's traffic may not show that the next change of the leader is planned. */
+static void tell_handover(const struct kv_request *request, enum raft_shm_handover_state state)
+{
+    static const char *const texts[] = {
+        [RAFT_SHM_HANDOVER_ASKED] = "it is asked to hand over its leadership",
+        [RAFT_SHM_HANDOVER_SENT] = "the transfer step has ended",
+        [RAFT_SHM_HANDOVER_REFUSED] = "the transfer step was refused"};
+    if (request->is_transfer) {
+        server_tell_change((struct raft_shm_event){.handover = {state, request->successor},
+                                                   .data.change = RAFT_SHM_CHANGE_HANDOVER},
+                           texts[state]);
+    }
+}
+
 /* A result that comes from the server must first pass confirm_cluster(). */
 static void take_outcome(void *context, enum raft_reply_status status, raft_index index,
                          struct raft_span result)
@@ -142,6 +160,12 @@ static void take_outcome(void *context, enum raft_reply_status status, raft_inde
     struct kv_request *request = context;
     (void)index;
     request->is_open = false;
+
+    bool has_succeeded =
+        status == RAFT_REPLY_OK && result.bytes > 0 && *(const uint8_t *)result.data == RAFT_KV_OK;
+    tell_handover(request, has_succeeded || status == RAFT_REPLY_UNKNOWN
+                               ? RAFT_SHM_HANDOVER_SENT
+                               : RAFT_SHM_HANDOVER_REFUSED);
 
     if (status != RAFT_REPLY_OK || !request->is_sent ||
         !confirm_cluster(request, result, on_cluster_after)) {
@@ -185,6 +209,13 @@ static bool may_ask(const struct kv_request *request, struct raft_probe_answer *
 
 static void send_command(struct kv_request *request, struct raft_span command)
 {
+    struct raft_recipe_order order;
+    if (raft_recipe_order_decode(command, &order) && order.step == RAFT_RECIPE_ORDER_TRANSFER) {
+        request->is_transfer = true;
+        request->successor = raft_recipe_names_successor(&probes.recipe) ? order.to : 0;
+        tell_handover(request, RAFT_SHM_HANDOVER_ASKED);
+    }
+
     request->is_sent = raft_probe_submit(&probes.caller, command, take_outcome, request);
     request->is_open = request->is_sent;
 }

@@ -217,6 +217,17 @@ static bool is_recent(const struct step *step, raft_time since)
     return since != 0 && measure_us(since, step->now.cluster_us) < step->reading->election_timeout;
 }
 
+/* Probes show the effect of a transfer step only when they are read again. */
+static bool is_handover_due(const struct raft_handover *handover, const struct step *step)
+{
+    if (handover->is_open) {
+        return true;
+    }
+    return handover->sent_us != 0 &&
+           measure_us(handover->sent_us, step->now.cluster_us) <
+               step->reading->election_timeout + RAFT_VIEW_PROBES_RENEWED_US;
+}
+
 /* Returns the act by which this event has stopped the leader; UNKNOWN = it is none. */
 static enum raft_failover_cause find_act(const struct raft_succession *succession,
                                          const struct step *step)
@@ -259,7 +270,7 @@ static enum raft_failover_cause find_act(const struct raft_succession *successio
     }
 
     /* A server does not report that it hands over, but its successor reports the request. */
-    if (is_recent(step, succession->asked_us)) {
+    if (is_recent(step, succession->asked_us) || is_handover_due(&succession->handover, step)) {
         return RAFT_FAILOVER_TRANSFER;
     }
 
@@ -440,6 +451,15 @@ struct raft_failover raft_succession_interruption(const struct raft_succession *
     return whole;
 }
 
+static void note_handover(struct raft_handover *handover, const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    bool is_sent = event->handover.state == RAFT_SHM_HANDOVER_SENT;
+    *handover = (struct raft_handover){.is_open = event->handover.state == RAFT_SHM_HANDOVER_ASKED,
+                                       .sent_us = is_sent ? step->now.cluster_us : 0,
+                                       .to = (raft_id)event->handover.to};
+}
+
 /* Notes what the leader does that its state does not show. */
 static void note_leader_event(struct raft_succession *succession, const struct step *step)
 {
@@ -460,6 +480,8 @@ static void note_leader_event(struct raft_succession *succession, const struct s
     } else if (is_trace(event, RAFT_TRACE_TRANSFER_ABORTED)) {
         succession->is_transferring = false;
         succession->has_hung_disk = false;
+    } else if (event->data.change == RAFT_SHM_CHANGE_HANDOVER) {
+        note_handover(&succession->handover, step);
     } else if (is_trace(event, RAFT_TRACE_DISK_HANGS)) {
         succession->has_hung_disk = true;
     } else if (event->data.change == RAFT_SHM_CHANGE_STALLED) {
@@ -692,6 +714,20 @@ static void explain_election(const struct raft_succession *succession,
     }
 }
 
+/* Is this the successor that the leader or raftctl has asked for? */
+static bool is_wanted(const struct raft_succession *succession, raft_id winner)
+{
+    const struct raft_handover *handover = &succession->handover;
+    if (succession->transferee == winner) {
+        return true;
+    }
+
+    if (!handover->is_open && handover->sent_us == 0) {
+        return false;
+    }
+    return handover->to != 0 ? handover->to == winner : winner != succession->leader.id;
+}
+
 /* Describes the failover from the present leader to `winner`, whose election was at `end`. */
 static struct raft_failover make_failover(const struct raft_succession *succession,
                                           const struct step *step, struct raft_leadership winner,
@@ -703,10 +739,14 @@ static struct raft_failover make_failover(const struct raft_succession *successi
         failover = find_whole_interruption(succession, step);
     }
 
+    if (!succession->is_out && is_handover_due(&succession->handover, step)) {
+        failover.cause = RAFT_FAILOVER_TRANSFER;
+    }
+
     enum raft_shm_process process = step->leader->state.process;
     bool is_before_timeout =
         measure_us(failover.begin.cluster_us, end.cluster_us) < step->reading->election_timeout;
-    if (failover.cause == RAFT_FAILOVER_TRANSFER && succession->transferee != winner.id) {
+    if (failover.cause == RAFT_FAILOVER_TRANSFER && !is_wanted(succession, winner.id)) {
         /* The transfer has failed. */
         failover.cause =
             process == RAFT_SHM_PROCESS_DOWN ? RAFT_FAILOVER_DOWN : RAFT_FAILOVER_UNKNOWN;
@@ -716,6 +756,9 @@ static struct raft_failover make_failover(const struct raft_succession *successi
     }
 
     failover.is_unproven = false;
+    failover.was_frozen =
+        succession->is_frozen ||
+        (succession->thawed_us != 0 && succession->thawed_us >= failover.begin.cluster_us);
     failover.old_leader = succession->leader;
     failover.new_leader = winner;
     failover.end = end;
@@ -755,6 +798,7 @@ static bool change_leader(struct raft_succession *succession, struct step *step,
                                            .hit = succession->hit,
                                            .at_command = succession->at_command,
                                            .is_restoring = succession->is_restoring,
+                                           .is_frozen = succession->is_frozen,
                                            .group_seq = succession->group_seq};
 
     /* The other candidates have lost this election, so their role does not show that they have left
@@ -793,6 +837,17 @@ static void find_hit(struct raft_succession *succession, const struct step *step
         note_hit(succession, succession->leader);
     } else if (halts && event->node == succession->at_command.id) {
         note_hit(succession, succession->at_command); /* It has handed over before its exit. */
+    }
+}
+
+static void note_freeze(struct raft_succession *succession, const struct step *step)
+{
+    const struct raft_shm_event *event = step->event;
+    if (event->freeze.state == RAFT_SHM_FROZEN) {
+        succession->is_frozen = true;
+    } else if (event->freeze.state == RAFT_SHM_THAWED && !event->freeze.was_running) {
+        succession->is_frozen = false;
+        succession->thawed_us = step->now.cluster_us;
     }
 }
 
@@ -835,6 +890,10 @@ bool raft_succession_event(struct raft_succession *succession, const struct raft
     }
 
     note_restore(succession, event);
+    if (event->type == RAFT_SHM_EVENT_FREEZE && event->freeze.slots == 0) {
+        note_freeze(succession, &step);
+    }
+
     if (step.leader != nullptr && may_matter(&step)) {
         find_hit(succession, &step);
         watch_leader(succession, &step);

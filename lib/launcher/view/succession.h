@@ -75,6 +75,8 @@ struct raft_failover {
     enum raft_failover_cause cause;
     enum raft_failover_timing timing;
     bool is_unproven; /* an interruption, while only campaigns keep the leader from a majority */
+    bool
+        was_frozen; /* the cluster was, during some of it, so a user may have staged the election */
     struct raft_leadership old_leader;
     struct raft_leadership new_leader;
     struct raft_instant begin;
@@ -90,6 +92,7 @@ struct raft_failover {
 };
 
 enum { RAFT_REPAIRS_MAX = 8 };
+enum { RAFT_VIEW_PROBES_RENEWED_US = 1000000 }; /* by then every probe has been read again */
 
 /* It is all 0 before the first event. */
 struct raft_succession {
@@ -98,11 +101,16 @@ struct raft_succession {
     bool is_out;   /* it does not work */
     bool has_left; /* it was seen down or in another role */
     bool is_transferring;
-    raft_id transferee;        /* the node that it has asked to take over; 0 = none was seen */
-    raft_time asked_us;        /* when that node has reported the request; 0 = it has not */
-    bool has_hung_disk;        /* that is why it hands over */
-    bool is_stalled;           /* it has reported that it commits nothing */
-    struct raft_instant stall; /* since then */
+    raft_id transferee;    /* the node that it has asked to take over; 0 = none was seen */
+    raft_time asked_us;    /* when that node has reported the request; 0 = it has not */
+    struct raft_handover { /* that raftctl has requested of a server */
+        bool is_open;      /* the recipe's step still runs */
+        raft_time sent_us; /* when it has ended; 0 = it has not, or was refused */
+        raft_id to;        /* 0 = the server chooses */
+    } handover;
+    bool has_hung_disk;                /* that is why it hands over */
+    bool is_stalled;                   /* it has reported that it commits nothing */
+    struct raft_instant stall;         /* since then */
     struct raft_failover interruption; /* while is_out */
     struct raft_leadership challenger; /* the first candidate of the highest term */
     struct raft_deposal deposal;
@@ -134,6 +142,8 @@ struct raft_succession {
     struct raft_leadership hit;    /* the last leader that was killed, stopped, paused or cut off */
     struct raft_leadership at_command; /* the leader at the last command of a user */
     bool is_restoring;                 /* the nodes are being stopped for a restore */
+    bool is_frozen;                    /* the whole cluster is */
+    raft_time thawed_us;               /* when it last was; 0 = never */
     uint64_t group_seq; /* of the event that has created the Raft group again; 0 = none has */
 };
 

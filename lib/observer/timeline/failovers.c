@@ -103,7 +103,7 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
     struct raft_failover_summary summary = {.count = 0};
     uint64_t *durations = raft_calloc(failovers->count + 1, sizeof *durations);
     uint64_t *with_majority = raft_calloc(failovers->count + 1, sizeof *with_majority);
-    size_t with_majority_count = 0;
+    size_t durations_count = 0;
 
     for (size_t i = 0; i < failovers->count; i++) {
         const struct raft_failover *one = &failovers->list[i];
@@ -123,22 +123,29 @@ struct raft_failover_summary raft_failovers_summarize(const struct raft_failover
             continue;
         }
 
-        durations[summary.count++] = one->duration_us;
+        summary.count++;
         summary.worst_us = MAX(summary.worst_us, one->duration_us);
         if (one->timing == RAFT_FAILOVER_APPROXIMATE) {
             summary.approximate_count++;
         }
 
+        /* In frozen time, a user can complete an election without any timeout. */
+        if (one->was_frozen) {
+            summary.frozen_count++;
+            continue;
+        }
+        durations[durations_count++] = one->duration_us;
+
         /* Such a time says how long the user took to repair, and not how quick an election is. */
         if (one->no_majority_us > 0) {
             summary.no_majority_count++;
         } else {
-            with_majority[with_majority_count++] = one->duration_us;
+            with_majority[summary.median_count++] = one->duration_us;
         }
     }
 
-    summary.median_us = find_median(durations, summary.count);
-    summary.majority_median_us = find_median(with_majority, with_majority_count);
+    summary.median_us = find_median(durations, durations_count);
+    summary.majority_median_us = find_median(with_majority, summary.median_count);
 
     free(with_majority);
     free(durations);
@@ -179,13 +186,14 @@ void raft_failovers_add_json(const struct raft_failovers *failovers, uint64_t fr
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, from);
     struct raft_json *sums = raft_json_add_object(json, "failover_summary");
     raft_json_add_count(sums, "count", summary.count);
-    add_ms(sums, "median_ms", summary.count > 0, (int64_t)summary.median_us);
+    add_ms(sums, "median_ms", summary.count > summary.frozen_count, (int64_t)summary.median_us);
     add_ms(sums, "worst_ms", summary.count > 0, (int64_t)summary.worst_us);
     raft_json_add_count(sums, "approximate", summary.approximate_count);
     raft_json_add_count(sums, "transfers", summary.transfer_count);
     raft_json_add_count(sums, "suspends", summary.suspend_count);
     raft_json_add_count(sums, "untimed", summary.untimed_count);
     raft_json_add_count(sums, "no_majority", summary.no_majority_count);
-    add_ms(sums, "median_with_majority_ms", summary.count > summary.no_majority_count,
+    raft_json_add_count(sums, "frozen", summary.frozen_count);
+    add_ms(sums, "median_with_majority_ms", summary.median_count > 0,
            (int64_t)summary.majority_median_us);
 }

@@ -90,12 +90,20 @@ static void summarize_failovers(const struct raft_failover_summary *sum, char te
         raft_text_append(text, SUMMARY_TEXT, "%zu failovers: worst %s; all waited for a majority\n",
                          sum->count, worst);
     } else if (sum->count > 1) {
-        raft_text_append(text, SUMMARY_TEXT, "%zu failovers: median %s, worst %s\n", sum->count,
-                         median, worst);
+        raft_text_append(text, SUMMARY_TEXT, "%zu failovers: ", sum->count);
+        if (sum->median_count > 0) {
+            raft_text_append(text, SUMMARY_TEXT, "median %s, ", median);
+        }
+        raft_text_append(text, SUMMARY_TEXT, "worst %s\n", worst);
+
         if (sum->no_majority_count > 0) {
             raft_text_append(text, SUMMARY_TEXT,
                              "not in the median: %zu that waited for a majority\n",
                              sum->no_majority_count);
+        }
+        if (sum->frozen_count > 0) {
+            raft_text_append(text, SUMMARY_TEXT, "not in the median: %zu in frozen time\n",
+                             sum->frozen_count);
         }
     }
 

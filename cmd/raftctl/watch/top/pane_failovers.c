@@ -60,7 +60,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     }
 
     struct raft_failover_summary summary = raft_failovers_summarize(failovers, 0);
-    size_t counted = summary.count - summary.no_majority_count; /* for the median */
+    size_t counted = summary.median_count;
     if (summary.count < 2 || counted == 0) {
         return;
     }
@@ -81,7 +81,7 @@ void top_pane_failovers(const struct top_model *model, struct top_frame *frame,
     /* The worst time is dropped first if the note does not fit. */
     if ((int)(strlen(median) + strlen(worst) + strlen(rest)) + NOTE_MARGIN > box->width) {
         snprintf(note, sizeof note, "%s%s", median, rest);
-    } else if (summary.no_majority_count > 0) { /* The worst one may be among those left out. */
+    } else if (counted < summary.count) { /* The worst one may be among those left out. */
         snprintf(note, sizeof note, "%s%s%s", median, rest, worst);
     } else {
         snprintf(note, sizeof note, "%s%s%s", median, worst, rest);

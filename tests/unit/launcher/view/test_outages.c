@@ -422,6 +422,40 @@ static void a_handover_that_only_the_successor_reports_is_no_failover(void **sta
     assert_int_equal(timeline->failovers.list[1].cause, RAFT_FAILOVER_UNKNOWN);
 }
 
+static void ask_to_hand_over(uint64_t ms, raft_id id, raft_id to,
+                             enum raft_shm_handover_state state)
+{
+    add(ms, (struct raft_shm_event){.type = RAFT_SHM_EVENT_CLUSTER,
+                                    .node = id,
+                                    .handover = {.state = state, .to = to},
+                                    .data.change = RAFT_SHM_CHANGE_HANDOVER});
+}
+
+static void a_requested_transfer_is_planned_without_any_message(void **state)
+{
+    static const struct {
+        raft_id to;
+        enum raft_shm_handover_state state;
+        uint64_t delay_ms;
+        enum raft_failover_cause cause;
+    } rows[] = {{2, RAFT_SHM_HANDOVER_ASKED, 5000, RAFT_FAILOVER_TRANSFER},
+                {0, RAFT_SHM_HANDOVER_SENT, 900, RAFT_FAILOVER_TRANSFER},
+                {3, RAFT_SHM_HANDOVER_SENT, 10, RAFT_FAILOVER_UNKNOWN}, /* Another node wins. */
+                {0, RAFT_SHM_HANDOVER_REFUSED, 10, RAFT_FAILOVER_UNKNOWN},
+                {0, RAFT_SHM_HANDOVER_SENT, 5000, RAFT_FAILOVER_UNKNOWN}};
+    (void)state;
+    begin_run(false);
+
+    for (uint32_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        uint64_t ms = 10000 * (uint64_t)(i + 1);
+        raft_id leader = 1 + i % 2;
+        ask_to_hand_over(ms, leader, rows[i].to, rows[i].state);
+        follow(ms + rows[i].delay_ms, leader);
+        elect(ms + rows[i].delay_ms + 5, 3 - leader);
+        assert_int_equal(timeline->failovers.list[i].cause, rows[i].cause);
+    }
+}
+
 /* Two processes report that the machine has slept for the last minute. */
 static void wake(uint64_t ms)
 {
@@ -839,6 +873,7 @@ int main(void)
         TEST(only_a_transfer_that_fails_is_an_outage),
         TEST(a_commit_during_a_handover_ends_an_outage),
         TEST(a_handover_that_only_the_successor_reports_is_no_failover),
+        TEST(a_requested_transfer_is_planned_without_any_message),
         TEST(a_suspend_lengthens_no_outage),
         TEST(a_suspend_blames_no_node_and_enters_no_median),
         TEST(a_full_chart_keeps_its_incidents),

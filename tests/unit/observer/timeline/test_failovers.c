@@ -138,6 +138,7 @@ static void a_failover_lasts_from_the_kill_to_the_election_in_cluster_time(void 
               "\"approximate\":false}],"
               "\"failover_summary\":{\"count\":1,\"median_ms\":600.0,\"worst_ms\":600.0,"
               "\"approximate\":0,\"transfers\":0,\"suspends\":0,\"untimed\":0,\"no_majority\":0,"
+              "\"frozen\":0,"
               "\"median_with_majority_ms\":600.0}}");
     free(text);
     raft_json_free(&json);
@@ -186,6 +187,30 @@ static void each_cause_begins_a_failover(void **state)
                 "n2 lost quorum n2 900;");
     struct raft_failover_summary summary = raft_failovers_summarize(&timeline.failovers, 0);
     assert_true(summary.count == 4 && summary.median_us == 250000 && summary.worst_us == 900000);
+}
+
+static void an_election_in_frozen_time_is_in_no_median(void **state)
+{
+    (void)state;
+    process(100, 1, RAFT_SHM_PROCESS_DOWN);
+    turn(700, 2, RAFT_ROLE_LEADER, 2);
+    process(800, 1, RAFT_SHM_PROCESS_UP);
+
+    add(1000,
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_FROZEN});
+    process(1000, 2, RAFT_SHM_PROCESS_DOWN);
+    turn(1000, 3, RAFT_ROLE_LEADER, 3);
+    process(1000, 2, RAFT_SHM_PROCESS_UP);
+
+    /* This election is staged too, although its last message arrives after the thaw. */
+    process(1000, 3, RAFT_SHM_PROCESS_DOWN);
+    add(1000,
+        (struct raft_shm_event){.type = RAFT_SHM_EVENT_FREEZE, .freeze.state = RAFT_SHM_THAWED});
+    turn(1001, 1, RAFT_ROLE_LEADER, 4);
+
+    struct raft_failover_summary summary = raft_failovers_summarize(&timeline.failovers, 0);
+    assert_true(summary.count == 3 && summary.frozen_count == 2);
+    assert_true(summary.median_us == 600000 && summary.majority_median_us == 600000);
 }
 
 static void a_leader_that_is_killed_last_of_all_went_down(void **state)
@@ -523,6 +548,7 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(a_slow_exit_does_not_shorten_a_failover, set_up),
         cmocka_unit_test_setup(each_cause_begins_a_failover, set_up),
+        cmocka_unit_test_setup(an_election_in_frozen_time_is_in_no_median, set_up),
         cmocka_unit_test_setup(a_leader_that_is_killed_last_of_all_went_down, set_up),
         cmocka_unit_test_setup(the_time_without_a_majority_counts_lost_nodes_and_cuts, set_up),
         cmocka_unit_test_setup(a_hung_disk_counts_from_the_handover_or_from_the_last_commit,
