@@ -62,6 +62,13 @@ raft_time raft_condition_deadline(const struct raft_condition *condition);
 /* Is it true now? The first call sets the base of commit+N. */
 bool raft_condition_holds(struct raft_condition *condition, const struct raft_view *view);
 
+/* Is `converged` false only because of indexes that were read from servers at different moments?
+ * Further calls of raft_condition_holds() then show within RAFT_CONDITION_SAMPLES_MS whether the
+ * nodes keep up. */
+enum { RAFT_CONDITION_SAMPLES_MS = 3000 };
+bool raft_condition_awaits_samples(const struct raft_condition *condition,
+                                   const struct raft_view *view);
+
 /* Did it hold at the last raft_condition_holds(), if any leader counts as `stable`? */
 bool raft_condition_is_holding(const struct raft_condition *condition);
 

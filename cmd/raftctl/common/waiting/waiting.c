@@ -285,6 +285,7 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
                   struct raft_shm_cursor *cursor, uint64_t duration_ms)
 {
     uint64_t end = raft_clock_ns() + duration_ms * 1000000;
+    uint64_t samples_end = raft_clock_ns() + (uint64_t)RAFT_CONDITION_SAMPLES_MS * 1000000;
     struct exit_watcher *exit_watcher =
         duration_ms > 0 ? exit_watcher_start(&call->paths) : nullptr;
     struct metering metering = {.record = nullptr};
@@ -295,8 +296,15 @@ int waiting_watch(struct call *call, struct raft_condition *condition,
         uint32_t bell = raft_shm_bell(call->shm);
         bool is_last = raft_clock_ns() >= end;
 
+        bool holds = test_metered(call, condition, cursor, &metering);
+        if (!holds && raft_clock_ns() < samples_end &&
+            raft_condition_awaits_samples(condition, call->view)) {
+            sleep_until_change(call, condition, bell, samples_end);
+            continue;
+        }
+
         /* A condition that is unknown may still become false, which says more. */
-        if (!test_metered(call, condition, cursor, &metering)) {
+        if (!holds) {
             code = raft_condition_may_hold(condition) ? EXIT_INCONCLUSIVE : EXIT_FALSE;
         }
         if (code == EXIT_FALSE || is_last) {
