@@ -32,7 +32,7 @@ int adapter_check_folder(bool is_server)
         record.promised_term = record.promised_index = record.promised_vote = 0;
         raft_shm_node_write(adapter.shm, adapter.slot, &record);
         adapter_tell(&adapter.common, 0,
-                     "its folder was changed while it was down, so the checks are unknown");
+                     "its folder was changed while it was down, so some checks are suspended");
     }
 
     (void)unlink(path); /* The former program may still be ending. */

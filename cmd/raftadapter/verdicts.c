@@ -25,6 +25,7 @@
 #include "rules/rules.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
+#include "view/checks.h"
 
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
@@ -88,12 +89,10 @@ static void add_cause_if_nothing_stored(struct raft_note_verdict *note)
     }
 }
 
-/* Only the first verdict of each rule in a term is published. After an edit by hand, a correct
- * program can break a rule, so there is no verdict. */
+/* Only the first verdict of each rule in a term is published. */
 static bool may_publish(const struct raft_program_verdict *verdict)
 {
-    bool is_new = !is_published[verdict->rule] || verdict->term > published_terms[verdict->rule];
-    return is_new && !raft_shm_is_edited(adapter.shm);
+    return !is_published[verdict->rule] || verdict->term > published_terms[verdict->rule];
 }
 
 /* Writes a verdict as an event, and its note unless the check has one. Frees the note. */
@@ -103,6 +102,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
     is_published[verdict->rule] = true;
     published_terms[verdict->rule] = verdict->term;
+    raft_view_checks_note_edit(adapter.shm, check, note);
 
     struct raft_note_verdict earlier =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, check);
@@ -110,6 +110,12 @@ static void write_verdict(const struct raft_program_verdict *verdict,
         raft_note_verdict_write(adapter.shm, RAFT_NOTE_BY_ADAPTER, check, note);
     }
     raft_note_verdict_finish(&earlier);
+
+    /* After an edit, a correct program can break the rule, so no event accuses it. */
+    if (note->is_after_edit) {
+        raft_note_verdict_finish(note);
+        return;
+    }
 
     struct raft_shm_event event = {.type = RAFT_SHM_EVENT_PROGRAM,
                                    .node = note->node,

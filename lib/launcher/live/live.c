@@ -61,6 +61,7 @@ struct raft_live {
     uint64_t lost;                          /* events that were overwritten */
     bool adapters_compare;                  /* the adapters compare the applied commands */
     uint32_t edited;                        /* mask of the checks that an edit makes unknown */
+    uint32_t suspended;                     /* mask; see raft_live_suspend() */
     const char *states_limit; /* what is compared instead of states; nullptr = they are */
     bool demands_proofs;
     bool has_groups;   /* the Raft group may be created again */
@@ -521,6 +522,28 @@ void raft_live_edited(struct raft_live *live, uint32_t failed)
     live->edited = ~failed;
 }
 
+void raft_live_suspend(struct raft_live *live, uint32_t checks)
+{
+    live->suspended = checks;
+}
+
+void raft_live_uphold(struct raft_live *live, enum raft_live_check check)
+{
+    live->edited &= ~(1U << check);
+    live->suspended &= ~(1U << check);
+}
+
+static bool is_suspended(const struct raft_live *live, enum raft_live_check check)
+{
+    return (live->suspended >> check & 1) != 0;
+}
+
+const char *raft_live_suspended_violation(const struct raft_live *live, enum raft_live_check check)
+{
+    const struct raft_live_result *result = &live->results[check];
+    return is_suspended(live, check) && result->state == RAFT_LIVE_BROKEN ? result->text : nullptr;
+}
+
 /* Makes an ok result "not checked" if an adapter cannot make the check, a node lacks a field that
  * the check needs, or nothing was compared. */
 static void explain_unchecked(const struct raft_live *live, enum raft_live_check check,
@@ -593,9 +616,15 @@ void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                                      : "the traffic suggests a violation, but does not prove it");
     }
 
+    if (is_suspended(live, check) && result->state != RAFT_LIVE_BROKEN) {
+        result->state = RAFT_LIVE_UNCHECKED;
+        raft_text_format(result->text, sizeof result->text, "a node was edited by hand");
+        return;
+    }
+
     /* After an edit, a failure may be the user's work. Lost events may have hidden a second
      * leader. */
-    if ((live->edited >> check & 1) != 0) {
+    if ((live->edited >> check & 1) != 0 || is_suspended(live, check)) {
         const char *found = live->results[check].text;
         result->state = RAFT_LIVE_UNKNOWN;
         (void)snprintf(result->text, sizeof result->text, "a node was edited by hand%s%.160s",

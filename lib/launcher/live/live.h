@@ -139,6 +139,14 @@ void raft_live_gap(struct raft_live *live, uint64_t lost);
  * all results are unknown, except for the mask of the checks that have `failed` before. */
 void raft_live_edited(struct raft_live *live, uint32_t failed);
 
+/* The files of a node were changed, which may break the checks of this mask. They are "not checked"
+ * from now on, or unknown if a violation is seen. */
+void raft_live_suspend(struct raft_live *live, uint32_t checks);
+/* Exempts a check from both, because its failure stands in spite of the edit. */
+void raft_live_uphold(struct raft_live *live, enum raft_live_check check);
+/* Returns the violation that was seen of a suspended check, or nullptr. */
+const char *raft_live_suspended_violation(const struct raft_live *live, enum raft_live_check check);
+
 void raft_live_result(const struct raft_live *live, enum raft_live_check check,
                       struct raft_live_result *result);
 const char *raft_live_name(enum raft_live_check check);    /* "election_safety" */

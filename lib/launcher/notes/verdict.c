@@ -20,6 +20,7 @@ static const struct raft_note_key keys[] = {
     {RAFT_NOTE_KEY(raft_note_verdict, time_ms, "cluster_time_ms")},
     {RAFT_NOTE_KEY(raft_note_verdict, is_cause_proved, "cause_is_proved"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, is_after_edit, "edited"), .is_optional = true},
+    {RAFT_NOTE_KEY(raft_note_verdict, is_after_file_edit, "edited_files"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, zero_us, "zero_us"), .is_optional = true},
     {RAFT_NOTE_KEY(raft_note_verdict, end_us, "end_us"), .is_optional = true},
     {.name = nullptr}};

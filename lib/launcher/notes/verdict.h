@@ -20,7 +20,8 @@ struct raft_note_verdict {
     struct raft_json *messages; /* an array of the lines that prove it */
     raft_id node;               /* whose messages prove it; 0 = it is not about one node */
     int64_t time_ms;            /* cluster time at which it was found; -1 = unknown */
-    bool is_after_edit;         /* a node had been edited by hand */
+    bool is_after_edit;         /* an edit by hand may be its cause, so it accuses nobody */
+    bool is_after_file_edit;    /* that edit has changed files, which a test need not expect */
     /* For a proof with times, in microseconds of raft_shm_wall(); else 0. */
     uint64_t zero_us; /* from which they count */
     uint64_t end_us;  /* of its last answer */

@@ -174,15 +174,17 @@ static bool may_recur(enum raft_live_check check)
 }
 
 static void enter_violation(const struct raft_supervisor *supervisor, enum raft_live_check check,
-                            uint64_t history, raft_term term, const char *text)
+                            uint64_t history, raft_term term, const char *text, bool is_after_edit)
 {
+    /* A violation after an edit accuses nobody, but only the test can say that it expects one. */
+    const char *finding = is_after_edit ? "has broken a rule after an edit" : "is UNSAFE";
     const struct entry_key key =
         make_key(supervisor, "%s:%" PRIu64 ":%" PRIu64, raft_live_name(check), history,
                  may_recur(check) ? term : 0);
     enter(
         supervisor,
         (struct raft_ledger_line){.mark = RAFT_LEDGER_VIOLATION, .key = key.text, .number = check},
-        "cluster %s is UNSAFE: %s: %.*s", supervisor->paths.name, raft_live_name(check),
+        "cluster %s %s: %s: %.*s", supervisor->paths.name, finding, raft_live_name(check),
         (int)strcspn(text, "\n"), text);
 }
 
@@ -202,14 +204,19 @@ static void check_event(struct raft_supervisor *supervisor, const struct raft_sh
 
         raft_live_clear(audit->checks.live, check);
 
-        /* After an edit, only a read of the table decides what two leaders of a term mean. */
+        /* After `poke`, only a read of the table decides what two leaders of a term mean. */
         bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
-        if (is_role && raft_shm_is_edited(supervisor->shm)) {
+        struct raft_note_verdict verdict = {.text = nullptr};
+        if (is_role) {
+            raft_view_checks_note_edit(supervisor->shm, check, &verdict);
+        }
+        if (verdict.is_after_edit && !verdict.is_after_file_edit) {
             continue;
         }
 
         enter_violation(supervisor, check, audit->history,
-                        is_role ? event->role.term : event->program.term, result.text);
+                        is_role ? event->role.term : event->program.term, result.text,
+                        verdict.is_after_edit);
         audit->failed |= 1U << check;
     }
 }
@@ -288,8 +295,9 @@ static void enter_result(const struct raft_supervisor *supervisor,
     raft_live_result(checks->live, check, &result);
 
     /* The table keeps a check's first failure, which the events may have shown already. */
-    if (result.state == RAFT_LIVE_BROKEN && (audit->failed >> check & 1) == 0) {
-        enter_violation(supervisor, check, 0, 0, result.text);
+    bool is_after_edit = checks->verdicts[check].is_after_file_edit;
+    if ((result.state == RAFT_LIVE_BROKEN || is_after_edit) && (audit->failed >> check & 1) == 0) {
+        enter_violation(supervisor, check, 0, 0, result.text, is_after_edit);
     }
 
     if (checks->doubts[check][0] != '\0') {

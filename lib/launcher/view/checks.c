@@ -19,6 +19,12 @@
 #include "shm/run.h"
 #include "view/traffic.h"
 
+/* With other files, a node may have forgotten its term, its vote and its entries. The other checks
+ * compare only the states of one process. */
+static constexpr uint32_t CHECKS_OF_FILES =
+    1U << RAFT_LIVE_ELECTION | 1U << RAFT_LIVE_VOTES | 1U << RAFT_LIVE_LOG_MATCHING |
+    1U << RAFT_LIVE_COMPLETENESS | 1U << RAFT_LIVE_STATE_MACHINE | 1U << RAFT_LIVE_PROMISES;
+
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
 
 void raft_view_checks_init(struct raft_view_checks *checks)
@@ -50,15 +56,42 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
     }
 }
 
-/* Returns the check's stored verdict, if it has one. That of an adapter has the better proof. */
+/* Only our own Raft can be edited while it runs, with `poke`, which may break every rule. */
+static bool edits_only_files(const struct raft_shm *shm)
+{
+    return raft_kinds[raft_shm_kind(shm)].is_foreign;
+}
+
+void raft_view_checks_note_edit(const struct raft_shm *shm, enum raft_live_check check,
+                                struct raft_note_verdict *verdict)
+{
+    verdict->is_after_edit = raft_shm_is_edited(shm);
+    if (verdict->is_after_edit && edits_only_files(shm)) {
+        verdict->is_after_edit = (CHECKS_OF_FILES >> check & 1) != 0;
+        verdict->is_after_file_edit = verdict->is_after_edit;
+    }
+}
+
+/* Returns the check's stored verdict, if it has one. That of an adapter has the better proof,
+ * unless an edit explains it. */
 static struct raft_note_verdict load_verdict(const struct raft_shm *shm, enum raft_live_check check)
 {
     struct raft_note_verdict verdict = raft_note_verdict_read(shm, RAFT_NOTE_BY_ADAPTER, check);
-    return verdict.text != nullptr ? verdict
-                                   : raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
+    if (verdict.text != nullptr && !verdict.is_after_edit) {
+        return verdict;
+    }
+
+    struct raft_note_verdict other = raft_note_verdict_read(shm, RAFT_NOTE_BY_COMMAND, check);
+    if (verdict.text != nullptr && (other.text == nullptr || other.is_after_edit)) {
+        raft_note_verdict_finish(&other);
+        return verdict;
+    }
+
+    raft_note_verdict_finish(&verdict);
+    return other;
 }
 
-/* Returns the mask of the checks whose verdict is older than the first edit of a node. */
+/* Returns the mask of the checks whose verdict no edit can explain. */
 static uint32_t find_failed_before_edit(const struct raft_shm *shm)
 {
     uint32_t failed = 0;
@@ -72,6 +105,13 @@ static uint32_t find_failed_before_edit(const struct raft_shm *shm)
     return failed;
 }
 
+static void drop_if_after_edit(struct raft_note_verdict *verdict)
+{
+    if (verdict->is_after_edit) {
+        raft_note_verdict_finish(verdict);
+    }
+}
+
 /* Loads the check's stored verdict. If no verdict is stored, stores `text`, unless it is nullptr.
  * Marks the check as broken if it then has a verdict. */
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
@@ -80,13 +120,23 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
 {
     struct raft_note_verdict *known = &checks->verdicts[check];
     struct raft_note_verdict verdict = load_verdict(shm, check);
+    const struct raft_view_rule details = rule != nullptr ? *rule : (struct raft_view_rule){0};
+
+    /* What clients have seen replaces a violation that accuses nobody. */
+    if (details.is_of_clients) {
+        drop_if_after_edit(&verdict);
+        drop_if_after_edit(known);
+        raft_live_uphold(checks->live, check);
+    }
+
     if (verdict.text == nullptr && text != nullptr && known->text == nullptr) {
-        const struct raft_view_rule details = rule != nullptr ? *rule : (struct raft_view_rule){0};
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
 
         verdict = raft_note_verdict_make(text, details.words, details.causes);
-        verdict.is_after_edit = raft_shm_is_edited(shm);
+        if (!details.is_of_clients) {
+            raft_view_checks_note_edit(shm, check, &verdict);
+        }
         verdict.time_ms = (int64_t)(raft_shm_now(shm) / 1000);
         verdict.zero_us = details.zero_us;
         verdict.end_us = details.end_us;
@@ -204,7 +254,9 @@ static void exchange_notes(struct raft_view_checks *checks, const struct raft_sh
         struct raft_live_result result;
         raft_live_result(checks->live, check, &result);
 
-        const char *failure = result.state == RAFT_LIVE_BROKEN ? result.text : nullptr;
+        const char *failure = result.state == RAFT_LIVE_BROKEN
+                                  ? result.text
+                                  : raft_live_suspended_violation(checks->live, check);
         char causes[512] = "";
         if (failure != nullptr) {
             add_causes(shm, check, runs_own_raft, causes, sizeof causes);
@@ -423,7 +475,12 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
     checks->is_reading = true;
 
     if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
-        raft_live_edited(checks->live, contradicted | find_failed_before_edit(shm));
+        uint32_t standing = contradicted | find_failed_before_edit(shm);
+        if (edits_only_files(shm)) {
+            raft_live_suspend(checks->live, CHECKS_OF_FILES & ~standing);
+        } else {
+            raft_live_edited(checks->live, standing);
+        }
     }
 
     exchange_notes(checks, shm);

@@ -54,8 +54,9 @@ struct raft_view_rule {
     const char *words;
     const char *causes;
     /* For a proof with times, in microseconds of raft_shm_wall(); else 0. */
-    uint64_t zero_us; /* from which they count */
-    uint64_t end_us;  /* of its last answer */
+    uint64_t zero_us;   /* from which they count */
+    uint64_t end_us;    /* of its last answer */
+    bool is_of_clients; /* they have seen it, so it stands even after an edit */
 };
 
 /* Fails a check with this text, unless it has failed before. With text nullptr, only loads a stored
@@ -63,6 +64,10 @@ struct raft_view_rule {
 void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_shm *shm,
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule);
+
+/* Notes in a new verdict of this check whether an edit may be its cause. */
+void raft_view_checks_note_edit(const struct raft_shm *shm, enum raft_live_check check,
+                                struct raft_note_verdict *verdict);
 
 /* Returns the fields that a check does not know. It remembers the vote of a program's former
  * process, which the record has but marks as unknown. */

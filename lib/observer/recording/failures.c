@@ -104,7 +104,8 @@ void raft_recording_failures(struct raft_recording_table *table, struct raft_rec
     }
 
     for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
-        if (table->checks->verdicts[check].text == nullptr || table->has_step[check]) {
+        const struct raft_note_verdict *note = &table->checks->verdicts[check];
+        if (note->text == nullptr || note->is_after_file_edit || table->has_step[check]) {
             continue;
         }
 

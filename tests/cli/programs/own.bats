@@ -314,7 +314,7 @@ if body["type"] == "write":
   raftctl start n1
   raftctl put 1 8
   run -11 raftctl check
-  assert_line --regexp '^state_machine_safety +unknown .*edited by hand$'
+  assert_line --regexp '^state_machine_safety +unknown .*edited by hand: '
   run -0 raftctl events
   assert_output --partial "its folder was changed while it was down"
   refute_output --partial "applied other commands"
@@ -343,7 +343,7 @@ if body["type"] == "write":
   cp -p old $folder/state
   raftctl start n1
   run -10 raftctl check
-  assert_line --regexp '^election_safety +unknown .*edited by hand$'
+  assert_line --regexp '^election_safety +not checked .*edited by hand$'
   run raftctl status
   assert_line --index 0 --regexp 'UNSAFE.*edited'
 }

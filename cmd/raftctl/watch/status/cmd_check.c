@@ -61,7 +61,7 @@ const struct command command_check = {
                "\n"
                "Exit codes:\n"
                "  10  An invariant was violated. The failure is reported until `down`.\n"
-               "  11  Events were missed, the cluster was edited, or nothing could be checked.\n"
+               "  11  Events were missed, an edit prevents a verdict, or nothing was checked.\n"
                "\n"
                "Examples:\n"
                "  raftctl check\n"

@@ -377,9 +377,38 @@ static void only_a_verdict_from_before_an_edit_stays(void **state)
     assert_check(RAFT_LIVE_ELECTION, RAFT_LIVE_UNKNOWN, "a node was edited by hand");
 }
 
+static void an_edit_of_files_suspends_only_the_checks_of_stored_data(void **state)
+{
+    struct raft_view_checks checks;
+    (void)state;
+    raft_shm_cluster_write(writer,
+                           &(struct raft_shm_cluster){.edited = 1, .lacks = RAFT_PROGRAM_LACKS});
+    append(1, 7);
+    assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_UNCHECKED, "a node was edited by hand");
+
+    /* A later reader sees the violation, although its evidence is gone. */
+    append(2, 8);
+    for (int i = 0; i < 2; i++) {
+        assert_check(RAFT_LIVE_LOG_MATCHING, RAFT_LIVE_UNKNOWN,
+                     "a node was edited by hand: entry 5 of term 2 differs on n1 and n2");
+        append(2, 7);
+    }
+
+    raft_view_checks_init(&checks);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_MONOTONE, "back", nullptr);
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_STATE_MACHINE, "differs", nullptr);
+    assert_check(RAFT_LIVE_MONOTONE, RAFT_LIVE_BROKEN, "back");
+    assert_check(RAFT_LIVE_STATE_MACHINE, RAFT_LIVE_UNKNOWN, "a node was edited by hand: differs");
+
+    raft_view_checks_accuse(&checks, reader, RAFT_LIVE_STATE_MACHINE, "lost",
+                            &(struct raft_view_rule){.is_of_clients = true});
+    assert_check(RAFT_LIVE_STATE_MACHINE, RAFT_LIVE_BROKEN, "lost");
+    raft_view_checks_finish(&checks);
+}
+
 static void a_stored_verdict_has_its_rule_and_its_messages(void **state)
 {
-    const struct raft_view_rule rule = {"words", "causes", 11, 12};
+    const struct raft_view_rule rule = {"words", "causes", 11, 12, false};
     struct raft_view_checks checks;
     (void)state;
     assert_true(raft_shm_note_write(writer, RAFT_SHM_NOTE_CHECKED, 0, "{}"));
@@ -428,6 +457,7 @@ int main(void)
         TEST(watched_nodes_may_be_restored_without_notice),
         TEST(only_a_written_record_of_the_present_process_counts),
         TEST(only_a_verdict_from_before_an_edit_stays),
+        TEST(an_edit_of_files_suspends_only_the_checks_of_stored_data),
         TEST(a_stored_verdict_has_its_rule_and_its_messages),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
