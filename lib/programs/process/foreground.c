@@ -106,11 +106,12 @@ static bool start_processes(struct raft_foreground *command, struct guard_launch
     return true;
 }
 
-bool raft_foreground_start(char *const *argv, bool sets_filter, struct raft_foreground *command,
-                           char *why, size_t why_bytes)
+bool raft_foreground_start(char *const *argv, bool sets_filter, void (*before_kill)(void),
+                           struct raft_foreground *command, char *why, size_t why_bytes)
 {
-    struct guard_launch launch = {.options = {.argv = argv, .socket = -1, .hold = {-1, -1}},
-                                  .sets_filter = sets_filter};
+    struct guard_launch launch = {
+        .options = {.argv = argv, .before_kill = before_kill, .socket = -1, .hold = {-1, -1}},
+        .sets_filter = sets_filter};
     *command = (struct raft_foreground){.socket = -1, .signals = -1, .calls = -1};
 
     bool is_started = false;

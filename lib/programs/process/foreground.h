@@ -38,10 +38,13 @@ struct raft_foreground_end {
 };
 
 /* Starts argv, which ends with nullptr. Signals stay blocked in this process. Without sets_filter,
- * `calls` is -1. False: nothing was started, and `why` has the reason. */
+ * `calls` is -1. False: nothing was started, and `why` has the reason.
+ *
+ * If the command succeeds, the guard calls before_kill before it kills what is left. The function
+ * may be nullptr, and has no stdout or stderr. */
 [[nodiscard]] bool raft_foreground_start(char *const *argv, bool sets_filter,
-                                         struct raft_foreground *command, char *why,
-                                         size_t why_bytes);
+                                         void (*before_kill)(void), struct raft_foreground *command,
+                                         char *why, size_t why_bytes);
 
 /* Passes the signals on that have arrived. Call it when `socket` or `signals` is readable. */
 enum raft_foreground_state raft_foreground_follow(const struct raft_foreground *command);

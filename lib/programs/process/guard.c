@@ -157,6 +157,10 @@ static int await_command(const struct guard *guard)
     raft_process_close(guard.socket + 1, INT_MAX);
 
     struct raft_foreground_end end = {.status = await_command(&guard)};
+    if (options->before_kill != nullptr && end.status == 0) {
+        options->before_kill();
+    }
+
     end.killed = raft_family_kill(guard.command);
     report_end(guard.socket, end);
 }

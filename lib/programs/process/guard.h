@@ -13,9 +13,10 @@
 
 struct raft_guard_options {
     char *const *argv;
-    sigset_t mask; /* that the command starts with */
-    int socket;    /* to the caller, for the two messages below */
-    int hold[2];   /* a pipe; the command starts when the caller has closed hold[1] */
+    void (*before_kill)(void); /* see raft_foreground_start() */
+    sigset_t mask;             /* that the command starts with */
+    int socket;                /* to the caller, for the two messages below */
+    int hold[2];               /* a pipe; the command starts when the caller has closed hold[1] */
 };
 
 /* From the caller: a signal that it has got. */

@@ -110,12 +110,3 @@ assert_recorded() {
   raftctl check --history "$RAFTCTL_HISTORY"
   run -1 grep '^note ' "$RAFTCTL_TEST_WARNINGS.ledger"
 }
-
-@test "chaos that is stopped before its first fault records a warning" {
-  raftctl thaw
-  "$RAFTCTL_BIN" chaos --faults none --for 2m &> "$RAFTCTL_HOME/out" 3>&- &
-  until grep -qs seed "$RAFTCTL_HOME/out"; do kill -0 $!; poll_pause; done
-  kill $!
-  wait $! || true
-  grep 'before its first fault' "$RAFTCTL_TEST_WARNINGS"
-}

@@ -159,6 +159,6 @@ END
   "$RAFTCTL_BIN" chaos --faults none --for 1h > out 2>&1 3>&- &
   wait_for 'commit>=10'
   kill -TERM $!
-  wait $! || [ $? = 143 ]
+  wait $!
   grep -E 'the recipe has no get; [0-9]+ writes were acknowledged' out
 }

@@ -185,7 +185,7 @@ teardown() { cluster_down; }
   "$RAFTCTL_BIN" chaos --for 1h --faults none > out 2>&1 3>&- &
   pid=$!
   raftctl wait 'up n1' --timeout 60
-  guard=$(pgrep -P $pid -f 'chaos-guard n1 ') || true
+  guard=$(pgrep -P $pid -f chaos-guard) || true
   slay $pid
   [[ -n $guard ]]
   await_exit "$guard"

@@ -55,7 +55,7 @@ up_with_failing_etcd() {
   raftctl events | grep -E "$node +process +exit 0"
   until grep -q "$node was removed from the cluster" "$BATS_TEST_TMPDIR/chaos"; do poll_pause; done
   kill -TERM "$chaos"
-  wait "$chaos" || [ $? = 143 ]
+  wait "$chaos"
 }
 
 @test "etcd: a panic is a failure, unless it follows from the removal of the member" {
@@ -252,4 +252,15 @@ up_with_failing_etcd() {
   raftctl down
   run -0 raftctl member ls
   assert_line --regexp '^n3 +voter +down'
+}
+
+@test "etcd: assert converged holds under load, but not with a follower that is cut off" {
+  cluster_up 3 --like etcd
+  "$RAFTCTL_BIN" load &> /dev/null 3>&- &
+  wait_for commit+50
+  for _ in {1..10}; do raftctl assert converged; done
+  raftctl partition isolate follower --wait
+  wait_for commit+50
+  run ! raftctl assert converged
+  slay $!
 }

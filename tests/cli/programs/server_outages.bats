@@ -51,7 +51,7 @@ start_load() {
     wait_for 'event cluster writes are acknowledged' --after 0
     wait_for 'outage<10m' --after "$(seq_of rate 1)"
     kill -TERM $!
-    wait $! || [ $? = 143 ]
+    wait $!
     raftctl down --wipe --yes
   done
 }

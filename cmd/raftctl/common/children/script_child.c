@@ -92,6 +92,7 @@ static int take_signal(void *context, int signal)
     struct script_child *child = context;
     bool is_first = child->signal == 0;
     child->signal = signal;
+    child->signals_count++;
     if (!is_first) {
         return SIGKILL;
     }

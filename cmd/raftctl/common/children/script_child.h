@@ -14,9 +14,10 @@
 enum { SCRIPT_OUTPUT_BYTES_MAX = 64 << 20 }; /* Only the used part takes memory. */
 
 struct script_child {
-    int signals;  /* a signalfd */
-    int signal;   /* the last signal that this process has caught; 0 = none */
-    FILE *shown;  /* where output goes as it comes; nullptr = nowhere */
+    int signals;            /* a signalfd */
+    int signal;             /* the last signal that this process has caught; 0 = none */
+    uint32_t signals_count; /* that it has caught so far */
+    FILE *shown;            /* where output goes as it comes; nullptr = nowhere */
     char *output; /* of the last command, terminated; what is beyond the bound is left out */
     size_t bytes;
     int result; /* for raft_spawn_result_take() */

@@ -11,10 +11,12 @@
  * undoes the faults if this one dies.
  */
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "chaos/absent_peers.h"
@@ -23,11 +25,13 @@
 #include "chaos/clients/recipe_test.h"
 #include "chaos/events.h"
 #include "chaos/final/catch_up.h"
+#include "chaos/final/early_end.h"
 #include "chaos/final/liveness.h"
 #include "chaos/final/snapshots.h"
 #include "chaos/final/steps.h"
 #include "chaos/judge.h"
 #include "chaos/leader.h"
+#include "chaos/own_faults.h"
 #include "chaos/planned/rows.h"
 #include "chaos/planned/table.h"
 #include "chaos/random/apply.h"
@@ -44,7 +48,8 @@
 enum {
     FOR_DEFAULT_MS = 60 * 1000,
     RANDOM_MS_MIN = 30 * 1000, /* of random faults after the situations, without --for */
-    FOLLOW_MS = 2500
+    FOLLOW_MS = 2500,
+    RESTORE_POLL_MS = 50
 };
 
 static void check_chaos(struct call *call);
@@ -88,9 +93,12 @@ const struct command command_chaos = {
     .summary = "inject faults and check the cluster",
     .usage = "",
     .details = "Kills and pauses nodes, and cuts and degrades links, while checking Raft's\n"
-               "invariants. At the end, it removes its faults and brings back the nodes that\n"
-               "were running. The cluster must then recover. `-v` shows each check. See\n"
-               "`raftctl help raftctl-chaos`.\n"
+               "invariants. At the end, it undoes its own faults, and the cluster must recover.\n"
+               "Ctrl-C ends the run early with a verdict; a second Ctrl-C ends it without one.\n"
+               "`-v` shows each check. See `raftctl help raftctl-chaos`.\n"
+               "\n"
+               "With `--faults none`, it injects nothing, and checks its writes while you\n"
+               "rehearse an operation or inject faults yourself.\n"
                "\n"
                "Stdio nodes and socket servers first go through scripted scenarios, called\n"
                "planned situations. So does an embedded service, if its cluster file has `put`\n"
@@ -270,8 +278,7 @@ static int await_followers(struct chaos *chaos)
 /* How a run ends. */
 struct ending {
     int code;
-    int signal;       /* that ends the run; 0 = none */
-    bool is_restored; /* no fault of the run is left */
+    int signal; /* that ends the run; 0 = none */
 };
 
 /* Undoes the faults of the run. Returns an exit code. */
@@ -281,9 +288,9 @@ static int restore(struct chaos *chaos, struct ending *ending)
     ending->signal = chaos->child.signal;
     chaos->child.signal = 0;
 
-    int code = undo_faults(chaos->call, &chaos->child, &chaos->before);
-    ending->is_restored = code == EXIT_DONE && chaos->child.signal == 0;
-    return code;
+    /* After a second signal, the guard does the work. */
+    chaos->is_undone = false;
+    return chaos->child.signals_count > 1 ? EXIT_DONE : chaos_own_undo(chaos);
 }
 
 static void warn_of_empty_restart(struct chaos *chaos)
@@ -300,7 +307,7 @@ static void warn_of_empty_restart(struct chaos *chaos)
 static void heal(struct chaos *chaos, struct ending *ending)
 {
     chaos_tell_clients(chaos, chaos_answers_seal);
-    if (ending->code == EXIT_NODE_DIED) {
+    if (ending->code == EXIT_NODE_DIED && !chaos_is_passive(chaos)) {
         warn_of_empty_restart(chaos);
     }
 
@@ -308,11 +315,8 @@ static void heal(struct chaos *chaos, struct ending *ending)
     if (ending->code == EXIT_DONE) {
         ending->code = code;
     }
-
-    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
-        chaos->nodes[i].until_ms = 0;
-    }
     chaos->is_healed = true;
+    chaos_record_user_faults(chaos);
 }
 
 static bool can_continue(const struct ending *ending)
@@ -345,7 +349,7 @@ static void end_test(struct chaos *chaos, struct ending *ending, int code)
     /* After a failed command, the guard undoes the faults. */
     if (ending->code == EXIT_FALSE) {
         ending->signal = chaos->child.signal;
-        ending->is_restored = false;
+        chaos->is_undone = false;
         return;
     }
 
@@ -363,6 +367,41 @@ static bool has_failed_restore(struct chaos *chaos)
 
     raft_view_checks_read(&chaos->checks, chaos->call->shm);
     return check_worst(&chaos->checks) == RAFT_LIVE_BROKEN;
+}
+
+/* If a fault may be left, the guard stays, and undoes it after this process has ended. */
+static void release_guard(struct chaos *chaos)
+{
+    if (chaos->is_undone) {
+        undo_guard_end(&chaos->guard);
+    }
+}
+
+/* The first signal may also arrive during these steps, and then only makes them start again. */
+static void end_early(struct chaos *chaos, struct ending *ending)
+{
+    if (chaos->child.signal != 0) {
+        ending->signal = chaos->child.signal;
+    }
+
+    while (ending->code == EXIT_DONE && chaos_wants_verdict(chaos, ending->signal)) {
+        chaos->ends_early = true;
+        chaos->child.signal = 0;
+        if (!chaos->is_undone) {
+            ending->code = chaos_own_undo(chaos);
+            release_guard(chaos);
+        }
+
+        if (ending->code == EXIT_DONE && chaos->child.signal == 0) {
+            ending->code = chaos_end_early(chaos);
+        }
+        ending->signal = chaos->child.signal;
+    }
+
+    /* A failure is the verdict that was asked for. */
+    if (ending->signal == CHAOS_REQUESTED || chaos_wants_verdict(chaos, ending->signal)) {
+        ending->signal = 0;
+    }
 }
 
 /* The clients still run, so their results are copied under their lock. */
@@ -422,10 +461,7 @@ static int finish(struct chaos *chaos, int code)
         }
     }
 
-    /* If a fault may be left, the guard stays, and undoes it after this process has ended. */
-    if (ending.is_restored) {
-        undo_guard_end(&chaos->guard);
-    }
+    release_guard(chaos);
 
     if (needs_data_tests(chaos, &ending) && chaos_shows_followers(chaos)) {
         ending.code = await_followers(chaos);
@@ -443,10 +479,14 @@ static int finish(struct chaos *chaos, int code)
         ending.signal = chaos->child.signal;
     }
 
+    end_early(chaos, &ending);
     if (chaos->clients != nullptr) {
         copy_results_of_clients(chaos);
     }
+
+    chaos_record_user_faults(chaos);
     chaos->verdict = chaos_judge_run(chaos, ending.code, ending.signal);
+    chaos_judge_tell_test(chaos);
     chaos_report(chaos);
     return chaos->verdict.code;
 }
@@ -505,7 +545,6 @@ static void record_state_before(struct chaos *chaos)
     }
 
     chaos->plan.count = chaos->before.nodes.count;
-    chaos->before.fault = view->faults.next_id;
     chaos->run_seq = view->seq;
     chaos_record_begin(chaos);
 }
@@ -688,14 +727,29 @@ static void check_chaos(struct call *call)
     }
 }
 
-static int run_chaos(struct call *call)
+/* A restore discards later writes, so it divides the run into parts. Each has its own verdict. */
+struct parts {
+    struct read_listener listener;
+    uint64_t left_ms; /* of --for */
+    bool had_faults;
+    bool had_responses;
+    bool awaits_restore;
+};
+
+static int run_part(struct call *call, struct parts *parts)
 {
-    struct chaos chaos = {.call = call};
-    uint64_t for_ms = options_number(&call->options, "for", FOR_DEFAULT_MS);
+    struct chaos chaos = {
+        .call = call, .had_faults = parts->had_faults, .had_responses = parts->had_responses};
+    uint64_t for_ms = parts->left_ms;
     struct raft_fault_list list;
     read_options(&chaos, &list);
 
     must(call_open(call, false));
+    if (!parts->listener.is_open) {
+        parts->listener = read_request_listen(call);
+    }
+    chaos.listener = parts->listener;
+
     chaos.kind = raft_view_kind(call->view);
     chaos_choose(&chaos);
     chaos_disks_choose(&chaos, &list);
@@ -707,8 +761,8 @@ static int run_chaos(struct call *call)
     chaos_refuse_absent_peers(call);
     (void)chaos_choose_faults(&chaos); /* Sets lacks_files, also for a run that ends early. */
 
-    undo_guard_start(call, &chaos.before, &chaos.guard);
     script_child_open(call, &chaos.child);
+    chaos.guard_file = undo_guard_start(call, &chaos.own, &chaos.guard);
     announce(&chaos);
     chaos_announce_patience(&chaos);
 
@@ -738,6 +792,40 @@ static int run_chaos(struct call *call)
     raft_view_checks_keep(&chaos.checks, call->shm);
     raft_view_checks_finish(&chaos.checks);
     script_child_close(&chaos.child);
+    close(chaos.guard_file);
     free(chaos.recipe);
+
+    parts->left_ms = MAX(for_ms - MIN(for_ms, chaos_now_ms(&chaos)), 1);
+    parts->had_faults = chaos.verdict.checks[CHAOS_CHECK_FAULTS].result == CHAOS_OK;
+    parts->had_responses = chaos.verdict.checks[CHAOS_CHECK_RESPONSES].result == CHAOS_OK;
+    parts->awaits_restore = code == EXIT_DONE && chaos_awaits_restore(&chaos);
+    return code;
+}
+
+/* Returns whether the cluster runs afterwards. A signal stays pending, and ends the next part. */
+static bool await_restore(struct call *call, const struct read_listener *listener)
+{
+    say(call, "waiting for the restore, after which the checks begin anew");
+    (void)fflush(stdout); /* The end of the program reports an error. */
+    call_close(call);
+
+    read_request_delay_restore(listener, false);
+    while (read_request_find(listener) == READ_REQUEST_RESTORE) {
+        (void)poll(nullptr, 0, RESTORE_POLL_MS);
+    }
+    read_request_delay_restore(listener, true);
+
+    return read_request_find(listener) != READ_REQUEST_DOWN && call_exists(call) &&
+           call_open(call, true) == EXIT_DONE && view_runs(call->view);
+}
+
+static int run_chaos(struct call *call)
+{
+    struct parts parts = {.left_ms = options_number(&call->options, "for", FOR_DEFAULT_MS)};
+    int code = run_part(call, &parts);
+    while (parts.awaits_restore && await_restore(call, &parts.listener)) {
+        code = run_part(call, &parts);
+    }
+
     return code;
 }

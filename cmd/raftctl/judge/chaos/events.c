@@ -8,6 +8,8 @@
  */
 #include "chaos/events.h"
 
+#include <signal.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "chaos/random/disks.h"
@@ -32,6 +34,44 @@ bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event
         }
     }
     return false;
+}
+
+static void count_user_fault(struct chaos *chaos, const struct raft_shm_event *event)
+{
+    if (event->type == RAFT_SHM_EVENT_FAULT && event->fault.is_made) {
+        chaos->made[raft_fault_kind_stored(event->data.kind)]++;
+    }
+
+    if (event->type != RAFT_SHM_EVENT_PROCESS || event->data.change == RAFT_SHM_CHANGE_WATCHER) {
+        return;
+    }
+
+    bool is_asked = event->data.down == RAFT_SHM_DOWN_ASKED;
+    if (event->process.state == RAFT_SHM_PROCESS_PAUSED) {
+        chaos->made[RAFT_FAULT_PAUSE]++;
+    } else if (event->data.down == RAFT_SHM_DOWN_BY_KILL ||
+               (is_asked && event->process.exit_signal == SIGKILL)) {
+        chaos->made[RAFT_FAULT_CRASH]++;
+    } else if (is_asked) {
+        chaos->stops++;
+    }
+}
+
+void chaos_record_user_faults(struct chaos *chaos)
+{
+    if (!chaos_is_passive(chaos)) {
+        return;
+    }
+
+    memset(chaos->made, 0, sizeof chaos->made);
+    chaos->stops = 0;
+
+    struct raft_archive *record = chaos_record_open(chaos, chaos->run_seq);
+    struct raft_shm_event event;
+    while (chaos_record_next(record, &event)) {
+        count_user_fault(chaos, &event);
+    }
+    raft_archive_close(&record);
 }
 
 static void add_notes(const struct chaos *chaos, uint64_t counts[RAFT_SITUATION_COUNT])

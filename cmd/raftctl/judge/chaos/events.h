@@ -14,6 +14,9 @@ struct raft_archive *chaos_record_open(const struct chaos *chaos, uint64_t seq);
 /* Returns false after the last event. Skips gaps: chaos_record_coverage() warns of them. */
 bool chaos_record_next(struct raft_archive *record, struct raft_shm_event *event);
 
+/* Counts the faults of the user in chaos->made and chaos->stops, if the run makes none itself. */
+void chaos_record_user_faults(struct chaos *chaos);
+
 /* Notes the counts that the nodes have before the run. */
 void chaos_record_begin(struct chaos *chaos);
 struct coverage chaos_record_coverage(const struct chaos *chaos);

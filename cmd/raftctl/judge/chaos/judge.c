@@ -6,6 +6,7 @@
 
 #include "chaos/clients/lost_writes.h"
 #include "chaos/planned/rows.h"
+#include "command/judging.h"
 
 static const struct chaos_check_result passed = {.result = CHAOS_OK};
 static const struct chaos_check_result not_tried = {.result = CHAOS_NOT_TRIED};
@@ -45,6 +46,10 @@ static struct chaos_check_result judge_recovery(const struct chaos *chaos, int c
         return inconclusive;
     }
 
+    if (chaos->ends_early && !chaos->has_recovered) {
+        return not_tried;
+    }
+
     bool is_skipped = chaos->plays_only_situations || chaos_rows_count(chaos, CHAOS_FAILED) > 0;
     return code != EXIT_DONE || is_skipped ? not_tried : passed;
 }
@@ -81,12 +86,22 @@ static struct chaos_check_result judge_situations(const struct chaos *chaos)
     return chaos->plays_only_situations ? lacking : not_tried;
 }
 
+static struct chaos_check_result judge_faults(const struct chaos *chaos)
+{
+    if (chaos_count_faults(chaos) > 0 || chaos->had_faults) {
+        return passed;
+    }
+
+    bool is_due = chaos->ends_early && !chaos_is_passive(chaos) && !chaos_awaits_restore(chaos);
+    return is_due ? lacking : not_tried;
+}
+
 static struct chaos_check_result judge_responses(const struct chaos *chaos)
 {
     const uint64_t *answered = chaos->answered;
     uint64_t count =
         answered[RAFT_HISTORY_GET] + answered[RAFT_HISTORY_PUT] + answered[RAFT_HISTORY_CAS];
-    if (count >= CHAOS_ANSWERS_ENOUGH) {
+    if (count >= CHAOS_ANSWERS_ENOUGH || chaos->had_responses) {
         return passed;
     }
     if (chaos->plays_only_situations) {
@@ -111,6 +126,54 @@ struct chaos_verdict chaos_judge_run(const struct chaos *chaos, int code, int si
         [CHAOS_CHECK_READ_BACK] = judge_read_back(chaos),
         [CHAOS_CHECK_VALUES] = chaos->doubted.node != 0 ? inconclusive : passed,
         [CHAOS_CHECK_SITUATIONS] = judge_situations(chaos),
+        [CHAOS_CHECK_FAULTS] = judge_faults(chaos),
         [CHAOS_CHECK_RESPONSES] = judge_responses(chaos)};
     return chaos_verdict_decide(checks);
+}
+
+bool chaos_has_violation_after_edit(const struct chaos *chaos)
+{
+    for (enum raft_live_check check = 0; check < RAFT_LIVE_COUNT; check++) {
+        if (chaos->checks.verdicts[check].is_after_file_edit) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The review of the test reports such a violation, so that `allow violation` excuses it. */
+static bool lacks_only_safety(const struct chaos *chaos)
+{
+    struct chaos_verdict others = chaos->verdict;
+    others.checks[CHAOS_CHECK_SAFETY] = not_tried;
+    return chaos_has_violation_after_edit(chaos) &&
+           chaos_verdict_decide(others.checks).code == EXIT_DONE;
+}
+
+void chaos_judge_tell_test(const struct chaos *chaos)
+{
+    int code = chaos->verdict.code;
+    if (code > EXIT_SIGNAL) {
+        judging_close(RAFT_LEDGER_UNKNOWN, "it was stopped before its verdict");
+        return;
+    }
+
+    /* Nobody collects the exit code of a run that has outlasted its test. */
+    if (code == EXIT_DONE || read_request_find(&chaos->listener) != READ_REQUEST_TEST_END) {
+        return;
+    }
+
+    if (code == EXIT_VIOLATED) {
+        judging_close(RAFT_LEDGER_VIOLATION, "a check has failed");
+    } else if (lacks_only_safety(chaos)) {
+        judging_close(RAFT_LEDGER_NOTE, "a rule was broken after an edit");
+    } else if (chaos->verdict.reason == CHAOS_CHECK_FAULTS) {
+        judging_close(RAFT_LEDGER_UNKNOWN, "the test ended before its first fault");
+    } else if (chaos->acked.unread > 0) {
+        judging_close(RAFT_LEDGER_UNKNOWN, "its acknowledged writes could not be read back");
+    } else {
+        char reason[64];
+        raft_text_format(reason, sizeof reason, "it has not passed (exit code %d)", code);
+        judging_close(RAFT_LEDGER_UNKNOWN, reason);
+    }
 }

@@ -10,4 +10,10 @@
 /* code: of the step that ended the run early; 0 = none did. signal: 0 = none interrupted it. */
 struct chaos_verdict chaos_judge_run(const struct chaos *chaos, int code, int signal);
 
+/* Was a violation seen that an edit of files may explain? */
+bool chaos_has_violation_after_edit(const struct chaos *chaos);
+
+/* Closes the run's entry in the ledger of its test, if no exit code conveys chaos->verdict. */
+void chaos_judge_tell_test(const struct chaos *chaos);
+
 #endif

@@ -12,7 +12,6 @@
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
 #include "chaos/summary.h"
-#include "command/test_warnings.h"
 #include "inject/fault_make.h"
 #include "shm/notes.h"
 #include "state/status_json.h"
@@ -89,14 +88,15 @@ static void report_counts(const struct chaos *chaos, struct raft_json *json, con
 static void report_faults(const struct chaos *chaos, struct raft_json *json, const char *title,
                           uint64_t kinds)
 {
-    const char *names[RAFT_FAULT_KINDS] = {nullptr};
-    uint64_t counts[RAFT_FAULT_KINDS] = {0};
+    const char *names[RAFT_FAULT_KINDS + 1] = {[RAFT_FAULT_KINDS] =
+                                                   chaos->stops > 0 ? "stop" : nullptr};
+    uint64_t counts[RAFT_FAULT_KINDS + 1] = {[RAFT_FAULT_KINDS] = chaos->stops};
     for (int i = 0; kinds != 0; i++, kinds &= kinds - 1) {
         enum raft_fault_kind kind = (enum raft_fault_kind)__builtin_ctzll(kinds);
         names[i] = raft_fault_row(kind)->names[0];
         counts[i] = chaos->made[kind];
     }
-    report_counts(chaos, json, title, names, counts, RAFT_FAULT_KINDS);
+    report_counts(chaos, json, title, names, counts, RAFT_FAULT_KINDS + 1);
 }
 
 /* Names the oldest key that had a value and could not be read again. */
@@ -363,18 +363,19 @@ static bool has_unsent_command(const struct chaos *chaos)
 
 void chaos_report(struct chaos *chaos)
 {
-    /* A test does not see the verdict of a run in the background. */
-    if (chaos->verdict.code > EXIT_SIGNAL && chaos_count_faults(chaos) == 0) {
-        test_record(TEST_WARNINGS,
-                    "raftctl: chaos: warning: it was stopped before its first fault");
-    }
-
     int code = chaos->verdict.code;
 
     /* Each bad link is counted as RAFT_FAULT_LINK, whatever its qualities are. */
     uint64_t kinds = (CHAOS_ALL & ~CHAOS_LINKS) | RAFT_FAULT_BIT(LINK);
     if (chaos->plan.has_clocks) {
         kinds |= RAFT_FAULT_BIT(CLOCK);
+    }
+
+    /* The user can make faults of any kind. */
+    for (int kind = 0; kind < RAFT_FAULT_KINDS && chaos_is_passive(chaos); kind++) {
+        if (chaos->made[kind] > 0) {
+            kinds |= UINT64_C(1) << kind;
+        }
     }
 
     const struct call *call = chaos->call;
@@ -468,7 +469,12 @@ void chaos_report(struct chaos *chaos)
                       "--faults all to kill them anyway)");
     }
     report_missed_traffic(chaos, not_checked);
-    if (chaos->user_fault[0] != 0 && chaos_has_found_nothing(chaos)) {
+    if (chaos->has_undone_user_faults) {
+        report_fact(chaos, not_checked, "not checked:", "recovery",
+                    "the test ended with faults, which were undone to read the writes back");
+    } else if (chaos->ends_early && !chaos->has_recovered && chaos_has_found_nothing(chaos)) {
+        report_fact(chaos, not_checked, "not checked:", "recovery", "the run ended early");
+    } else if (chaos->user_fault[0] != 0 && chaos_has_found_nothing(chaos)) {
         report_fact(chaos, not_checked, "not checked:", "recovery", chaos->user_fault);
     }
     if (chaos_is_safety_unknown(chaos)) {
@@ -489,7 +495,7 @@ void chaos_report(struct chaos *chaos)
     chaos_print_verdict(chaos, json);
 
     /* The faults of this run have not caused a failure from before it. */
-    if (chaos->failed_before == 0) {
+    if (chaos->failed_before == 0 && !chaos_is_passive(chaos)) {
         printf("%" PRIu64 " %s again: %s\n", faults,
                faults == 1 ? "fault; the same one" : "faults; the same ones", again);
     }

@@ -20,6 +20,7 @@
 #include "chaos/causes.h"
 #include "chaos/clients/lost_writes.h"
 #include "chaos/events.h"
+#include "chaos/own_faults.h"
 #include "chaos/setup.h"
 #include "children/exit_watcher.h"
 #include "shm/cause.h"
@@ -97,10 +98,17 @@ void chaos_print_step(const struct chaos *chaos, const char *text)
 
 int chaos_run_step(struct chaos *chaos, const char *text)
 {
+    chaos_own_add_halted(chaos);
+
     /* With child.guard set, the guard undoes nothing before this command has ended. */
     chaos->child.guard = &chaos->guard;
     int code = undo_run_command(chaos->call, &chaos->child, text);
     chaos->child.guard = nullptr;
+
+    /* A second signal kills the command, which then counts as done. */
+    if (code == EXIT_DONE && chaos->child.signal == 0) {
+        chaos_own_keep_halted(chaos);
+    }
     return code;
 }
 
@@ -138,7 +146,17 @@ int chaos_make(struct chaos *chaos, const struct raft_fault_line *line)
 
     char text[1024];
     raft_fault_line_write(line, text, sizeof text);
+    bool has_id = raft_fault_row(kind)->scope != RAFT_FAULT_OF_PROCESSES;
+    if (has_id) {
+        chaos_own_begin_fault(chaos);
+    }
+
     int code = chaos_act(chaos, text);
+
+    /* The supervisor may still receive the request of a command that has failed or was killed. */
+    if (has_id && code == EXIT_DONE && chaos->child.signals_count <= 1) {
+        chaos_own_end_fault(chaos);
+    }
 
     chaos_writes_note_fault(chaos->writes);
     if (code == EXIT_DONE) {
@@ -243,13 +261,6 @@ static void follow_nodes(struct chaos *chaos)
         memset(chaos->clients->last_outcome, 0, sizeof chaos->clients->last_outcome);
         pthread_mutex_unlock(&chaos->clients->lock);
     }
-
-    /* The guard has the nodes in its arguments. Its successor starts first, to leave no gap. */
-    if (chaos->guard.pidfd >= 0) {
-        struct raft_process former = chaos->guard;
-        undo_guard_start(chaos->call, &chaos->before, &chaos->guard);
-        undo_guard_end(&former);
-    }
 }
 
 bool chaos_takes_part(const struct chaos *chaos, raft_id id)
@@ -301,19 +312,28 @@ static void forget_removed(struct chaos *chaos)
     }
 }
 
-/* Notes a signal or a closed output in chaos->child.signal, which ends the run. */
+/* Notes a signal, a closed output or a request in chaos->child.signal, which ends the run. */
 static void sleep_briefly(struct chaos *chaos)
 {
-    struct signalfd_siginfo info;
+    /* Ctrl-C also ends the reader of a pipe, and the exit code must still be the verdict. */
     struct pollfd watched[] = {{.fd = chaos->child.signals, .events = POLLIN}, output_reader()};
-    if (poll(watched, 2, POLL_MS) <= 0) {
+    (void)poll(watched, chaos->ends_early ? 1 : 2, POLL_MS); /* An error leaves revents at 0. */
+
+    struct signalfd_siginfo info;
+    if (watched[0].revents != 0 &&
+        read(chaos->child.signals, &info, sizeof info) == (ssize_t)sizeof info) {
+        chaos->child.signal = (int)info.ssi_signo;
+        chaos->child.signals_count++;
+    }
+    if (chaos->child.signal != 0) {
         return;
     }
 
     if (watched[1].revents != 0) {
         chaos->child.signal = SIGPIPE;
-    } else if (read(chaos->child.signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        chaos->child.signal = (int)info.ssi_signo;
+    } else if (chaos->request == READ_REQUEST_NONE && !chaos->ends_early) {
+        chaos->request = read_request_find(&chaos->listener);
+        chaos->child.signal = chaos->request != READ_REQUEST_NONE ? CHAOS_REQUESTED : 0;
     }
 }
 
@@ -359,10 +379,11 @@ static void update_clients_and_judge(struct chaos *chaos)
         (chaos->is_healed ? HEALED_ANSWER_MS : ANSWER_MS) + 2 * (uint32_t)chaos_timeout_ms(chaos);
 
     chaos->missing = chaos_answers_missing(&clients->answers);
-    if (chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
+    if (chaos->must_judge || chaos_now_ms(chaos) - chaos->judged_ms >= JUDGE_MS ||
         (chaos->is_healed && chaos->missing == 0)) {
         chaos->wrong = chaos_answers_judge(&clients->answers, text, sizeof text);
         chaos->judged_ms = chaos_now_ms(chaos);
+        chaos->must_judge = false;
     }
 
     if (chaos->wrong != nullptr) {
@@ -376,7 +397,13 @@ static void update_clients_and_judge(struct chaos *chaos)
 void chaos_accuse(struct chaos *chaos, const char *text, const char *words, const char *causes,
                   uint64_t ms)
 {
-    struct raft_view_rule rule = {.words = words, .causes = causes};
+    char all_causes[CHAOS_CAUSES_BYTES + 64] = "";
+    if (chaos->call->view->edited) {
+        raft_text_format(all_causes, sizeof all_causes, "a node was edited by hand\n%s", causes);
+        causes = all_causes;
+    }
+
+    struct raft_view_rule rule = {.words = words, .causes = causes, .is_of_clients = true};
     rule.zero_us = find_zero_us(chaos);
     rule.end_us = rule.zero_us + (ms + 1) * 1000; /* rounded up */
     raft_view_checks_accuse(&chaos->checks, chaos->call->shm, RAFT_LIVE_STATE_MACHINE, text, &rule);

@@ -16,6 +16,7 @@
 #include "inject/undo.h"
 #include "spec/recipe.h"
 #include "state/check_results.h"
+#include "waiting/read_request.h"
 
 enum { CHAOS_PATIENCE_MS = 60 * 1000 }; /* the least default of --timeout */
 
@@ -23,6 +24,9 @@ enum { CHAOS_ANSWERS_ENOUGH = 30 }; /* Fewer answers are too few for a verdict. 
 enum { CHAOS_USER_FAULT_BYTES = 320 };
 
 enum { CHAOS_SITUATIONS = 11 };
+
+/* In chaos->child.signal: another command has asked for the verdict (waiting/read_request.h). */
+enum { CHAOS_REQUESTED = -1 };
 
 /* The result of a planned situation (planned/table.h). */
 struct chaos_row {
@@ -44,9 +48,13 @@ struct chaos_list {
 
 struct chaos {
     struct call *call;
-    enum raft_kind kind; /* of the nodes; never RAFT_KIND_CONNECTED */
-    struct undo_baseline before;
-    struct raft_process guard; /* undoes the faults if this process dies */
+    enum raft_kind kind;         /* of the nodes; never RAFT_KIND_CONNECTED */
+    struct undo_baseline before; /* its `nodes` take part in the run */
+    struct undo_baseline own;    /* see own_faults.h */
+    struct raft_process guard;   /* undoes the faults if this process dies */
+    int guard_file;              /* see undo_guard_start() */
+    struct read_listener listener;
+    enum read_request request; /* the first one that has arrived */
     struct script_child child; /* runs the commands that make the faults */
     struct raft_view_checks checks;
     struct chaos_clients *clients; /* nullptr = the cluster needs none */
@@ -67,9 +75,13 @@ struct chaos {
     uint64_t blocked_ms;   /* for which the situations have waited for answers, in all */
     raft_time timeout_max; /* limits an estimated election timeout; 0 = no limit */
     uint64_t own_fault;    /* id of the present situation's fault of links; 0 = none */
+    raft_id frozen;        /* the node that this situation has frozen; 0 = none */
     uint64_t seed;
     uint64_t faults;                 /* mask of those that may be drawn */
     uint64_t made[RAFT_FAULT_KINDS]; /* faults so far */
+    uint64_t stops;                  /* of nodes by the user, in a passive run */
+    bool had_faults;                 /* before a restore */
+    bool had_responses;              /* enough of them, before a restore */
     uint64_t planned;                /* those of them that the situations have made */
     uint64_t drawn;                  /* those of them that were drawn at random */
     uint64_t broken_ms;              /* when a check failed */
@@ -101,9 +113,15 @@ struct chaos {
     bool has_snapshot;  /* a recipe's snapshot step has succeeded */
     bool has_restored;  /* its node was restarted afterwards */
     bool is_healed;
-    bool was_frozen;         /* the cluster, at some time of the run */
-    bool lacks_files;        /* no node has written a file, so crashes are left out */
-    struct raft_json *wrong; /* the answers that are not linearizable; nullptr = none */
+    bool is_undone;              /* no fault of the run is left */
+    bool ends_early;             /* see final/early_end.h */
+    bool has_recovered;          /* at an early end, a write has succeeded without a repair */
+    bool has_undone_user_faults; /* at the end of a test */
+    bool has_read_back;          /* the last reads have ended without an interruption */
+    bool must_judge;             /* the next look checks the responses */
+    bool was_frozen;             /* the cluster, at some time of the run */
+    bool lacks_files;            /* no node has written a file, so crashes are left out */
+    struct raft_json *wrong;     /* the answers that are not linearizable; nullptr = none */
     struct {
         uint64_t until_ms;                            /* when it runs again; 0 = it runs */
         uint64_t sent;                                /* its messages at counted_ms */
@@ -116,6 +134,18 @@ struct chaos {
 static inline bool chaos_is_native(const struct chaos *chaos)
 {
     return !raft_kinds[chaos->kind].is_foreign;
+}
+
+/* Returns whether the run makes no faults, and only observes those of the user. */
+static inline bool chaos_is_passive(const struct chaos *chaos)
+{
+    return chaos->faults == 0 && chaos->plan.disks == 0 && !chaos->plan.has_clocks;
+}
+
+/* Returns whether the run has ended early only for a restore, after which it begins anew. */
+static inline bool chaos_awaits_restore(const struct chaos *chaos)
+{
+    return chaos->request == READ_REQUEST_RESTORE && chaos->child.signals_count == 0;
 }
 
 uint64_t chaos_count_faults(const struct chaos *chaos);   /* that were made so far */

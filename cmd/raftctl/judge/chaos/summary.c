@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "chaos/clients/lost_writes.h"
+#include "chaos/judge.h"
 #include "chaos/planned/rows.h"
 #include "chaos/random/disks.h"
 #include "chaos/setup.h"
@@ -61,6 +62,13 @@ bool chaos_is_safety_unknown(const struct chaos *chaos)
 static void warn_of_short_run(const struct chaos *chaos)
 {
     uint64_t all = chaos_count_faults(chaos);
+    if (chaos_is_passive(chaos)) {
+        if (all + chaos->stops == 0) {
+            printf("  but no fault was tried: with --faults none, only your own faults count\n");
+        }
+        return;
+    }
+
     if (chaos->leader == 0) {
         printf("  the number of leader changes is unknown: no leader was seen during the faults\n");
     }
@@ -178,7 +186,7 @@ static const char *name_proof(const struct chaos *chaos)
 
     /* Only a restart shows that the data is stored. */
     bool may_kill = !chaos->lacks_files && (chaos->faults & RAFT_FAULT_BIT(CRASH)) != 0;
-    if (!may_kill && !chaos_disks_has_cut(chaos)) {
+    if (chaos->ends_early || (!may_kill && !chaos_disks_has_cut(chaos))) {
         return "accepts writes";
     }
 
@@ -291,7 +299,12 @@ static void name_untried_situations(const struct chaos *chaos)
 /* Prints the verdict of a run in which nothing failed, and its limits. */
 static void print_passed(const struct chaos *chaos)
 {
-    printf("%s, and the %s %s", name_verdict(chaos), chaos_name_cluster(chaos), name_proof(chaos));
+    printf("%s", name_verdict(chaos));
+    if (chaos->verdict.checks[CHAOS_CHECK_RECOVERY].result == CHAOS_OK) {
+        printf(", and the %s %s", chaos_name_cluster(chaos), name_proof(chaos));
+    } else {
+        printf("; recovery was not tested");
+    }
     print_limits(chaos);
     printf("\n");
     name_untried_situations(chaos);
@@ -367,7 +380,10 @@ static bool is_inconclusive(const struct chaos *chaos, enum chaos_check check)
 
 static void print_unknown_safety(const struct chaos *chaos)
 {
-    if (chaos->call->view->edited) {
+    if (chaos_has_violation_after_edit(chaos)) {
+        printf("INCONCLUSIVE: a rule of Raft was broken, but the edit of a node may be the cause; "
+               "see the table above\n");
+    } else if (chaos->call->view->edited && chaos_is_native(chaos)) {
         printf("INCONCLUSIVE: a node was edited by hand, so safety was not checked (to start over, "
                "delete the data with raftctl -c %s down --wipe)\n",
                chaos->call->paths.name);
@@ -401,6 +417,9 @@ static void print_doubts(const struct chaos *chaos)
     }
     if (is_inconclusive(chaos, CHAOS_CHECK_SITUATIONS)) {
         print_count_of_rows(chaos, "INCONCLUSIVE", CHAOS_INCONCLUSIVE);
+    }
+    if (chaos->verdict.reason == CHAOS_CHECK_FAULTS) {
+        printf("INCONCLUSIVE: the run was stopped before its first fault\n");
     }
 }
 

@@ -21,10 +21,11 @@ enum chaos_check {
     CHAOS_CHECK_COMMANDS,   /* the commands of the run succeed */
     CHAOS_CHECK_RECOVERY,   /* the healed cluster works, and its nodes catch up */
     CHAOS_CHECK_BALANCE,    /* a bank has only the credits of this run */
-    CHAOS_CHECK_COMPLETION, /* no signal interrupts the run */
+    CHAOS_CHECK_COMPLETION, /* no signal ends the run before its verdict */
     CHAOS_CHECK_READ_BACK,  /* the acknowledged writes can be read at the end */
     CHAOS_CHECK_VALUES,     /* reads return only text that a client wrote */
     CHAOS_CHECK_SITUATIONS, /* the planned ones */
+    CHAOS_CHECK_FAULTS,     /* a run that ends early has made a fault, unless it is passive */
     CHAOS_CHECK_RESPONSES,  /* enough requests are answered to check the responses */
     CHAOS_CHECKS
 };

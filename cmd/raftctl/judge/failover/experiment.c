@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -100,7 +101,7 @@ static void begin(struct experiment *run)
             snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
         }
     } else {
-        undo_guard_start(run->call, &run->before, &run->guard);
+        close(undo_guard_start(run->call, &run->before, &run->guard));
     }
 }
 

@@ -324,6 +324,11 @@ static struct test_end describe_end(const struct call *call, bool has_failed)
     return (struct test_end){.has_failed = has_failed, .name = call->paths.name, .out = stderr};
 }
 
+static void await_chaos(void)
+{
+    leftovers_await_chaos(nullptr);
+}
+
 static int run_command(struct call *call, struct test_home *home, struct client_command client)
 {
     int starter = starter_open(&call->paths);
@@ -339,6 +344,7 @@ static int run_command(struct call *call, struct test_home *home, struct client_
     struct raft_foreground_end end;
     bool has_connected = false;
     client.before_start = test_home_save_environment;
+    client.before_kill = await_chaos;
     client.starter = &starter;
     client.has_connected = &has_connected;
     test_announce_summary();

@@ -120,6 +120,9 @@ static int run_review(struct call *call)
 
     if (strcmp(verb, "leave") == 0) {
         leftovers_record_checks(jobs, false);
+        if (jobs.count > 0) {
+            leftovers_await_chaos(&jobs);
+        }
         (void)finish_review(call);
         verdict_end_scope();
         return EXIT_DONE;

@@ -102,6 +102,24 @@ static int show_cluster(struct call *call, const struct test_end *end)
     return EXIT_DONE;
 }
 
+/* chaos may have to undo the test's faults, so the clusters are judged and saved before that.
+ * Returns whether they were saved. */
+static bool await_chaos(const struct call *call, const struct test_end *end)
+{
+    if (!leftovers_has_chaos()) {
+        return false;
+    }
+
+    (void)finish_review(call); /* The last review reports any error again. */
+    bool has_failed = end->has_failed || verdict_fails(RAFT_LEDGER_SO_FAR);
+    if (has_failed) {
+        finish_keep(call, end);
+    }
+
+    leftovers_await_chaos(nullptr);
+    return has_failed;
+}
+
 int finish_test(const struct call *call, const struct test_end *end)
 {
     if (end->jobs != nullptr && end->has_failed) {
@@ -109,16 +127,18 @@ int finish_test(const struct call *call, const struct test_end *end)
     }
 
     /* A background command may record a warning when it exits. */
+    bool is_kept = false;
     if (end->jobs != nullptr) {
         leftovers_record_checks(*end->jobs, true);
+        is_kept = await_chaos(call, end);
         leftovers_end_commands();
     }
 
     /* The status of a cluster is worth saving only while it runs. */
     bool is_reviewed = visit_clusters(call, record_problems, end) == EXIT_DONE;
-    bool is_kept = end->has_failed || !is_reviewed || verdict_fails(RAFT_LEDGER_SO_FAR);
-    if (is_kept) {
+    if (!is_kept && (end->has_failed || !is_reviewed || verdict_fails(RAFT_LEDGER_SO_FAR))) {
         finish_keep(call, end);
+        is_kept = true;
     }
 
     /* `down` warns of faults that expired or were never healed, if they missed their client. */

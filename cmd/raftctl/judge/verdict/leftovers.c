@@ -9,12 +9,14 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
 #include "command/judging.h"
 #include "command/test_warnings.h"
 #include "ledger/judge.h"
+#include "waiting/read_request.h"
 
 enum { START_MS = 5000, POLL_MS = 5 };
 enum { END_MS = 30000, GUARD_MS = 60000, EXIT_MS = 1000 };
@@ -269,6 +271,45 @@ void leftovers_record_checks(struct test_jobs jobs, bool is_last)
 }
 
 /* -- ending processes -------------------------------------------------------------------------- */
+
+bool leftovers_has_chaos(void)
+{
+    bool is_found = false;
+    struct leftovers found = find_processes();
+    for (size_t i = 0; i < found.count; i++) {
+        is_found |= found.list[i].command == &command_chaos;
+    }
+    free(found.list);
+    return is_found;
+}
+
+void leftovers_await_chaos(const struct test_jobs *jobs)
+{
+    struct leftovers found = find_processes();
+    int *requests = raft_calloc(found.count + 1, sizeof *requests);
+    size_t count = 0;
+
+    /* All are asked first, because one could go on making faults while another one reads. */
+    for (size_t i = 0; i < found.count; i++) {
+        const struct leftover *process = &found.list[i];
+        if (process->command == &command_chaos &&
+            (jobs == nullptr || belongs_to_job(process, *jobs))) {
+            requests[count] = read_request_end_test(process->pid);
+            found.list[count++] = *process;
+        }
+    }
+
+    /* SIGCONT lets a suspended one go on. The entry of one that is killed stays open. */
+    for (size_t i = 0; i < count; i++) {
+        if (!await_end(&found.list[i], SIGCONT, READ_REQUEST_MS)) {
+            (void)await_end(&found.list[i], SIGKILL, EXIT_MS);
+        }
+        raft_file_close(&requests[i]);
+    }
+
+    free(requests);
+    free(found.list);
+}
 
 void leftovers_end_commands(void)
 {

@@ -24,6 +24,11 @@ struct test_jobs {
  * With `is_last`, every check that still runs counts. */
 void leftovers_record_checks(struct test_jobs jobs, bool is_last);
 
+/* Asks each `chaos` that still runs for its verdict, and waits for it. With `jobs`, it asks only
+ * those that belong to one of them. It prints nothing. */
+void leftovers_await_chaos(const struct test_jobs *jobs);
+bool leftovers_has_chaos(void);
+
 /* Ends the commands that still run, such as `load`, and waits until their guards have cleaned up.
  */
 void leftovers_end_commands(void);

@@ -12,6 +12,7 @@
 #include "spec/processes.h"
 #include "spec/running.h"
 #include "supervisor/supervisor.h"
+#include "waiting/read_request.h"
 
 static void check_down(struct call *call);
 static int run_down(struct call *call);
@@ -31,7 +32,7 @@ const struct command command_down = {
     .usage = "",
     .details = "Stops the nodes and then the supervisor. The data is kept, so `up` resumes the\n"
                "cluster. While a network fault is active, `down` waits only 2 s for the nodes to\n"
-               "exit.\n"
+               "exit. A running `chaos` first reads its writes back.\n"
                "\n"
                "`--wipe` also deletes the data. In a script, confirm this with `--yes`.\n"
                "\n"
@@ -111,6 +112,8 @@ static uint32_t choose_grace(const struct call *call)
 /* Stops the nodes and the supervisor, if any of them runs. */
 static int stop_cluster(struct call *call)
 {
+    read_request_await(call, READ_REQUEST_DOWN);
+
     int code = call_open(call, true);
     if (code != EXIT_DONE) {
         return code;

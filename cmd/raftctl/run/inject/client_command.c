@@ -88,8 +88,8 @@ static int start(const struct call *call, struct client_run *run)
     }
 
     char why[512];
-    if (!raft_foreground_start((char *const *)(uintptr_t)client->argv, sets_filter, &run->command,
-                               why, sizeof why)) {
+    if (!raft_foreground_start((char *const *)(uintptr_t)client->argv, sets_filter,
+                               client->before_kill, &run->command, why, sizeof why)) {
         return complain(call, EXIT_REFUSED,
                         "%s (`raftctl proxy %s` works without intercepting system calls)", why,
                         client->name);

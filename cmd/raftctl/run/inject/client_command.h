@@ -24,6 +24,7 @@ struct client_command {
     bool drops_packets;
     bool *has_connected; /* is set if any client has tried to connect to a node; may be nullptr */
     void (*before_start)(const struct call *call); /* sees the final environment; may be nullptr */
+    void (*before_kill)(void);                     /* see raft_foreground_start() */
     const int *starter; /* of children/starter.h, which is served meanwhile; nullptr = none */
 };
 

@@ -4,9 +4,11 @@
 #include "inject/undo.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/process.h"
@@ -15,20 +17,19 @@
 #include "children/exit_watcher.h"
 
 enum { FIXED_WORDS = 3 }; /* raftctl -c NAME */
+enum { GUARD_FILE = 3 };  /* see raft_spawn_self.kept */
 enum { TARGET_BYTES = 512, LINE_BYTES = 1024 };
 
 static int run_guard(struct call *call);
 
-/* chaos-guard NODES FAULT: the guard process. NODES ran before `chaos`, and FAULT is the id of its
- * first fault. `chaos` and its last command hold the other end of the guard's stdout. The guard
- * waits until both have closed it, and then restores. */
+/* chaos-guard: the guard process. It inherits a file with a struct undo_baseline. `chaos` and its
+ * last command hold the other end of the guard's stdout. The guard waits until both have closed it,
+ * and then restores. */
 const struct command command_chaos_guard = {
     .name = "chaos-guard",
     .summary = "undo the faults that chaos left behind",
-    .usage = "NODES FAULT",
+    .usage = "",
     .flags = COMMAND_HIDDEN,
-    .args_min = 2,
-    .args_max = 2,
     .run = run_guard,
 };
 
@@ -109,6 +110,20 @@ static int thaw_nodes(struct call *call, struct script_child *child,
     return nodes != 0 ? undo_run_command(call, child, line) : EXIT_DONE;
 }
 
+bool undo_has_fault(const struct undo_baseline *before, uint64_t id)
+{
+    if (id == 0) {
+        return false;
+    }
+
+    for (uint32_t i = 0; i < RAFT_FAULTS_MAX; i++) {
+        if (before->faults[i] == id) {
+            return true;
+        }
+    }
+    return before->fault != 0 && id >= before->fault;
+}
+
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before)
 {
     char line[LINE_BYTES] = "heal";
@@ -124,7 +139,7 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
         uint64_t id = call->view->faults.list[i].id;
         bool has_clients =
             (raft_fault_slots(&call->view->faults.list[i]) & call->view->clients.slots) != 0;
-        if (id >= before->fault && !has_clients) { /* chaos makes no fault of a client. */
+        if (undo_has_fault(before, id) && !has_clients) { /* chaos makes no fault of a client. */
             append(line, sizeof line, " f%" PRIu64, id);
             has_new_faults = true;
         }
@@ -148,20 +163,28 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
     return revive(call, child, before, RAFT_SHM_PROCESS_DOWN, "start");
 }
 
-void undo_guard_start(struct call *call, const struct undo_baseline *before,
-                      struct raft_process *guard)
+int undo_guard_start(struct call *call, const struct undo_baseline *before,
+                     struct raft_process *guard)
 {
-    char nodes[TARGET_BYTES] = "";
-    char fault[24];
-    char message[256] = "";
-    undo_write_nodes(before, UINT64_MAX, nodes, sizeof nodes); /* all of them */
-    (void)snprintf(fault, sizeof fault, "%" PRIu64, before->fault);
+    int file = memfd_create("faults to undo", MFD_CLOEXEC);
+    if (file < 0 || pwrite(file, before, sizeof *before, 0) != (ssize_t)sizeof *before) {
+        fatal(call, EXIT_FALSE, "cannot create a file in memory: %s", strerror(errno));
+    }
 
-    char *argv[] = {"raftctl", "-c", call->paths.name, "chaos-guard", nodes, fault, nullptr};
-    const struct raft_spawn_self self = {.argv = argv, .kept = -1, .outlives_us = true};
+    char message[256] = "";
+    char *argv[] = {"raftctl", "-c", call->paths.name, "chaos-guard", nullptr};
+    const struct raft_spawn_self self = {.argv = argv, .kept = file, .outlives_us = true};
     if (raft_spawn_self(&self, guard, message, sizeof message) != RAFT_OK) {
         fatal(call, EXIT_FALSE, "%s", message);
     }
+    return file;
+}
+
+void undo_guard_update(int file, const struct undo_baseline *before)
+{
+    /* The page exists already, so the write cannot fail, and kill -9 cannot divide it. */
+    static_assert(sizeof *before <= 4096);
+    (void)!pwrite(file, before, sizeof *before, 0);
 }
 
 void undo_guard_end(struct raft_process *guard)
@@ -189,20 +212,20 @@ static int run_guard(struct call *call)
     struct script_child child = {.shown = nullptr};
     struct pollfd reader = output_reader();
 
-    must(call_open(call, false));
-    int code = call_target(call, call->argv[0], &before.nodes);
-    if (code != EXIT_DONE || !raft_text_number(call->argv[1], &before.fault)) {
+    if (fcntl(GUARD_FILE, F_GET_SEALS) < 0) {
         fatal(call, EXIT_USAGE, "this command is internal to raftctl chaos");
     }
 
     while (poll(&reader, 1, -1) < 0 && errno == EINTR) { /* until stdout has no reader */
     }
 
-    /* Only an embedded node is ever frozen: see chaos_stage_freeze_leader(). */
-    before.must_thaw = raft_view_kind(call->view) == RAFT_KIND_EMBEDDED;
+    if (pread(GUARD_FILE, &before, sizeof before, 0) != (ssize_t)sizeof before) {
+        fatal(call, EXIT_FALSE, "cannot read which faults to undo");
+    }
 
+    must(call_open(call, false));
     script_child_open(call, &child);
-    code = undo_faults(call, &child, &before);
+    int code = undo_faults(call, &child, &before);
     continue_servers(call, &before);
     script_child_close(&child);
     return code;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * Undoes what `raftctl chaos` did: nodes that ran before it run again, and its faults are healed.
+ * Undoes what `raftctl chaos` or `bench failover` did: the nodes that it has halted run again, and
+ * its faults are healed.
  *
  * A second process, the guard, waits for the end of chaos and does the same. So the cluster is
  * restored even after `kill -9` of chaos.
@@ -12,16 +13,19 @@
 #include "command/command.h"
 #include "supervisor/spawn.h"
 
-/* The state of the cluster before the run. */
+/* What a run has to undo. */
 struct undo_baseline {
-    struct raft_target nodes; /* that were up */
-    uint64_t fault;           /* id of the first new fault */
-    bool must_thaw;           /* the run may have left one of these nodes frozen */
+    struct raft_target nodes;         /* that must run */
+    uint64_t fault;                   /* all faults from this id on are the run's; 0 = none is */
+    uint64_t faults[RAFT_FAULTS_MAX]; /* the ids of its other faults; 0 = a free place */
+    bool must_thaw;                   /* the run may have left one of these nodes frozen */
 };
 
 /* Runs a raftctl command, given as one text, for the cluster of this call. Complains with its
  * output if it fails. */
 int undo_run_command(struct call *call, struct script_child *child, const char *text);
+
+bool undo_has_fault(const struct undo_baseline *before, uint64_t id);
 
 /* Resumes, starts, thaws and heals what differs from before. */
 int undo_faults(struct call *call, struct script_child *child, const struct undo_baseline *before);
@@ -29,9 +33,11 @@ int undo_faults(struct call *call, struct script_child *child, const struct undo
 /* Writes names like "n1,n3". Bit i of nodes is before->nodes.ids[i]. */
 void undo_write_nodes(const struct undo_baseline *before, uint64_t nodes, char *text, size_t bytes);
 
-/* Starts the guard. undo_guard_end() kills it, so that it restores nothing. */
-void undo_guard_start(struct call *call, const struct undo_baseline *before,
-                      struct raft_process *guard);
+/* Starts the guard. Returns the file from which it will read what to undo, which the caller closes.
+ * undo_guard_end() kills the guard, so that it restores nothing. */
+int undo_guard_start(struct call *call, const struct undo_baseline *before,
+                     struct raft_process *guard);
+void undo_guard_update(int file, const struct undo_baseline *before);
 void undo_guard_end(struct raft_process *guard);
 
 #endif

@@ -27,6 +27,7 @@
 #include "up/up.h"
 #include "up/up_links.h"
 #include "up/up_tuning.h"
+#include "waiting/read_request.h"
 
 static void check_up(struct call *call);
 static int run_up(struct call *call);
@@ -212,6 +213,7 @@ static void delete_cluster(struct up *up)
     if (up->runs) {
         /* Check first, so that a refused removal does not stop the cluster. */
         must(remove_check(call));
+        read_request_await(call, READ_REQUEST_DOWN);
         must(down_end_processes(call, WIPE_GRACE_MS));
         up->runs = false;
     }

@@ -325,6 +325,7 @@ int chaos_list_check(struct chaos *chaos)
     int code = look_up(chaos, acked, false);
 
     chaos->acked = read_back_count(acked);
+    chaos->has_read_back = chaos->child.signal == 0;
     chaos->answered[RAFT_HISTORY_PUT] = chaos->acked.kept + chaos->acked.lost;
 
     /* A lost write replaces any other result, except that of a check that has failed already. */

@@ -9,6 +9,7 @@
 #include "chaos/clients/lost_writes.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -39,6 +40,7 @@ enum {
 /* The lock of `clients` guards all that the threads change. Times are those of raft_clock_ms(). */
 struct chaos_writes {
     struct chaos_clients *clients;
+    bool is_passive;
     uint32_t writers; /* threads: one for each node at the start */
     struct client_pool pool;
     struct raft_acked acked;
@@ -95,8 +97,15 @@ static bool may_write(const struct chaos_writes *writes, bool is_calm)
     uint64_t keys_max =
         READING_MS_PLANNED / MAX(chaos_clients_read_ms(writes->clients), READ_MS_MIN);
 
+    /* The user's faults may come at any time, and a rehearsal often ends long before its --for. So
+     * a passive run reserves no keys, and writes more of them early. */
+    uint64_t passed_ms = MIN(raft_clock_ms() - span->begin_ms, span->ms);
+    if (writes->is_passive) {
+        return (double)span->count <= (double)keys_max * sqrt((double)passed_ms / (double)span->ms);
+    }
+
     /* The number of allowed keys grows evenly, and reaches keys_max at the end of the span. */
-    uint64_t allowed = keys_max * MIN(raft_clock_ms() - span->begin_ms, span->ms) / span->ms;
+    uint64_t allowed = keys_max * passed_ms / span->ms;
 
     /* Half of the keys are kept for the moments after faults. */
     if (is_calm && span->calm_count > allowed / 2) {
@@ -201,6 +210,7 @@ void chaos_writes_start(struct chaos *chaos, uint64_t for_ms)
 
     struct chaos_writes *writes = chaos->writes = raft_calloc(1, sizeof *writes);
     writes->clients = chaos->clients;
+    writes->is_passive = chaos_is_passive(chaos);
     writes->writers = chaos->before.nodes.count;
     writes->topic = client_keys_next(chaos->call, &writes->keys);
     chaos_writes_renew(writes, for_ms);
@@ -341,12 +351,23 @@ int chaos_writes_check(struct chaos *chaos)
     client_pool_stop(&chaos->writes->pool);
 
     chaos->acked = read_back_end(&chaos->writes->round);
+    chaos->has_read_back = chaos->child.signal == 0;
 
     /* A lost write replaces any other result, except that of a check that has failed already. */
     if (code != EXIT_VIOLATED && chaos->acked.lost > 0) {
         return chaos_writes_accuse(chaos, &chaos->writes->acked);
     }
     return code;
+}
+
+void chaos_writes_give_up(struct chaos *chaos)
+{
+    if (chaos->writes != nullptr) {
+        pthread_mutex_lock(&chaos->clients->lock);
+        chaos->acked = read_back_count(&chaos->writes->acked);
+        pthread_mutex_unlock(&chaos->clients->lock);
+        chaos->acked.has_stalled = chaos->acked.unread > 0;
+    }
 }
 
 void chaos_writes_stop(struct chaos_writes **writes)

@@ -44,6 +44,9 @@ void chaos_writes_note_fault(struct chaos_writes *writes);
  * code. */
 int chaos_writes_check(struct chaos *chaos);
 
+/* Fills chaos->acked without any read, because the cluster does not work. */
+void chaos_writes_give_up(struct chaos *chaos);
+
 /* Fails the run for the lost writes, of which there must be one. Returns an exit code. */
 int chaos_writes_accuse(struct chaos *chaos, const struct raft_acked *acked);
 

@@ -16,6 +16,7 @@
 
 #include "base/text.h"
 #include "chaos/leader.h"
+#include "chaos/own_faults.h"
 #include "chaos/run.h"
 #include "chaos/setup.h"
 #include "chaos/stopwatch.h"
@@ -378,6 +379,16 @@ static int await_leader(struct chaos *chaos, uint64_t absent, bool needs_write, 
     return code;
 }
 
+/* until_ms: see struct chaos. */
+static void note_halted(struct chaos *chaos, uint64_t nodes, uint64_t until_ms)
+{
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if ((nodes >> i & 1) != 0) {
+            chaos->nodes[i].until_ms = until_ms;
+        }
+    }
+}
+
 /* Takes the nodes out of the cluster by an allowed fault. `undo` gets the command that ends it. */
 static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
 {
@@ -400,6 +411,10 @@ static int take_out_nodes(struct chaos *chaos, uint64_t nodes, char *undo)
     } else {
         (void)snprintf(undo, TEXT_BYTES, "%s %s", kind == RAFT_FAULT_CRASH ? "start" : "resume",
                        names);
+    }
+
+    if (kind != RAFT_FAULT_PARTITION) {
+        note_halted(chaos, nodes, UINT64_MAX);
     }
 
     line.words[line.count++] = names;
@@ -447,6 +462,7 @@ static int force_leader(struct chaos *chaos, uint64_t wanted, uint64_t stall_ms,
     (void)snprintf(undo_behind, sizeof undo_behind, "%s", undo);
     code = take_out_nodes(chaos, absent, undo);
     if (code == EXIT_DONE) {
+        note_halted(chaos, behind, 0);
         code = chaos_act(chaos, undo_behind);
     }
 
@@ -503,6 +519,12 @@ static bool can_try_leaders(struct chaos *chaos)
         return false;
     }
 
+    for (uint32_t i = 0; i < chaos->before.nodes.count; i++) {
+        if (chaos_is_halted_by_user(chaos, i)) {
+            return false;
+        }
+    }
+
     const uint64_t usable_faults =
         RAFT_FAULT_BIT(PARTITION) | RAFT_FAULT_BIT(PAUSE) | RAFT_FAULT_BIT(CRASH);
     return (chaos_choose_faults(chaos) & usable_faults) != 0;
@@ -528,6 +550,7 @@ static int try_each_leader(struct chaos *chaos)
         }
 
         /* After stalled reads no other node is tried. The caller gives this leader more time. */
+        note_halted(chaos, UINT64_MAX, 0);
         code = undo[0] != 0 ? chaos_act(chaos, undo) : EXIT_DONE;
         if (code != EXIT_DONE || has_stalled) {
             return code;

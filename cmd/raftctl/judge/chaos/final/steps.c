@@ -70,7 +70,7 @@ static int test_snapshot(struct chaos *chaos)
 
 int chaos_test_steps(struct chaos *chaos)
 {
-    if (chaos->kind != RAFT_KIND_SERVER) {
+    if (chaos->kind != RAFT_KIND_SERVER || chaos_is_passive(chaos)) {
         return EXIT_DONE;
     }
 
@@ -131,10 +131,22 @@ int chaos_compare_replicas(struct chaos *chaos)
     return code;
 }
 
+static const char *explain_no_steps(const struct chaos *chaos)
+{
+    if (chaos_is_passive(chaos)) {
+        return "--faults none requests none";
+    }
+    return chaos->ends_early ? "the run ended early" : nullptr;
+}
+
 const char *chaos_explain_no_snapshot(const struct chaos *chaos)
 {
     if (chaos->kind != RAFT_KIND_SERVER || !chaos_has_data(chaos->recipe) || chaos->has_restored) {
         return nullptr;
+    }
+
+    if (explain_no_steps(chaos) != nullptr) {
+        return explain_no_steps(chaos);
     }
 
     if (!has_step(chaos, &chaos->recipe->snapshot)) {
@@ -150,5 +162,9 @@ const char *chaos_explain_no_transfer(const struct chaos *chaos)
     if (chaos->kind != RAFT_KIND_SERVER || !has_step(chaos, &chaos->recipe->transfer)) {
         return nullptr;
     }
-    return chaos->transfers == 0 ? "no transfer has succeeded" : nullptr;
+    if (chaos->transfers > 0) {
+        return nullptr;
+    }
+    return explain_no_steps(chaos) != nullptr ? explain_no_steps(chaos)
+                                              : "no transfer has succeeded";
 }

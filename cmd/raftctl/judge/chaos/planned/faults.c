@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/process.h"
+#include "chaos/own_faults.h"
 #include "chaos/random/apply.h"
 
 enum { NAMES_BYTES = 400 };
@@ -233,7 +234,8 @@ static bool act_on_leader(struct chaos_stage *stage, const char *verb)
 
 bool chaos_stage_freeze_leader(struct chaos_stage *stage)
 {
-    stage->chaos->before.must_thaw = true;
+    stage->chaos->own.must_thaw = true;
+    stage->chaos->frozen = stage->leader;
     return act_on_leader(stage, "freeze");
 }
 
@@ -244,7 +246,9 @@ bool chaos_stage_thaw_leader(struct chaos_stage *stage)
         return false;
     }
 
-    stage->chaos->before.must_thaw = false;
+    stage->chaos->own.must_thaw = false;
+    stage->chaos->frozen = 0;
+    chaos_own_keep_halted(stage->chaos);
     return true;
 }
 

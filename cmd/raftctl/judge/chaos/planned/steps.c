@@ -175,7 +175,11 @@ bool chaos_stage_accuse(struct chaos_stage *stage, enum raft_live_check check, c
     struct chaos *chaos = stage->chaos;
     (void)chaos_stage_fail(stage, "%.*s", (int)strcspn(text, "\n"), text);
 
-    raft_view_checks_accuse(&chaos->checks, chaos->call->shm, check, text, rule);
+    /* The situations judge this check by the responses to their requests. */
+    struct raft_view_rule details = *rule;
+    details.is_of_clients = check == RAFT_LIVE_STATE_MACHINE;
+
+    raft_view_checks_accuse(&chaos->checks, chaos->call->shm, check, text, &details);
     stage->code = chaos_watch(chaos); /* It saves the evidence. */
     return false;
 }

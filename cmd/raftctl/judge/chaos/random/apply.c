@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "chaos/own_faults.h"
 #include "chaos/run.h"
 
 int chaos_revive_nodes(struct chaos *chaos, bool is_all)
@@ -73,6 +74,11 @@ static int hit_nodes(struct chaos *chaos, bool stops_nodes)
     for (uint32_t i = 0; i < nodes->count; i++) {
         bool is_hit = leader != 0 ? nodes->ids[i] == leader : (fault->nodes >> i & 1) != 0;
         if (!is_hit || (chaos->nodes[i].until_ms != 0 && !is_cut(fault))) {
+            continue;
+        }
+
+        /* The run would start or resume such a node afterwards. */
+        if (stops_nodes && chaos_is_halted_by_user(chaos, i)) {
             continue;
         }
 

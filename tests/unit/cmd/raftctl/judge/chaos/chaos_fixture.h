@@ -104,11 +104,12 @@ void script_child_close(struct script_child *child)
     child->output = nullptr;
 }
 
-void undo_guard_start(struct call *of, const struct undo_baseline *before,
-                      struct raft_process *guard)
+int undo_guard_start(struct call *of, const struct undo_baseline *before,
+                     struct raft_process *guard)
 {
     (void)of, (void)before, (void)guard;
     world.is_guarded = true;
+    return -1;
 }
 
 void undo_guard_end(struct raft_process *guard)
@@ -235,7 +236,7 @@ static inline int open_world(void **state)
     }
     view.nodes_count = chaos.before.nodes.count = chaos.plan.count = NODES;
     set_leader(4);
-    chaos.before.fault = 1;
+    chaos.guard_file = -1;
     chaos.child.signals = -1;
     chaos_plan_begin(&chaos.plan, chaos.seed, TIMEOUT_MS);
     raft_view_checks_init(&chaos.checks);

@@ -167,6 +167,7 @@ static void an_edited_cluster_gets_a_verdict_and_advice(void **state)
 {
     (void)state;
     fixture.view.edited = true;
+    chaos.kind = RAFT_KIND_BUILT_IN;
     raft_live_edited(chaos.checks.live, 0);
     report(11, false);
     expect_output("\nINCONCLUSIVE: a node was edited by hand");

@@ -204,9 +204,27 @@ static void a_signal_ends_the_run_without_the_last_tests(void **state)
 {
     (void)state;
     world.change = interrupt_a_fault;
-    assert_int_equal(run_with("--seed=1 --faults=pause"), 128 + SIGTERM);
+    assert_int_equal(run_with("--seed=1 --faults=pause"), EXIT_DONE);
     assert_null(strstr(world.commands, "wait"));
     expect_restored();
+}
+
+static void interrupt_at_once(void)
+{
+    if (world.exit == 0 && world.is_guarded) {
+        world.child->signal = world.exit = SIGINT;
+    }
+}
+
+static void a_run_that_is_stopped_before_its_first_fault_is_inconclusive(void **state)
+{
+    (void)state;
+    world.change = interrupt_at_once;
+    assert_int_equal(run_with("--seed=1 --faults=pause"), EXIT_INCONCLUSIVE);
+    assert_string_equal(world.commands, "");
+
+    world.exit = 0;
+    assert_int_equal(run_with("--seed=1 --faults=none"), EXIT_DONE);
 }
 
 static void the_guard_stays_if_a_fault_cannot_be_undone(void **state)
@@ -672,6 +690,7 @@ int main(void)
         TEST(a_seed_gives_these_commands),
         TEST(each_kind_of_fault_is_undone),
         TEST(a_signal_ends_the_run_without_the_last_tests),
+        TEST(a_run_that_is_stopped_before_its_first_fault_is_inconclusive),
         TEST(the_guard_stays_if_a_fault_cannot_be_undone),
         TEST(another_leader_or_term_counts_as_a_change),
         TEST(only_running_nodes_and_dead_programs_take_part),

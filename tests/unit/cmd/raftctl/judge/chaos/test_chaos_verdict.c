@@ -27,25 +27,26 @@ static struct chaos_check_result read_result(char letter, int code)
 
 static void the_worst_result_decides(void **state)
 {
-    static const int codes[CHAOS_CHECKS] = {10, 20, 1, 12, 11, 130, 11, 11, 12, 0};
+    static const int codes[CHAOS_CHECKS] = {10, 20, 1, 12, 11, 130, 11, 11, 12, 0, 0};
     static const struct {
         const char *results;
         int code;
         enum chaos_check reason;
     } rows[] = {
-        {"oooooooooo", 0, CHAOS_CHECKS},
-        {"-oo-oo-oo-", 0, CHAOS_CHECKS},
-        {"FFFF????F!", 10, CHAOS_CHECK_SAFETY},
-        {"?Fo-oo-oF-", 20, CHAOS_CHECK_PROCESSES},
-        {"ooF-oo-oo!", 1, CHAOS_CHECK_COMMANDS},
-        {"?ooFoo?o?o", 12, CHAOS_CHECK_RECOVERY},
-        {"?oo?????F!", 12, CHAOS_CHECK_SITUATIONS},
-        {"oooo??oooo", 11, CHAOS_CHECK_BALANCE},
-        {"ooooo??o?!", 130, CHAOS_CHECK_COMPLETION},
-        {"oooooo?ooo", 11, CHAOS_CHECK_READ_BACK},
-        {"ooooooo?o!", 11, CHAOS_CHECK_VALUES},
-        {"ooo-oo-o!-", 11, CHAOS_CHECK_SITUATIONS},
-        {"-ooooo-oo!", 11, CHAOS_CHECK_RESPONSES},
+        {"ooooooooooo", 0, CHAOS_CHECKS},
+        {"-oo-oo-ooo-", 0, CHAOS_CHECKS},
+        {"FFFF????Fo!", 10, CHAOS_CHECK_SAFETY},
+        {"?Fo-oo-oFo-", 20, CHAOS_CHECK_PROCESSES},
+        {"ooF-oo-ooo!", 1, CHAOS_CHECK_COMMANDS},
+        {"?ooFoo?o?oo", 12, CHAOS_CHECK_RECOVERY},
+        {"?oo?????Fo!", 12, CHAOS_CHECK_SITUATIONS},
+        {"oooo??ooooo", 11, CHAOS_CHECK_BALANCE},
+        {"ooooo??o?o!", 130, CHAOS_CHECK_COMPLETION},
+        {"oooooo?oooo", 11, CHAOS_CHECK_READ_BACK},
+        {"ooooooo?oo!", 11, CHAOS_CHECK_VALUES},
+        {"ooo-oo-o!o-", 11, CHAOS_CHECK_SITUATIONS},
+        {"ooo-oo-o-!-", 11, CHAOS_CHECK_FAULTS},
+        {"-ooooo-ooo!", 11, CHAOS_CHECK_RESPONSES},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

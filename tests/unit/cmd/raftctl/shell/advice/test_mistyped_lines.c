@@ -252,8 +252,8 @@ void up_prepare_data(struct up *up)
     _exit(EXIT_DONE);
 }
 
-void undo_guard_start(struct call *call, const struct undo_baseline *before,
-                      struct raft_process *guard)
+int undo_guard_start(struct call *call, const struct undo_baseline *before,
+                     struct raft_process *guard)
 {
     (void)call, (void)before, (void)guard;
     _exit(EXIT_DONE);

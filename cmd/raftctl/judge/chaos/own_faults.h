@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MIT
+ *
+ * Keeps the list of what a run of `chaos` has to undo, in chaos->own, and gives each version of it
+ * to the guard (inject/undo.h). A fault is listed before its command starts, and until the command
+ * that ends it has succeeded. The user's faults are never listed.
+ */
+#ifndef RAFTCTL_CHAOS_OWN_FAULTS_H
+#define RAFTCTL_CHAOS_OWN_FAULTS_H
+
+#include "chaos/run.h"
+
+/* Lists the nodes that the run has halted, or is about to halt. Call it before each command. */
+void chaos_own_add_halted(struct chaos *chaos);
+/* Removes all other nodes from the list. Call it after a command has succeeded. */
+void chaos_own_keep_halted(struct chaos *chaos);
+
+/* The faults of links, disks and clocks that are made between these two calls are the run's. */
+void chaos_own_begin_fault(struct chaos *chaos);
+void chaos_own_end_fault(struct chaos *chaos);
+
+/* Is the node with this position in before.nodes paused or down because of another's command? */
+bool chaos_is_halted_by_user(const struct chaos *chaos, uint32_t position);
+
+/* Undoes the list, and starts the nodes that have died under its faults. Returns an exit code. If
+ * nothing is left, it sets chaos->is_undone. */
+int chaos_own_undo(struct chaos *chaos);
+
+#endif
