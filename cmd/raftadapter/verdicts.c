@@ -20,12 +20,12 @@
 #include "dialect/keys.h"
 #include "live/live.h"
 #include "notes/checked.h"
+#include "notes/edits.h"
 #include "notes/program.h"
 #include "notes/verdict.h"
 #include "rules/rules.h"
 #include "shm/cause.h"
 #include "shm/event_text.h"
-#include "view/checks.h"
 
 enum { LINE_BYTES = 300 }; /* the size of a message that a note quotes */
 
@@ -102,7 +102,7 @@ static void write_verdict(const struct raft_program_verdict *verdict,
     enum raft_live_check check = raft_adapter_rule(verdict->rule)->check;
     is_published[verdict->rule] = true;
     published_terms[verdict->rule] = verdict->term;
-    raft_view_checks_note_edit(adapter.shm, check, note);
+    raft_note_edits_mark(adapter.shm, check, note);
 
     struct raft_note_verdict earlier =
         raft_note_verdict_read(adapter.shm, RAFT_NOTE_BY_ADAPTER, check);

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "ledger/ledger.h"
+#include "notes/edits.h"
 #include "shm/event_text.h"
 #include "shm/run.h"
 #include "supervisor/children.h"
@@ -208,7 +209,7 @@ static void check_event(struct raft_supervisor *supervisor, const struct raft_sh
         bool is_role = event->type == RAFT_SHM_EVENT_ROLE;
         struct raft_note_verdict verdict = {.text = nullptr};
         if (is_role) {
-            raft_view_checks_note_edit(supervisor->shm, check, &verdict);
+            raft_note_edits_mark(supervisor->shm, check, &verdict);
         }
         if (verdict.is_after_edit && !verdict.is_after_file_edit) {
             continue;

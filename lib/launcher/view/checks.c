@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "notes/checked.h"
+#include "notes/edits.h"
 #include "notes/probed.h"
 #include "notes/run.h"
 #include "shm/cause.h"
@@ -18,12 +19,6 @@
 #include "shm/node_notes.h"
 #include "shm/run.h"
 #include "view/traffic.h"
-
-/* With other files, a node may have forgotten its term, its vote and its entries. The other checks
- * compare only the states of one process. */
-static constexpr uint32_t CHECKS_OF_FILES =
-    1U << RAFT_LIVE_ELECTION | 1U << RAFT_LIVE_VOTES | 1U << RAFT_LIVE_LOG_MATCHING |
-    1U << RAFT_LIVE_COMPLETENESS | 1U << RAFT_LIVE_STATE_MACHINE | 1U << RAFT_LIVE_PROMISES;
 
 static void check_node(struct raft_live *live, const struct raft_shm *shm, uint32_t slot);
 
@@ -53,22 +48,6 @@ static void add_messages(struct raft_json *messages, const struct raft_shm *shm,
             raft_json_count(messages) < SHOWN_MAX) {
             raft_json_add_string(messages, nullptr, evidence.line);
         }
-    }
-}
-
-/* Only our own Raft can be edited while it runs, with `poke`, which may break every rule. */
-static bool edits_only_files(const struct raft_shm *shm)
-{
-    return raft_kinds[raft_shm_kind(shm)].is_foreign;
-}
-
-void raft_view_checks_note_edit(const struct raft_shm *shm, enum raft_live_check check,
-                                struct raft_note_verdict *verdict)
-{
-    verdict->is_after_edit = raft_shm_is_edited(shm);
-    if (verdict->is_after_edit && edits_only_files(shm)) {
-        verdict->is_after_edit = (CHECKS_OF_FILES >> check & 1) != 0;
-        verdict->is_after_file_edit = verdict->is_after_edit;
     }
 }
 
@@ -135,7 +114,7 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
 
         verdict = raft_note_verdict_make(text, details.words, details.causes);
         if (!details.is_of_clients) {
-            raft_view_checks_note_edit(shm, check, &verdict);
+            raft_note_edits_mark(shm, check, &verdict);
         }
         verdict.time_ms = (int64_t)(raft_shm_now(shm) / 1000);
         verdict.zero_us = details.zero_us;
@@ -476,8 +455,8 @@ void raft_view_checks_read(struct raft_view_checks *checks, const struct raft_sh
 
     if (raft_shm_is_edited(shm)) { /* Last, because `edited` is set before a node is changed. */
         uint32_t standing = contradicted | find_failed_before_edit(shm);
-        if (edits_only_files(shm)) {
-            raft_live_suspend(checks->live, CHECKS_OF_FILES & ~standing);
+        if (raft_note_edits_only_files(shm)) {
+            raft_live_suspend(checks->live, RAFT_NOTE_CHECKS_OF_FILES & ~standing);
         } else {
             raft_live_edited(checks->live, standing);
         }

@@ -65,10 +65,6 @@ void raft_view_checks_accuse(struct raft_view_checks *checks, const struct raft_
                              enum raft_live_check check, const char *text,
                              const struct raft_view_rule *rule);
 
-/* Notes in a new verdict of this check whether an edit may be its cause. */
-void raft_view_checks_note_edit(const struct raft_shm *shm, enum raft_live_check check,
-                                struct raft_note_verdict *verdict);
-
 /* Returns the fields that a check does not know. It remembers the vote of a program's former
  * process, which the record has but marks as unknown. */
 static inline uint32_t raft_view_checks_unknown(const struct raft_shm_node *node)
