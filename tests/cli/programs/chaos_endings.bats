@@ -107,6 +107,19 @@ results() { grep -E '^(not )?ok' <<< "$output" | paste -sd,; }
   assert_output --regexp ' 0 kept, 0 lost, [1-9][0-9]* unread'
 }
 
+@test "a restore waits for the writes to be read back, and chaos then continues" {
+  cluster_up 3 --timing fast
+  raftctl backup early.backup
+  start_chaos --faults none --clients 2
+  raftctl wait commit+50
+  raftctl restore early.backup --yes
+  grep -E '[1-9][0-9]* kept, 0 lost, 0 unread' out
+  raftctl wait commit+50
+  kill $pid
+  expect_exit 0
+  assert_equal "$(grep -c ^PASSED out)" 2
+}
+
 @test "a second signal ends chaos without a verdict" {
   cluster_up 3 --timing fast
   start_chaos --faults none --clients 2

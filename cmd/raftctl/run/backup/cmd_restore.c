@@ -19,6 +19,7 @@
 #include "spec/data_copy.h"
 #include "state/node_warnings.h"
 #include "up/up.h"
+#include "waiting/read_request.h"
 #include "waiting/waiting.h"
 
 static int run_restore(struct call *call);
@@ -316,6 +317,7 @@ static void begin_for_logs(const struct call *call, struct raft_spec *spec,
     }
     raft_file_close(&source->fd);
 
+    read_request_await(call, READ_REQUEST_RESTORE);
     say(call, "the previous data will be kept in %s", swap->kept);
 }
 
@@ -329,6 +331,8 @@ static void begin_for_servers(struct call *call, struct raft_spec *spec,
     if (!options_given(&call->options, "yes")) {
         confirm(call, source);
     }
+
+    read_request_await(call, READ_REQUEST_RESTORE);
 
     must(call_spec(call, spec)); /* The members may have changed while this command waited. */
     server_restore_begin(call, spec, swap);
