@@ -17,7 +17,7 @@ write_store() {
 @test "no command hides a crash, a violation or a lost write from a test" {
   mkdir path
   ln -s "$(realpath "$RAFTCTL_BIN")" path/raftctl
-  as_user PATH="$PWD/path:$PATH" BATS="$BATS_ROOT/bin/bats" PLANTS='crash violation nothing' \
+  as_user PATH="$PWD/path:$PATH" BATS="$BATS_ROOT/bin/bats" \
     "$CHECKOUT/tests/programs/verdicts/matrix.py" 6 1
 }
 
