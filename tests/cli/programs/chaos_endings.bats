@@ -5,6 +5,8 @@
 load ../cli.bash
 load ../helpers.bash
 
+export -f poll_pause # for the tests and scripts that these tests write
+
 # write_store: store.yaml has servers that keep each key in a file of ./keys, and may return stale values.
 write_store() {
   mkdir keys
@@ -21,7 +23,7 @@ END
 #!/bin/bash
 cd $PWD/keys
 list() { ls | awk 'NR == 1 { first = \$1 } \$1 > first + 20000'; }
-until ((\$(list | wc -l) > 1)); do sleep 0.1; done
+until ((\$(list | wc -l) > 1)); do poll_pause; done
 rm \$(list | head -n 1)
 END
   chmod +x lose
@@ -159,7 +161,7 @@ setup() {
   raftctl up 2 -d -f $PWD/recipe.yaml -t 60
   raftctl kill all
   folder=\$(raftctl port n2 --format '{folder}')
-  until [[ -s \$folder.ended ]]; do sleep 0.1; done
+  until [[ -s \$folder.ended ]]; do poll_pause; done
   touch "\$folder/new"
 }
 teardown() { cluster_down; }
@@ -180,10 +182,10 @@ teardown() { cluster_down; }
 ATtest "recovers" {
   cluster_up 2 -f $PWD/store.yaml
   raftctl chaos --faults none > $PWD/out 2>&1 3>&- &
-  until ((\$(ls $PWD/keys | wc -l) > 40)); do sleep 0.1; done
+  until ((\$(ls $PWD/keys | wc -l) > 40)); do poll_pause; done
   raftctl kill all
   folder=\$(raftctl port n1 --format '{folder}')
-  until [[ -s \$folder.ended ]]; do sleep 0.1; done
+  until [[ -s \$folder.ended ]]; do poll_pause; done
   touch "\$folder/peers.json"
   raftctl start n1
   raftctl freeze
