@@ -577,7 +577,13 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
         return up_explain_nodes(call);
     }
 
-    status_print(call, nullptr, false, false);
+    /* Closing the dashboard would uncover a table that is outdated by then. */
+    bool is_foreground = isatty(STDOUT_FILENO) == 1 && tcgetpgrp(STDIN_FILENO) == getpgrp();
+    bool opens_dashboard = is_foreground && !options_given(&call->options, "detach");
+    if (!opens_dashboard) {
+        status_print(call, nullptr, false, false);
+    }
+
     if (!was_running) {
         up_tuning_print(call);
     }
@@ -585,8 +591,7 @@ static int print_result(struct call *call, uint64_t seq, bool was_running)
     node_warnings_print(call, nullptr);
     int code = up_explain_nodes(call);
 
-    if (options_given(&call->options, "detach") || isatty(STDOUT_FILENO) != 1 ||
-        tcgetpgrp(STDIN_FILENO) != getpgrp()) { /* no terminal, or `up &` */
+    if (!opens_dashboard) {
         return code;
     }
 
