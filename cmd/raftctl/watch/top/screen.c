@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <termios.h>
 #include <unistd.h>
 #include <wchar.h>
@@ -346,6 +347,27 @@ static bool are_equal(const struct top_cell *one, const struct top_cell *other, 
     return true;
 }
 
+static bool has_blocks(const struct top_cell *row, int count)
+{
+    for (int x = 0; x < count; x++) {
+        if (row[x].rune >= U'▁' && row[x].rune <= U'█') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* In some fonts, a block is larger than its cell, and xterm erases only the cell. A bar that moves
+ * would leave its edges behind, so the rows in which it was are sent whole, with their neighbours.
+ */
+static void erase_edges_of_blocks(const struct top_screen *screen, int y)
+{
+    if (has_blocks(screen->drawn + (size_t)y * (size_t)screen->drawn_width, screen->drawn_width)) {
+        int first = MAX(y - 1, 0);
+        wredrawln(stdscr, first, MIN(y + 2, screen->drawn_height) - first);
+    }
+}
+
 /* Passing a cell to ncurses costs more than drawing it into the frame, so unchanged rows are left
  * out. Of the others, ncurses sends only the cells that differ from what the terminal shows. */
 static void put_rows(struct top_screen *screen, const struct top_frame *frame)
@@ -361,6 +383,10 @@ static void put_rows(struct top_screen *screen, const struct top_frame *frame)
         const struct top_cell *row = top_frame_at(frame, 0, y);
         if (!is_new && are_equal(row, screen->drawn + (row - frame->cells), frame->width)) {
             continue;
+        }
+
+        if (!is_new) {
+            erase_edges_of_blocks(screen, y);
         }
 
         move(y, 0);

@@ -4,6 +4,7 @@
  * characters. Each part runs in a child process with a pseudo-terminal.
  */
 #include <fcntl.h>
+#include <locale.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -226,6 +227,38 @@ static void a_value_keeps_its_lines_but_no_other_control_character(void **state)
     assert_string_equal(output, "a\\x1bb\r\n\r\nc\r\n\\x07");
 }
 
+static void move_bar(void)
+{
+    if (setlocale(LC_CTYPE, "C.UTF-8") == nullptr) {
+        _exit(1);
+    }
+
+    struct top_screen *screen = open_screen();
+    struct top_frame frame = {.utf8 = true};
+    for (int x = 20; x > 18; x--) {
+        top_frame_reset(&frame, 30, 5);
+        static const char *const rows[] = {"above", "beside", "below", "far"};
+        for (int y = 0; y < 4; y++) {
+            struct top_pen pen = top_pen_at(&frame, 0, y);
+            top_pen_text(&pen, TOP_PLAIN, rows[y]);
+        }
+
+        struct top_pen pen = top_pen_at(&frame, x, 1);
+        top_pen_rune(&pen, TOP_PLAIN, U'█');
+        top_screen_draw(screen, &frame);
+    }
+    top_screen_close(&screen);
+}
+
+/* xterm keeps the parts of a glyph that lie outside its cell, until their own cells are written. */
+static void the_rows_around_a_bar_that_has_moved_are_written_again(void **state)
+{
+    (void)state;
+    assert_int_equal(run_on_terminal(move_bar, "xterm", ""), 0);
+    expect_in_order((const char *[]){"far", "above", "beside", "below", nullptr});
+    assert_null(strstr(strstr(output, "far") + 1, "far"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -233,6 +266,7 @@ int main(void)
         cmocka_unit_test(a_frame_has_its_styles_and_is_written_again_only_after_a_resize),
         cmocka_unit_test(xterm_and_its_unknown_successors_get_256_colours),
         cmocka_unit_test(basic_colours_are_never_yellow_blue_cyan_or_bright),
+        cmocka_unit_test(the_rows_around_a_bar_that_has_moved_are_written_again),
         cmocka_unit_test(only_y_confirms),
         cmocka_unit_test(a_value_keeps_its_lines_but_no_other_control_character),
     };
