@@ -45,25 +45,48 @@ static bool find_next_term(const struct top_model *model, const struct top_term_
     return next != 0;
 }
 
-/* A term has the colour that its number suggests, unless a neighbour has it: one of the three next
- * lower terms of all logs, or a term right before it in one of them. So the four terms of Figure 8
- * differ. Red and yellow mean trouble. */
+/* Red and yellow mean trouble. */
+static const uint8_t palette[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA, TOP_GREEN, TOP_PLAIN};
+
+enum { COLOURS = sizeof palette };
+
+/* Returns the mask of the colours of so many terms that were coloured last. */
+static uint32_t mask_recent(const struct top_term_colours *colours, uint32_t count)
+{
+    uint32_t mask = 0;
+    for (uint32_t back = 1; back <= count && back <= colours->count; back++) {
+        mask |= 1U << colours->list[colours->count - back].colour;
+    }
+    return mask;
+}
+
+/* Finds a colour outside the mask, from the one that the term's number suggests. A term thus tends
+ * to keep its colour when an older one leaves the logs. */
+static bool find_free(raft_term term, uint32_t taken, uint8_t *colour)
+{
+    for (size_t i = 0; i < COLOURS; i++) {
+        *colour = palette[(term % COLOURS + i) % COLOURS];
+        if ((taken >> *colour & 1) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A term differs from those right before it in any log, and from as many of the next lower terms as
+ * the palette allows. */
 void top_term_colours_choose(const struct top_model *model, struct top_term_colours *colours)
 {
-    enum { USUAL = 3 };
-    static const uint8_t palette[] = {TOP_BLUE, TOP_CYAN, TOP_MAGENTA, TOP_GREEN, TOP_PLAIN};
     raft_term term = 0;
     uint32_t taken = 0;
     colours->count = 0;
 
     while (find_next_term(model, colours, &term, &taken)) {
-        for (uint32_t back = 1; back <= USUAL && back <= colours->count; back++) {
-            taken |= 1U << colours->list[colours->count - back].colour;
-        }
-
-        uint8_t colour = palette[term % USUAL];
-        for (size_t i = 0; i < sizeof palette && (taken >> colour & 1) != 0; i++) {
-            colour = palette[i];
+        uint8_t colour = TOP_PLAIN;
+        for (uint32_t recent = COLOURS - 1; recent > 0; recent--) {
+            if (find_free(term, taken | mask_recent(colours, recent), &colour)) {
+                break;
+            }
         }
         colours->list[colours->count++] = (struct top_term_colour){term, colour};
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * The colours of the terms in the dashboard's logs. A term has the same colour in all logs, and
- * neighbouring terms differ even if terms between them have no entries.
+ * The colours of the terms in the dashboard's logs. A term has the same colour in all logs. Up to
+ * five terms all differ; of more, neighbours differ even if terms between them have no entries.
  */
 #ifndef RAFTCTL_TOP_TERM_COLOURS_H
 #define RAFTCTL_TOP_TERM_COLOURS_H

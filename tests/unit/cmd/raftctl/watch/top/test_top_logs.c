@@ -114,6 +114,24 @@ static void neighbouring_terms_never_share_a_colour(void **state)
     }
 }
 
+/* In Figure 8, terms 1 and 4 had the same colour, and so had terms 2 and 5. */
+static void five_terms_have_five_colours(void **state)
+{
+    (void)state;
+    tf_begin(3);
+    set_log(1, (struct raft_run[]){{1, 1}, {2, 2}, {3, 4}, {0}}, 3);
+    set_log(2, (struct raft_run[]){{1, 1}, {2, 3}, {3, 6}, {0}}, 3);
+    set_log(3, (struct raft_run[]){{1, 1}, {0}}, 1);
+    tf_update();
+
+    const uint8_t styles[] = {find_term_style(1, "t1"), find_term_style(1, "t2"),
+                              find_term_style(2, "t3"), find_term_style(1, "t4"),
+                              find_term_style(2, "t6")};
+    for (size_t i = 1; i < sizeof styles; i++) {
+        assert_null(memchr(styles, styles[i], i));
+    }
+}
+
 /* Until a node has answered, only the term of its last entry is known. */
 static void entries_of_unknown_terms_keep_their_room(void **state)
 {
@@ -249,6 +267,7 @@ int main(void)
         cmocka_unit_test(a_conflict_is_marked_and_counted_while_time_runs),
         cmocka_unit_test(an_entry_has_one_colour_on_all_nodes),
         cmocka_unit_test(neighbouring_terms_never_share_a_colour),
+        cmocka_unit_test(five_terms_have_five_colours),
         cmocka_unit_test(entries_of_unknown_terms_keep_their_room),
         cmocka_unit_test(nothing_is_claimed_without_both_logs),
         cmocka_unit_test(a_frozen_cluster_shows_single_entries_if_its_differences_fit),
