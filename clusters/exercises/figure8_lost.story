@@ -4,14 +4,14 @@ state n2 log=1
 state n3 log=1
 state n4 log=1
 state n5 log=1
-# (a) n1 leads term 2. Its entry of term 2 reaches only n2.
+# (a) n1 leads term 2. Its entry of term 2, at index 2, reaches only n2.
 hold n1>n3,n4,n5 append
 start all
 run until n1 leader
 run until n2 log=1,2
 expect n1 log=1,2 commit=0
 expect n3,n4,n5 log=1
-# (b) n1 crashes. n5 leads term 3 with the votes of n3 and n4. Its entry of term 3 reaches no other node.
+# (b) n1 crashes. n5 leads term 3 with the votes of n3 and n4. Its entry of term 3, also at index 2, reaches no other node.
 kill n1
 hold n5>* append
 campaign n5
@@ -19,6 +19,7 @@ run until n5 leader durable=2
 expect n5 term=3 log=1,3
 expect n3,n4 term=3 vote=n5
 # (c) n5 crashes. n1 leads term 4 and sends the entry of term 2 to n3, so a majority of disks has it.
+# It is still not committed, because n1's entry of term 4 is on no other node.
 kill n5
 restart n1
 timeout n1=100ms n2=190ms n3=190ms n4=190ms
@@ -35,18 +36,19 @@ run for 3ms
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
-# (d) n1 crashes. n5 wins with the votes of n2, n3 and n4, since its log ends with a higher term,
-# and overwrites the entry of term 2 with that of term 3.
+# (d) n1 crashes. n5 restarts and wins with the votes of n2, n3 and n4, because its log ends with term 3, and theirs end
+# with term 2 or 1.
 kill n1
 lose n1>* all
 timeout n5=100ms
 restart n5
 campaign n5
 run until n5 leader within=1s
+# n5 overwrites the entry of term 2 with that of term 3, also on n1 after its restart.
 release n5>*
 run until n2,n3,n4 log=1,3,5
 restart n1
 release n1>*
 run until converged
 expect all leader=n5 log=1,3,5 term=5
-# > An entry was on a majority and still got lost. So a leader never commits an entry of an older term by counting copies. The next lesson shows the other ending.
+# > An entry was on a majority and still got lost. So a leader never commits an entry of an older term by counting copies. In the other ending, the entry is safe.

@@ -4,14 +4,14 @@ state n2 log=1
 state n3 log=1
 state n4 log=1
 state n5 log=1
-# (a) n1 leads term 2. Its entry of term 2 reaches only n2.
+# (a) n1 leads term 2. Its entry of term 2, at index 2, reaches only n2.
 hold n1>n3,n4,n5 append
 start all
 run until n1 leader
 run until n2 log=1,2
 expect n1 log=1,2 commit=0
 expect n3,n4,n5 log=1
-# (b) n1 crashes. n5 leads term 3 with the votes of n3 and n4. Its entry of term 3 reaches no other node.
+# (b) n1 crashes. n5 leads term 3 with the votes of n3 and n4. Its entry of term 3, also at index 2, reaches no other node.
 kill n1
 hold n5>* append
 campaign n5
@@ -19,6 +19,7 @@ run until n5 leader durable=2
 expect n5 term=3 log=1,3
 expect n3,n4 term=3 vote=n5
 # (c) n5 crashes. n1 leads term 4 and sends the entry of term 2 to n3, so a majority of disks has it.
+# It is still not committed, because n1's entry of term 4 is on no other node.
 kill n5
 restart n1
 timeout n1=100ms n2=190ms n3=190ms n4=190ms
@@ -35,7 +36,8 @@ run for 3ms
 expect n1 commit=0
 expect n2,n3 log=1,2
 expect n4 log=1
-# (e) The entry of term 4 reaches n3 and then n2: indexes 1 to 3 are committed at once.
+# (e) This time, the entry of term 4 reaches n3 and n2. An entry of the leader's own term is on a majority, so n1 commits
+# it and all entries before it.
 deliver n1>n3 all
 run for 3ms
 expect n3 log=1,2,4
@@ -44,7 +46,8 @@ deliver n1>n2
 run for 3ms
 expect n2 log=1,2,4
 expect n1 commit=3
-# n1 crashes. n5 cannot win an election any more: n2 and n3 refuse their votes.
+# n1 crashes. n5 cannot win an election any more: n2 and n3 refuse their votes, because their logs end with
+# term 4, and that of n5 ends with term 3.
 kill n1
 lose n1>* all
 restart n5

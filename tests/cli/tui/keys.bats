@@ -41,7 +41,7 @@ count_commands() {
   screen_paste $'kill n1\nkill n2\n' plain
   screen_until 'pasted text was ignored'
   screen_keys '?'
-  screen_until 'Keys and their commands'
+  screen_until 'The basic keys'
   screen_paste qX
   screen_until 'pasted text was ignored'
   "$raftctl" assert "up all"
@@ -76,7 +76,7 @@ count_commands() {
   for bytes in '[1;2R' '[24;80R' ']11;rgb:1e1e/1e1e/1e1e'$'\033\\' 'x' '[M xX' 'P1$rX'$'\033\\'; do
     screen_send $'\033'"$bytes"
     screen_keys '?' # later keys still work
-    screen_until 'Keys and their commands'
+    screen_until 'The basic keys'
     screen_keys q
     screen_until 'q detach'
   done

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: MIT
-# The scenes of the dashboard's help work with the keys that it names, and move no pane.
+# The scenes of the key G, and what the dashboard shows before and after other commands.
 # bats file_tags=cmd
 
 load screen
@@ -11,6 +11,7 @@ setup() {
   unset NO_COLOR COLUMNS LINES RAFTCTL_TIMING
   mkdir -p "$RAFTCTL_HOME"
   raftctl=${RAFTCTL_BIN:-$(dirname "$BATS_TEST_FILENAME")/../../../bin/raftctl}
+  stories=$(dirname "$BATS_TEST_FILENAME")/../../../clusters/exercises
   printf -v quoted %q "$raftctl" # as a word of the terminal's shell
 }
 
@@ -37,128 +38,111 @@ press() {
   screen_until_not '^:.*  running'
 }
 
-# Prints "ROW COLUMN TITLE" for each pane. The messages cover another pane while time is frozen.
-list_places() {
-  screen_show | awk '{
-    for (x = 1; x <= length($0); x++)
-      if (match(substr($0, x), /^\+ (Nodes|[LOVTPFI] )/)) print NR, x, substr($0, x + 2, 1)
-  }'
+# Prints the comments of a story, one in each line, without the signs for the page of the course.
+list_sentences() {
+  awk '/^#/ { sub(/^#( >)? /, ""); sub(/ \[.*/, ""); text = text (text ? " " : "") $0; next }
+    text { print text; text = "" } END { if (text) print text }' "$stories/$1.story"
 }
 
-expect_fixed_places() {
-  local places
-  places=$(list_places)
-  screen_show
-  [ -z "$(grep -vxF "$first_places" <<<"$places")" ]
-  [ "$(grep -c ' [NOL]$' <<<"$places")" -eq 3 ]
+# draw SCENE PART: prints the last picture of a part.
+draw() {
+  "$raftctl" sim --scene "$1" --part "$2" --ascii
 }
 
-# Repairs the cluster and selects a node. Slow time keeps a stalled machine from causing an election.
-begin_scene() {
-  "$raftctl" thaw
-  "$raftctl" heal --all
-  "$raftctl" start all
-  "$raftctl" rate 1
-  "$raftctl" wait leader converged --timeout 60
-  "$raftctl" rate 0.02
-  "$raftctl" wait leader converged --timeout 60
-
-  leader=$("$raftctl" status leader -o id)
-  node=$("$raftctl" status "$1" -o id | head -n 1)
-  screen_keys "${node#n}"
-  screen_until "5/5 up +leader $leader .*healthy"
-  screen_until_not FROZEN
-  screen_until "> $node "
-  screen_until 'T Events'
-  [ "$(list_places)" = "$first_places" ]
+@test "each part of each scene shows its whole sentence, the ring and the logs" {
+  scenes=$("$raftctl" sim --scene | cut -d ' ' -f 1)
+  [ "$(wc -l <<<"$scenes")" -eq 9 ]
+  for scene in $scenes; do
+    mapfile -t sentences < <(list_sentences "$scene")
+    for ((i = 0; i < ${#sentences[@]}; i++)); do
+      picture=$(draw "$scene" $((i + 1)))
+      echo "$picture"
+      [ "$(sed -n 2,4p <<<"$picture" | tr -s ' \n' ' ')" = " ${sentences[i]} " ]
+      [[ $picture == *"part $((i + 1)) of ${#sentences[@]}"*'+ Nodes'*'+ Logs'* ]]
+    done
+  done
 }
 
-# Lets the other nodes replace the leader.
-elect_another() {
-  "$raftctl" rate 1
-  "$raftctl" wait leader "leader!=$leader" --timeout 60
-  "$raftctl" rate 0.02
-  "$raftctl" wait leader --timeout 60
+@test "the pictures of Figure 8 show the entry on a majority, and then lost or committed" {
+  for size in 80x24 120x40; do
+    export COLUMNS=${size%x*} LINES=${size#*x}
+    [ "$(draw figure8_lost 3 | grep -c 'n[123]    t1o t2o')" -eq 3 ]
+    [ "$(draw figure8_lost 5 | grep -c 'n[1-5]    t1# t3# t5#')" -eq 5 ]
+    draw figure8_safe 4 | grep 'n1    t1# t2# t4#'
+    draw figure8_safe 5 | grep -E 'n5 +down +no: (newer )?log +no: (newer )?log +yes +yes +has 2/5'
+  done
 }
 
-expect_votes() {
-  screen_keys e
-  screen_until "$1"
-  screen_keys Escape
-  screen_until_not 'Esc: present'
+@test "--scene refuses an unknown scene, a part that it lacks, and options without effect" {
+  for words in nosuch 'repair --part 99' 'repair --seed 1' 'repair --json'; do
+    # shellcheck disable=SC2086
+    run "$raftctl" sim --scene $words
+    [ "$status" -eq 2 ]
+  done
 }
 
-play_scenes() {
-  "$raftctl" up 5 -d >/dev/null 3>&-
-  screen_open "$1" "$2" "$quoted top -U"
+@test "G plays a scene forwards and backwards, and q returns to the untouched cluster" {
+  "$raftctl" up 1 -d >/dev/null 3>&-
+  before=$("$raftctl" events | grep -c ' command ' || true)
+  screen_open 80 24 "TZ=IST-5:30 $quoted top -U; echo exit=\$?"
+  screen_until 'G scenes'
+  first_event=$(screen_show | grep -m 1 -E '^\| [0-9:]{8} ')
+
+  screen_keys G
+  screen_until '7  Figure 8: lost'
+  screen_keys 7
+  screen_until '^\+ Nodes'
+  screen_until 'n2    t1o t2o'
+  screen_keys n
+  screen_until 'part 2 of'
+  screen_until 'n5    t1o t3o'
+  screen_keys K X N
+  screen_until 'part 1 of'
+  screen_until_not t3o
+
+  screen_keys q
+  screen_until 'raftctl:demo +1/1 up'
+  screen_show | grep -F "$first_event" # in the same time zone
+  [ "$("$raftctl" events | grep -c ' command ' || true)" -eq "$before" ]
+  screen_keys q
+  screen_until 'exit=0'
+}
+
+@test "a signal during a scene ends the dashboard too" {
+  "$raftctl" up 1 -d >/dev/null 3>&-
+  screen_open 80 24 "$quoted top; echo exit=\$?"
+  screen_until 'G scenes'
+  screen_keys G 1
+  screen_until 'part 1 of'
+  kill "$(pgrep -P "$(screen_tmux display-message -p -t screen '#{pane_pid}')")"
+  screen_until 'exit=143'
+}
+
+# The table named the first leader, however long the dashboard had been open.
+@test "closing the dashboard of up uncovers no table" {
+  screen_open 80 24 "$quoted up 1; echo exit=\$?"
   screen_until 'q detach'
-  first_places=$(list_places)
+  screen_keys q
+  screen_until 'exit=0'
+  screen_until 'detached: cluster demo'
+  screen_until_not 'leader n1'
+}
 
-  begin_scene leader
+# The result was listed before the events that had arrived since the last frame.
+@test "the result of a write is listed after the election that it has waited for" {
+  "$raftctl" up 3 -d >/dev/null 3>&-
+  screen_open 120 40 "$quoted top -U"
+  screen_until 'q detach'
   press f freeze
   press K 'kill leader'
-  type_line 'campaign followers; step --all'
-  screen_until '^ Split vote in term'
-  expect_fixed_places
-  expect_votes '^.*\| n[1-5] .* down .*has [12]/5'
-
-  begin_scene followers
-  press i 'partition isolate'
-  screen_until "> $node .* isolated"
-  press w 'put .*  ok'
-  press f freeze
-  press i heal
-  press v campaign
-  type_line 'step --all'
-  screen_until "> $node +pre-vote"
-  screen_until '--paper'
-  expect_fixed_places
-  expect_votes "\\| $node .* no: (newer )?log"
-
-  begin_scene leader
-  press p pause
-  elect_another
-  press f freeze
-  screen_until "> $leader +paused"
-  press p resume
-  screen_until "$leader still believes that it leads"
-  expect_fixed_places
-
-  begin_scene leader
-  press f freeze
-  press i 'partition isolate'
   screen_keys w
-  screen_until '[1-9][0-9]* other inputs? wait'
-  press f thaw
-  screen_until "Entry [0-9]+ of term [0-9]+ is|$leader .*o +\\|"
-  elect_another
-  screen_until "of $leader conflicts? with"
-  expect_fixed_places
-
-  begin_scene followers
-  press i 'partition isolate'
-  screen_keys W
-  screen_until "$node is [0-9]+ entries behind"
-  expect_fixed_places
-  screen_keys W
-
-  begin_scene followers
-  press X kill
-  press w 'put .*  ok'
-  type_line 'snapshot leader --keep 0'
-  press s start
-  "$raftctl" rate 1
-  screen_until "$node +snapshot installed|= in snapshot"
-  "$raftctl" wait --after 0 "event $node .*snapshot installed" --timeout 60
-  expect_fixed_places
-}
-
-@test "the six scenes move no pane at 80x24" {
-  play_scenes 80 24
-}
-
-@test "the six scenes move no pane at 120x36" {
-  play_scenes 120 36
+  screen_until 'waiting for a response'
+  screen_keys f
+  screen_until 'you +put .*: ok'
+  screen_keys T
+  screen_until 'Events is enlarged'
+  screen_show
+  screen_show | sed -n '/ thawed/,/you  *put .*: ok/p' | grep -e '-> leader in term'
 }
 
 @test ":use switches the dashboard and its keys to another cluster, even a stopped one" {

@@ -213,7 +213,7 @@ describe_terminal() {
   screen_keys Escape
   screen_until 'no node n9'
   screen_keys '?'
-  screen_until 'Keys and their commands'
+  screen_until 'The basic keys'
   screen_keys Escape
   screen_until 'q detach'
   screen_keys 2 Enter

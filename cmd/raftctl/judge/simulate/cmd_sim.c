@@ -114,12 +114,19 @@ static const struct option_row sim_options[] = {
                 "continue from the state of a frozen cluster, and print what happens"),
     FLAG_OPTION(0, "trace", "print what happens, line by line"),
     FLAG_OPTION(0, "top", "open the run in the dashboard, where you can also step backwards"),
+    {.kind = OPTION_TEXT,
+     .name = "scene",
+     .metavar = "NAME",
+     .help =
+         "play a scene from the Raft paper, as G does in the dashboard; without NAME, list them",
+     .bare = ""},
+    FLAG_OPTION(0, "ascii", "with --top or --scene: use only ASCII characters"),
     TEXT_OPTION(0, "svg", "FILE", "files", "draw the run's messages as a sequence diagram"),
     TEXT_OPTION(0, "report", "FILE", "files", "write an HTML report of the run"),
     COUNT_OPTION('n', "count", "N", 1, 1000000,
                  "with --svg: draw N messages (default: 60, or all for a story)"),
     COUNT_OPTION(0, "part", "N", 1, 1000000,
-                 "with --svg: draw only part N of a story; each comment starts a part"),
+                 "with --svg or --scene: show part N of a story; each comment starts a part"),
     {.kind = OPTION_COUNT,
      .name = "at",
      .metavar = "N",
@@ -286,8 +293,29 @@ static struct sim_request read_request(struct call *call)
     return request;
 }
 
+/* A scene has its own cluster and its own screen, so nothing else can take effect. */
+static void check_scene(const struct call *call)
+{
+    if (call->argc > 0 || call->json) {
+        fatal(call, EXIT_USAGE, "--scene takes no arguments, and has no JSON output");
+    }
+
+    for (const struct option_row *row = sim_options; row->kind != OPTION_END; row++) {
+        bool applies = strcmp(row->name, "scene") == 0 || strcmp(row->name, "part") == 0 ||
+                       strcmp(row->name, "ascii") == 0 || strcmp(row->name, "top") == 0;
+        if (!applies && options_typed(&call->options, row->name)) {
+            fatal(call, EXIT_USAGE, "--scene cannot be combined with --%s", row->name);
+        }
+    }
+}
+
 static void check_sim(struct call *call)
 {
+    if (options_given(&call->options, "scene")) {
+        check_scene(call);
+        return;
+    }
+
     refuse_node_count(call);
 
     /* The meaning of the options depends on the cluster file, which a real call reads in run. */
@@ -322,6 +350,10 @@ static void check_sim(struct call *call)
 
 static int run_sim(struct call *call)
 {
+    if (options_given(&call->options, "scene")) {
+        return sim_open_scene(call);
+    }
+
     struct sim_request request = read_request(call);
 
     /* Outside a search, the arguments are stories. One is played; otherwise they share a page. */

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "children/node_program.h"
 #include "simulate/sim_stories.h"
 #include "spec/program.h"
 #include "top/screen.h"
@@ -72,6 +73,10 @@ int sim_check_opened(const struct call *call)
         return complain(call, EXIT_USAGE,
                         "use only one of --top, --svg and --report; --at needs --top or --svg, and "
                         "--count and --part need --svg");
+    }
+
+    if (options_given(options, "ascii") && !is_top) {
+        return complain(call, EXIT_USAGE, "--ascii needs --top or --scene");
     }
 
     return EXIT_DONE;
@@ -148,5 +153,59 @@ int sim_open_story(const struct call *call, const char *story, const char *name,
     raft_player_close(&player);
     current_player = nullptr;
     (void)raft_assert_set_hook(former_hook);
+    return code;
+}
+
+static int list_scenes(void)
+{
+    size_t count = 0;
+    const struct top_scene *scenes = top_scenes(&count);
+    for (size_t i = 0; i < count; i++) {
+        printf("%-18s%s\n", scenes[i].name, scenes[i].question);
+    }
+    return EXIT_DONE;
+}
+
+static int read_scene(const struct call *call, const struct top_scene *scene, char **story)
+{
+    char name[PATH_MAX];
+    char path[PATH_MAX];
+    (void)snprintf(name, sizeof name, "../share/raftctl/exercises/%s.story", scene->name);
+    if (!find_installed(name, path, sizeof path)) {
+        return complain(call, EXIT_FALSE, "cannot find the scenes; is /proc mounted?");
+    }
+    return sim_read_story(call, path, story);
+}
+
+int sim_open_scene(const struct call *call)
+{
+    const char *name = options_text(&call->options, "scene", "");
+    if (name[0] == '\0') {
+        return list_scenes();
+    }
+
+    const struct top_scene *scene = top_scenes_find(name);
+    if (scene == nullptr) {
+        return complain(call, EXIT_USAGE, "unknown scene \"%s\"; raftctl sim --scene lists them",
+                        name);
+    }
+
+    char *story = nullptr;
+    int code = read_scene(call, scene, &story);
+    if (code != EXIT_DONE) {
+        return code;
+    }
+
+    /* The sentences of a story that has failed would not match its pictures. */
+    char message[500] = "";
+    struct raft_player *player = raft_player_open(story, message, sizeof message);
+    if (message[0] != '\0') {
+        code = complain(call, EXIT_FALSE, "%s.story:%s", name, message);
+    } else {
+        code = sim_top_play(call, player, scene);
+    }
+
+    raft_player_close(&player);
+    free(story);
     return code;
 }

@@ -9,6 +9,7 @@
 #include "guest/guest.h"
 #include "player/player.h"
 #include "sim/trial.h"
+#include "top/scenes.h"
 
 /* Is --top, --svg or --report given? */
 bool sim_is_opened(const struct call *call);
@@ -25,15 +26,21 @@ int sim_open_replay(const struct call *call, const char *path);
 int sim_open_story(const struct call *call, const char *story, const char *name,
                    const struct raft_guest *guest);
 
+/* Plays the scene that --scene names, or lists the scenes. Returns an exit code. */
+int sim_open_scene(const struct call *call);
+
 /* Returns whether --svg or --report is given. Unlike with --top, the run then keeps its verdict. */
 bool sim_is_saved(const struct call *call);
 /* Returns the exit code of a run that was saved, from those of its verdict and of the saving. */
 int sim_conclude_saved(const struct call *call, int verdict_code, int saving_code);
 
-/* -- three ways to show a player; each returns an exit code -------------------------------------*/
+/* -- four ways to show a player; each returns an exit code -------------------------------------*/
 
 /* sim_top.c: shows it in the dashboard until the user leaves. */
 int sim_top_run(const struct call *call, struct raft_player *player, const char *title);
+/* sim_top.c: plays it there as a scene, part by part. */
+int sim_top_play(const struct call *call, struct raft_player *player,
+                 const struct top_scene *scene);
 /* report_sim.c: runs it to the end of its story, and writes the page of `raftctl report`. */
 int report_sim(const struct call *call, struct raft_player *player, const struct raft_guest *guest,
                const char *title, const char *path);

@@ -3,6 +3,8 @@
  * `raftctl sim --top`: makes a player (player/player.h) the source of the dashboard (top/top.h).
  * The dashboard calls read_world() for its data and queue_line() to queue a command line. It calls
  * work() again and again, which runs the queued lines, or else lets simulated time pass.
+ *
+ * `raftctl sim --scene` takes no command lines. It only moves through the parts of its story.
  */
 
 #include <stdlib.h>
@@ -13,12 +15,14 @@
 #include "base/clock.h"
 #include "simulate/sim_line.h"
 #include "simulate/sim_open.h"
+#include "simulate/sim_parts.h"
 #include "top/source.h"
 #include "top/top.h"
 #include "view/fields.h"
 
 /* STEPS_AT_ONCE limits the steps between two frames, at any speed of time. */
 enum { LINES_MAX = 16, STEPS_AT_ONCE = 20000, FLIGHTS_MAX = TOP_HELD_MAX + 1 };
+enum { BEAT_MS = 600 }; /* how long a scene shows each group of messages */
 
 struct sim_top {
     struct sim_line line; /* runs commands; line.goes: time passes by itself */
@@ -33,17 +37,25 @@ struct sim_top {
     struct raft_shm_cursor cursor;
     uint64_t clock_ms; /* real time of the last advance; 0 = start again from the player's time */
     double time;       /* simulated time at that moment, in microseconds */
+
+    const struct top_scene *scene; /* nullptr = none */
+    struct sim_parts parts;        /* of the scene */
+    uint64_t beat_ms;              /* real time at which its next beat is due */
 };
 
+static int run_dashboard(const struct call *call, const struct top_source *source);
 static void read_world(void *context, const struct top_needs *needs, struct top_model *model);
 static void show_as_frozen(bool is_frozen, struct raft_view *view);
 static void read_events(struct sim_top *top, const struct raft_shm *shm, struct top_model *model);
 static void read_logs(struct raft_sim *sim, struct top_model *model);
-static void read_messages_in_flight(struct raft_sim *sim, struct top_details *details);
+static void read_messages_in_flight(const struct sim_top *top, struct top_details *details);
 static bool has_changed(void *context);
 static bool queue_line(void *context, const char *line, char *message, size_t message_bytes);
 static bool work(void *context, struct top_outcome *outcome);
 static void let_time_pass(struct sim_top *top);
+static void read_scene(void *context, const struct top_needs *needs, struct top_model *model);
+static bool turn_to_part(void *context, const char *line, char *message, size_t message_bytes);
+static bool play_part(void *context, struct top_outcome *outcome);
 
 int sim_top_run(const struct call *call, struct raft_player *player, const char *title)
 {
@@ -56,14 +68,67 @@ int sim_top_run(const struct call *call, struct raft_player *player, const char 
                                 .has_changed = has_changed,
                                 .run = queue_line,
                                 .work = work};
-    struct raft_top_options options = {.source = &source, .no_colour = !call->colour};
 
-    setenv("TZ", "UTC0", 1); /* The clock of the world begins at 00:00:00. */
+    int code = run_dashboard(call, &source);
+    free(top->output);
+    free(top);
+    return code;
+}
+
+int sim_top_play(const struct call *call, struct raft_player *player, const struct top_scene *scene)
+{
+    struct sim_top *top = raft_calloc(1, sizeof *top);
+    top->line = (struct sim_line){.player = player};
+    top->scene = scene;
+    top->beat_ms = raft_clock_ms() + BEAT_MS;
+    sim_parts_init(&top->parts, player);
+
+    uint64_t part = options_number(&call->options, "part", 1);
+    if (part > top->parts.count) {
+        int code = complain(call, EXIT_USAGE, "--part is out of range: the scene has %u parts",
+                            top->parts.count);
+        free(top);
+        return code;
+    }
+
+    if (options_given(&call->options, "part")) {
+        sim_parts_show(&top->parts, (uint32_t)part - 1);
+    }
+
+    struct top_source source = {.name = scene->name,
+                                .is_simulated = true,
+                                .is_scene = true,
+                                .context = top,
+                                .read = read_scene,
+                                .has_changed = has_changed,
+                                .run = turn_to_part,
+                                .work = play_part};
+    int code = run_dashboard(call, &source);
+    free(top);
+    return code;
+}
+
+/* The clock of the world begins at 00:00:00. The dashboard that has opened a scene needs its own
+ * time zone back. */
+static int run_dashboard(const struct call *call, const struct top_source *source)
+{
+    const struct raft_top_options options = {.source = source,
+                                             .no_colour = !call->colour,
+                                             .ascii = options_given(&call->options, "ascii")};
+    const char *zone = getenv("TZ");
+    char *former_zone = zone != nullptr ? raft_strdup(zone) : nullptr;
+    setenv("TZ", "UTC0", 1);
     tzset();
 
     int code = raft_top_run(&options);
-    free(top->output);
-    free(top);
+
+    if (former_zone != nullptr) {
+        setenv("TZ", former_zone, 1);
+    } else {
+        unsetenv("TZ");
+    }
+    tzset();
+    free(former_zone);
     return code;
 }
 
@@ -98,7 +163,7 @@ static void read_world(void *context, const struct top_needs *needs, struct top_
     if (sim != nullptr) {
         show_as_frozen(!top->line.goes, &model->view);
         read_logs(sim, model);
-        read_messages_in_flight(sim, &model->details);
+        read_messages_in_flight(top, &model->details);
     }
 
     top_model_update(model, raft_player_time(top->line.player) * 1000);
@@ -122,6 +187,11 @@ static void read_events(struct sim_top *top, const struct raft_shm *shm, struct 
     raft_time begin = raft_shm_now(shm) - raft_player_time(top->line.player);
 
     while (raft_shm_event_next(shm, &top->cursor, &event)) {
+        /* The sentences of a scene replace the commands that stage it. */
+        if (top->scene != nullptr && event.type == RAFT_SHM_EVENT_COMMAND) {
+            continue;
+        }
+
         event.real = event.time > begin ? (event.time - begin) * 1000 : 0;
         top_model_event(model, &event);
     }
@@ -131,6 +201,8 @@ static void read_events(struct sim_top *top, const struct raft_shm *shm, struct 
 
 static void read_logs(struct raft_sim *sim, struct top_model *model)
 {
+    model->details.others_count = 0; /* Another branch may have other entries. */
+
     for (uint32_t i = 0; i < model->view.nodes_count; i++) {
         const struct raft_view_node *node = &model->view.nodes[i];
         struct top_log *log = &model->details.logs[node->slot];
@@ -143,19 +215,29 @@ static void read_logs(struct raft_sim *sim, struct top_model *model)
         log->state = TOP_LOG_CURRENT;
         while (raft_sim_log_part(sim, node->id, log->runs.last + 1, &term, 1) == 1) {
             raft_runs_append(&log->runs, log->runs.last + 1, term);
+
+            const struct raft_entry *entry = raft_sim_entry(sim, node->id, log->runs.last);
+            if (entry != nullptr && entry->type == RAFT_ENTRY_CONFIG) {
+                top_details_add_type(&model->details, (struct raft_last){log->runs.last, term},
+                                     RAFT_ENTRY_CONFIG);
+            }
         }
     }
 }
 
-static void read_messages_in_flight(struct raft_sim *sim, struct top_details *details)
+static void read_messages_in_flight(const struct sim_top *top, struct top_details *details)
 {
     static struct raft_sim_flight flights[FLIGHTS_MAX];
-    uint32_t count = raft_sim_flights(sim, flights, FLIGHTS_MAX);
+    uint32_t count = raft_sim_flights(raft_player_world(top->line.player), flights, FLIGHTS_MAX);
     details->held_more = count > TOP_HELD_MAX ? 1 : 0;
-    details->held_count = count > TOP_HELD_MAX ? TOP_HELD_MAX : count;
+    details->held_count = 0;
 
-    for (uint32_t i = 0; i < details->held_count; i++) {
-        struct top_held *held = &details->held[i];
+    for (uint32_t i = 0; i < count && i < TOP_HELD_MAX; i++) {
+        if (top->scene != nullptr && !sim_parts_shows(&flights[i])) {
+            continue;
+        }
+
+        struct top_held *held = &details->held[details->held_count++];
         *held = (struct top_held){.node = flights[i].to};
         held->message.id = flights[i].number;
         held->message.peer = flights[i].from;
@@ -255,4 +337,52 @@ static void let_time_pass(struct sim_top *top)
     }
 
     top->line.goes = raft_player_next_time(player) != UINT64_MAX; /* else nothing is left */
+}
+
+/* -- scenes ------------------------------------------------------------------------------------ */
+
+static void read_scene(void *context, const struct top_needs *needs, struct top_model *model)
+{
+    const struct sim_top *top = context;
+    const struct sim_parts *parts = &top->parts;
+    read_world(context, needs, model);
+
+    (void)snprintf(model->caption, sizeof model->caption, "%s",
+                   parts->list[parts->present].sentence);
+    model->scene = (struct top_scene_progress){.scene = top->scene,
+                                               .part = parts->present,
+                                               .parts_count = parts->count,
+                                               .is_playing = sim_parts_is_playing(parts)};
+}
+
+static bool turn_to_part(void *context, const char *line, char *message, size_t message_bytes)
+{
+    struct sim_top *top = context;
+    struct sim_parts *parts = &top->parts;
+    if (strcmp(line, TOP_SCENE_NEXT) == 0) {
+        sim_parts_begin_next(parts);
+    } else if (strcmp(line, TOP_SCENE_PREVIOUS) == 0) {
+        sim_parts_show(parts, parts->present > 0 ? parts->present - 1 : 0);
+    } else {
+        (void)snprintf(message, message_bytes, "a scene takes no commands");
+        return false;
+    }
+
+    top->beat_ms = 0;
+    top->has_changed = true;
+    return true;
+}
+
+static bool play_part(void *context, struct top_outcome *outcome)
+{
+    struct sim_top *top = context;
+    uint64_t now_ms = raft_clock_ms();
+    (void)outcome;
+
+    if (now_ms >= top->beat_ms && sim_parts_is_playing(&top->parts)) {
+        sim_parts_play_beat(&top->parts);
+        top->beat_ms = now_ms + BEAT_MS;
+        top->has_changed = true;
+    }
+    return false;
 }

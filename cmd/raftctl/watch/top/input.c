@@ -44,11 +44,18 @@ void top_input(struct top_model *model, uint32_t key, struct top_request *reques
     }
 
     static void (*const modes[])(struct top_model *, uint32_t, struct top_request *) = {
-        [TOP_MODE_NODES] = press_nodes,   [TOP_MODE_HELD] = press_held,
-        [TOP_MODE_HELP] = press_page,     [TOP_MODE_INSPECT] = press_page,
-        [TOP_MODE_TEXT] = press_page,     [TOP_MODE_FILTER] = press_filter,
-        [TOP_MODE_PROMPT] = press_prompt, [TOP_MODE_CUT] = press_cut,
-        [TOP_MODE_DIALOG] = press_dialog, [TOP_MODE_MORE] = press_page,
+        [TOP_MODE_NODES] = press_nodes,
+        [TOP_MODE_HELD] = press_held,
+        [TOP_MODE_HELP] = press_page,
+        [TOP_MODE_INSPECT] = press_page,
+        [TOP_MODE_TEXT] = press_page,
+        [TOP_MODE_FILTER] = press_filter,
+        [TOP_MODE_PROMPT] = press_prompt,
+        [TOP_MODE_CUT] = press_cut,
+        [TOP_MODE_DIALOG] = press_dialog,
+        [TOP_MODE_MORE] = press_page,
+        [TOP_MODE_SCENES] = top_scenes_press_menu,
+        [TOP_MODE_SCENE] = top_scenes_press_scene,
     };
     modes[model->mode](model, key, request);
 }
@@ -184,6 +191,8 @@ static void open_page(struct top_model *model, enum top_act act)
         model->mode = TOP_MODE_HELP;
     } else if (act == TOP_ACT_MORE) {
         model->mode = TOP_MODE_MORE;
+    } else if (act == TOP_ACT_SCENE) {
+        model->mode = TOP_MODE_SCENES;
     } else {
         model->mode = TOP_MODE_INSPECT;
     }
@@ -191,6 +200,7 @@ static void open_page(struct top_model *model, enum top_act act)
     model->text.scroll = 0;
     top_edit_set(&model->search, "");
     model->is_searching = false;
+    model->shows_all_keys = false;
 }
 
 /* Each press takes a pane to the next of its states: normal, enlarged, hidden. */
@@ -399,10 +409,8 @@ static void run_action(struct top_model *model, const struct top_key *key, uint3
     case TOP_ACT_HELP:
     case TOP_ACT_INSPECT:
     case TOP_ACT_MORE:
-        open_page(model, key->act);
-        return;
     case TOP_ACT_SCENE:
-        top_scenes_advance(model);
+        open_page(model, key->act);
         return;
     case TOP_ACT_PANE:
         cycle_pane(model, top_pane_of_key(key->key));
@@ -668,6 +676,11 @@ static void press_page(struct top_model *model, uint32_t key, struct top_request
         press_search(model, key);
     } else if (model->mode == TOP_MODE_HELP && key == '/') {
         model->is_searching = true;
+        model->shows_all_keys = true;
+        top_edit_set(&model->search, "");
+    } else if (model->mode == TOP_MODE_HELP && key == TOP_KEY_TAB) {
+        model->shows_all_keys = !model->shows_all_keys;
+        model->text.scroll = 0;
         top_edit_set(&model->search, "");
     } else if (key == TOP_KEY_ESCAPE || key == 'q' || is_opening_key) {
         model->mode = TOP_MODE_NODES;

@@ -21,6 +21,7 @@ enum top_want {
     TOP_WANT_REPAINT, /* redraw the whole screen */
     TOP_WANT_MOUSE,   /* turn the mouse on or off, as model->has_mouse says */
     TOP_WANT_COPY,    /* copy the marked line, or the page */
+    TOP_WANT_SCENE,   /* play the scene whose name is in text */
     TOP_WANT_SUSPEND, /* Ctrl-Z */
     TOP_WANT_DETACH   /* leave the dashboard */
 };

@@ -86,7 +86,7 @@ static const struct top_key keys[] = {
      .changes = true},
     {'o', "mouse on or off", .act = TOP_ACT_MOUSE},
     {'y', "copy the selected line", .act = TOP_ACT_COPY},
-    {'G', "show the steps of the next scene", .act = TOP_ACT_SCENE},
+    {'G', "play a scene from the Raft paper", .act = TOP_ACT_SCENE},
     {'?', "this page", .act = TOP_ACT_HELP},
     {'Q', "stop the cluster", "down", .changes = true, .confirm = true},
     {'q', "leave the dashboard", .act = TOP_ACT_DETACH},

@@ -9,11 +9,11 @@
 
 #include "top/panes.h"
 #include "top/replay/pane.h"
-#include "top/scenes.h"
 
 enum { TINY_WIDTH = 40, TINY_HEIGHT = 12, NORMAL_WIDTH = 80, NORMAL_HEIGHT = 24, WIDE = 120 };
 enum { RING_HEIGHT = 40 }; /* A wide screen of this height always shows the ring. */
 enum { HUGE = 180 }; /* Half of this width is enough for the logs with the links, or the checks. */
+enum { SPARE_HEIGHT = 30 }; /* From this height on, the panes keep a row for one more node. */
 enum { LINKS_WIDTH_MIN = 32, LINKS_NODES_MAX = 15 }; /* beside another pane */
 
 /* These heights include the border. */
@@ -56,6 +56,22 @@ static int count_node_rows(const struct top_model *model)
     return (int)model->view.nodes_count + TOP_BORDER_ROWS;
 }
 
+/* Clusters have an odd size, and one more node while a member is replaced. Both get the same rows.
+ */
+static int count_spare_rows(const struct top_model *model, int height)
+{
+    bool is_odd = model->view.nodes_count % 2 == 1;
+    return is_odd && height >= SPARE_HEIGHT && top_replay_has_ring(model) ? 1 : 0;
+}
+
+/* The ring shows the cut links, and the header a failed check. Their own panes would say "ok" all
+ * the time, so the ring and the logs get their room, unless the links have delays to show. */
+static bool shows_links(const struct top_model *model)
+{
+    bool has_news = !top_replay_has_ring(model) || model->view.topology.count > 0;
+    return has_news && model->view.nodes_count <= LINKS_NODES_MAX;
+}
+
 /* All tiers are divided at the same column, so the roles and the commits share their time axis. */
 static int measure_right(int width)
 {
@@ -95,12 +111,12 @@ static void add_votes_tier(int width, int rows, struct top_layout *layout)
 static void add_large_middle(const struct top_model *model, int width, int spare,
                              struct top_layout *layout)
 {
-    int rows = count_node_rows(model);
+    int rows = layout->node_rows;
     int left = width - measure_right(width);
     bool is_huge = width >= HUGE && left - measure_links(model) >= TOP_NODES_WIDTH;
 
     add_pane(layout, TOP_PANE_LOGS, is_huge ? left : width, rows);
-    if (model->view.nodes_count <= LINKS_NODES_MAX) {
+    if (shows_links(model)) {
         split_pane(layout, TOP_PANE_LOGS, TOP_PANE_LINKS, measure_links(model));
     }
 
@@ -120,7 +136,7 @@ static void add_large_middle(const struct top_model *model, int width, int spare
 static void add_middle(const struct top_model *model, int width, int bottom,
                        struct top_layout *layout)
 {
-    int rows = count_node_rows(model);
+    int rows = layout->node_rows;
     int spare = bottom - layout->end - EVENT_ROWS_MIN;
     if (width >= WIDE && spare - 2 * rows >= VOTES_ROWS_MIN) {
         add_large_middle(model, width, spare - 2 * rows, layout);
@@ -145,7 +161,7 @@ static void add_middle(const struct top_model *model, int width, int bottom,
 }
 
 /* Fills the remaining rows with the events, and with the logs or the votes if they have no place.
- * Otherwise a huge screen shows the checks there. */
+ * Otherwise a huge screen extends the ring there, or else shows the checks. */
 static void add_events(const struct top_model *model, int width, int bottom,
                        struct top_layout *layout)
 {
@@ -158,6 +174,10 @@ static void add_events(const struct top_model *model, int width, int bottom,
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_LOGS, width / 3);
     } else if (votes_fit && layout->boxes[TOP_PANE_VOTES].rows == 0) {
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_right(width));
+    } else if (width >= HUGE && top_replay_has_ring(model) &&
+               layout->boxes[TOP_PANE_VOTES].rows > 0) {
+        layout->boxes[TOP_PANE_EVENTS].width = layout->boxes[TOP_PANE_VOTES].x;
+        layout->boxes[TOP_PANE_VOTES].rows += rows;
     } else if (width >= HUGE && rows >= CHECKS_ROWS && model->has_checks) {
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_CHECKS, measure_right(width));
     }
@@ -179,7 +199,6 @@ static void make_room_for_ring(const struct top_model *model, int width, int bot
         split_pane(layout, TOP_PANE_EVENTS, TOP_PANE_VOTES, measure_right(width));
     }
     boxes[TOP_PANE_EVENTS].width = votes->x;
-    boxes[TOP_PANE_CHECKS].rows = 0;
     votes->rows = bottom - votes->y;
 
     struct top_box *logs = &boxes[TOP_PANE_LOGS];
@@ -191,16 +210,16 @@ static void make_room_for_ring(const struct top_model *model, int width, int bot
     }
 }
 
-static int count_rows_with_clients(const struct top_model *model)
+static int count_rows_with_clients(const struct top_model *model, const struct top_layout *layout)
 {
-    return count_node_rows(model) + (model->view.clients.slots != 0 ? 1 : 0);
+    return layout->node_rows + (model->view.clients.slots != 0 ? 1 : 0);
 }
 
 static void add_fixed_places(const struct top_model *model, int width, int bottom,
                              struct top_layout *layout)
 {
     add_pane(layout, TOP_PANE_NODES, width,
-             MIN(count_rows_with_clients(model), bottom - layout->end - LIST_ROWS_MIN));
+             MIN(count_rows_with_clients(model, layout), bottom - layout->end - LIST_ROWS_MIN));
     add_middle(model, width, bottom, layout);
     add_events(model, width, bottom, layout);
 }
@@ -326,7 +345,7 @@ static void add_enlarged(const struct top_model *model, enum top_pane pane, int 
         wanted = top_pane_votes_rows(model, width, false);
     }
 
-    int node_rows = count_rows_with_clients(model);
+    int node_rows = count_rows_with_clients(model, layout);
     if (layout->end + node_rows + wanted <= bottom) {
         add_pane(layout, TOP_PANE_NODES, width, node_rows);
     }
@@ -392,8 +411,9 @@ void top_layout_make(const struct top_model *model, int width, int height,
         layout->end = 1; /* the title */
         add_more(model, width, height, layout);
     } else if (!layout->is_tiny) {
-        /* The last rows are for a scene or a simulation's caption, the prompt and the keys. */
-        int bottom = height - (model->simulated ? 3 : 2) - top_scenes_rows(model, width, height);
+        /* The last rows are for a simulation's caption, the prompt and the keys. */
+        int bottom = height - (model->simulated ? 3 : 2);
+        layout->node_rows = count_node_rows(model) + count_spare_rows(model, height);
         layout->why_rows = height >= NORMAL_HEIGHT ? 2 : 1;
         layout->end = 1 + layout->why_rows; /* the summary, then the explanation */
         add_main(model, width, height, bottom, layout);

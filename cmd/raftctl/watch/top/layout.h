@@ -4,9 +4,9 @@
  *
  * From top to bottom: the summary, the explanation, the panes, the prompt and the keys. The places
  * depend on the size of the screen and on the number of rows in the list of nodes, never on what
- * the cluster does. Only the user changes them: by hiding or enlarging a pane, by choosing an
- * election or a scene, or by freezing time, which puts the messages over other panes. A tiny screen
- * has one line for each node and no panes.
+ * the cluster does. A high screen keeps a row for one more node. Only the user changes them: by
+ * hiding or enlarging a pane, by choosing an election, or by freezing time, which puts the messages
+ * over other panes. A tiny screen has one line for each node and no panes.
  */
 #ifndef RAFTCTL_TOP_LAYOUT_H
 #define RAFTCTL_TOP_LAYOUT_H
@@ -29,6 +29,7 @@ enum { TOP_USAGE_WIDTH = 150 }; /* of the nodes with all columns, up to uptime, 
 struct top_layout {
     bool is_tiny;
     int why_rows;            /* of the explanation, below the summary */
+    int node_rows;           /* of a pane that has a row for each node, with its border */
     int end;                 /* the first row below the panes */
     bool enlarged_has_place; /* the enlarged pane is also visible at its normal size */
     struct top_box boxes[TOP_PANE_COUNT];

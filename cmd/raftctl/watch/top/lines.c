@@ -16,7 +16,6 @@
 #include "top/panes.h"
 #include "top/replay/pane.h"
 #include "top/requests.h"
-#include "top/scenes.h"
 #include "top/timers.h"
 #include "top/why.h"
 #include "top/words.h"
@@ -456,14 +455,14 @@ struct hint {
 static const struct hint *choose_hints(const struct top_model *model)
 {
     static const struct hint running[] = {
-        {'K', "kill leader"}, {'s', "start"},   {'a', "replay"}, {'W', "load"},   {'e', "votes"},
-        {'[', "back"},        {'i', "isolate"}, {'H', "heal"},   {'-', "slower"}, {'+', "faster"},
-        {'X', "kill"},        {'f', "freeze"},  {'m', "more"},   {'w', "write"},  {'p', "pause"},
-        {'u', "undo"},        {':', "command"}, {'G', "scenes"}, {0, nullptr}};
+        {'K', "kill leader"}, {'s', "start"},  {'w', "write"},   {'a', "replay"},  {'[', "back"},
+        {'G', "scenes"},      {'W', "load"},   {'e', "votes"},   {'i', "isolate"}, {'H', "heal"},
+        {'-', "slower"},      {'+', "faster"}, {'X', "kill"},    {'f', "freeze"},  {'m', "more"},
+        {'p', "pause"},       {'u', "undo"},   {':', "command"}, {0, nullptr}};
     static const struct hint slow[] = {
-        {'-', "slower"},  {'+', "faster"}, {'K', "kill leader"}, {'s', "start"}, {'e', "votes"},
-        {'i', "isolate"}, {'H', "heal"},   {'f', "freeze"},      {'w', "write"}, {'X', "kill"},
-        {'m', "more"},    {'u', "undo"},   {':', "command"},     {0, nullptr}};
+        {'-', "slower"}, {'+', "faster"},  {'K', "kill leader"}, {'s', "start"},  {'w', "write"},
+        {'e', "votes"},  {'i', "isolate"}, {'H', "heal"},        {'f', "freeze"}, {'X', "kill"},
+        {'m', "more"},   {'u', "undo"},    {':', "command"},     {0, nullptr}};
     static const struct hint frozen[] = {
         {'.', "step"}, {'f', "thaw"},  {TOP_KEY_TAB, "messages"}, {'w', "write"}, {'e', "votes"},
         {'m', "more"}, {'b', "break"}, {':', "command"},          {'a', "ring"},  {0, nullptr}};
@@ -538,9 +537,6 @@ static bool is_idle(const struct top_model *model, const struct top_key *key)
     if (key->act == TOP_ACT_MOMENT) {
         return model->past.moments.count == 0;
     }
-    if (key->act == TOP_ACT_SCENE) {
-        return !top_scenes_are_offered(model);
-    }
     return key->act == TOP_ACT_ELECTION && model->elections.count == 0 && !model->simulated;
 }
 
@@ -552,8 +548,10 @@ static void draw_hints(const struct top_model *model, struct top_pen *pen, bool 
             continue;
         }
 
-        /* The line says that the keys act on the tagged nodes, and these two do not. */
-        if (has_tags && (key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD)) {
+        /* The line says that the keys act on the tagged nodes, and these do not. */
+        bool ignores_tags = key->act == TOP_ACT_KILL_LEADER || key->act == TOP_ACT_LOAD ||
+                            key->act == TOP_ACT_SCENE;
+        if (has_tags && ignores_tags) {
             continue;
         }
 

@@ -305,7 +305,8 @@ enum raft_live_check top_model_failure(const struct top_model *model)
 bool top_model_has_page(const struct top_model *model)
 {
     return model->mode == TOP_MODE_HELP || model->mode == TOP_MODE_INSPECT ||
-           model->mode == TOP_MODE_MORE || model->mode == TOP_MODE_TEXT;
+           model->mode == TOP_MODE_MORE || model->mode == TOP_MODE_TEXT ||
+           model->mode == TOP_MODE_SCENES;
 }
 
 bool top_model_can_choose(const struct top_model *model)

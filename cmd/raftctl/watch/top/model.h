@@ -23,6 +23,7 @@
 #include "top/rates.h"
 #include "top/replay/present.h"
 #include "top/replay/replay.h"
+#include "top/scenes.h"
 #include "top/usage.h"
 #include "view/view.h"
 
@@ -46,6 +47,8 @@ enum top_mode {
     TOP_MODE_INSPECT, /* all fields of one node */
     TOP_MODE_MORE,    /* links, votes, checks and messages */
     TOP_MODE_TEXT,    /* a command's output, a log */
+    TOP_MODE_SCENES,  /* the menu of the scenes */
+    TOP_MODE_SCENE,   /* the source plays a scene; this mode never ends */
     TOP_MODE_FILTER,  /* typing a filter */
     TOP_MODE_PROMPT,  /* typing a command */
     TOP_MODE_CUT,     /* choosing the second node of a link */
@@ -111,7 +114,8 @@ struct top_model {
     struct raft_live_result checks[RAFT_LIVE_COUNT];
     char caption[TOP_CAPTION_BYTES]; /* a comment on the present state; "" = none */
     char failure[TOP_CAPTION_BYTES]; /* what a checker of the simulator has found; "" = nothing */
-    struct top_details details;      /* of logs and held messages, as far as they are shown */
+    struct top_scene_progress scene;
+    struct top_details details; /* of logs and held messages, as far as they are shown */
 
     /* The dashboard. */
     bool readonly;
@@ -127,7 +131,7 @@ struct top_model {
     struct top_past past;
     struct top_replay replay;
     struct top_held_ring held_ring;
-    uint32_t scene; /* whose steps are shown (scenes.h), from 1; 0 = none */
+    uint32_t chosen_scene; /* in the menu, from 0 */
     raft_id selected;
     raft_id typed_number;           /* the digits that were just pressed; 0 = none */
     raft_id cut_to;                 /* TOP_MODE_CUT: the second node */
@@ -142,6 +146,7 @@ struct top_model {
     char filter[TOP_EDIT_BYTES];
     struct top_edit search; /* the help page shows only the lines with this text */
     bool is_searching;      /* the keys edit that text */
+    bool shows_all_keys;    /* the help page lists more than the basic keys */
     raft_term shown_term;   /* whose election the user has chosen; 0 = the newest one */
     uint64_t asked_rate;    /* by the last key for the speed, in parts per million */
     uint64_t asked_rate_at; /* `real` at that key */

@@ -10,7 +10,6 @@
 
 #include "top/panes.h"
 #include "top/requests.h"
-#include "top/scenes.h"
 #include "top/words.h"
 #include "view/fields.h"
 
@@ -32,16 +31,26 @@ __attribute__((format(printf, 3, 4))) static void add_line(struct top_pen *pen, 
     pen->y++;
 }
 
+static bool is_usable(const struct top_model *model, const struct top_key *key)
+{
+    bool needs_simulator = key->simulated && !model->simulated;
+    bool is_forbidden = key->changes && model->readonly;
+    return !needs_simulator && !is_forbidden;
+}
+
+static void add_key(const struct top_model *model, const struct top_key *key, struct top_pen *pen)
+{
+    char letter[2];
+    char command[TOP_COMMAND_BYTES];
+    top_request_expand(model, key, command, sizeof command);
+    add_line(pen, top_key_label(key->key, letter), "%-35s%s", key->help, command);
+}
+
 static void add_keys(const struct top_model *model, const struct top_key *keys, size_t count,
                      struct top_pen *pen)
 {
     for (const struct top_key *key = keys; key < keys + count; key++) {
-        char letter[2];
-        char command[TOP_COMMAND_BYTES];
-        bool needs_simulator = key->simulated && !model->simulated;
-        bool is_forbidden = key->changes && model->readonly;
-        bool is_unusable = key->act == TOP_ACT_SCENE && !top_scenes_are_offered(model);
-        if (needs_simulator || is_forbidden || is_unusable) {
+        if (!is_usable(model, key)) {
             continue;
         }
 
@@ -51,8 +60,7 @@ static void add_keys(const struct top_model *model, const struct top_key *keys, 
             pen->y += 2;
         }
 
-        top_request_expand(model, key, command, sizeof command);
-        add_line(pen, top_key_label(key->key, letter), "%-35s%s", key->help, command);
+        add_key(model, key, pen);
     }
 }
 
@@ -63,14 +71,12 @@ static void add_text(struct top_pen *pen, uint8_t style, const char *text)
     pen->y++;
 }
 
-/* These lines end the help, and fit into one screen of 80x24. */
-static void add_scenes(struct top_pen *pen)
+/* The hints of paper.h refer to these lines. */
+static void add_paper(const struct top_model *model, struct top_pen *pen)
 {
-    pen->y++;
-    add_text(pen, TOP_BOLD, "Scenes from the Raft paper (on the main screen, G shows their steps)");
-    top_scenes_list(pen);
-    add_text(pen, TOP_PLAIN,
-             "After a scene, press Esc, f if time is frozen, H and s to repair the cluster.");
+    if (model->simulated || model->readonly || raft_view_kind(&model->view) != RAFT_KIND_BUILT_IN) {
+        return;
+    }
 
     pen->y++;
     add_text(pen, TOP_BOLD, "The paper's Raft");
@@ -80,6 +86,23 @@ static void add_scenes(struct top_pen *pen)
              "if it could win. With check-quorum, a leader without a majority resigns.");
     add_text(pen, TOP_PLAIN, "To turn both off and keep the data, type :down; up -d --paper");
     add_text(pen, TOP_PLAIN, "To turn them on again, type :down; up -d --no-paper");
+}
+
+int top_page_basics(const struct top_model *model, struct top_frame *frame, int y)
+{
+    const char *basics = model->simulated ? "nN.,eEf0Kw:q" : "wWK0siHfa[G:q";
+    struct top_pen pen = top_pen_at(frame, 1, y + 1);
+    for (; *basics != '\0'; basics++) {
+        const struct top_key *key = top_key_find((unsigned char)*basics);
+        if (is_usable(model, key)) {
+            add_key(model, key, &pen);
+        }
+    }
+
+    pen.y++;
+    add_text(&pen, TOP_BOLD, "Press Tab for all keys and the legend, or / to search them.");
+    add_paper(model, &pen);
+    return pen.y;
 }
 
 int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
@@ -97,13 +120,9 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
     };
 
     struct top_pen pen = top_pen_at(frame, 1, y);
-    bool has_scenes = top_scenes_are_offered(model);
     if (!model->simulated) {
         add_text(&pen, TOP_PLAIN,
                  "For a browser or a projector, run raftctl web in another terminal.");
-    }
-    if (has_scenes) {
-        add_text(&pen, TOP_PLAIN, "Press G for six scenes from the Raft paper, and for --paper.");
     }
 
     size_t count = 0;
@@ -127,9 +146,7 @@ int top_page_help(const struct top_model *model, struct top_frame *frame, int y)
         states = top_pane_roles_legend(states, &legend);
     }
 
-    if (has_scenes) {
-        add_scenes(&pen);
-    }
+    add_paper(model, &pen);
     return pen.y;
 }
 

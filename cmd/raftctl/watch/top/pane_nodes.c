@@ -361,10 +361,12 @@ static struct row_parts draw_titles(const struct top_model *model, const struct 
         }
     }
 
+    /* While heartbeats refill the timers, the first one changes all the time and means nothing. */
+    bool is_race = model->view.frozen || model->simulated || top_timers_drain(&model->view);
     struct row_parts parts = {.substates_width = substates_width,
                               .timer_width =
                                   measure_timers(&model->view, pen->end - pen->x, note_width),
-                              .first_timer = top_timer_first(&model->view)};
+                              .first_timer = is_race ? top_timer_first(&model->view) : 0};
     if (parts.timer_width == LONG_TIMER && box->width > TOP_USAGE_WIDTH) {
         parts.timer_width += MIN((box->width - TOP_USAGE_WIDTH) / 2, TIMER_GROWTH_MAX);
     }
@@ -437,13 +439,13 @@ void top_pane_nodes(const struct top_model *model, struct top_frame *frame,
     }
 
     if (model->view.clients.slots != 0 && row < box->rows - TOP_BORDER_ROWS) {
-        pen = top_pane_row(frame, box, row++);
+        pen = top_pane_row(frame, box, row);
         draw_clients(model, &pen);
     }
 
     /* These two sum up the whole run. */
     if (model->past.moment == nullptr) {
-        pen = top_pane_row(frame, box, row);
+        pen = top_pane_row(frame, box, box->rows - TOP_BORDER_ROWS);
         draw_rate(model, &pen);
         note_longest_outage(model, frame, box);
     }

@@ -200,7 +200,8 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
         }
     }
 
-    struct top_pen pen = top_pane_row(frame, box, row); /* the lower border, for the legend */
+    int border = box->rows - TOP_BORDER_ROWS; /* the lower one, for the legend */
+    struct top_pen pen = top_pane_row(frame, box, border);
     pen.x--; /* Its outer blanks may be in the margins. */
     pen.end++;
     (void)top_pane_roles_legend(shown.drawn & ~shown.named, &pen); /* The help has the rest. */
@@ -208,7 +209,7 @@ void top_pane_roles(const struct top_model *model, struct top_frame *frame,
     for (uint32_t i = 0; i < model->timeline.nodes_count; i++) {
         raft_id id = model->timeline.nodes[i].id;
         if (raft_view_find(&model->view, id) == nullptr) {
-            pen = top_pane_row(frame, box, row);
+            pen = top_pane_row(frame, box, border);
             pen.x += top_pane_name_width(model);
             draw_removed_leader(model, id, length, pen);
         }

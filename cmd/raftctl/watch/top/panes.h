@@ -97,6 +97,7 @@ void top_line_keys(const struct top_model *model, struct top_frame *frame, int y
 /* -- pages.c ----------------------------------------------------------------------------------- */
 
 /* Each draws all its lines from row y on, which may be negative, and returns the row after them. */
+int top_page_basics(const struct top_model *model, struct top_frame *frame, int y);
 int top_page_help(const struct top_model *model, struct top_frame *frame, int y);
 int top_page_node(const struct top_model *model, struct top_frame *frame, int y);
 int top_page_text(const struct top_model *model, struct top_frame *frame, int y);

@@ -1,89 +1,141 @@
 /* SPDX-License-Identifier: MIT */
-/* Each line fits into 80 columns beside the name of its scene. */
+/* Lists the scenes, handles their keys, and asks the simulator to play one. */
 #include "top/scenes.h"
 
+#include <string.h>
+
+#include "base/assert.h"
 #include "base/text.h"
+#include "command/command.h"
+#include "top/input.h"
+#include "top/keys.h"
 
-enum { LINES = 2, ROWS = 1 + LINES, NAME_WIDTH = 18 };
-enum { WIDTH_MIN = 60, HEIGHT_MIN = 14 }; /* of a screen that has room for the steps and a pane */
+enum { TITLE_WIDTH = 22, KEY_CTRL_C = 3 };
 
-static const struct {
-    const char *name;
-    const char *lines[LINES];
-} scenes[] = {
-    {"split vote",
-     {"Press f and K. Type :campaign followers; step --all",
-      "Then press a for the messages, or e for the votes."}},
-    {"stale candidate",
-     {"Select a follower. Press i, w, f, i and v. Type :step --all",
-      "Then press e. With --paper, its log is the only reason."}},
-    {"two leaders",
-     {"Select the leader and press p. Wait for a new leader.",
-      "Press f and p. With --paper, just press i on the leader."}},
-    {"diverged log",
-     {"Select the leader. Press f, i, w and f, and watch the logs.",
-      "After the election, press H, and a to replay the repair."}},
-    {"lagging follower",
-     {"Select a follower. Press i, and W to start writing.",
-      "Press W and H, and a to replay how it catches up."}},
-    {"snapshot",
-     {"Select a follower. Press X and w.",
-      "Type :snapshot leader --keep 0   Then press s, and a."}},
+static const struct top_scene scenes[] = {
+    {"split_vote", "A split vote", "What if two nodes campaign at once?", true},
+    {"stale_candidate", "A stale candidate", "Can a node that lacks an entry become leader?", true},
+    {"stale_leader", "Two leaders", "What can a leader do that is cut off?", false},
+    {"repair", "A diverged log", "What becomes of entries that conflict?", false},
+    {"lagging_follower", "A lagging follower", "How does a node catch up?", false},
+    {"snapshot", "A snapshot", "What if the leader has deleted the entries?", false},
+    {"figure8_lost", "Figure 8: lost", "How is an entry on a majority overwritten?", true},
+    {"figure8_safe", "Figure 8: safe", "When is the same entry safe?", true},
+    {"members", "A change of members", "How do nodes join and leave safely?", false},
 };
 
 enum { SCENES = sizeof scenes / sizeof scenes[0] };
+static_assert(SCENES <= 9, "one digit chooses a scene");
 
-bool top_scenes_are_offered(const struct top_model *model)
+const struct top_scene *top_scenes(size_t *count)
 {
-    return !model->simulated && !model->readonly &&
-           raft_view_kind(&model->view) == RAFT_KIND_BUILT_IN;
+    *count = SCENES;
+    return scenes;
 }
 
-void top_scenes_advance(struct top_model *model)
+const struct top_scene *top_scenes_find(const char *name)
 {
-    if (!top_scenes_are_offered(model)) {
-        raft_text_format(model->notice, sizeof model->notice,
-                         "the scenes need a real cluster of built-in nodes, without --readonly");
-        return;
-    }
-
-    model->scene = (model->scene + 1) % (SCENES + 1);
-    if (model->scene != 0 &&
-        top_scenes_rows(model, model->screen_width, model->screen_height) == 0) {
-        model->scene = 0;
-        raft_text_format(model->notice, sizeof model->notice, "no room for a scene; press ? and G");
-    }
-}
-
-int top_scenes_rows(const struct top_model *model, int width, int height)
-{
-    bool has_room = width >= WIDTH_MIN && height >= HEIGHT_MIN;
-    return model->scene != 0 && has_room && top_scenes_are_offered(model) ? ROWS : 0;
-}
-
-void top_scenes_draw(const struct top_model *model, struct top_frame *frame, int y)
-{
-    uint32_t index = model->scene - 1;
-    struct top_pen pen = top_pen_at(frame, 1, y);
-    top_pen_format(&pen, TOP_BOLD, "Scene %u/%d: %s  ", model->scene, SCENES, scenes[index].name);
-    top_pen_text(&pen, TOP_CYAN | TOP_BOLD, "G");
-    top_pen_text(&pen, TOP_PLAIN, model->scene < SCENES ? " next" : " close");
-    top_pen_text(&pen, TOP_DIM, "  To repair: Esc, f if frozen, H, s");
-
-    for (int i = 0; i < LINES && scenes[index].lines[i] != nullptr; i++) {
-        pen = top_pen_at(frame, 1, y + 1 + i);
-        top_pen_text(&pen, TOP_PLAIN, scenes[index].lines[i]);
-    }
-}
-
-void top_scenes_list(struct top_pen *pen)
-{
-    for (size_t scene = 0; scene < SCENES; scene++) {
-        for (int i = 0; i < LINES && scenes[scene].lines[i] != nullptr; i++) {
-            struct top_pen row = *pen;
-            top_pen_field(&row, TOP_CYAN | TOP_BOLD, i == 0 ? scenes[scene].name : "", NAME_WIDTH);
-            top_pen_text(&row, TOP_PLAIN, scenes[scene].lines[i]);
-            pen->y++;
+    for (const struct top_scene *scene = scenes; scene < scenes + SCENES; scene++) {
+        if (strcmp(scene->name, name) == 0) {
+            return scene;
         }
     }
+    return nullptr;
+}
+
+int top_scenes_page(const struct top_model *model, struct top_frame *frame, int y)
+{
+    struct top_pen pen = top_pen_at(frame, 1, y++);
+    top_pen_text(&pen, TOP_PLAIN, "Press the number of a scene, or choose it with j, k and Enter.");
+    pen = top_pen_at(frame, 1, y++);
+    top_pen_text(&pen, TOP_PLAIN, "It plays in the simulator, so your cluster is not affected.");
+    y++;
+
+    for (uint32_t i = 0; i < SCENES; i++) {
+        bool is_chosen = i == model->chosen_scene;
+        pen = top_pen_at(frame, 1, y++);
+        top_pen_format(&pen, TOP_CYAN | TOP_BOLD, "%c %u  ", is_chosen ? '>' : ' ', i + 1);
+        top_pen_field(&pen, is_chosen ? TOP_CYAN | TOP_BOLD : TOP_BOLD, scenes[i].title,
+                      TITLE_WIDTH);
+        top_pen_text(&pen, TOP_PLAIN, scenes[i].question);
+    }
+    return y;
+}
+
+static void request_scene(struct top_model *model, uint32_t index, struct top_request *request)
+{
+    model->chosen_scene = index;
+    model->mode = TOP_MODE_NODES;
+    request->want = TOP_WANT_SCENE;
+    raft_text_format(request->text, sizeof request->text, "%s", scenes[index].name);
+}
+
+void top_scenes_press_menu(struct top_model *model, uint32_t key, struct top_request *request)
+{
+    if (key >= '1' && key < '1' + SCENES) {
+        request_scene(model, key - '1', request);
+    } else if (key == TOP_KEY_ENTER || key == '\n') {
+        request_scene(model, model->chosen_scene, request);
+    } else if (key == 'j' || key == TOP_KEY_DOWN) {
+        model->chosen_scene = (model->chosen_scene + 1) % SCENES;
+    } else if (key == 'k' || key == TOP_KEY_UP) {
+        model->chosen_scene = (model->chosen_scene + SCENES - 1) % SCENES;
+    } else if (key == TOP_KEY_ESCAPE || key == 'q' || key == 'G') {
+        model->mode = TOP_MODE_NODES;
+    } else if (key == KEY_CTRL_C) {
+        request->want = TOP_WANT_DETACH;
+    }
+}
+
+static void request_part(const char *line, struct top_request *request)
+{
+    request->want = TOP_WANT_RUN;
+    raft_text_format(request->text, sizeof request->text, "%s", line);
+}
+
+void top_scenes_press_scene(struct top_model *model, uint32_t key, struct top_request *request)
+{
+    (void)model;
+    switch (key) {
+    case 'n':
+    case ' ':
+    case '>':
+    case TOP_KEY_RIGHT:
+    case TOP_KEY_PAGE_DOWN: /* The remote control of a projector sends the keys for pages. */
+        request_part(TOP_SCENE_NEXT, request);
+        return;
+    case 'N':
+    case '<':
+    case TOP_KEY_LEFT:
+    case TOP_KEY_PAGE_UP:
+        request_part(TOP_SCENE_PREVIOUS, request);
+        return;
+    case 'q':
+    case TOP_KEY_ESCAPE:
+    case KEY_CTRL_C:
+        request->want = TOP_WANT_DETACH;
+        return;
+    default:
+        return;
+    }
+}
+
+int top_scenes_play(const char *name, bool has_colour, bool is_ascii)
+{
+    const struct command *sim = command_find("sim");
+    struct call call = {.command = sim, .colour = has_colour};
+    options_add(&call.options, sim->options);
+    options_add(&call.options, global_options);
+
+    char option[TOP_TITLE_BYTES];
+    char message[TOP_TITLE_BYTES];
+    raft_text_format(option, sizeof option, "--scene=%s", name);
+    char *const words[] = {option, "--ascii"};
+    bool is_valid =
+        options_parse(&call.options, is_ascii ? 2 : 1, words, false, message, sizeof message);
+    ASSERT(is_valid);
+
+    int code = sim->run(&call);
+    options_free(&call.options);
+    return code;
 }

@@ -50,6 +50,7 @@ typedef bool top_source_run(void *context, const char *line, char *message, size
 struct top_source {
     const char *name;  /* of the cluster, for the top line */
     bool is_simulated; /* time can go back: enables the keys for that */
+    bool is_scene;     /* read() fills model->scene, and run() takes the lines of scenes.h */
     void *context;     /* for the functions */
 
     /* Brings the model up to date. `needs` says which details the screen shows. */

@@ -67,6 +67,7 @@ struct top {
 
 static int open_source(struct top *top);
 static int run_screen(struct top *top);
+static bool open_screen(struct top *top);
 static uint64_t choose_interval_ms(const struct top *top);
 
 /* Returns whether the terminal uses UTF-8. */
@@ -99,6 +100,7 @@ int raft_top_run(const struct raft_top_options *options)
     if (exit_code == EXIT_DONE) {
         top_model_init(&top->model, top->source.name, options->readonly);
         top->model.simulated = top->source.is_simulated;
+        top->model.mode = top->source.is_scene ? TOP_MODE_SCENE : TOP_MODE_NODES;
         if (isatty(STDOUT_FILENO)) {
             exit_code = run_screen(top);
         } else {
@@ -214,6 +216,29 @@ static void suspend(struct top *top)
     top->needs_redraw = true;
 }
 
+/* The scene has a dashboard of its own, which takes over the terminal and the signals. */
+static void play_scene(struct top *top, const char *name)
+{
+    top_screen_close(&top->screen);
+    int code = top_scenes_play(name, !top->options->no_colour, !top->frame.utf8);
+    if (code > EXIT_SIGNAL) {
+        top->done = true;
+        top->exit_code = code;
+        return;
+    }
+
+    if (code != EXIT_DONE) {
+        snprintf(top->model.notice, sizeof top->model.notice,
+                 "the scene has failed; to see why, run: raftctl sim --scene %.40s", name);
+    }
+
+    /* Keys that were typed ahead were meant for the scene, and must not act on the cluster. */
+    memset(&top->keyboard, 0, sizeof top->keyboard);
+    top->update_ms = 0;
+    top->played_ms = 0;
+    top->done = !open_screen(top);
+}
+
 /* Clicks select; the wheel moves like the arrow keys. Returns the key to press; 0 = none. */
 static uint32_t press_mouse(struct top *top)
 {
@@ -320,6 +345,9 @@ static void press_key(struct top *top, uint32_t key)
     case TOP_WANT_COPY:
         copy_marked(top);
         return;
+    case TOP_WANT_SCENE:
+        play_scene(top, request.text);
+        return;
     case TOP_WANT_SUSPEND:
         suspend(top);
         return;
@@ -364,15 +392,16 @@ static void work_source(struct top *top)
 {
     struct top_outcome outcome;
     while (top->source.work(top->source.context, &outcome)) {
+        /* The events that a command has waited for are listed before its result. The session
+         * records the command with them. */
+        if (outcome.has_ended && top->live) {
+            top->source.read(top->source.context, &top->needs, &top->model);
+        }
         top_results_take(&top->model, read_clock(top), &outcome);
 
         /* Updates at once after a command, so that the key u (undo) sees what it has changed. */
         if (outcome.has_ended) {
             top->update_ms = 0;
-        }
-
-        if (outcome.has_ended && top->live) { /* The session records the command with its events. */
-            top->source.read(top->source.context, &top->needs, &top->model);
         }
 
         top_session_add(&top->session, &outcome, &top->model);
@@ -562,28 +591,40 @@ static void run_loop(struct top *top)
     }
 }
 
-static int run_screen(struct top *top)
+/* Sets the exit code if it fails. */
+static bool open_screen(struct top *top)
 {
-    static const int signals[] = {SIGWINCH, SIGCONT, SIGTSTP, SIGTERM, SIGHUP, SIGINT, 0};
-    bool no_colour = top->options->no_colour || print_refuses_colour();
     char message[256] = "too many open files";
-    sigset_t former;
-
-    top->signals = raft_process_catch(signals, &former);
+    bool no_colour = top->options->no_colour || print_refuses_colour();
     if (top->signals >= 0) {
         top->screen = top_screen_open(no_colour, message, sizeof message);
     }
 
-    if (top->screen) {
+    if (!top->screen) {
+        fprintf(stderr, "raftctl: top: %s\n", message);
+        top->exit_code = EXIT_FALSE;
+        return false;
+    }
+
+    if (top->model.has_mouse) {
+        top_screen_mouse(top->screen, true);
+    }
+    return true;
+}
+
+static int run_screen(struct top *top)
+{
+    static const int signals[] = {SIGWINCH, SIGCONT, SIGTSTP, SIGTERM, SIGHUP, SIGINT, 0};
+    sigset_t former;
+    top->signals = raft_process_catch(signals, &former);
+
+    if (open_screen(top)) {
         top->needs.replay = true;
         run_loop(top);
         top_screen_close(&top->screen);
         if (top->exit_code == EXIT_DONE && top->live) {
             print_end(top);
         }
-    } else {
-        fprintf(stderr, "raftctl: top: %s\n", message);
-        top->exit_code = EXIT_FALSE;
     }
 
     raft_file_close(&top->signals);

@@ -72,9 +72,6 @@ static void draw_main(const struct top_model *model, struct top_frame *frame)
         if (!has_prompt && caption.pen.y == layout.end) {
             top_line_hidden(model, frame, frame->height - 2);
         }
-        if (top_scenes_rows(model, frame->width, frame->height) > 0) {
-            top_scenes_draw(model, frame, layout.end);
-        }
         top_line_summary(model, frame);
         top_line_why(model, frame, 1, layout.why_rows);
         top_line_keys(model, frame, frame->height - 1);
@@ -189,6 +186,8 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
         raft_text_format(title, sizeof title, "Search the help: /%s%s", model->search.text,
                          model->is_searching ? "_" : "");
         draw_page(model, frame, title, draw_found_help);
+    } else if (model->mode == TOP_MODE_HELP && !model->shows_all_keys) {
+        draw_page(model, frame, "The basic keys", top_page_basics);
     } else if (model->mode == TOP_MODE_HELP) {
         draw_page(model, frame, "Keys and their commands", top_page_help);
     } else if (model->mode == TOP_MODE_INSPECT) {
@@ -197,6 +196,10 @@ void top_view_draw(const struct top_model *model, struct top_frame *frame, int w
         draw_page(model, frame, title, top_page_node);
     } else if (model->mode == TOP_MODE_MORE) {
         draw_page(model, frame, "Links, votes, checks and messages", draw_more);
+    } else if (model->mode == TOP_MODE_SCENES) {
+        draw_page(model, frame, "Scenes from the Raft paper", top_scenes_page);
+    } else if (model->mode == TOP_MODE_SCENE) {
+        top_scene_draw(model, frame);
     } else if (model->mode == TOP_MODE_TEXT) {
         draw_page(model, frame, model->text.title, top_page_text);
     } else {

@@ -31,13 +31,23 @@ int raft_top_run(const struct raft_top_options *options)
     return EXIT_REFUSED;
 }
 
+static struct call make_call(void)
+{
+    static const struct option_row rows[] = {
+        FLAG_OPTION(0, "ascii", ""), COUNT_OPTION(0, "part", "N", 1, 9, ""), {.kind = OPTION_END}};
+    struct call call = {.colour = false};
+    options_add(&call.options, rows);
+    return call;
+}
+
 static void open_top(const char *story, void (*function)(void))
 {
     char message[400];
     session = function;
     player = raft_player_open(story, message, sizeof message);
     raft_player_begin(player);
-    assert_int_equal(sim_top_run(&(struct call){.colour = false}, player, "t"), EXIT_REFUSED);
+    const struct call call = make_call();
+    assert_int_equal(sim_top_run(&call, player, "t"), EXIT_REFUSED);
     raft_player_close(&player);
 }
 
@@ -174,12 +184,55 @@ static void the_model_shows_the_present_position(void **state)
              look_at_positions);
 }
 
+static void play_election(void)
+{
+    read_model();
+    assert_string_equal(model.caption, "Before.");
+    assert_false(model.scene.is_playing);
+    assert_true(queue_line(TOP_SCENE_NEXT));
+
+    static const enum raft_message_type beats[] = {RAFT_MESSAGE_VOTE, RAFT_MESSAGE_VOTE_REPLY};
+    for (size_t i = 0; i < 2; i++) {
+        raft_time time = pass_time(1000);
+        assert_int_equal(pass_time(1), time);
+        read_model();
+        assert_string_equal(model.caption, "n1 is elected.");
+        assert_int_equal(model.details.held_count, 2);
+        assert_int_equal(model.details.held[0].message.raft.type, beats[i]);
+    }
+
+    assert_true(queue_line(TOP_SCENE_NEXT)); /* The last part only comes to its end. */
+    read_model();
+    assert_int_equal(model.view.leader, 1);
+    assert_int_equal(model.scene.part, 1);
+    assert_false(model.scene.is_playing);
+    assert_int_equal(count_events("start all"), 0);
+
+    assert_true(queue_line(TOP_SCENE_PREVIOUS));
+    read_model();
+    assert_int_equal(model.view.leader, 0);
+}
+
+static void a_scene_plays_a_part_in_beats_and_goes_back(void **state)
+{
+    (void)state;
+    char message[400];
+    session = play_election;
+    player = raft_player_open("nodes 3 prevote=off\nstart all\n# > Before. [to n1: x=1]\n"
+                              "heal\n# n1 is elected.\nrun until converged\n",
+                              message, sizeof message);
+    const struct call call = make_call();
+    assert_int_equal(sim_top_play(&call, player, top_scenes_find("repair")), EXIT_REFUSED);
+    raft_player_close(&player);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(lines_run_in_their_order),
         cmocka_unit_test(time_passes_at_its_rate_until_a_breakpoint_or_the_end),
         cmocka_unit_test(the_model_shows_the_present_position),
+        cmocka_unit_test(a_scene_plays_a_part_in_beats_and_goes_back),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -206,7 +206,7 @@ static void test_tags(void **state)
     expect_nothing(' ');
     expect_run('X', "kill n1,n4");
     expect_run('t', "transfer n5");
-    expect_nothing('?');
+    tf_type("?\t");
     char *help = tf_draw(80, 60);
     assert_true(strstr(help, "transfer n5") && strstr(help, "cut n5-") && strstr(help, "logs n5"));
     free(help);

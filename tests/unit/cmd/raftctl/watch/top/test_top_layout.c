@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT
  *
- * The places of the panes, and the keys that enlarge and hide them. cli/tui/scenes.bats checks the
- * places in a real terminal.
+ * The places of the panes, and the keys that enlarge and hide them.
  */
 #include "unit/cmd/raftctl/watch/top/top_fixture.h"
 
@@ -54,6 +53,56 @@ static void nothing_that_the_cluster_does_moves_a_pane(void **state)
         tf_freeze();
         expect_places(first);
     }
+}
+
+static void one_more_member_moves_no_pane_of_a_high_screen(void **state)
+{
+    (void)state;
+    static const int high[][2] = {{100, 30}, {120, 36}, {120, 40}, {160, 48}, {200, 50}};
+    for (uint32_t nodes = 3; nodes <= 7; nodes += 2) {
+        for (size_t i = 0; i < sizeof high / sizeof high[0]; i++) {
+            struct top_layout layouts[2];
+            for (uint32_t more = 0; more < 2; more++) {
+                tf_begin(nodes + more);
+                tf_update();
+                top_layout_make(&tf_model, high[i][0], high[i][1], &layouts[more]);
+            }
+            assert_memory_equal(layouts[0].boxes, layouts[1].boxes, sizeof layouts[0].boxes);
+        }
+    }
+}
+
+static void the_ring_gets_the_room_of_panes_that_would_only_say_ok(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_checks();
+    tf_update();
+
+    struct top_layout layout;
+    top_layout_make(&tf_model, 200, 50, &layout);
+    const struct top_box *ring = &layout.boxes[TOP_PANE_VOTES];
+    assert_int_equal(layout.boxes[TOP_PANE_LINKS].rows + layout.boxes[TOP_PANE_CHECKS].rows, 0);
+    assert_int_equal(ring->y, layout.boxes[TOP_PANE_LOGS].y);
+    assert_int_equal(ring->y + ring->rows, layout.end);
+
+    tf_model.view.topology.count = 1; /* The links have delays. */
+    top_layout_make(&tf_model, 200, 50, &layout);
+    assert_int_not_equal(layout.boxes[TOP_PANE_LINKS].rows, 0);
+}
+
+/* Each heartbeat draws new timeouts, so the title named another node in almost every frame. */
+static void the_next_timer_is_named_only_in_a_race(void **state)
+{
+    (void)state;
+    tf_begin(5);
+    tf_update();
+    tf_expect(80, 24, " next ", false);
+    tf_expect(80, 24, " w write ", true);
+
+    tf_lose_leader(4);
+    tf_update();
+    tf_expect(80, 24, " next ", true);
 }
 
 static void one_key_enlarges_hides_and_shows_a_pane(void **state)
@@ -151,6 +200,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nothing_that_the_cluster_does_moves_a_pane),
+        cmocka_unit_test(one_more_member_moves_no_pane_of_a_high_screen),
+        cmocka_unit_test(the_ring_gets_the_room_of_panes_that_would_only_say_ok),
+        cmocka_unit_test(the_next_timer_is_named_only_in_a_race),
         cmocka_unit_test(one_key_enlarges_hides_and_shows_a_pane),
         cmocka_unit_test(a_pane_without_a_place_is_only_enlarged),
         cmocka_unit_test(the_other_panes_fill_the_room_of_hidden_ones),

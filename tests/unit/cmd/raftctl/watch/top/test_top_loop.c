@@ -265,7 +265,7 @@ static void one_key_scrolls_back_after_many_beyond_the_end(void **state)
 {
     (void)state;
     expect_run_of(usual,
-                  HAPPENINGS({.ms = 1, .keys = "?"}, {.ms = 2, .keys = "G\033[6~\033[6~"},
+                  HAPPENINGS({.ms = 1, .keys = "?\t"}, {.ms = 2, .keys = "G\033[6~\033[6~"},
                              {.ms = 3, .keys = "k"}, {.ms = 4, .signal = SIGTERM}),
                   EXIT_SIGNAL + SIGTERM, "4 close");
     assert_int_equal(lines_below, 1);

@@ -114,21 +114,25 @@ static void a_hint_ends_with_its_scene(void **state)
     expect_hint(nullptr);
 }
 
-static void the_steps_of_a_scene_stay_while_it_is_played(void **state)
+static void the_menu_of_scenes_asks_for_the_chosen_one(void **state)
 {
     (void)state;
-    tf_model.screen_width = 80;
-    tf_model.screen_height = 24;
-    tf_type("GG");
-    tf_model.view.frozen = true;
-    expect_nothing(TOP_KEY_ESCAPE);
-    tf_type("e:step");
-    tf_expect(80, 24, "Press i, w, f, i and v", true);
+    tf_model.readonly = true; /* A scene changes nothing. */
+    tf_type("Gkk");
+    tf_expect(80, 24, "> 8  Figure 8: safe", true);
+
+    struct top_request request = tf_press(TOP_KEY_ENTER);
+    assert_int_equal(request.want, TOP_WANT_SCENE);
+    assert_string_equal(request.text, "figure8_safe");
     tf_expect(80, 24, "Nodes", true);
 
-    expect_nothing(TOP_KEY_ESCAPE);
-    tf_type("GGGGG");
-    tf_expect(80, 24, "Scene", false);
+    tf_type("G");
+    request = tf_press('1');
+    assert_string_equal(request.text, "split_vote");
+
+    tf_type("G");
+    expect_nothing('q');
+    tf_expect(80, 24, "Nodes", true);
 }
 
 static ptrdiff_t find_in_header(int width, const char *words)
@@ -185,7 +189,7 @@ int main(void)
                                set_up),
         cmocka_unit_test_setup(a_simulation_gets_no_hint, set_up),
         cmocka_unit_test_setup(a_hint_ends_with_its_scene, set_up),
-        cmocka_unit_test_setup(the_steps_of_a_scene_stay_while_it_is_played, set_up),
+        cmocka_unit_test_setup(the_menu_of_scenes_asks_for_the_chosen_one, set_up),
         cmocka_unit_test_setup(the_header_keeps_its_columns_when_a_fault_appears, set_up),
         cmocka_unit_test_setup(a_stopped_cluster_offers_no_key_that_needs_it, set_up),
     };

@@ -221,6 +221,7 @@ static void test_help(void **state)
     tf_update();
     (void)tf_press('?');
     tf_golden("top_80x24_help", 80, 24);
+    (void)tf_press(TOP_KEY_TAB);
     (void)tf_press('G');
     tf_golden("top_80x24_help_end", 80, 24);
 }
@@ -258,6 +259,7 @@ static void test_readonly(void **state)
     (void)tf_press('X');
     tf_golden("top_80x24_readonly", 80, 24);
     (void)tf_press('?');
+    (void)tf_press(TOP_KEY_TAB);
     tf_golden("top_80x40_readonly_help", 80, 40);
 }
 
@@ -325,6 +327,7 @@ static void test_every_size(void **state)
         tf_model.view.nodes_count = counts[i];
         tf_history();
         tf_update();
+        tf_model.scene.scene = top_scenes_find("split_vote");
         for (int mode = TOP_MODE_NODES; mode <= TOP_MODE_DIALOG; mode++) {
             tf_model.mode = (enum top_mode)mode;
             for (int size = 0; size < 64; size++) {

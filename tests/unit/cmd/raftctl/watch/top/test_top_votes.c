@@ -118,6 +118,7 @@ static void a_timer_is_a_bar_that_drains(void **state)
     tf_update();
     tf_expect(80, 24, "====== 1000 ms", true);
     tf_expect(80, 24, "====-.  750 ms", true);
+    tf_model.view.rate = 100000; /* In slow motion, the timers race. */
     tf_expect(80, 24, "n2 next", true);
 
     tf_model.view.now += 749000;
