@@ -147,9 +147,10 @@ static void tell_handover(const struct kv_request *request, enum raft_shm_handov
         [RAFT_SHM_HANDOVER_SENT] = "the transfer step has ended",
         [RAFT_SHM_HANDOVER_REFUSED] = "the transfer step was refused"};
     if (request->is_transfer) {
-        server_tell_change((struct raft_shm_event){.handover = {state, request->successor},
-                                                   .data.change = RAFT_SHM_CHANGE_HANDOVER},
-                           texts[state]);
+        server_tell_change(
+            (struct raft_shm_event){.handover = {.state = state, .to = request->successor},
+                                    .data.change = RAFT_SHM_CHANGE_HANDOVER},
+            texts[state]);
     }
 }
 

@@ -728,7 +728,7 @@ static void check_chaos(struct call *call)
 }
 
 /* A restore discards later writes, so it divides the run into parts. Each has its own verdict. */
-struct parts {
+struct chaos_parts {
     struct read_listener listener;
     uint64_t left_ms; /* of --for */
     bool had_faults;
@@ -736,7 +736,7 @@ struct parts {
     bool awaits_restore;
 };
 
-static int run_part(struct call *call, struct parts *parts)
+static int run_part(struct call *call, struct chaos_parts *parts)
 {
     struct chaos chaos = {
         .call = call, .had_faults = parts->had_faults, .had_responses = parts->had_responses};
@@ -821,7 +821,7 @@ static bool await_restore(struct call *call, const struct read_listener *listene
 
 static int run_chaos(struct call *call)
 {
-    struct parts parts = {.left_ms = options_number(&call->options, "for", FOR_DEFAULT_MS)};
+    struct chaos_parts parts = {.left_ms = options_number(&call->options, "for", FOR_DEFAULT_MS)};
     int code = run_part(call, &parts);
     while (parts.awaits_restore && await_restore(call, &parts.listener)) {
         code = run_part(call, &parts);
