@@ -296,7 +296,9 @@ static bool join_or_refuse(const struct option_value *value, const char **text, 
         return false;
     }
 
-    int bytes = snprintf(joined + used, sizeof joined - used, "%s,%s", value->text, *text);
+    char separator = value->row->repeated == OPTION_COLLECTED ? OPTION_SEPARATOR : ',';
+    int bytes =
+        snprintf(joined + used, sizeof joined - used, "%s%c%s", value->text, separator, *text);
     if (bytes < 0 || (size_t)bytes >= sizeof joined - used) {
         snprintf(message, message_bytes, "--%s: the list is too long", value->row->name);
         return false;

@@ -29,9 +29,12 @@ enum option_kind {
  * put its own options before those of its caller. */
 enum option_repeated {
     OPTION_REPLACED,
-    OPTION_JOINED, /* a list: --type role --type leader is --type role,leader */
-    OPTION_REFUSED /* a second value is an error */
+    OPTION_JOINED,    /* a list: --type role --type leader is --type role,leader */
+    OPTION_COLLECTED, /* values that may contain commas; OPTION_SEPARATOR stands between them */
+    OPTION_REFUSED    /* a second value is an error */
 };
+
+enum { OPTION_SEPARATOR = 0x1f }; /* the unit separator of ASCII */
 
 struct option_row {
     enum option_kind kind;

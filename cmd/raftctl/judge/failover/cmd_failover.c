@@ -9,6 +9,7 @@
 
 #include "command/arguments.h"
 #include "command/ignored_options.h"
+#include "failover/grid.h"
 #include "failover/plot.h"
 #include "failover/vary.h"
 #include "output/csv.h"
@@ -45,8 +46,8 @@ static const struct option_row failover_options[] = {
     {.kind = OPTION_TEXT,
      .name = "vary",
      .metavar = "FIELD=A,B",
-     .help = "compare temporary clusters that differ in this field",
-     .repeated = OPTION_REFUSED},
+     .help = "compare temporary clusters that differ in this field; repeat it for all combinations",
+     .repeated = OPTION_COLLECTED},
     {.kind = OPTION_TEXT,
      .letter = 'f',
      .name = "file",
@@ -107,7 +108,7 @@ const struct command command_failover = {
                "\n"
                "Examples:\n"
                "  raftctl bench failover --vary nodes=3,5,7 --times 40 --report nodes.html\n"
-               "  raftctl bench failover --vary like=raftctl,etcd\n"
+               "  raftctl bench failover --vary like=raftctl,etcd --vary by=kill,pause\n"
                "  raftctl bench failover --leader n1 --vary 'by=kill n1,n2,partition n1,n2'",
     .options = failover_options,
     .flags = COMMAND_HIDDEN,
@@ -301,6 +302,18 @@ static void check_failover(struct call *call)
     }
 }
 
+/* Rounds take minutes, so this must not wait for the table. */
+static void warn_of_few_rounds(const struct call *call, const struct failover_comparison *all,
+                               uint32_t times)
+{
+    const struct failover_grid grid = failover_grid_of(all);
+    uint32_t needed = failover_rounds_needed(grid.count > 0 ? grid.effects[0].pairs[0].tests : 1);
+    if (times < needed) {
+        say(call, "%u round%s cannot show a difference; for a comparison, use --times %u or more",
+            times, raft_plural(times), needed);
+    }
+}
+
 static int run_failover(struct call *call)
 {
     static struct failover_comparison all;
@@ -324,10 +337,8 @@ static int run_failover(struct call *call)
         check_report(call, report);
     }
 
-    /* Rounds take minutes, so this must not wait for the table. */
-    if (all.count > 1 && plan.times > 0 && plan.times < FAILOVER_SAMPLE_MIN) {
-        say(call, "%u round%s cannot show a difference; for a comparison, use --times %d or more",
-            plan.times, raft_plural(plan.times), FAILOVER_SAMPLE_MIN);
+    if (all.count > 1 && plan.times > 0) {
+        warn_of_few_rounds(call, &all, plan.times);
     }
 
     int code = EXIT_DONE;

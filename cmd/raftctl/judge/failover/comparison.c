@@ -31,7 +31,7 @@ void failover_make_names_differ(struct failover_comparison *all)
 
     while ((taken = find_taken_names(all)) != 0) {
         for (uint32_t i = 0; i < all->count; i++) {
-            char name[FAILOVER_NAME - sizeof " #8"];
+            char name[FAILOVER_NAME - sizeof " #16"];
             if ((taken & 1U << i) != 0) {
                 raft_text_format(name, sizeof name, "%s", all->results[i].name);
                 raft_text_format(all->results[i].name, FAILOVER_NAME, "%s #%u", name, i + 1);
@@ -198,8 +198,8 @@ const char *failover_compare_text(const struct failover_comparison *all, struct 
 
     switch (difference.finding) {
     case FAILOVER_TOO_FEW:
-        raft_text_format(text, FAILOVER_TEXT, "not compared with %s: each needs %d rounds", base,
-                         FAILOVER_SAMPLE_MIN);
+        raft_text_format(text, FAILOVER_TEXT, "not compared with %s: each needs %u rounds", base,
+                         failover_rounds_needed(pair.tests));
         break;
     case FAILOVER_NOT_SEEN:
         raft_text_format(text, FAILOVER_TEXT, "no difference from %s was seen (", base);

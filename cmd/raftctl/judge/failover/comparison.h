@@ -3,17 +3,18 @@
  * The results that one `raftctl bench failover` shows, and what differs between them.
  *
  * Each result is compared with the one before it and with the first. Only one phase is compared:
- * every further test would be another chance to take noise for a difference.
+ * every further test would be another chance to take noise for a difference. The results of
+ * several --vary are compared as grid.h describes.
  */
 #ifndef RAFTCTL_FAILOVER_COMPARISON_H
 #define RAFTCTL_FAILOVER_COMPARISON_H
 
 #include "failover/result.h"
 
-enum { FAILOVER_RESULTS_MAX = 8, FAILOVER_SETTINGS_MAX = 64 };
+enum { FAILOVER_RESULTS_MAX = 16, FAILOVER_SETTINGS_MAX = 64 };
 
 struct failover_comparison {
-    char field[FAILOVER_NAME]; /* of --vary; "" = none */
+    char field[FAILOVER_NAME]; /* of --vary, with commas between several; "" = none */
     uint32_t count;
     struct failover_result results[FAILOVER_RESULTS_MAX];
 };

@@ -97,7 +97,7 @@ static void begin(struct experiment *run)
 
     if (run->subject.scratch_guard != nullptr) {
         run->guard = *run->subject.scratch_guard;
-        if (run->result->field[0] != 0) {
+        if (run->result->varied.count > 0) {
             snprintf(run->label, sizeof run->label, "%s: ", run->result->name);
         }
     } else {

@@ -8,17 +8,26 @@
 #include <math.h>
 #include <string.h>
 
+#include "failover/grid.h"
+
 /* In pixels. The legend is below the plot, with one row for each result. */
 enum { LEFT = 46, MARGIN = 22, TOP = 40, BOTTOM = 250, LEGEND = 308, ROW = 20, LETTER = 8 };
 enum { PICTURE_WIDTH = 760, TICK_WIDTH = 44, LOGARITHMIC_RATIO = 10 };
 
 /* Colour-blind readers can tell these colours apart (Okabe and Ito); the dashes survive a print. */
-static const struct {
-    const char *colour;
-    const char *dashes;
-} pens[FAILOVER_RESULTS_MAX] = {{"#0072b2", "none"}, {"#d55e00", "none"}, {"#009e73", "7 2"},
-                                {"#cc79a7", "3 2"},  {"#e69f00", "none"}, {"#56b4e9", "7 2"},
-                                {"#000000", "3 2"},  {"#777777", "none"}};
+static const char *const colours[] = {"#0072b2", "#d55e00", "#009e73", "#cc79a7",
+                                      "#e69f00", "#56b4e9", "#000000", "#777777"};
+static const char *const dashes[] = {"none", "7 2",     "3 2", "1 3",
+                                     "12 3", "8 2 2 2", "4 6", "8 2 2 2 2 2"};
+enum { PENS = sizeof colours / sizeof colours[0] };
+static_assert(sizeof dashes / sizeof dashes[0] == PENS);
+
+/* How the line of a result is drawn. */
+struct pen {
+    uint32_t colour; /* an index of `colours` */
+    uint32_t dashes; /* an index of `dashes` */
+    uint32_t legend_row;
+};
 
 struct time_axis {
     double first; /* ms */
@@ -115,15 +124,27 @@ static void write_grid(FILE *file, const struct time_axis *axis, enum failover_p
             axis->step > 0 ? "" : " (logarithmic)");
 }
 
+/* In a grid the colour shows the first field, and the dashes show the others. */
+static struct pen choose_pen(const struct failover_comparison *all, uint32_t index, bool is_grid)
+{
+    if (is_grid) {
+        const struct failover_cell cell = failover_find_cell(all, index);
+        return (struct pen){(cell.row + cell.column / PENS) % PENS, cell.column % PENS, index};
+    }
+
+    static const uint32_t usual_dashes[PENS] = {0, 0, 1, 2, 0, 1, 2, 0};
+    return (struct pen){index % PENS, usual_dashes[index % PENS] + 3 * (index / PENS), index};
+}
+
 /* Writes the line of one result, with its entry in the legend. */
 static void write_line(FILE *file, const struct time_axis *axis,
                        const struct failover_result *result, enum failover_phase phase,
-                       uint32_t number)
+                       struct pen pen)
 {
     double ms[FAILOVER_ROUNDS_MAX];
     char name[FAILOVER_NAME];
     uint32_t count = failover_sort(result, phase, ms).count;
-    uint32_t legend_y = LEGEND + ROW * number;
+    uint32_t legend_y = LEGEND + ROW * pen.legend_row;
     size_t letters = (size_t)(axis->right - LEFT) / LETTER - strlen(" (5000 rounds)");
     raft_text_format(name, letters < sizeof name ? letters : sizeof name, "%s", result->name);
 
@@ -134,9 +155,9 @@ static void write_line(FILE *file, const struct time_axis *axis,
         return;
     }
 
-    fprintf(file, "<path class='line%u' fill='none' stroke-width='2' stroke='%s' ", number,
-            pens[number].colour);
-    fprintf(file, "stroke-dasharray='%s' d='M%d %uh24M%.1f %d", pens[number].dashes, LEFT, legend_y,
+    fprintf(file, "<path class='line%u' fill='none' stroke-width='2' stroke='%s' ", pen.colour,
+            colours[pen.colour]);
+    fprintf(file, "stroke-dasharray='%s' d='M%d %uh24M%.1f %d", dashes[pen.dashes], LEFT, legend_y,
             x_of(axis, isfinite(ms[0]) ? ms[0] : axis->first), BOTTOM);
 
     for (uint32_t i = 0; i < count && isfinite(ms[i]); i++) {
@@ -167,8 +188,10 @@ void failover_write_plot(FILE *file, const struct failover_comparison *all,
     if (has_times) {
         write_grid(file, &axis, phase);
     }
+
+    bool is_grid = failover_grid_of(all).count > 0;
     for (uint32_t i = 0; has_times && i < all->count; i++) {
-        write_line(file, &axis, &all->results[i], phase, i);
+        write_line(file, &axis, &all->results[i], phase, choose_pen(all, i, is_grid));
     }
     fputs("</svg>\n", file);
 }
@@ -177,8 +200,8 @@ void failover_write_picture(FILE *file, const struct failover_comparison *all)
 {
     bool all_show_leaders = failover_count_showing(all, FAILOVER_LEADER) == all->count;
     enum failover_phase phase = all_show_leaders ? FAILOVER_LEADER : FAILOVER_WRITE;
-    if (failover_compared_phase(all) == FAILOVER_OUTAGE) {
-        phase = FAILOVER_OUTAGE;
+    if (failover_compared_phase(all) == FAILOVER_OUTAGE || failover_grid_of(all).count > 0) {
+        phase = failover_compared_phase(all);
     }
     failover_write_plot(file, all, phase, PICTURE_WIDTH);
 }

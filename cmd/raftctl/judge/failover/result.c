@@ -99,6 +99,14 @@ const char *failover_label(const struct failover_result *result, char text[FAILO
     return text;
 }
 
+const char *failover_field_name(const char *field)
+{
+    if (strcmp(field, "by") == 0) {
+        return "fault";
+    }
+    return strcmp(field, "like") == 0 ? "server" : field;
+}
+
 const char *failover_clients(const struct failover_result *result, char text[FAILOVER_TEXT])
 {
     bool has_writes = result->acknowledged > 0;

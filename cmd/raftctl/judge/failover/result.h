@@ -14,6 +14,7 @@
 
 enum {
     FAILOVER_ROUNDS_MAX = 5000,
+    FAILOVER_FIELDS_MAX = 4, /* of --vary */
     FAILOVER_NAME = 64,
     FAILOVER_FAULT_TEXT = 256,
     FAILOVER_TEXT = 512
@@ -65,14 +66,26 @@ struct failover_round {
     double fault_ms; /* from the fault to the beginning of its repair; NAN = not known */
 };
 
+/* The values that --vary has given to a result, as printable texts. */
+struct failover_varied {
+    uint32_t count;
+    struct failover_value {
+        char field[FAILOVER_NAME];
+        char value[FAILOVER_NAME];
+    } list[FAILOVER_FIELDS_MAX];
+};
+
 struct failover_result {
-    char name[FAILOVER_NAME];      /* the cluster, the value of --vary, or the file that was read */
+    char name[FAILOVER_NAME]; /* the cluster, the values of --vary, or the file that was read */
     char long_name[FAILOVER_NAME]; /* with the path of its file; "" = it has none */
     char field[FAILOVER_NAME];     /* of --vary, if the name is its value; else "" */
+    struct failover_varied varied;
     char cluster[FAILOVER_NAME];
     char began[32];              /* as print_timestamp() writes it; "" = not known */
     struct raft_json *settings;  /* an object of texts; nullptr = its file has none */
     char setting[FAILOVER_TEXT]; /* for people: the nodes and their timing */
+    char
+        server[FAILOVER_NAME]; /* what the nodes ran, "etcd"; "" = raftctl's own Raft, or unknown */
     char by[FAILOVER_FAULT_TEXT];
     char command[FAILOVER_NAME]; /* the program of the user's client; "" = none */
     struct failover_command_runs {
@@ -115,6 +128,9 @@ const char *failover_setting(const struct failover_result *result, const char *n
 
 /* Writes the name for a sentence: "nodes=5". Returns text. */
 const char *failover_label(const struct failover_result *result, char text[FAILOVER_TEXT]);
+
+/* Returns a field of --vary for a sentence: "fault" for by, "server" for like. */
+const char *failover_field_name(const char *field);
 
 /* Says which clients were measured. Returns text. */
 const char *failover_clients(const struct failover_result *result, char text[FAILOVER_TEXT]);

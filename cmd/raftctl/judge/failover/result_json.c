@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/input.h"
-#include "failover/comparison.h"
+#include "failover/grid.h"
 #include "spec/stored.h"
 #include "json/large.h"
 
@@ -73,6 +73,13 @@ static struct raft_json *copy_settings(const struct raft_json *from)
     return settings;
 }
 
+static void add_varied(struct raft_json *json, const struct failover_varied *varied)
+{
+    for (uint32_t i = 0; i < varied->count; i++) {
+        raft_json_add_string(json, varied->list[i].field, varied->list[i].value);
+    }
+}
+
 static void add_interval(struct raft_json *json, const char *key, struct failover_interval interval)
 {
     struct raft_json *ends = raft_json_add_array(json, key);
@@ -94,6 +101,7 @@ static struct raft_json *render_result(const struct failover_result *result)
     struct raft_json *json = new_object(SCHEMA, result->cluster);
     raft_json_add_string(json, "name", result->name);
     add_text(json, "field", result->field);
+    add_varied(raft_json_add_object(json, "varied"), &result->varied);
     add_text(json, "began", result->began);
     if (result->settings != nullptr) {
         raft_json_add(json, "settings", copy_settings(result->settings));
@@ -101,6 +109,7 @@ static struct raft_json *render_result(const struct failover_result *result)
         raft_json_add_null(json, "settings");
     }
     raft_json_add_string(json, "setting", result->setting);
+    add_text(json, "server", result->server);
     raft_json_add_string(json, "by", result->by);
     raft_json_add_string(json, "leader_counts_from", methods[result->method]);
 
@@ -150,6 +159,23 @@ static void add_comparison(struct raft_json *list, const struct failover_compari
     raft_json_add_count(one, "corrected_for", pair.tests);
 }
 
+static void add_effects(struct raft_json *list, const struct failover_comparison *all)
+{
+    const struct failover_grid grid = failover_grid_of(all);
+    for (const struct failover_effect *effect = grid.effects; effect < grid.effects + grid.count;
+         effect++) {
+        struct raft_json *one = raft_json_add_object(list, nullptr);
+        raft_json_add_string(one, "field", effect->field);
+        raft_json_add_bool_or_null(one, "difference_seen", effect->tested > 0,
+                                   effect->differing > 0);
+
+        struct raft_json *comparisons = raft_json_add_array(one, "comparisons");
+        for (uint32_t i = 0; i < effect->count; i++) {
+            add_comparison(comparisons, all, effect->pairs[i]);
+        }
+    }
+}
+
 static void add_comparisons(struct raft_json *json, const struct failover_comparison *all)
 {
     const char *names[FAILOVER_SETTINGS_MAX];
@@ -178,6 +204,7 @@ struct raft_json *failover_json_of_all(const struct failover_comparison *all)
 {
     struct raft_json *json = new_object(SCHEMA_OF_ALL, nullptr);
     add_text(json, "field", all->field);
+    add_effects(raft_json_add_array(json, "effects"), all);
     add_comparisons(json, all);
     struct raft_json *results = raft_json_add_array(json, "results");
     for (uint32_t i = 0; i < all->count; i++) {
@@ -227,6 +254,20 @@ static void read_text(const struct raft_json *json, const char *key, char *text,
     raft_text_escape((struct raft_span){value, strlen(value)}, text, bytes);
 }
 
+static void read_varied(const struct raft_json *json, struct failover_varied *varied)
+{
+    if (raft_json_kind(json) != RAFT_JSON_OBJECT) {
+        return;
+    }
+
+    for (size_t i = 0; i < FAILOVER_FIELDS_MAX && raft_json_key(json, i) != nullptr; i++) {
+        const char *key = raft_json_key(json, i);
+        struct failover_value *one = &varied->list[varied->count++];
+        raft_text_escape((struct raft_span){key, strlen(key)}, one->field, sizeof one->field);
+        read_text(json, key, one->value, sizeof one->value);
+    }
+}
+
 static enum failover_outcome read_outcome(const struct raft_json *round)
 {
     const char *name = raft_json_string(round, "outcome", "");
@@ -249,10 +290,12 @@ static bool read_result(const struct raft_json *json, struct failover_result *re
                     raft_json_count(rounds) <= FAILOVER_ROUNDS_MAX;
 
     read_text(json, "name", result->name, sizeof result->name);
+    read_varied(raft_json_get(json, "varied"), &result->varied);
     read_text(json, "cluster", result->cluster, sizeof result->cluster);
     read_text(json, "began", result->began, sizeof result->began);
     result->settings = copy_settings(raft_json_get(json, "settings"));
     read_text(json, "setting", result->setting, sizeof result->setting);
+    read_text(json, "server", result->server, sizeof result->server);
     read_text(json, "by", result->by, sizeof result->by);
     read_text(raft_json_get(json, "clients"), keys[FAILOVER_OUTAGE].name, result->command,
               sizeof result->command);

@@ -75,6 +75,21 @@ struct rank_test {
     double critical; /* so few pairs on one side, or fewer, show a difference */
 };
 
+static double find_critical(double pairs, double variance, double tail)
+{
+    return pairs / 2 - 0.5 - find_z(tail) * sqrt(variance);
+}
+
+uint32_t failover_rounds_needed(uint32_t tests)
+{
+    for (uint32_t rounds = FAILOVER_SAMPLE_MIN;; rounds++) {
+        double pairs = (double)rounds * rounds;
+        if (find_critical(pairs, pairs / 12 * (2 * rounds + 1), TAIL / tests) >= 0) {
+            return rounds;
+        }
+    }
+}
+
 /* Uses the normal approximation, corrected for ties and continuity. Rounds above the shorter time
  * limit are ties. */
 static struct rank_test test_ranks(const struct failover_sample *sample,
@@ -99,7 +114,7 @@ static struct rank_test test_ranks(const struct failover_sample *sample,
     }
 
     double variance = pairs / 12 * fmax(total + 1 - ties / (total * (total - 1)), 0);
-    return (struct rank_test){later, pairs / 2 - 0.5 - find_z(tail) * sqrt(variance)};
+    return (struct rank_test){later, find_critical(pairs, variance, tail)};
 }
 
 static int64_t time_us(const struct failover_sample *sample, uint32_t i, int64_t if_over)
@@ -152,7 +167,8 @@ struct failover_difference failover_difference(const struct failover_sample *sam
                                                const struct failover_sample *base, uint32_t tests)
 {
     struct failover_difference difference = {FAILOVER_TOO_FEW, NAN, {NAN, NAN}};
-    if (sample->count < FAILOVER_SAMPLE_MIN || base->count < FAILOVER_SAMPLE_MIN) {
+    uint32_t needed = failover_rounds_needed(tests);
+    if (sample->count < needed || base->count < needed) {
         return difference;
     }
 

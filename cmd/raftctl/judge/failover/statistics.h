@@ -36,6 +36,10 @@ struct failover_difference {
     struct failover_interval interval;
 };
 
+/* Returns the least number of rounds on each side with which one of so many comparisons can show a
+ * difference. */
+uint32_t failover_rounds_needed(uint32_t tests);
+
 /* `tests` is the number of comparisons that share the 5 % (Bonferroni's correction). */
 struct failover_difference failover_difference(const struct failover_sample *sample,
                                                const struct failover_sample *base, uint32_t tests);

@@ -110,7 +110,8 @@ static int find_leader(struct failover_subject *subject, const struct raft_spec 
     return EXIT_DONE;
 }
 
-/* Writes "5 nodes, election timeout 150-155 ms, heartbeat 75 ms, no pre-vote". */
+/* Writes "5 nodes, election timeout 150-155 ms, heartbeat 75 ms, no pre-vote", and notes the
+ * server. */
 static void describe_setting(const struct failover_subject *subject, const struct raft_spec *spec,
                              char text[FAILOVER_TEXT])
 {
@@ -128,6 +129,7 @@ static void describe_setting(const struct failover_subject *subject, const struc
         raft_text_escape((struct raft_span){summary.program, strlen(summary.program)}, words,
                          sizeof words);
         append(text, FAILOVER_TEXT, " of %s", words);
+        raft_text_format(subject->result->server, FAILOVER_NAME, "%s", words);
     }
 
     /* Only a temporary cluster is known to have the environment of this process. */

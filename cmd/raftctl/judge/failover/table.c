@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* Prints one result, or a comparison, for the terminal. */
-#include "failover/comparison.h"
+#include "failover/grid.h"
 #include "output/print.h"
 
 static void print_one(const struct call *call, const struct failover_result *result)
@@ -33,11 +33,30 @@ static void print_one(const struct call *call, const struct failover_result *res
     puts(failover_verdict(result, text));
 }
 
+static const char *const headings[] = {"rounds", "median", "95 %", "p90", "worst"};
+enum { FIGURES = sizeof headings / sizeof headings[0] };
+
+static void add_headings(struct table *table)
+{
+    for (uint32_t i = 0; i < FIGURES; i++) {
+        table_add(table, BOLD, "%s", headings[i]);
+    }
+}
+
+static void add_figures(struct table *table, const struct failover_result *result,
+                        enum failover_phase phase)
+{
+    char text[FAILOVER_TEXT];
+    struct failover_figures figures = failover_figures(result, phase);
+    table_add(table, PLAIN, "%u", figures.count);
+    table_add(table, PLAIN, "%s", failover_time_text(figures.median, text));
+    table_add(table, PLAIN, "%s", failover_interval_text(figures.interval, text));
+    table_add(table, PLAIN, "%s", failover_time_text(figures.p90, text));
+    table_add(table, PLAIN, "%s", failover_time_text(figures.worst, text));
+}
+
 static void print_times(const struct call *call, const struct failover_comparison *all)
 {
-    static const char *const headings[] = {"rounds", "median", "95 %", "p90", "worst"};
-    enum { FIGURES = sizeof headings / sizeof headings[0] };
-    char text[FAILOVER_TEXT];
     struct table table;
     table_init(&table, 1 + FIGURES);
     table.right = ~UINT64_C(1);
@@ -48,19 +67,34 @@ static void print_times(const struct call *call, const struct failover_compariso
         }
 
         table_add(&table, BOLD, "%s", failover_phase_names[phase]);
-        for (uint32_t i = 0; i < FIGURES; i++) {
-            table_add(&table, BOLD, "%s", headings[i]);
-        }
-
+        add_headings(&table);
         for (uint32_t i = 0; i < all->count; i++) {
-            struct failover_figures figures = failover_figures(&all->results[i], phase);
             table_add(&table, PLAIN, "  %s", all->results[i].name);
-            table_add(&table, PLAIN, "%u", figures.count);
-            table_add(&table, PLAIN, "%s", failover_time_text(figures.median, text));
-            table_add(&table, PLAIN, "%s", failover_interval_text(figures.interval, text));
-            table_add(&table, PLAIN, "%s", failover_time_text(figures.p90, text));
-            table_add(&table, PLAIN, "%s", failover_time_text(figures.worst, text));
+            add_figures(&table, &all->results[i], phase);
         }
+    }
+
+    table_print(&table, stdout, call->colour);
+}
+
+/* Prints a row for each combination, with the figures of the compared phase. */
+static void print_combinations(const struct call *call, const struct failover_comparison *all)
+{
+    const struct failover_varied *first = &all->results[0].varied;
+    struct table table;
+    table_init(&table, first->count + FIGURES);
+    table.right = UINT64_MAX << first->count;
+
+    for (uint32_t k = 0; k < first->count; k++) {
+        table_add(&table, BOLD, "%s", failover_field_name(first->list[k].field));
+    }
+    add_headings(&table);
+
+    for (uint32_t i = 0; i < all->count; i++) {
+        for (uint32_t k = 0; k < first->count; k++) {
+            table_add(&table, PLAIN, "%s", all->results[i].varied.list[k].value);
+        }
+        add_figures(&table, &all->results[i], failover_compared_phase(all));
     }
 
     table_print(&table, stdout, call->colour);
@@ -116,14 +150,9 @@ static void print_finding(const struct failover_comparison *all, struct failover
            failover_compare_text(all, pair, text));
 }
 
-void failover_print(const struct call *call, const struct failover_comparison *all)
+static void print_runs(const struct failover_comparison *all)
 {
     char text[FAILOVER_TEXT];
-    if (all->count == 1) {
-        print_one(call, &all->results[0]);
-        return;
-    }
-
     for (uint32_t i = 0; i < all->count; i++) {
         const struct failover_result *result = &all->results[i];
         printf("%s: %s\n  %s\n", result->name, failover_verdict(result, text), result->setting);
@@ -133,7 +162,52 @@ void failover_print(const struct call *call, const struct failover_comparison *a
             printf("  %s\n", failover_fault_text(result, text));
         }
     }
+}
 
+static void print_grid(const struct call *call, const struct failover_comparison *all,
+                       const struct failover_grid *grid)
+{
+    char text[FAILOVER_TEXT];
+    printf("%s:\n", failover_phase_titles[failover_compared_phase(all)]);
+    for (uint32_t i = 0; i < grid->count; i++) {
+        printf("  %s\n", failover_effect_text(&grid->effects[i], text));
+    }
+
+    putchar('\n');
+    print_combinations(call, all);
+
+    for (const struct failover_effect *effect = grid->effects; effect < grid->effects + grid->count;
+         effect++) {
+        if (effect->tested == 0) {
+            continue;
+        }
+
+        printf("\nby %s, corrected for %u comparisons in all:\n",
+               failover_field_name(effect->field), effect->pairs[0].tests);
+        for (uint32_t i = 0; i < effect->count; i++) {
+            printf("  %s: %s\n", all->results[effect->pairs[i].index].name,
+                   failover_compare_text(all, effect->pairs[i], text));
+        }
+    }
+
+    putchar('\n');
+    print_runs(all);
+}
+
+void failover_print(const struct call *call, const struct failover_comparison *all)
+{
+    if (all->count == 1) {
+        print_one(call, &all->results[0]);
+        return;
+    }
+
+    const struct failover_grid grid = failover_grid_of(all);
+    if (grid.count > 0) {
+        print_grid(call, all, &grid);
+        return;
+    }
+
+    print_runs(all);
     putchar('\n');
     print_settings(call, all);
     putchar('\n');

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-/* Makes a variant of the cluster for each value of --vary, and measures them. */
+/* Makes a variant of the cluster for each combination of the values of --vary, and measures them.
+ */
 #include "failover/vary.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "failover/scratch.h"
 #include "faults/split.h"
 #include "inject/disk_faults.h"
@@ -13,6 +16,8 @@
 #include "spec/spec_faults.h"
 #include "spec/timing.h"
 #include "spec/variant.h"
+
+enum { VALUES_MAX = 8 }; /* of one field */
 
 /* Has the cluster file made this fault? Only those are copied. */
 static bool is_from_file(const struct raft_spec *spec, const struct raft_fault *fault)
@@ -171,96 +176,220 @@ struct original {
     bool asks_for_timing;
 };
 
-/* Adds a variant and its result. Without --vary, all->field is "" and the value only a name. */
-static void add_variant(const struct call *call, const struct original *original, char *value,
-                        struct failover_variants *variants, struct failover_comparison *all)
+/* One --vary. */
+struct axis {
+    char field[FAILOVER_NAME];
+    uint32_t count;
+    char values[VALUES_MAX][RAFT_SPEC_PROGRAM_BYTES];
+};
+
+struct axes {
+    uint32_t count;
+    struct axis list[FAILOVER_FIELDS_MAX];
+};
+
+/* A value for each axis. Its texts are borrowed from the axes. */
+struct combination {
+    uint32_t count;
+    struct setting {
+        const char *field;
+        const char *value;
+    } list[FAILOVER_FIELDS_MAX];
+};
+
+/* Fields are set in this order, whichever --vary comes first, so that none undoes another. */
+enum turn { TURN_SERVER, TURN_PRESET, TURN_PLAIN, TURN_LAST, TURNS };
+
+static enum turn find_turn(const char *field)
 {
-    const char *field = all->field;
-    struct raft_spec *variant = &variants->specs[variants->count];
-    struct failover_fault *by = &variants->faults[variants->count++];
-    char label[2 * FAILOVER_TEXT] = "";
-    char why[2048] = "";
-    *variant = original->spec;
-    *by = original->by;
-
-    if (field[0] != 0) {
-        raft_text_format(label, sizeof label, "--vary %s=%s: ", field, value);
-    }
-
-    if (strcmp(field, "by") == 0) {
-        unquote(value);
-        *by = failover_fault_read(call, "--vary by=", value);
-    }
-    variant->disk_faults |= by->needs_disk_faults;
-
     if (strcmp(field, "like") == 0) {
-        set_server(call, value, original->asks_for_timing, variant);
-    } else if (field[0] != 0 && strcmp(field, "by") != 0 &&
-               raft_variant_set(variant, field, value, why, sizeof why) != RAFT_OK) {
-        fatal(call, EXIT_USAGE, "%s%s", label, why);
+        return TURN_SERVER;
     }
-    check_variant(call, label, variant);
+    if (strcmp(field, "nodes") == 0 || strcmp(field, "timing") == 0) {
+        return TURN_PRESET;
+    }
 
-    struct failover_result *result = &all->results[all->count++];
-    raft_text_escape((struct raft_span){value, strlen(value)}, result->name, sizeof result->name);
-    memcpy(result->field, all->field, sizeof result->field);
+    /* pre_vote keeps the range of the timeouts that it finds. */
+    return strcmp(field, "pre_vote") == 0 ? TURN_LAST : TURN_PLAIN;
 }
 
-/* Reads the field of --vary into `all`. Returns the "=" after it. */
-static const char *read_field(const struct call *call, struct failover_comparison *all)
+/* Changes the newest variant. `label` begins the message of an error. */
+static void set_field(const struct call *call, const struct original *original, const char *label,
+                      struct setting setting, struct failover_variants *variants)
 {
-    const char *text = options_text(&call->options, "vary", "");
+    struct raft_spec *variant = &variants->specs[variants->count - 1];
+    char why[2048] = "";
+
+    if (strcmp(setting.field, "by") == 0) {
+        variants->faults[variants->count - 1] =
+            failover_fault_read(call, "--vary by=", setting.value);
+    } else if (strcmp(setting.field, "like") == 0) {
+        set_server(call, setting.value, original->asks_for_timing, variant);
+    } else if (raft_variant_set(variant, setting.field, setting.value, why, sizeof why) !=
+               RAFT_OK) {
+        fatal(call, EXIT_USAGE, "%s%s", label, why);
+    }
+}
+
+static void add_variant(const struct call *call, const struct original *original,
+                        const struct combination *combination, struct failover_variants *variants)
+{
+    char label[2 * FAILOVER_TEXT] = "";
+    for (uint32_t i = 0; i < combination->count; i++) {
+        append(label, sizeof label, "--vary %s=%s%s", combination->list[i].field,
+               combination->list[i].value, i + 1 < combination->count ? " " : ": ");
+    }
+
+    uint32_t place = variants->count++;
+    variants->specs[place] = original->spec;
+    variants->faults[place] = original->by;
+    for (enum turn turn = 0; turn < TURNS; turn++) {
+        for (uint32_t i = 0; i < combination->count; i++) {
+            if (find_turn(combination->list[i].field) == turn) {
+                set_field(call, original, label, combination->list[i], variants);
+            }
+        }
+    }
+
+    variants->specs[place].disk_faults |= variants->faults[place].needs_disk_faults;
+    check_variant(call, label, &variants->specs[place]);
+}
+
+static void escape_name(const char *text, char name[FAILOVER_NAME])
+{
+    raft_text_escape((struct raft_span){text, strlen(text)}, name, FAILOVER_NAME);
+}
+
+/* With one field the name is its value, "5". With several it is "nodes=5 by=kill". */
+static void name_result(const struct combination *combination, struct failover_result *result)
+{
+    char name[FAILOVER_TEXT] = "";
+    result->varied.count = combination->count;
+    for (uint32_t i = 0; i < combination->count; i++) {
+        const struct setting *setting = &combination->list[i];
+        escape_name(setting->field, result->varied.list[i].field);
+        escape_name(setting->value, result->varied.list[i].value);
+        append(name, sizeof name, "%s%s=%s", i > 0 ? " " : "", setting->field, setting->value);
+    }
+
+    if (combination->count == 1) {
+        escape_name(combination->list[0].field, result->field);
+        escape_name(combination->list[0].value, result->name);
+    } else {
+        escape_name(name, result->name);
+    }
+}
+
+/* `at` is the "=" before the values. */
+static void read_values(const struct call *call, const char *at, struct axis *axis)
+{
+    bool are_faults = strcmp(axis->field, "by") == 0;
+    while (*at != 0) {
+        at += 1 + strspn(at + 1, " ");
+        size_t bytes = measure_value(at, are_faults);
+        if (bytes == 0) {
+            fatal(call, EXIT_USAGE, "--vary %s: value %u is empty", axis->field, axis->count + 1);
+        }
+        if (bytes >= sizeof axis->values[0]) {
+            fatal(call, EXIT_USAGE, "--vary %s: value %u is longer than %zu bytes", axis->field,
+                  axis->count + 1, sizeof axis->values[0] - 1);
+        }
+        if (axis->count == VALUES_MAX) {
+            fatal(call, EXIT_USAGE, "--vary: at most %d values are supported", VALUES_MAX);
+        }
+
+        char *value = axis->values[axis->count++];
+        snprintf(value, sizeof axis->values[0], "%.*s", (int)bytes, at);
+        if (are_faults) {
+            unquote(value);
+        }
+        at += bytes;
+    }
+}
+
+static void add_axis(const struct call *call, const char *text, struct axes *axes)
+{
     const char *at = strchr(text, '=');
     if (at == nullptr || at == text) {
         fatal(call, EXIT_USAGE,
               "--vary: expected a cluster file field and its values, such as nodes=3,5,7");
     }
-    raft_text_format(all->field, sizeof all->field, "%.*s", (int)(at - text), text);
-
-    bool has_option = strcmp(all->field, "by") == 0 || strcmp(all->field, "like") == 0;
-    if (has_option && options_given(&call->options, all->field)) {
-        fatal(call, EXIT_USAGE, "--%s cannot be used with --vary %s=...", all->field, all->field);
+    if (axes->count == FAILOVER_FIELDS_MAX) {
+        fatal(call, EXIT_USAGE, "--vary: at most %d fields are supported", FAILOVER_FIELDS_MAX);
     }
-    return at;
+
+    struct axis *axis = &axes->list[axes->count++];
+    raft_text_format(axis->field, sizeof axis->field, "%.*s", (int)(at - text), text);
+    for (const struct axis *earlier = axes->list; earlier < axis; earlier++) {
+        if (strcmp(earlier->field, axis->field) == 0) {
+            fatal(call, EXIT_USAGE, "--vary %s is given twice; list all its values in one --vary",
+                  axis->field);
+        }
+    }
+
+    bool has_option = strcmp(axis->field, "by") == 0 || strcmp(axis->field, "like") == 0;
+    if (has_option && options_given(&call->options, axis->field)) {
+        fatal(call, EXIT_USAGE, "--%s cannot be used with --vary %s=...", axis->field, axis->field);
+    }
+    read_values(call, at, axis);
+}
+
+/* Returns the number of combinations. */
+static uint32_t read_axes(const struct call *call, struct axes *axes)
+{
+    char *texts = raft_strdup(options_text(&call->options, "vary", ""));
+    uint32_t combinations = 1;
+    for (char *rest = texts; rest != nullptr;) {
+        add_axis(call, strsep(&rest, (const char[]){OPTION_SEPARATOR, 0}), axes);
+        combinations *= axes->list[axes->count - 1].count;
+    }
+    free(texts);
+
+    if (combinations > FAILOVER_RESULTS_MAX) {
+        fatal(call, EXIT_USAGE,
+              "--vary: these values make %u combinations, but at most %d are supported, because "
+              "their clusters run side by side",
+              combinations, FAILOVER_RESULTS_MAX);
+    }
+    return combinations;
+}
+
+/* The last field changes fastest. */
+static struct combination make_combination(const struct axes *axes, uint32_t number)
+{
+    struct combination combination = {.count = axes->count};
+    for (uint32_t i = axes->count; i-- > 0;) {
+        const struct axis *axis = &axes->list[i];
+        combination.list[i] = (struct setting){axis->field, axis->values[number % axis->count]};
+        number /= axis->count;
+    }
+    return combination;
 }
 
 void failover_vary_read(const struct call *call, const struct failover_plan *plan,
                         struct failover_variants *variants, struct failover_comparison *all)
 {
     static struct original original;
-    char value[RAFT_SPEC_PROGRAM_BYTES];
-    const char *at = options_given(&call->options, "vary") ? read_field(call, all) : nullptr;
+    static struct axes axes;
+    uint32_t count = options_given(&call->options, "vary") ? read_axes(call, &axes) : 1;
 
     original.by = plan->by;
     original.asks_for_timing = read_original(call, &original.spec);
     raft_variant_begin(&original.spec);
 
-    if (at == nullptr) {
-        const char *file = options_text(&call->options, "file", "");
-        snprintf(value, sizeof value, "%s", options_text(&call->options, "like", basename(file)));
-        add_variant(call, &original, value, variants, all);
-        return;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct combination combination = make_combination(&axes, i);
+        add_variant(call, &original, &combination, variants);
+        name_result(&combination, &all->results[all->count++]);
     }
 
-    while (*at != 0) {
-        at += 1 + strspn(at + 1, " ");
-        size_t bytes = measure_value(at, strcmp(all->field, "by") == 0);
-        if (bytes == 0) {
-            fatal(call, EXIT_USAGE, "--vary %s: value %u is empty", all->field,
-                  variants->count + 1);
-        }
-        if (bytes >= sizeof value) {
-            fatal(call, EXIT_USAGE, "--vary %s: value %u is longer than %zu bytes", all->field,
-                  variants->count + 1, sizeof value - 1);
-        }
-        if (variants->count == FAILOVER_RESULTS_MAX) {
-            fatal(call, EXIT_USAGE, "--vary: at most %d values are supported",
-                  FAILOVER_RESULTS_MAX);
-        }
+    for (uint32_t i = 0; i < axes.count; i++) {
+        append(all->field, sizeof all->field, "%s%s", i > 0 ? "," : "", axes.list[i].field);
+    }
 
-        snprintf(value, sizeof value, "%.*s", (int)bytes, at);
-        add_variant(call, &original, value, variants, all);
-        at += bytes;
+    if (axes.count == 0) {
+        const char *file = options_text(&call->options, "file", "");
+        escape_name(options_text(&call->options, "like", basename(file)), all->results[0].name);
     }
 }
 

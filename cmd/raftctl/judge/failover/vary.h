@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT
  *
- * `raftctl bench failover --vary FIELD=A,B`: one scratch cluster for each value. Without --vary, -f
- * and --like describe a single one.
+ * `raftctl bench failover --vary FIELD=A,B`: one scratch cluster for each value, or with several
+ * --vary for each combination. Without --vary, -f and --like describe a single one.
  */
 #ifndef RAFTCTL_FAILOVER_VARY_H
 #define RAFTCTL_FAILOVER_VARY_H

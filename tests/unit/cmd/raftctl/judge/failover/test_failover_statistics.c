@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/random.h"
-#include "failover/comparison.h"
+#include "failover/grid.h"
 
 enum { COMPARISONS = 1000, WRONG_MAX = 70, NO_LIMIT = 1000000 };
 
@@ -105,7 +105,7 @@ static void small_steps_add_up_to_a_difference_from_the_first(void **state)
 {
     char text[FAILOVER_TEXT];
     (void)state;
-    for (uint32_t i = 0; i < FAILOVER_RESULTS_MAX; i++) {
+    for (uint32_t i = 0; i < 8; i++) {
         struct failover_result *result = begin_result(i, NO_LIMIT);
         while (result->count < FAILOVER_SAMPLE_MIN) {
             add_round(result, 15 * i + 10 * result->count);
@@ -202,6 +202,44 @@ static void a_finding_says_if_several_settings_differ(void **state)
     }
 }
 
+/* Makes the results of nodes=3,5,7 and by=kill,pause,stop. Only a pause takes longer. */
+static void fill_grid(uint32_t rounds)
+{
+    static const char *const faults[] = {"kill", "pause", "stop"};
+    for (uint32_t i = 0; i < 9; i++) {
+        struct failover_result *result = begin_result(i, NO_LIMIT);
+        result->varied = (struct failover_varied){2, {{"nodes", ""}, {"by", ""}}};
+        snprintf(result->varied.list[0].value, FAILOVER_NAME, "%u", 3 + i / 3 * 2);
+        snprintf(result->varied.list[1].value, FAILOVER_NAME, "%s", faults[i % 3]);
+        while (result->count < rounds) {
+            add_round(result, (i % 3 == 1 ? 900 : 500) + 10 * result->count + i / 3);
+        }
+    }
+}
+
+static void a_grid_names_the_field_that_made_a_difference_first(void **state)
+{
+    char text[FAILOVER_TEXT];
+    (void)state;
+    fill_grid(7);
+    struct failover_grid grid = failover_grid_of(&all);
+    assert_int_equal(grid.count, 2);
+    assert_string_equal(failover_effect_text(&grid.effects[0], text),
+                        "fault made a difference in 3 of 6 comparisons");
+    assert_string_equal(failover_effect_text(&grid.effects[1], text),
+                        "nodes showed no difference in 6 comparisons");
+
+    /* With 12 comparisons, not even six rounds that all take longer are significant. */
+    fill_grid(6);
+    grid = failover_grid_of(&all);
+    assert_string_equal(failover_effect_text(&grid.effects[1], text),
+                        "fault was not tested: each combination needs 7 rounds");
+
+    /* The same combination twice, as from two files. */
+    all.results[8].varied = all.results[0].varied;
+    assert_int_equal(failover_grid_of(&all).count, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +249,7 @@ int main(void)
         cmocka_unit_test(intervals_contain_the_true_values),
         cmocka_unit_test(the_words_claim_only_what_the_rounds_show),
         cmocka_unit_test(a_finding_says_if_several_settings_differ),
+        cmocka_unit_test(a_grid_names_the_field_that_made_a_difference_first),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }
