@@ -123,19 +123,20 @@ struct raft_recording_flight {
  * the nodes of the present scene. */
 struct raft_recording_info {
     raft_id id;
-    size_t input;               /* place of the last input that it got */
-    uint64_t timer;             /* when its election timer ends; 0 = none */
-    uint64_t timer_told;        /* the same, as the last step showed it */
-    struct raft_fact timeout;   /* why it will ask for votes next */
-    struct raft_fact answer;    /* its last answer to a candidate */
-    bool lacks_role;            /* an event has said that its role is not known */
-    bool was_role_seen;         /* an event has shown its role */
-    bool has_traces;            /* it reports why it acts */
-    bool is_probed;             /* probes have taken the place of its messages */
-    bool is_pre_voting;         /* it asks for pre-votes */
-    bool may_lack_vote;         /* it has lost its data, and has not been seen to vote since */
-    bool was_stopped;           /* it was paused or frozen since it last won */
-    const char *disk;           /* see raft_recording_disk() */
+    size_t input;             /* place of the last input that it got */
+    uint64_t timer;           /* when its election timer ends; 0 = none */
+    uint64_t timer_told;      /* the same, as the last step showed it */
+    struct raft_fact timeout; /* why it will ask for votes next */
+    struct raft_fact answer;  /* its last answer to a candidate */
+    bool lacks_role;          /* an event has said that its role is not known */
+    bool was_role_seen;       /* an event has shown its role */
+    bool has_traces;          /* it reports why it acts */
+    bool is_probed;           /* probes have taken the place of its messages */
+    bool is_pre_voting;       /* it asks for pre-votes */
+    bool has_member_event;    /* of a server: only such events change its membership from now on */
+    bool may_lack_vote;       /* it has lost its data, and has not been seen to vote since */
+    bool was_stopped;         /* it was paused or frozen since it last won */
+    const char *disk;         /* see raft_recording_disk() */
     struct raft_last committed; /* the last entry that it has ever known as committed */
     raft_term voted;            /* the last term in which a step has told its vote */
     raft_term won;              /* the last term that it was seen to win */
@@ -295,6 +296,9 @@ enum raft_recording_member raft_recording_member(const struct raft_config *confi
 void raft_recording_member_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event);
 /* Records the trace event of a real node that has changed its members. */
+/* Shows the members that a server lists, where no event has told them. */
+void raft_recording_listed_members(struct raft_recording *recording,
+                                   const struct raft_config *config, uint64_t time);
 void raft_recording_config_event(struct raft_recording *recording,
                                  const struct raft_shm_event *event);
 /* Does a node that is not down use other voters than this scene shows? */

@@ -60,24 +60,30 @@ static void record_member(struct raft_recording *recording, const struct raft_sh
     /* 1 is added because .member = 0 stands for a whole configuration. */
     const struct raft_fact fact = {
         .kind = RAFT_FACT_MEMBERS, .node = event->node, .member = 1 + (uint32_t)member};
-    bool is_joining =
-        ((event->data.member_was | event->data.member_now) & RAFT_MEMBER_JOINING) != 0;
+    bool is_joining = (event->data.member_now & RAFT_MEMBER_JOINING) != 0;
+    bool was_joining = (event->data.member_was & RAFT_MEMBER_JOINING) != 0;
 
     if (node == nullptr) {
         return;
-    }
-
-    if (has_probed_node(&recording->present)) { /* Probes show no entry. */
-        mark_voters_unknown(recording);
-        set_member(recording, node, member);
     }
 
     if (member == RAFT_RECORDING_VOTER) {
         raft_recording_info(recording, node->id)->may_lack_vote = false;
     }
 
+    /* Probes show no entry, so this step is the only one that can show the change. */
+    if (has_probed_node(&recording->present)) {
+        raft_recording_info(recording, node->id)->has_member_event = true;
+        mark_voters_unknown(recording);
+        raft_steps_add(recording, &fact);
+        set_member(recording, node, member);
+        raft_steps_mark_end(recording);
+        return;
+    }
+
     bool is_shown = node->votes == (member == RAFT_RECORDING_VOTER);
-    if (is_shown && (!is_joining || node->votes)) { /* A joining learner waits until it votes. */
+    bool awaits_vote = (is_joining || was_joining) && !node->votes;
+    if (is_shown && !awaits_vote) {
         raft_steps_record(recording, &fact, nullptr);
     }
 }
@@ -101,6 +107,28 @@ static void show_config(struct raft_recording *recording, raft_index index,
         set_member(recording, node, raft_recording_member(config, node->id));
     }
     raft_recording_hide_majorities(recording, raft_config_is_joint(config));
+}
+
+/* A list has no index, and the leader's may be older than the last event. The members at the
+ * beginning stay as they are, so a node that is added later is no member until then. */
+void raft_recording_listed_members(struct raft_recording *recording,
+                                   const struct raft_config *config, uint64_t time)
+{
+    raft_recording_advance(recording, time);
+    if (config->count == 0) {
+        return;
+    }
+
+    for (uint32_t i = 0; i < config->count; i++) {
+        (void)raft_recording_info(recording, config->members[i].id); /* adds a new node */
+    }
+
+    for (uint32_t i = 0; i < recording->present.count; i++) {
+        const struct raft_scene_node *node = &recording->present.nodes[i];
+        if (!recording->infos[i].has_member_event) {
+            set_member(recording, node, raft_recording_member(config, node->id));
+        }
+    }
 }
 
 bool raft_recording_voters_differ(const struct raft_recording *recording,

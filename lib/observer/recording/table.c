@@ -230,7 +230,11 @@ static void add_present_members(struct raft_recording *recording, const struct r
     }
 
     raft_recording_hide_majorities(recording, view->joint);
-    raft_recording_config(recording, view->leader, view->config_index, &view->config, now);
+    if (view->config_index == 0 && raft_view_kind(view) == RAFT_KIND_SERVER) {
+        raft_recording_listed_members(recording, &view->config, now);
+    } else {
+        raft_recording_config(recording, view->leader, view->config_index, &view->config, now);
+    }
 }
 
 /* In a quiet cluster no event or record follows that would make a failure due. */

@@ -303,6 +303,10 @@ static void probes_and_edits_replace_what_was_seen(void **state)
     TELL(CLUSTER, 6, .data = {.change = RAFT_SHM_CHANGE_MEMBER, .member_was = RAFT_MEMBER_VOTER});
     expect_why("A membership change is committed: n6 has left the cluster.");
     assert_int_equal(raft_scene_voters(&table.recording->present), 2);
+
+    /* The next leader may still list n6. */
+    raft_recording_listed_members(table.recording, &view.config, now);
+    assert_int_equal(raft_scene_voters(&table.recording->present), 2);
 }
 
 static void a_fault_has_a_text_if_the_sides_do_not_show_it(void **state)
