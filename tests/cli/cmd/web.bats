@@ -117,6 +117,29 @@ PYTHON
   HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/regions" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
 }
 
+@test "the page of a suspended web is not live, and a click on it does not reach the next run" {
+  require_browser
+  cluster_up 1
+  start_web
+  WEB_PID=$web HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/suspended" "$url#key=$key" "${browser[@]}"
+}
+
+@test "a command expires" {
+  cluster_up 1
+  start_web
+  run -0 act '{"word": "kill", "node": "n1", "seen_ms": 1}' -w '%{http_code}'
+  assert_output --regexp 'the page was out of date.*409$'
+  raftctl assert healthy
+}
+
+# bats test_tags=needs:etcd
+@test "the page agrees with member ls after etcd's leader is removed, and after a learner is added" {
+  require_browser
+  raftctl up 3 -d --like etcd
+  start_web
+  HOME=$RAFTCTL_HOME "$CHECKOUT/tests/cli/page/members" "$url#key=$key" "${browser[@]}" --force-prefers-reduced-motion
+}
+
 @test "the recording has the end of all nodes after each down" {
   cluster_up 3
   start_web

@@ -5,10 +5,13 @@
                            recording begins again with a new head.
    POST act                {"word": "kill", "node": "n2"} or {"word": "drop", "message": "n2.7"}. With "wait": false the
                            answer has the number of the command, and the present state has its output later.
+                           "started_ms" and "seen_ms" are those of the present state. If it is outdated, nothing is run.
 
    The address has a key behind "#key=", which a browser does not send. Without it the page can only watch. */
 
 const pollMs = { commanding: 200, watching: 500, failed: 2000 };
+// A page whose request has waited this long is not live any more.
+const silenceMs = 2000;
 // The steps that wait are played within about this time. More of them than behindMost are skipped.
 const behindMs = 10000;
 const behindMost = 40;
@@ -67,7 +70,12 @@ function describeWait(word) {
 function renewAnswer() {
   const { answer } = live;
   if (answer?.running) showAnswer(answer, { word: answer.word });
-  else if (answer && answer.cluster !== describeCluster()) showAnswer({ text: "" });
+  else if (answer && answer.cluster !== describeCluster()) clearAnswer();
+}
+
+// The news that ends a silence arrives together with the refusal of a click during it, which must stay.
+function clearAnswer() {
+  if (!live.answer?.isExpired) showAnswer({ text: "" });
 }
 
 // Returns whether the command has succeeded. A command acts on the present, so the page goes there first.
@@ -75,11 +83,12 @@ async function act(word, more = {}) {
   let answer = { error: "No response: is raftctl web still running?" };
   Object.assign(live, { restart: "", write: null, clicks: live.clicks + 1, isClicked: true, hasChosen: live.hasChosen || Boolean(more.node) });
   const { clicks } = live;
-  const { started_ms: started } = live.present;
+  const { started_ms: started, seen_ms: seen } = live.present;
   goToNow();
   try {
-    const body = JSON.stringify({ word, ...more, wait: false });
-    answer = await (await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body })).json();
+    const body = JSON.stringify({ word, ...more, wait: false, started_ms: started, seen_ms: seen });
+    const reply = await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body });
+    answer = { ...await reply.json(), isExpired: reply.status === 409 };
   } catch { /* The answer says so. */ }
   showAnswer(answer, { word });
   live.hurry();
@@ -115,7 +124,7 @@ function timeOut(node) {
 function askForSide(chosen) {
   const boxes = () => [...$("boxes").querySelectorAll("input")];
   $("boxes").replaceChildren();
-  for (const name of now.film.nodes) {
+  for (const { id: name } of live.present.nodes) {
     const label = add($("boxes"), "label");
     Object.assign(add(label, "input"), { type: "checkbox", value: name, checked: name === chosen });
     label.append(name);
@@ -178,7 +187,7 @@ function fillList(list, options, first) {
   const describe = (all) => [...all].map((one) => one.value + one.text).join();
   if (describe(options) === describe(list.options)) return;
   list.replaceChildren(...options);
-  list.value = options.some((one) => one.value === value) ? value : first ?? options[0].value;
+  list.value = options.some((one) => one.value === value) ? value : first ?? options[0]?.value;
 }
 
 // The second click of a pair would undo the first one. The button is not disabled meanwhile, because it would lose the focus.
@@ -193,10 +202,11 @@ function showButtons() {
   if (!key) return;
   const held = live.present.nodes.flatMap(listWaiting).filter((item) => item.name);
   const options = held.map(({ name, load, from, to }) => new Option(`${loadText(load)} from ${from} to ${to}`, name));
-  fillList(lists.node, now.film.nodes.map((name) => new Option(name)));
+  fillList(lists.node, live.present.nodes.map(({ id }) => new Option(id)));
   // Until the user chooses a node or acts on one, it is the leader. So Kill hits the leader, and Start brings it back.
   const leader = leaderOf(live.steps.world)?.name;
-  if (leader && !live.hasChosen && lists.node.value !== leader) lists.node.value = leader;
+  const isOffered = live.present.nodes.some(({ id }) => id === leader);
+  if (isOffered && !live.hasChosen && lists.node.value !== leader) lists.node.value = leader;
   fillList(lists.message, held.length > 0 ? options : [new Option("no message is held", "")], held.find((item) => item.to === lists.node.value)?.name);
   lists.message.disabled = held.length === 0;
   lists.node.hidden = lists.message.hidden = !live.present.can_control;
@@ -207,7 +217,9 @@ function showButtons() {
   }));
 }
 
+// The picture also has the nodes that were removed.
 function chooseNode(name) {
+  if (!live.present.nodes.some(({ id }) => id === name)) return;
   lists.node.value = name;
   live.hasChosen = true;
 }
@@ -322,7 +334,7 @@ function keepUp() {
 function takeLines([first, ...lines]) {
   const present = JSON.parse(first);
   if (present.run !== live.present?.run) {
-    if (key && live.present) showAnswer({ text: "" });
+    if (key && live.present) clearAnswer();
     Object.assign(live, { lines: 0, write: null, hasChosen: false });
   }
   if (present.runs && live.started && present.started_ms !== live.started) {
@@ -346,6 +358,7 @@ const hasPresentSteps = () => live.steps?.list.length > 0 && live.stepsRun === l
 
 // Returns what is wrong: a few words for the clock, a sentence, and how the request has failed, if it has.
 async function ask() {
+  const silence = setTimeout(update, silenceMs, "no response", "No response: is raftctl web suspended, or the network slow?");
   try {
     const reply = await fetch(`now?run=${live.present?.run ?? 0}&from=${live.lines}`, { headers: live.headers, signal: AbortSignal.timeout(60000) });
     if (reply.status === 403) return ["no access", `No access: ${(await reply.json()).error}.`, "refused"];
@@ -357,6 +370,8 @@ async function ask() {
     return now.film && !hasPresentSteps() ? ["earlier run", "Waiting for the first step of the new run..."] : ["", ""];
   } catch {
     return ["no connection", "No connection: is raftctl web still running?", "unanswered"];
+  } finally {
+    clearTimeout(silence);
   }
 }
 
@@ -389,7 +404,9 @@ function showClock() {
 function update(trouble, sentence) {
   const isNew = live.steps !== live.shownSteps;
   const state = JSON.stringify([live.lines, trouble, live.present?.nodes]);
-  if (key && trouble !== live.trouble) showAnswer({ text: sentence });
+  if (key && trouble !== live.trouble) {
+    if (trouble) showAnswer({ text: sentence }); else clearAnswer();
+  }
   live.trouble = trouble;
   if (!trouble) renewAnswer();
   showNews();

@@ -7,13 +7,16 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "children/script_child.h"
 #include "gate/gate.h"
 #include "page/web.h"
 #include "time/parked.h"
 
-enum { WORDS_MAX = 11 }; /* of a command line */
+enum { WORDS_MAX = 11 };   /* of a command line */
+enum { EXPIRY_MS = 5000 }; /* of a request, from the state that its page has shown */
 
 /* The words of the page, the commands that do the same, and what follows each command. */
 enum { NOTHING = 0, NODE = 1, GROUP = 2, MESSAGE = 4, VALUE = 8 };
@@ -191,6 +194,23 @@ static struct web_act *find_free_act(struct web *web, bool is_write)
     return is_write && writes >= WEB_ACTS_MAX / 2 ? nullptr : oldest;
 }
 
+/* A request may have waited while this process was suspended. Returns nullptr, or why it is no
+ * longer what the user meant. A field that it lacks is not compared. */
+static const char *find_outdated(struct web *web, const struct raft_json *request)
+{
+    int64_t started_ms = (int64_t)(web->call->view->cluster.created / NS_PER_MS);
+    int64_t now_ms = (int64_t)raft_clock_ms();
+    int64_t run = raft_json_integer(request, "started_ms", -1);
+
+    if (run >= 0 && (run != started_ms || !followed_table_is_current(&web->stream.file))) {
+        return "The command was not run, because it was meant for an earlier run of the cluster.";
+    }
+    if (raft_json_integer(request, "seen_ms", now_ms) < now_ms - EXPIRY_MS) {
+        return "The command was not run, because the page was out of date. Click again.";
+    }
+    return nullptr;
+}
+
 void web_act_begin(struct web *web, struct web_connection *connection)
 {
     char message[200] = "";
@@ -201,6 +221,13 @@ void web_act_begin(struct web *web, struct web_connection *connection)
     if (raft_json_parse(body->data != nullptr ? body->data : "", body->bytes, &request, message,
                         sizeof message) != RAFT_OK) {
         web_refuse(connection, "400 Bad Request", message);
+        return;
+    }
+
+    const char *outdated = find_outdated(web, request);
+    if (outdated != nullptr) {
+        raft_json_free(&request);
+        web_refuse(connection, "409 Conflict", outdated);
         return;
     }
 

@@ -106,6 +106,7 @@ char *web_present(struct web *web, bool has_key)
     raft_json_add_count(json, "run", web->stream.run);
     raft_json_add_bool(json, "runs", web->stream.table.shm != nullptr && view_runs(view));
     raft_json_add_count(json, "started_ms", view->cluster.created / NS_PER_MS);
+    raft_json_add_count(json, "seen_ms", raft_clock_ms());
     raft_json_add_bool(json, "exists", call_exists(web->call));
     raft_json_add_bool(json, "is_elsewhere", raft_view_is_connected(view));
     raft_json_add_bool(json, "frozen", view->frozen);

@@ -368,18 +368,36 @@ void incident_table_add_json(const struct raft_timeline *timeline, const struct 
     raft_incidents_finish(&incidents);
 }
 
+/* A server that is stopped hands over first, which shows only when its successor leads. */
+static bool may_be_handover(const struct raft_timeline *timeline, const struct raft_outage *outage)
+{
+    const struct raft_outage_cause *cause = &outage->cause;
+    if (cause->is_stall || cause->loss != RAFT_FAILOVER_DOWN || cause->was_killed) {
+        return false;
+    }
+    return cause->no_majority_us == 0 &&
+           raft_outage_us(outage) < timeline->reading.election_timeout;
+}
+
 void incident_table_add_last_outage(const struct raft_timeline *timeline,
                                     const struct raft_view *view, struct raft_json *json)
 {
     const struct raft_outage_list list = raft_timeline_outages(timeline, view);
-    if (list.count == 0) {
+    const struct raft_outage *present = raft_outage_find_present(&list);
+    size_t count = list.count;
+    if (present != nullptr && may_be_handover(timeline, present)) {
+        present = nullptr;
+        count--;
+    }
+
+    if (count == 0) {
         return;
     }
 
-    const struct raft_incident last = {.outage = raft_outage_at(&list, list.count - 1)};
+    const struct raft_incident last = {.outage = raft_outage_at(&list, count - 1)};
     const struct cells cells = make_cells(&last);
     struct raft_json *outage = raft_json_add_object(json, "outage");
     raft_json_add_string(outage, "length", cells.outage);
     raft_json_add_string(outage, "cause", cells.cause);
-    raft_json_add_bool(outage, "is_ongoing", raft_outage_find_present(&list) != nullptr);
+    raft_json_add_bool(outage, "is_ongoing", present != nullptr);
 }

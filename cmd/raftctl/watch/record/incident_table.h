@@ -21,7 +21,8 @@ void incident_table_print_rows(const struct call *call, const struct raft_incide
 void incident_table_add_json(const struct raft_timeline *timeline, const struct raft_view *view,
                              struct raft_json *json);
 
-/* Adds "outage" with the length and the cause of the newest outage, if there was one. */
+/* Adds "outage" with the length and the cause of the newest outage, if there was one. One that may
+ * still turn out to be a handover is left out. */
 void incident_table_add_last_outage(const struct raft_timeline *timeline,
                                     const struct raft_view *view, struct raft_json *json);
 

@@ -7,6 +7,8 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include "record/incident_table.h"
+
 /* -- timeline -----------------------------------------------------------------------------------*/
 
 static void a_timeline_shows_each_state_in_its_columns(void **state)
@@ -116,6 +118,45 @@ static void a_request_needs_its_method_path_and_key(void **state)
         ask(rows[i].request, rows[i].is_shared);
         expect_output(rows[i].part);
     }
+}
+
+/* Returns whether the page shows an outage so long after n2, the leader, has begun to stop. */
+static bool shows_outage_after(uint64_t ms)
+{
+    static struct raft_timeline timeline;
+    timeline.reading.election_timeout = 1000000;
+    for (raft_id id = 6; id >= 2; id -= 2) {
+        const struct raft_shm_event role = {
+            .type = RAFT_SHM_EVENT_ROLE,
+            .node = id,
+            .role = {.to = id == 2 ? RAFT_ROLE_LEADER : RAFT_ROLE_FOLLOWER, .term = 1}};
+        raft_timeline_event(&timeline, &role, ZERO);
+    }
+
+    const struct raft_shm_event stop = {.type = RAFT_SHM_EVENT_PROCESS,
+                                        .node = 2,
+                                        .time = 1000,
+                                        .process.state = RAFT_SHM_PROCESS_STOPPING};
+    raft_timeline_event(&timeline, &stop, ZERO + MS);
+
+    supervise(0);
+    call_refresh(&call);
+    call.view->now = (1 + ms) * 1000;
+    timeline.end = ZERO + (1 + ms) * MS;
+
+    struct raft_json *json = raft_json_object();
+    incident_table_add_last_outage(&timeline, call.view, json);
+    bool is_shown = raft_json_bool(raft_json_get(json, "outage"), "is_ongoing", false);
+    raft_json_free(&json);
+    raft_timeline_free(&timeline);
+    return is_shown;
+}
+
+static void a_stopping_leader_has_an_election_timeout_to_hand_over(void **state)
+{
+    (void)state;
+    assert_false(shows_outage_after(900));
+    assert_true(shows_outage_after(1100));
 }
 
 static void the_present_has_what_each_node_hears(void **state)
@@ -267,6 +308,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(a_timeline_shows_each_state_in_its_columns, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_request_needs_its_method_path_and_key, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_stopping_leader_has_an_election_timeout_to_hand_over,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_present_has_what_each_node_hears, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_client_that_leaves_gets_no_answer_of_its_command, set_up,
                                         tear_down),
