@@ -61,7 +61,8 @@ logged_timing() {
 
   ETCD_ELECTION_TIMEOUT=600 raftctl up 3 -d --like etcd
   assert_equal "$(logged_timing)" '100 600'
-  raftctl bench failover --times 1 --json > result
+  raftctl bench failover --times 1 --json --report page.html > result
+  grep -q '<h1>Failover times of etcd</h1>' page.html
   assert_equal "$(json '["settings"]["election_timeout_ms"]' < result)" '600 (assumed)'
 }
 

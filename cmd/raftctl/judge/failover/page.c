@@ -315,11 +315,8 @@ static void write_grid(FILE *file, const struct failover_comparison *all,
 
     write_shared(file, all, "Fault", "--by");
     write_shared(file, all, "Network", "network");
-    fputs("<div class=charts>\n<div>", file);
     write_combinations(file, all);
-    fputs("</div>\n", file);
     failover_write_plot(file, all, phase, PLOT_WIDTH);
-    fputs("</div>\n", file);
 
     for (uint32_t i = 0; i < grid->count; i++) {
         write_pairs(file, all, &grid->effects[i]);
