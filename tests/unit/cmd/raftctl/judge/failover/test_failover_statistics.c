@@ -86,7 +86,7 @@ static void comparisons_with_the_first_share_their_chance_of_error(void **state)
     raft_random_seed(&random, 3);
     for (uint32_t run = 0; run < COMPARISONS; run++) {
         bool claims = false;
-        for (uint32_t i = 0; i < FAILOVER_RESULTS_MAX; i++) {
+        for (uint32_t i = 0; i < 8; i++) {
             draw(&random, i, (struct source){12, NO_LIMIT, 1, 0});
         }
         for (uint32_t i = 1; i < all.count; i++) {

@@ -176,7 +176,8 @@ static void the_present_has_what_each_node_hears(void **state)
         (struct raft_shm_node){.leader = 6, .last = 9, .last_term = 2, .commit = 8};
     web.acts[3] = (struct web_act){.number = 5, .command = "kill n2", .output = "no"};
     ask("GET /now" KEY "\r\n", false);
-    expect_output("\r\n\r\n{'run':0,'runs':false,'started_ms':0,'exists':false,"
+    expect_output("\r\n\r\n{'run':0,'runs':false,'started_ms':0,'seen_ms':");
+    expect_output(",'exists':false,"
                   "'is_elsewhere':false,'frozen':true,'cluster_time_ms':7,'length_ms':0,"
                   "'nodes':[{'id':'n2','process':'up','hears':'n6','frozen':false},"
                   "{'id':'n4','process':'up','hears':null,'frozen':true},"
