@@ -127,8 +127,8 @@ PYTHON
 @test "a command expires" {
   cluster_up 1
   start_web
-  run -0 act '{"word": "kill", "node": "n1", "seen_ms": 1}' -w '%{http_code}'
-  assert_output --regexp 'the page was out of date.*409$'
+  run -0 act '{"word": "kill", "node": "n1", "clicked_ms": 1}' -w '%{http_code}'
+  assert_output --regexp 'waited too long.*409$'
   raftctl assert healthy
 }
 

@@ -5,13 +5,14 @@
                            recording begins again with a new head.
    POST act                {"word": "kill", "node": "n2"} or {"word": "drop", "message": "n2.7"}. With "wait": false the
                            answer has the number of the command, and the present state has its output later.
-                           "started_ms" and "seen_ms" are those of the present state. If it is outdated, nothing is run.
+                           "started_ms" names the run, and "clicked_ms" is a time on the server's clock. Both expire.
 
    The address has a key behind "#key=", which a browser does not send. Without it the page can only watch. */
 
 const pollMs = { commanding: 200, watching: 500, failed: 2000 };
 // A page whose request has waited this long is not live any more.
 const silenceMs = 2000;
+const silent = "no response";
 // The steps that wait are played within about this time. More of them than behindMost are skipped.
 const behindMs = 10000;
 const behindMost = 40;
@@ -19,7 +20,7 @@ const quietStepsMost = 30;
 // A button that turns into its opposite ignores clicks for this long after a click.
 const switchRestMs = 800;
 const restartNoticeMs = 120000;
-const live = { headers: {}, present: null, trouble: "", lines: 0, steps: null, ends: new Map(), shown: "", shownSteps: null, marks: "", known: [], hurry: () => {},
+const live = { headers: {}, present: null, asked: 0, trouble: "", lines: 0, steps: null, ends: new Map(), shown: "", shownSteps: null, marks: "", known: [], hurry: () => {},
   stepsRun: null, sending: new Set(), waiting: new Map(), answer: null, started: 0, restart: "", write: null, clicks: 0, isClicked: false, hasChosen: false, pace: { most: 0, goal: 0, since: 0 } };
 const lists = {};
 const buttons = [];
@@ -84,9 +85,10 @@ async function act(word, more = {}) {
   Object.assign(live, { restart: "", write: null, clicks: live.clicks + 1, isClicked: true, hasChosen: live.hasChosen || Boolean(more.node) });
   const { clicks } = live;
   const { started_ms: started, seen_ms: seen } = live.present;
+  const clicked = ceil(seen + performance.now() - live.asked);
   goToNow();
   try {
-    const body = JSON.stringify({ word, ...more, wait: false, started_ms: started, seen_ms: seen });
+    const body = JSON.stringify({ word, ...more, wait: false, started_ms: started, clicked_ms: clicked });
     const reply = await fetch("act", { method: "POST", headers: { ...live.headers, "Content-Type": "application/json" }, body });
     answer = { ...await reply.json(), isExpired: reply.status === 409 };
   } catch { /* The answer says so. */ }
@@ -210,10 +212,11 @@ function showButtons() {
   fillList(lists.message, held.length > 0 ? options : [new Option("no message is held", "")], held.find((item) => item.to === lists.node.value)?.name);
   lists.message.disabled = held.length === 0;
   lists.node.hidden = lists.message.hidden = !live.present.can_control;
+  const takesClicks = ["", silent].includes(live.trouble); // The server may only be slow, and refuses a click that has expired.
   describeButtons().forEach((group, g) => group.forEach(([text, onclick, isPossible = true, style], b) => {
     const button = buttons[g][b] ??= add($("acts").children[g], "button", "", style);
     if (button.textContent !== text) button.textContent = text;
-    Object.assign(button, { onclick: style === "switch" ? (event) => pressSwitch(event, onclick) : onclick, disabled: !isPossible || live.trouble !== "" });
+    Object.assign(button, { onclick: style === "switch" ? (event) => pressSwitch(event, onclick) : onclick, disabled: !isPossible || !takesClicks });
   }));
 }
 
@@ -358,12 +361,14 @@ const hasPresentSteps = () => live.steps?.list.length > 0 && live.stepsRun === l
 
 // Returns what is wrong: a few words for the clock, a sentence, and how the request has failed, if it has.
 async function ask() {
-  const silence = setTimeout(update, silenceMs, "no response", "No response: is raftctl web suspended, or the network slow?");
+  const asked = performance.now();
+  const silence = setTimeout(update, silenceMs, silent, "No response: is raftctl web suspended, or the network slow?");
   try {
     const reply = await fetch(`now?run=${live.present?.run ?? 0}&from=${live.lines}`, { headers: live.headers, signal: AbortSignal.timeout(60000) });
     if (reply.status === 403) return ["no access", `No access: ${(await reply.json()).error}.`, "refused"];
     if (!reply.ok) throw new Error(reply.statusText);
     takeLines((await reply.text()).split("\n").slice(0, -1).filter(Boolean)); // The last line may be cut.
+    live.asked = asked;
     if (!live.present.runs && live.present.exists === false) return ["deleted", "The cluster was deleted. If you have started another one and it does not appear, run raftctl web again."];
     if (!live.present.runs && live.present.is_elsewhere) return ["not watched", "The cluster is not connected. To continue, run raftctl connect FILE."];
     if (!live.present.runs) return ["stopped", "The cluster is stopped. To continue, run raftctl up."];

@@ -6,7 +6,7 @@
  *   GET /recording   the recording so far, then each new line as it happens; ?from=N leaves out N
  *   GET /now         one line with the present state, then the recording so far; ?run=R&from=N
  *                    leaves out N lines if the recording is still that of run R
- *   POST /act        runs one command on the cluster, unless the state that it names is outdated
+ *   POST /act        runs one command on the cluster, unless it is old or for another run
  *
  * The page repeats GET /now and keeps no connection open: a browser has only six for all its tabs,
  * and proxies hold back an answer that does not end.

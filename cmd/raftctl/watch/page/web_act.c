@@ -16,7 +16,7 @@
 #include "time/parked.h"
 
 enum { WORDS_MAX = 11 };   /* of a command line */
-enum { EXPIRY_MS = 5000 }; /* of a request, from the state that its page has shown */
+enum { EXPIRY_MS = 10000 }; /* of a request, from the click */
 
 /* The words of the page, the commands that do the same, and what follows each command. */
 enum { NOTHING = 0, NODE = 1, GROUP = 2, MESSAGE = 4, VALUE = 8 };
@@ -205,8 +205,8 @@ static const char *find_outdated(struct web *web, const struct raft_json *reques
     if (run >= 0 && (run != started_ms || !followed_table_is_current(&web->stream.file))) {
         return "The command was not run, because it was meant for an earlier run of the cluster.";
     }
-    if (raft_json_integer(request, "seen_ms", now_ms) < now_ms - EXPIRY_MS) {
-        return "The command was not run, because the page was out of date. Click again.";
+    if (raft_json_integer(request, "clicked_ms", now_ms) < now_ms - EXPIRY_MS) {
+        return "The command was not run, because it has waited too long. Click again.";
     }
     return nullptr;
 }
