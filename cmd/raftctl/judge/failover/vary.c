@@ -170,7 +170,7 @@ static void unquote(char *value)
 }
 
 /* What all variants share. */
-struct original {
+struct unvaried {
     struct raft_spec spec;
     struct failover_fault by;
     bool asks_for_timing;
@@ -214,7 +214,7 @@ static enum turn find_turn(const char *field)
 }
 
 /* Changes the newest variant. `label` begins the message of an error. */
-static void set_field(const struct call *call, const struct original *original, const char *label,
+static void set_field(const struct call *call, const struct unvaried *original, const char *label,
                       struct setting setting, struct failover_variants *variants)
 {
     struct raft_spec *variant = &variants->specs[variants->count - 1];
@@ -231,7 +231,7 @@ static void set_field(const struct call *call, const struct original *original, 
     }
 }
 
-static void add_variant(const struct call *call, const struct original *original,
+static void add_variant(const struct call *call, const struct unvaried *original,
                         const struct combination *combination, struct failover_variants *variants)
 {
     char label[2 * FAILOVER_TEXT] = "";
@@ -369,7 +369,7 @@ static struct combination make_combination(const struct axes *axes, uint32_t num
 void failover_vary_read(const struct call *call, const struct failover_plan *plan,
                         struct failover_variants *variants, struct failover_comparison *all)
 {
-    static struct original original;
+    static struct unvaried original;
     static struct axes axes;
     uint32_t count = options_given(&call->options, "vary") ? read_axes(call, &axes) : 1;
 
