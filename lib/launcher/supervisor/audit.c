@@ -18,7 +18,7 @@
 #include "supervisor/children.h"
 #include "view/crash.h"
 
-struct raft_audit {
+struct raft_run_audit {
     struct raft_archive *events;    /* nullptr = the cluster is exempt */
     struct raft_view_checks checks; /* They get only the events. */
     uint64_t history;               /* the seq at which the terms last began anew */
@@ -98,7 +98,7 @@ void raft_audit_begin(struct raft_supervisor *supervisor)
         return;
     }
 
-    struct raft_audit *audit = raft_calloc(1, sizeof *audit);
+    struct raft_run_audit *audit = raft_calloc(1, sizeof *audit);
     supervisor->audit = audit;
     if (is_exempt(supervisor)) {
         return;
@@ -192,7 +192,7 @@ static void enter_violation(const struct raft_supervisor *supervisor, enum raft_
 /* Enters the checks that the event has failed, and lets them judge the next event afresh. */
 static void check_event(struct raft_supervisor *supervisor, const struct raft_shm_event *event)
 {
-    struct raft_audit *audit = supervisor->audit;
+    struct raft_run_audit *audit = supervisor->audit;
     raft_view_checks_learn_kind(&audit->checks, supervisor->shm);
     raft_view_checks_event(&audit->checks, event);
 
@@ -264,7 +264,7 @@ static void take_gap(const struct raft_supervisor *supervisor)
 
 void raft_audit_follow(struct raft_supervisor *supervisor)
 {
-    struct raft_audit *audit = supervisor->audit;
+    struct raft_run_audit *audit = supervisor->audit;
     if (!is_audited(supervisor)) {
         return;
     }
@@ -291,7 +291,7 @@ void raft_audit_follow(struct raft_supervisor *supervisor)
 static void enter_result(const struct raft_supervisor *supervisor,
                          const struct raft_view_checks *checks, enum raft_live_check check)
 {
-    const struct raft_audit *audit = supervisor->audit;
+    const struct raft_run_audit *audit = supervisor->audit;
     struct raft_live_result result;
     raft_live_result(checks->live, check, &result);
 
